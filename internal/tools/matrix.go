@@ -1,0 +1,54 @@
+package tools
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-version"
+)
+
+// Release is one released version of a runtime.
+type Release struct {
+	Runtime
+	Version *version.Version
+}
+
+// String returns a name for a subtest, such as tofu-1.11.5.
+func (r Release) String() string { return r.Name + "-" + r.Version.String() }
+
+// Since reports whether the release is the runtime of this name, in this version or a later one.
+func (r Release) Since(name, first string) bool {
+	return r.Name == name && r.Version.GreaterThanOrEqual(version.Must(version.NewVersion(first)))
+}
+
+// Releases returns every runtime that "make matrix" has installed.
+func Releases(tb testing.TB) []Release {
+	tb.Helper()
+	entries, err := os.ReadDir(built(tb, "runtimes"))
+	if err != nil {
+		tb.Fatal(err)
+	}
+	var releases []Release
+	for _, entry := range entries {
+		name, number, _ := strings.Cut(entry.Name(), "-")
+		v, err := version.NewVersion(number)
+		if err != nil {
+			tb.Fatalf(".tools/runtimes/%s is not NAME-VERSION: %v", entry.Name(), err)
+		}
+		releases = append(releases, Release{Runtime{Name: name, Path: built(tb, "runtimes", entry.Name(), name)}, v})
+	}
+	return releases
+}
+
+// Providers returns the absolute path of the mirror of real providers that "make matrix" has
+// installed: random, tls, local, time, external, archive and kubernetes.
+func Providers(tb testing.TB) string {
+	tb.Helper()
+	mirror, err := filepath.EvalSymlinks(built(tb, "providers"))
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return mirror
+}

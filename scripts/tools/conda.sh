@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# conda.sh GROUP... installs released programs from conda-forge with micromamba, each once, into a cache. It needs no
+# root, and links them into the checkout:
+#
+#   runtimes    every version below, to .tools/runtimes/NAME-VERSION/NAME; the newest of each also to .tools/bin
+#   providers   a filesystem mirror of real providers that both runtimes can use, to .tools/providers
+#   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
+#
+#   CAPTF_TOOLS_CACHE   the cache directory (default: captf-runner/tools in the user's cache directory)
+set -euo pipefail
+
+# Oldest first. Terraform after 1.5.7 is under the BUSL: it is tested with, and shipped in no image.
+terraform_versions=(1.5.7 1.10.3 1.15.5)
+tofu_versions=(1.9.1 1.11.5)
+providers=(random=3.9.0 tls=4.3.0 local=2.9.0 time=0.14.0 external=2.4.0 archive=2.8.0 kubernetes=3.1.0)
+k8s=(kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16)
+
+tools=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/.tools
+cache=${CAPTF_TOOLS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/captf-runner/tools}/conda
+
+say() { printf 'tools: %s\n' "$*" >&2; }
+
+install() { # PACKAGE=VERSION...: sets prefix to the directory that holds them
+	prefix=$cache/$(echo "$*" | sha256sum | cut -c1-16)
+	[ ! -e "$prefix/.complete" ] || return 0
+	say "installing $*"
+	rm -rf "$prefix"
+	micromamba create --yes --quiet --root-prefix "$cache/root" --prefix "$prefix" --override-channels -c conda-forge "$@" >&2
+	touch "$prefix/.complete"
+}
+
+runtime() { # PACKAGE COMMAND VERSION...
+	local package=$1 command=$2 version
+	for version in "${@:3}"; do
+		install "$package=$version"
+		mkdir -p "$tools/runtimes/$command-$version"
+		ln -sf "$prefix/bin/$command" "$tools/runtimes/$command-$version/"
+	done
+	ln -sf "$prefix/bin/$command" "$tools/bin/"
+}
+
+mirror() {
+	install "${providers[@]/#/terraform-provider-}"
+	# OpenTofu looks for hashicorp/random under its own default host.
+	cp -aln "$prefix/plugins/registry.terraform.io/." "$prefix/plugins/registry.opentofu.org"
+	ln -sfn "$prefix/plugins" "$tools/providers"
+}
+
+command -v micromamba >/dev/null || { say "micromamba is not on PATH: install it to get the released runtimes and providers"; exit 1; }
+mkdir -p "$cache" "$tools/bin"
+exec 9>"$cache/.lock"
+flock 9 # two checkouts may ask at once
+for group in "$@"; do
+	case $group in
+	runtimes)
+		runtime terraform terraform "${terraform_versions[@]}"
+		runtime opentofu tofu "${tofu_versions[@]}"
+		;;
+	providers) mirror ;;
+	k8s)
+		install "${k8s[@]}"
+		ln -sf "$prefix"/bin/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl} "$tools/bin/"
+		;;
+	*) say "unknown group $group: use runtimes, providers or k8s"; exit 2 ;;
+	esac
+done
