@@ -35,6 +35,8 @@ type Runtime struct {
 
 	// tf is nil if the command has several elements, since terraform-exec takes only a path.
 	tf *tfexec.Terraform
+	// tofu is the answer of IsTofu, nil until it is known.
+	tofu *bool
 }
 
 // New returns a Runtime that runs command in dir. The first element of command is a path or a name

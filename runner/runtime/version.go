@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,12 +24,42 @@ var errNoVersion = errors.New("it prints more than 1 MiB")
 // Version returns the version of the runtime. It returns an error if the program does not print
 // one, because it is not a runtime then. A program that prints too much is killed.
 func (r *Runtime) Version(ctx context.Context) (*version.Version, error) {
+	document, err := r.ask(ctx, Args{}.Version())
+	if err != nil {
+		return nil, err
+	}
+	var out tfjson.VersionOutput
+	if err := json.Unmarshal(document, &out); err != nil {
+		return nil, err
+	}
+	v, err := version.NewVersion(out.Version)
+	if err != nil {
+		return nil, errors.New(result.Cut(err.Error(), maxMessage)) // the error contains what was printed
+	}
+	return v, nil
+}
+
+// IsTofu reports whether the runtime is OpenTofu and not Terraform, which the name of its file does
+// not tell. The first call runs a command. It is not safe for concurrent use.
+func (r *Runtime) IsTofu(ctx context.Context) (bool, error) {
+	if r.tofu == nil {
+		text, err := r.ask(ctx, []string{"version"}) // with -json, both call themselves terraform
+		if err != nil {
+			return false, err
+		}
+		r.tofu = new(bytes.Contains(text, []byte("OpenTofu v")))
+	}
+	return *r.tofu, nil
+}
+
+// ask returns what a command prints about the runtime itself.
+func (r *Runtime) ask(ctx context.Context, args []string) ([]byte, error) {
 	ctx, cancel := r.Stop.Context(ctx)
 	defer cancel()
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	document := &bounded{most: maxVersion, full: func() { giveUp(errNoVersion) }}
-	exit, output, err := r.killable(ctx, Args{}.Version(), document)
+	exit, output, err := r.killable(ctx, args, document)
 	switch {
 	case err != nil:
 		return nil, err
@@ -41,15 +72,7 @@ func (r *Runtime) Version(ctx context.Context) (*version.Version, error) {
 	case exit.Code != 0:
 		return nil, fmt.Errorf("exit %d: %s", exit.Code, result.Cut(lastLines(output.Text(), 1), maxMessage))
 	}
-	var out tfjson.VersionOutput
-	if err := json.Unmarshal(document.kept, &out); err != nil {
-		return nil, err
-	}
-	v, err := version.NewVersion(out.Version)
-	if err != nil {
-		return nil, errors.New(result.Cut(err.Error(), maxMessage)) // the error contains what was printed
-	}
-	return v, nil
+	return document.kept, nil
 }
 
 // bounded keeps what is written to it up to a limit, and calls full when there is more.
