@@ -5,11 +5,16 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// These script commands provide small disks. The tests run as root.
+func TestScriptsOnSmallDisks(t *testing.T) {
+	params := scripts("testdata/privileged")
+	params.Cmds["disk"], params.Cmds["remount"], params.Cmds["fill"] = disk, remount, fill
+	testscript.Run(t, params)
+}
 
 // disk mounts a file system of 2 MiB at DIR.
 func disk(ts *testscript.TestScript, neg bool, args []string) {

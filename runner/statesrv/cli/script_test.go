@@ -28,9 +28,11 @@ func TestMain(m *testing.M) {
 	})
 }
 
-func TestScripts(t *testing.T) {
-	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata",
+func TestScripts(t *testing.T) { testscript.Run(t, scripts("testdata")) }
+
+func scripts(dir string) testscript.Params {
+	return testscript.Params{
+		Dir:                 dir,
 		RequireExplicitExec: true,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("HOME", env.WorkDir)
@@ -40,9 +42,8 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"address": address, "capture": capture, "eventually": eventually, "code": code, "until": until,
 			"appendline": appendLine, "envfile": envFile, "fetch": fetch, "answers": answers, "hangup": hangup, "certificates": certificates,
-			"disk": disk, "remount": remount, "fill": fill,
 		},
-	})
+	}
 }
 
 // address waits for a port file and sets PORT to its content, and SERVER to the server's address.

@@ -1,0 +1,207 @@
+package harness
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Fixture is a state that is managed with one runtime on one backend.
+type Fixture struct {
+	Dir     string // where the runner is started
+	Config  string // the root
+	Files   string // where its resources are created
+	Runtime tools.Runtime
+	Backend Backend
+	Binary  string
+	Mirror  string
+	Env     []string // PATH, and what a test adds
+	Timeout time.Duration
+}
+
+func New(t *testing.T, runtime tools.Runtime, newBackend func(*testing.T, *Fixture) Backend) *Fixture {
+	t.Helper()
+	base := t.TempDir()
+	f := &Fixture{
+		Dir: base, Config: filepath.Join(base, "config"), Files: filepath.Join(base, "files"),
+		Runtime: runtime, Binary: tools.Build(t, "./cmd/captf-runner"), Mirror: tools.Mirror(t),
+		Env: []string{"PATH=" + os.Getenv("PATH")}, Timeout: 3 * time.Minute,
+	}
+	for _, dir := range []string{f.Config, f.Files} {
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.Write(t, "main.tf", RootModule)
+	f.Variables(t, nil)
+	if newBackend != nil {
+		f.Backend = newBackend(t, f)
+	}
+	return f
+}
+
+func (f *Fixture) Write(t *testing.T, name, text string) {
+	t.Helper()
+	path := filepath.Join(f.Config, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Variables writes the variables file. The values are JSON.
+func (f *Fixture) Variables(t *testing.T, values map[string]string) {
+	t.Helper()
+	text := `{"files": "` + f.Files + `"`
+	for name, value := range values {
+		text += `, "` + name + `": ` + value
+	}
+	f.Write(t, "terraform.tfvars.json", text+"}")
+}
+
+// Outcome is what a run left.
+type Outcome struct {
+	Code   int
+	Result *result.Result
+	Raw    string // the result document
+	Stdout string
+	Stderr string
+	Took   time.Duration
+}
+
+func (o Outcome) String() string {
+	return "result: " + o.Raw + "\nstdout:\n" + o.Stdout + "\nstderr:\n" + o.Stderr
+}
+
+// Command prepares a run. The context kills a run that hangs.
+func (f *Fixture) Command(ctx context.Context, op string, flags ...string) *exec.Cmd {
+	args := []string{"run", "--op", op, "--bin", f.Runtime.Path, "--module", f.Config,
+		"--providers", f.Mirror, "--result", filepath.Join(f.Dir, "result.json"), "--workdir", filepath.Join(f.Dir, "work")}
+	if f.Backend != nil {
+		args = append(args, f.Backend.Flags()...)
+	}
+	if _, local := f.Backend.(*Served); !local || len(f.Backend.Flags()) == 0 {
+		args = append(args, "--config", f.Config)
+	}
+	cmd := exec.CommandContext(ctx, f.Binary, append(args, flags...)...)
+	cmd.Dir, cmd.Env = f.Dir, f.Env
+	cmd.WaitDelay = 5 * time.Second
+	return cmd
+}
+
+// Run runs one operation to its end.
+func (f *Fixture) Run(t *testing.T, op string, flags ...string) Outcome {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), f.Timeout)
+	defer cancel()
+	return f.Finish(t, ctx, f.Command(ctx, op, flags...))
+}
+
+func (f *Fixture) Finish(t *testing.T, ctx context.Context, cmd *exec.Cmd) Outcome {
+	t.Helper()
+	_ = os.Remove(filepath.Join(f.Dir, "result.json"))
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	start := time.Now()
+	err := cmd.Run()
+	o := Outcome{Stdout: stdout.String(), Stderr: stderr.String(), Took: time.Since(start)}
+	var exit *exec.ExitError
+	if err != nil && !errors.As(err, &exit) {
+		t.Fatalf("run: %v", err)
+	}
+	if ctx.Err() != nil {
+		t.Fatalf("the run hung for %s:\n%s", f.Timeout, o)
+	}
+	o.Code = cmd.ProcessState.ExitCode()
+	o.Read(t, filepath.Join(f.Dir, "result.json"))
+	return o
+}
+
+func (o *Outcome) Read(t *testing.T, path string) {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.Raw = string(data)
+	if o.Result, err = result.Decode(data); err != nil {
+		t.Fatalf("result document: %v\n%s", err, o)
+	}
+}
+
+// Must runs an operation that must end with this exit code.
+func (f *Fixture) Must(t *testing.T, code int, op string, flags ...string) Outcome {
+	t.Helper()
+	o := f.Run(t, op, flags...)
+	if o.Result == nil {
+		t.Fatalf("no result\n%s", o)
+	}
+	if o.Code != code {
+		t.Fatalf("%s: exit %d, want %d\n%s", op, o.Code, code, o)
+	}
+	if got := o.Result.ExitCode(); got != code {
+		t.Errorf("%s: the result stands for exit %d, the process ended with %d\n%s", op, got, code, o)
+	}
+	return o
+}
+
+func (o Outcome) Steps() string {
+	var names []string
+	for _, s := range o.Result.Steps {
+		names = append(names, s.Name)
+	}
+	return strings.Join(names, " ")
+}
+
+// EachRuntime runs a test with both runtimes.
+func EachRuntime(t *testing.T, test func(t *testing.T, runtime tools.Runtime)) {
+	for _, runtime := range tools.Runtimes(t) {
+		t.Run(runtime.Name, func(t *testing.T) { test(t, runtime) })
+	}
+}
+
+// Everywhere runs a test with both runtimes on all three backends.
+func Everywhere(t *testing.T, test func(t *testing.T, f *Fixture)) {
+	EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		for name, newBackend := range Backends {
+			t.Run(name, func(t *testing.T) { test(t, New(t, runtime, newBackend)) })
+		}
+	})
+}
+
+// OnLookable runs a test with both runtimes on the backends where the runner can look at the lock.
+func OnLookable(t *testing.T, test func(t *testing.T, f *Fixture)) {
+	for name, newBackend := range map[string]func(*testing.T, *Fixture) Backend{"statesrv": NewStatesrv, "kubernetes": Backends["kubernetes"]} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			EachRuntime(t, func(t *testing.T, runtime tools.Runtime) { test(t, New(t, runtime, newBackend)) })
+		})
+	}
+}
+
+// LastLine returns the last line for people.
+func (o Outcome) LastLine() string {
+	text := strings.TrimSpace(o.Stderr)
+	return text[strings.LastIndexByte(text, '\n')+1:]
+}
+
+func (f *Fixture) PlanKey(t *testing.T) string {
+	t.Helper()
+	path := f.Dir + "/plan.key"
+	Overwrite(t, path, strings.Repeat("k", 32))
+	return path
+}

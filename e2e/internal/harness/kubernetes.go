@@ -1,0 +1,209 @@
+package harness
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"testing"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/backup"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+// Kubernetes is a namespace of the real API server. Runs have the permissions of a Job's ServiceAccount.
+type Kubernetes struct {
+	Server     *kubetest.Server
+	Object     naming.Object
+	Suffix     string
+	Kubeconfig string
+}
+
+func NewKubernetes(t *testing.T, _ *Fixture) *Kubernetes {
+	server := kubetest.Shared(t)
+	namespace := server.Namespace(t)
+	sum := sha256.Sum256([]byte(t.Name()))
+	object := naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: "c-" + hex.EncodeToString(sum[:4]), Cluster: "c"}
+	return &Kubernetes{
+		Server: server, Object: object, Suffix: naming.Suffix(object),
+		Kubeconfig: server.Kubeconfig(t, namespace, server.RunnerRules()),
+	}
+}
+
+func (k *Kubernetes) Flags() []string {
+	return k.flagsFor(k.Kubeconfig)
+}
+
+// flagsFor returns the flags that a controller would pass, with a kubeconfig instead of the pod's own access.
+func (k *Kubernetes) flagsFor(kubeconfig string) []string {
+	settings, err := naming.BackendConfig(k.Object)
+	if err != nil {
+		panic(err)
+	}
+	flags := []string{"--backend-config", "config_path=" + kubeconfig}
+	for _, setting := range settings {
+		if setting != "in_cluster_config=true" {
+			flags = append(flags, "--backend-config", setting)
+		}
+	}
+	return flags
+}
+
+func (k *Kubernetes) State(t *testing.T) []byte {
+	secret, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Get(t.Context(), naming.StateSecret(k.Suffix, 0), metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	z, err := gzip.NewReader(bytes.NewReader(secret.Data["tfstate"]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	state, err := io.ReadAll(z)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return state
+}
+
+func (k *Kubernetes) Lease(t *testing.T) *coordinationv1.Lease {
+	lease, err := k.Server.Clientset().CoordinationV1().Leases(k.Object.Namespace).Get(t.Context(), naming.LockLease(k.Suffix), metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lease
+}
+
+func (k *Kubernetes) Holder(t *testing.T) string { return lock.FromLease(k.Lease(t)).Holder }
+
+func (k *Kubernetes) Hold(t *testing.T, id, who string) {
+	leases := k.Server.Clientset().CoordinationV1().Leases(k.Object.Namespace)
+	lease, fresh := k.Lease(t), false
+	if lease == nil {
+		lease, fresh = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: naming.LockLease(k.Suffix)}}, true
+	}
+	if lease.Annotations == nil {
+		lease.Annotations = map[string]string{}
+	}
+	lease.Annotations[lock.InfoAnnotation] = LockBody(id, who)
+	lease.Spec.HolderIdentity = &id
+	var err error
+	if fresh {
+		_, err = leases.Create(t.Context(), lease, metav1.CreateOptions{})
+	} else {
+		_, err = leases.Update(t.Context(), lease, metav1.UpdateOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (k *Kubernetes) Release(t *testing.T, id string) {
+	leases := k.Server.Clientset().CoordinationV1().Leases(k.Object.Namespace)
+	if _, err := lock.Release(context.WithoutCancel(t.Context()), leases, naming.LockLease(k.Suffix), id); err != nil {
+		t.Error(err)
+	}
+}
+
+const JobUID = "0e2b7a51-6d0e-4d2a-91a8-1d4f0e6a5b11"
+
+// Library returns the parts of the library that a controller uses for the object's state.
+func (k *Kubernetes) Library() (chunks.API, backup.Store) {
+	client := k.Server.Clientset()
+	secrets := client.CoreV1().Secrets(k.Object.Namespace)
+	return chunks.API{Secrets: secrets, Leases: client.CoordinationV1().Leases(k.Object.Namespace)}, backup.Store{Secrets: secrets}
+}
+
+// CopyNamed lists the copies of the object's state like a controller, and returns the one with this name.
+func (k *Kubernetes) CopyNamed(t *testing.T, name string) backup.Set {
+	t.Helper()
+	_, store := k.Library()
+	all, err := store.List(t.Context(), k.Object)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, set := range all {
+		if set.Name == name && set.Complete() {
+			return set
+		}
+	}
+	t.Fatalf("%+v has no complete set %s", all, name)
+	return backup.Set{}
+}
+
+// Secret reads the first Secret of the state.
+func (k *Kubernetes) Secret(t *testing.T) *corev1.Secret {
+	t.Helper()
+	return k.Read(t, naming.StateSecret(k.Suffix, 0))
+}
+
+// Read reads a Secret of the object's namespace.
+func (k *Kubernetes) Read(t *testing.T, name string) *corev1.Secret {
+	t.Helper()
+	secret, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Get(t.Context(), name, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return secret
+}
+
+// ClusterFixture returns a fixture on the real API server.
+func ClusterFixture(t *testing.T, runtime tools.Runtime) (*Fixture, *Kubernetes) {
+	t.Helper()
+	f := New(t, runtime, Backends["kubernetes"])
+	return f, f.Backend.(*Kubernetes)
+}
+
+// Forbid removes a verb from every Role in the namespace.
+func (k *Kubernetes) Forbid(t *testing.T, resource, verb string) {
+	roles := k.Server.Clientset().RbacV1().Roles(k.Object.Namespace)
+	list, err := roles.List(t.Context(), metav1.ListOptions{})
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	for _, role := range list.Items {
+		for i, r := range role.Rules {
+			if r.Resources[0] == resource {
+				role.Rules[i].Verbs = without(r.Verbs, verb)
+			}
+		}
+		if _, err := roles.Update(t.Context(), &role, metav1.UpdateOptions{}); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func without(all []string, one string) []string {
+	var rest []string
+	for _, s := range all {
+		if s != one {
+			rest = append(rest, s)
+		}
+	}
+	return rest
+}
+
+// OnKubernetes runs a test with both runtimes on the API server.
+func OnKubernetes(t *testing.T, test func(t *testing.T, f *Fixture, k *Kubernetes)) {
+	EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := New(t, runtime, Backends["kubernetes"])
+		test(t, f, f.Backend.(*Kubernetes))
+	})
+}

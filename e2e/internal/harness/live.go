@@ -1,0 +1,197 @@
+package harness
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/transcript"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Live is a run in progress, for tests that do something to it.
+type Live struct {
+	F              *Fixture
+	Cmd            *exec.Cmd
+	Stdout, Stderr *transcript.Transcript
+	Began          time.Time
+	signalled      time.Time
+	Ended          chan struct{}
+}
+
+// Start starts a run. However the test ends, no process of the run is left.
+func (f *Fixture) Start(t *testing.T, op string, flags ...string) *Live {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), f.Timeout)
+	t.Cleanup(cancel)
+	return f.StartCommand(t, f.Command(ctx, op, flags...))
+}
+
+// StartCommand starts a run with this command. Output that the command sends elsewhere is not kept.
+func (f *Fixture) StartCommand(t *testing.T, cmd *exec.Cmd) *Live {
+	t.Helper()
+	_ = os.Remove(f.resultFile())
+	l := &Live{F: f, Cmd: cmd, Stdout: &transcript.Transcript{}, Stderr: &transcript.Transcript{}, Began: time.Now(), Ended: make(chan struct{})}
+	if cmd.Stdout == nil {
+		cmd.Stdout = l.Stdout
+	}
+	if cmd.Stderr == nil {
+		cmd.Stderr = l.Stderr
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		_ = cmd.Wait() // ProcessState has the exit code
+		close(l.Ended)
+	}()
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		<-l.Ended
+		for _, p := range ProcessesIn(f.Dir) {
+			_ = syscall.Kill(p.PID, syscall.SIGKILL)
+		}
+	})
+	return l
+}
+
+func (f *Fixture) resultFile() string { return filepath.Join(f.Dir, "result.json") }
+
+// patience limits every wait for something that must happen, even on a busy machine.
+const patience = time.Minute
+
+// Until waits for a condition.
+func Until(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); !condition(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("after %s still not: %s", patience, what)
+		}
+	}
+}
+
+// Await waits for a condition. If the run ends before, the test fails.
+func (l *Live) Await(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	Until(t, what, func() bool {
+		select {
+		case <-l.Ended:
+			if !condition() {
+				t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
+			}
+		default:
+		}
+		return condition()
+	})
+}
+
+// Says waits until the run has printed a text.
+func (l *Live) Says(t *testing.T, text string) {
+	t.Helper()
+	l.Await(t, "it prints "+text, func() bool { return strings.Contains(l.Stdout.String()+l.Stderr.String(), text) })
+}
+
+// Signal sends the runner a signal.
+func (l *Live) Signal(t *testing.T, s syscall.Signal) {
+	t.Helper()
+	if l.signalled.IsZero() {
+		l.signalled = time.Now()
+	}
+	if err := l.Cmd.Process.Signal(s); err != nil {
+		t.Fatalf("send %s to the runner: %v", s, err)
+	}
+}
+
+// Stopped does something while the runner, and only the runner, is suspended.
+func (l *Live) Stopped(t *testing.T, do func()) {
+	t.Helper()
+	for _, s := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
+		if err := l.Cmd.Process.Signal(s); err != nil {
+			t.Fatal(err)
+		}
+		if s == syscall.SIGSTOP {
+			do()
+		}
+	}
+}
+
+// Finish waits for the end of the run, and checks that no process of it is left.
+func (l *Live) Finish(t *testing.T) Outcome {
+	t.Helper()
+	select {
+	case <-l.Ended:
+	case <-time.After(l.F.Timeout):
+		t.Fatalf("the run hangs\n%s%s", l.Stdout, l.Stderr)
+	}
+	left := ProcessesIn(l.F.Dir)
+	o := l.Outcome(t)
+	if len(left) > 0 {
+		t.Errorf("the runner has ended, and left %v\n%s", left, o)
+	}
+	return o
+}
+
+// Outcome returns what is known about the run so far.
+func (l *Live) Outcome(t *testing.T) Outcome {
+	t.Helper()
+	o := Outcome{Code: -1, Stdout: l.Stdout.String(), Stderr: l.Stderr.String(), Took: time.Since(l.Began)}
+	select {
+	case <-l.Ended:
+		o.Code = l.Cmd.ProcessState.ExitCode()
+	default:
+	}
+	o.Read(t, l.F.resultFile())
+	return o
+}
+
+// Partial returns the result that the run has written so far, nil if there is none.
+func (l *Live) Partial() *result.Result {
+	data, err := os.ReadFile(l.F.resultFile())
+	if err != nil {
+		return nil
+	}
+	r, err := result.Decode(data)
+	if err != nil {
+		return nil
+	}
+	return r
+}
+
+// InsideBudget fails the test if more than this has passed since the first signal.
+func (l *Live) InsideBudget(t *testing.T, budget time.Duration) {
+	t.Helper()
+	if took := time.Since(l.signalled); took > budget {
+		t.Errorf("the run ended %s after the signal, its budget is %s\n%s", took.Round(time.Millisecond), budget, l.Outcome(t))
+	}
+}
+
+// Child waits for the runner's only child that runs this step.
+func (l *Live) Child(t *testing.T, step string) Process {
+	t.Helper()
+	var found []Process
+	l.Await(t, "a child does "+step, func() bool {
+		found = slices.DeleteFunc(ChildrenOf(l.Cmd.Process.Pid), func(p Process) bool { return !strings.Contains(p.command, " "+step+" ") })
+		return len(found) == 1
+	})
+	return found[0]
+}
+
+// StopBudget is the --stop-timeout of the runs that hang. A quarter of it is left after the last signal.
+const StopBudget = 8 * time.Second
+
+// Terminated runs an operation that gets two SIGTERMs in quick succession after this many seconds.
+func (f *Fixture) Terminated(t *testing.T, seconds, op string, flags ...string) Outcome {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), f.Timeout)
+	defer cancel()
+	run := f.Command(ctx, op, flags...)
+	cmd := exec.CommandContext(ctx, "timeout", append([]string{"--preserve-status", "--signal=TERM", seconds}, run.Args...)...)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = run.Dir, run.Env, run.WaitDelay
+	return f.Finish(t, ctx, cmd)
+}

@@ -1,0 +1,63 @@
+package harness
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// Process is a process found in /proc.
+type Process struct {
+	PID     int
+	command string
+}
+
+func (p Process) String() string { return strconv.Itoa(p.PID) + " " + p.command }
+
+// ProcessesIn returns the processes whose working directory is in this folder. That is everything
+// that a run starts: runtimes, their providers, and what provisioners have left.
+func ProcessesIn(dir string) []Process {
+	return processes(func(proc string) bool {
+		cwd, err := os.Readlink(filepath.Join(proc, "cwd"))
+		return err == nil && (cwd == dir || strings.HasPrefix(cwd, dir+"/"))
+	})
+}
+
+// ChildrenOf returns the children of a process.
+func ChildrenOf(pid int) []Process {
+	return processes(func(proc string) bool {
+		stat, err := os.ReadFile(filepath.Join(proc, "stat"))
+		if err != nil {
+			return false
+		}
+		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+		return len(fields) > 1 && fields[1] == strconv.Itoa(pid)
+	})
+}
+
+func processes(wanted func(proc string) bool) []Process {
+	entries, _ := filepath.Glob("/proc/[0-9]*")
+	var found []Process
+	for _, proc := range entries {
+		if !wanted(proc) {
+			continue
+		}
+		pid, _ := strconv.Atoi(filepath.Base(proc))
+		command, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
+		found = append(found, Process{pid, strings.TrimSpace(strings.ReplaceAll(string(command), "\x00", " "))})
+	}
+	return found
+}
+
+// Kill sends SIGKILL to one process.
+func (p Process) Kill(t *testing.T) {
+	t.Helper()
+	if err := syscall.Kill(p.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
+		t.Fatal(err)
+	}
+}

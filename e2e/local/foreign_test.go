@@ -1,0 +1,46 @@
+package local
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// TestLocalModuleWithState has a module that was applied by hand, and has its state next to it. No
+// run may begin with an empty state instead. The command that the error names must bring the state
+// in, so that the next plan has no changes.
+func TestLocalModuleWithState(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewLocal)
+		f.Must(t, 0, "apply")
+		state := filepath.Join(f.Config, "terraform.tfstate")
+		if err := os.Rename(filepath.Join(f.Dir, ".captf", "state", "config", "state.tfstate"), state); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.RemoveAll(filepath.Join(f.Dir, ".captf")); err != nil {
+			t.Fatal(err)
+		}
+		for _, op := range []string{"apply", "destroy", "drift"} {
+			o := f.Must(t, result.ExitUsage, op)
+			harness.CheckText(t, harness.LastLine(o.Stderr), []string{state, "create everything again", "statesrv push --data .captf/state config " + state})
+			if steps := o.Steps(); steps != "" {
+				t.Errorf("%s ran %q", op, steps)
+			}
+		}
+		push := exec.Command(tools.Build(t, "./cmd/statesrv"), "push", "--data", ".captf/state", "config", state)
+		push.Dir = f.Dir
+		if text, err := push.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, text)
+		}
+		if o := f.Must(t, 0, "plan"); !strings.Contains(o.Stdout, "no changes") {
+			t.Errorf("the plan after the push\n%s", o)
+		}
+	})
+}

@@ -1,0 +1,74 @@
+package lock
+
+import (
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// TestForceUnlock hands down a lock that is gone, still held, or taken by somebody else since.
+// cases.md 3, 47.
+func TestForceUnlock(t *testing.T) {
+	harness.Everywhere(t, testForceUnlock)
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		t.Run("statesrv", func(t *testing.T) { testForceUnlock(t, harness.New(t, runtime, harness.NewStatesrv)) })
+	})
+}
+
+func testForceUnlock(t *testing.T, f *harness.Fixture) {
+	f.Must(t, 0, "apply")
+	calls := f.Record(t)
+
+	t.Run("already unlocked", func(t *testing.T) {
+		o := f.Must(t, 0, "plan", "--force-unlock", harness.StaleID, "--lock-timeout", "0", "--plan-key-file", f.PlanKey(t))
+		want := result.OutcomeAlreadyUnlocked
+		if f.OnServer() {
+			want = result.OutcomeReleased // both runtimes say so, and the runner knows no more
+		}
+		harness.WantUnlock(t, o, want)
+	})
+	t.Run("released", func(t *testing.T) {
+		calls.Calls(t)
+		f.Backend.Hold(t, harness.StaleID, "runner@gone")
+		if !f.CanForceUnlock() {
+			o := f.Must(t, result.ExitRetry, "refresh", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
+			// This is the lock that was handed down, so it must not be reported as somebody else's.
+			harness.WantUnlock(t, o, result.OutcomeUnsupported)
+			harness.WantLocked(t, o, f, harness.StaleID)
+			f.Backend.Release(t, harness.StaleID)
+			return
+		}
+		o := f.Must(t, 0, "refresh", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
+		harness.WantUnlock(t, o, result.OutcomeReleased)
+		harness.WantFree(t, f, o)
+		if got, want := harness.Steps(calls.Calls(t)), f.UnlockSteps("init", "force-unlock", "apply"); got != want {
+			t.Errorf("commands %q, want %q: nothing may come between init and force-unlock", got, want)
+		}
+	})
+	t.Run("held by another", func(t *testing.T) {
+		calls.Calls(t)
+		f.Backend.Hold(t, harness.OtherID, harness.Other)
+		o := f.Must(t, result.ExitRetry, "apply", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
+		harness.WantUnlock(t, o, result.OutcomeHeldByOther)
+		harness.WantLocked(t, o, f, harness.OtherID)
+		if id := f.Backend.Holder(t); id != harness.OtherID {
+			t.Errorf("the lock of another holder, %s, is now %q", harness.OtherID, id)
+		}
+		if got := harness.Steps(calls.Calls(t)); !f.OnServer() && got != "init" && got != "init apply" {
+			t.Errorf("commands %q: the lock can be seen to be another's, so nothing needs to try", got)
+		}
+	})
+	t.Run("held by another for a while", func(t *testing.T) {
+		o := mustWait(t, f, harness.OtherID, "destroy", "--force-unlock", harness.StaleID, "--lock-timeout", "60")
+		harness.WantUnlock(t, o, result.OutcomeHeldByOther)
+		// If the lock cannot be looked at, a refused unlock does not tell who holds it.
+		if l := o.Result.Lock; l.WaitedSeconds == 0 || l.ID != harness.OtherID && !f.OnServer() {
+			t.Errorf("lock = %+v, want a wait for %s", l, harness.OtherID)
+		}
+		if id := f.Backend.Holder(t); id != "" {
+			t.Errorf("lock %s is still held", id)
+		}
+	})
+}

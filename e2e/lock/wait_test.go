@@ -1,0 +1,171 @@
+package lock
+
+import (
+	"context"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// TestLockWait has somebody else hold the lock for a while, or for longer than the run waits.
+// cases.md 10, 20, 55.
+func TestLockWait(t *testing.T) {
+	t.Parallel()
+	harness.Everywhere(t, func(t *testing.T, f *harness.Fixture) {
+		t.Parallel()
+		f.Must(t, 0, "apply")
+		f.Backend.Hold(t, harness.OtherID, harness.Other)
+		before := f.Backend.State(t)
+
+		t.Run("does not wait", func(t *testing.T) {
+			o := f.Must(t, result.ExitRetry, "apply", "--lock-timeout", "0")
+			harness.WantLocked(t, o, f, harness.OtherID)
+			wantWaited(t, o, 0, 2*time.Second)
+		})
+		t.Run("waits for all of the budget", func(t *testing.T) {
+			// Two steps want the lock, and must share the timeout.
+			o := f.Must(t, result.ExitRetry, "drift", "--lock-timeout", "5s")
+			harness.WantLocked(t, o, f, harness.OtherID)
+			wantWaited(t, o, 4*time.Second, 5*time.Second+pollingStep)
+		})
+		t.Run("is stopped", func(t *testing.T) {
+			o := f.Terminated(t, "3", "destroy", "--lock-timeout", "5m")
+			if e := o.Result.Error; o.Code != result.ExitRetry || e == nil || e.Kind != result.KindInterrupted || e.Step != "destroy" {
+				t.Errorf("exit %d, error = %+v, want an interrupted wait\n%s", o.Code, e, o)
+			}
+		})
+		if string(f.Backend.State(t)) != string(before) || f.Backend.Holder(t) != harness.OtherID {
+			t.Error("the state or the lock of the other run was changed")
+		}
+		t.Run("gets the lock when it is free", func(t *testing.T) {
+			o := mustWait(t, f, harness.OtherID, "refresh", "--lock-timeout", "5m", "--deadline", "10m")
+			harness.WantFree(t, f, o)
+			wantWaited(t, o, time.Second, o.Took)
+		})
+	})
+}
+
+// mustWait runs an operation that must succeed, and releases the lock once the run has waited for
+// it for two seconds, because -lock-timeout has only whole seconds.
+func mustWait(t *testing.T, f *harness.Fixture, id, op string, flags ...string) harness.Outcome {
+	t.Helper()
+	l := f.Start(t, op, flags...)
+	l.Await(t, "it waits for the lock", func() bool {
+		return strings.Contains(l.Stderr.String(), "waiting for the lock") || strings.Contains(l.Stdout.String(), "Acquiring state lock")
+	})
+	time.Sleep(2 * time.Second)
+	f.Backend.Release(t, id)
+	o := l.Finish(t)
+	if o.Code != 0 {
+		t.Fatalf("%s: exit %d, want 0\n%s", op, o.Code, o)
+	}
+	return o
+}
+
+// pollingStep is how late a runtime may notice that a lock is free.
+const pollingStep = 16 * time.Second
+
+// wantWaited checks the sum of the waits.
+func wantWaited(t *testing.T, o harness.Outcome, least, most time.Duration) {
+	t.Helper()
+	if got := time.Duration(o.Result.Lock.WaitedSeconds); got < least || got > most {
+		t.Errorf("waited %s, want %s to %s\n%s", got, least, most, o)
+	}
+}
+
+// TestSignalsToTheEnd keeps sending SIGTERM until the runner is gone: none of the signals may end
+// it with a meaningless exit code. cases.md 25.
+func TestSignalsToTheEnd(t *testing.T) {
+	f := harness.New(t, tools.Runtimes(t)[0], harness.Backends["local"])
+	f.Must(t, 0, "apply")
+	f.Backend.Hold(t, harness.OtherID, harness.Other)
+	for range 5 {
+		ctx, cancel := context.WithTimeout(t.Context(), f.Timeout)
+		run := f.Command(ctx, "refresh", "--lock-timeout", "5m")
+		volley := exec.CommandContext(ctx, "sh", append([]string{"-c", `"$@" & pid=$!
+sleep 1
+while kill -TERM $pid 2>&1; do :; done
+wait $pid`, "sh"}, run.Args...)...)
+		volley.Dir, volley.Env, volley.WaitDelay = run.Dir, run.Env, run.WaitDelay
+		if o := f.Finish(t, ctx, volley); o.Code != result.ExitRetry {
+			t.Errorf("exit %d, want %d", o.Code, result.ExitRetry)
+		}
+		cancel()
+	}
+}
+
+// TestInitWaits has a lock without a state, which is released in time. Neither runtime waits for it
+// in init, whatever its -lock-timeout says, so the runner must. cases.md 58.
+func TestInitWaits(t *testing.T) {
+	t.Parallel()
+	harness.OnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+		t.Parallel()
+		calls := f.Record(t)
+		k.Hold(t, harness.OtherID, harness.Other)
+		o := mustWait(t, f, harness.OtherID, "apply", "--lock-timeout", "60")
+		harness.WantFree(t, f, o)
+		wantWaited(t, o, time.Second, o.Took)
+		if got := harness.Find(t, calls.Calls(t), "init").Value("-lock-timeout"); got != "60s" {
+			t.Errorf("-lock-timeout of init is %s, want 60s", got)
+		}
+		if s := o.Result.Steps[0]; s.Name != "init" || s.Attempts < 2 {
+			t.Errorf("first step = %+v, want several attempts of init", s)
+		}
+	})
+}
+
+// TestLockWithoutInfo has a Lease with a holder but without lock info. A runtime then gives up at
+// once, so the runner must wait instead, with and without access to the Lease.
+func TestLockWithoutInfo(t *testing.T) {
+	t.Parallel()
+	harness.OnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+		t.Parallel()
+		f.Must(t, 0, "apply")
+		k.Hold(t, harness.OtherID, harness.Other)
+		editLease(t, k, func(lease *coordinationv1.Lease) { delete(lease.Annotations, lock.InfoAnnotation) })
+		o := f.Must(t, result.ExitRetry, "apply", "--lock-timeout", "3")
+		wantLockedBy(t, o, harness.OtherID)
+		settingsInRoot(t, f, k)
+		o = f.Must(t, result.ExitRetry, "apply", "--lock-timeout", "3")
+		wantLockedBy(t, o, "")
+		if s := o.Result.Steps[len(o.Result.Steps)-1]; s.Attempts < 2 {
+			t.Errorf("last step = %+v, want several attempts", s)
+		}
+	})
+}
+
+// wantLockedBy checks a run that waited for 3 s, and could find out no more than an ID.
+func wantLockedBy(t *testing.T, o harness.Outcome, id string) {
+	t.Helper()
+	if e := o.Result.Error; e.Reason != result.ReasonLocked {
+		t.Errorf("error = %+v, want locked\n%s", e, o)
+	}
+	if l := o.Result.Lock; l.ID != id || l.Who != "" {
+		t.Errorf("lock = %+v, want the ID %q and nothing else\n%s", l, id, o)
+	}
+	wantWaited(t, o, 2*time.Second, 3*time.Second+pollingStep)
+}
+
+// TestLockInfoIsPrintable has a holder whose name contains escape sequences. They must not get into
+// the log, where they would colour the terminal of whoever reads it. cases.md 64.
+func TestLockInfoIsPrintable(t *testing.T) {
+	harness.Everywhere(t, func(t *testing.T, f *harness.Fixture) {
+		f.Must(t, 0, "apply")
+		f.Backend.Hold(t, harness.OtherID, "runner@\x1b[31mred\x1b[0m")
+		o := f.Must(t, result.ExitRetry, "apply", "--lock-timeout", "0")
+		if o.Result.Error.Reason != result.ReasonLocked || o.Result.Lock.ID != harness.OtherID {
+			t.Errorf("want locked\n%s", o)
+		}
+		if strings.ContainsRune(o.Stdout+o.Stderr+o.Raw+o.Result.Lock.Who+o.Result.Error.Tail, '\x1b') {
+			t.Errorf("an escape character is printed: %q", o.String())
+		}
+	})
+}

@@ -1,0 +1,157 @@
+package rescue
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// TestRescueToDirectory has a state server that no longer accepts the state: it must be put into
+// --rescue-dir, from where it can be restored.
+func TestRescueToDirectory(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, h := harness.Faulty(t, runtime)
+		rescue := t.TempDir()
+		h.Harms(harness.When(harness.WritesState, harness.Denied))
+		o := f.Must(t, result.ExitPerson, "apply", "--rescue-dir", rescue)
+		harness.WantSaved(t, o, result.SavedRescueDir)
+		state := onlyFile(t, rescue)
+		wantRescued(t, f, o, state)
+		if where := o.Result.State.Where; filepath.Dir(where) != rescue || !harness.Exists(where) {
+			t.Errorf("where = %q, want the file", where)
+		}
+		harness.WantFree(t, f, o)
+		harness.WantInFlight(t, o)
+
+		h.Harms(nil)
+		f.Chunks(t, harness.Zipped(t, state))
+		f.Must(t, 0, "restore", "--restore-chunks", "1", "--restore-resources", "2", "--workdir", f.Dir+"/work2")
+		f.WantState(t, harness.Both...)
+	})
+}
+
+// TestRescueFindsNoPlace has nowhere to put the state: the result must say so, and name what may
+// exist without it. The working directory keeps the only copy, and the next run there must save it
+// before it does anything else.
+func TestRescueFindsNoPlace(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, h := harness.Faulty(t, runtime)
+		h.Harms(harness.When(harness.WritesState, harness.TooLarge))
+		o := f.Must(t, result.ExitPerson, "apply")
+		harness.WantSaved(t, o, result.SavedLost)
+		kept, err := os.ReadFile(o.Result.State.Where)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantRescued(t, f, o, kept)
+		harness.WantInFlight(t, o, "probe_file.first", "probe_file.second[0]")
+		harness.WantFree(t, f, o)
+
+		h.Harms(nil)
+		o = f.WantNothingToDo(t)
+		if got := o.Steps(); got != "init state-push apply" {
+			t.Errorf("steps %q, want the kept state to be pushed first", got)
+		}
+		if left := keptStates(t, f); len(left) > 0 {
+			t.Errorf("%v are still there", left)
+		}
+	})
+}
+
+// TestKeptStateIsRefused has another run save its own state before the next run in this working
+// directory. The kept state must not be pushed over it, and must not be deleted.
+func TestKeptStateIsRefused(t *testing.T) {
+	t.Parallel()
+	f, h := harness.Faulty(t, tools.Runtimes(t)[0])
+	h.Harms(harness.When(harness.WritesState, harness.Denied))
+	f.Must(t, result.ExitPerson, "apply")
+	h.Harms(nil)
+	f.Variables(t, map[string]string{"content": `"two"`})
+	f.Must(t, 0, "apply", "--workdir", f.Dir+"/work2")
+	before := f.Backend.State(t)
+	f.WantNothingToDo(t)
+	if string(f.Backend.State(t)) != string(before) {
+		t.Error("the state of the other run was overwritten")
+	}
+	if left := keptStates(t, f); len(left) == 0 {
+		t.Error("the kept state is gone")
+	}
+}
+
+// keptStates returns the paths of the states in the working directory.
+func keptStates(t *testing.T, f *harness.Fixture) []string {
+	t.Helper()
+	kept, err := filepath.Glob(filepath.Join(f.Dir, "work", "*.tfstate"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return kept
+}
+
+// TestRescuePrintedState has no room on the disk for errored.tfstate, so the runtime prints the
+// whole state, including every secret. The runner must catch and save it, and no line of it may be
+// in the log.
+func TestRescuePrintedState(t *testing.T) {
+	for name, saved := range map[string]result.Saved{"pushed": result.SavedPushed, "to the directory": result.SavedRescueDir} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+				f, h := harness.Faulty(t, runtime)
+				d, rescue, filled := harness.SmallDisk(t, filepath.Join(f.Dir, "disk")), t.TempDir(), false
+				h.Harms(func(r *http.Request) harness.Fate {
+					if !harness.WritesState(r) || filled && saved == result.SavedPushed {
+						return harness.Passes
+					}
+					if !filled {
+						d.Fill(t)
+					}
+					filled = true
+					return harness.Denied
+				})
+				code := result.ExitRetry
+				if saved == result.SavedRescueDir {
+					code = result.ExitPerson
+				}
+				o := f.Must(t, code, "apply", "--workdir", filepath.Join(d.Dir, "work"), "--rescue-dir", rescue)
+				harness.WantSaved(t, o, saved)
+				if saved == result.SavedPushed {
+					wantRescued(t, f, o, f.Backend.State(t))
+				} else {
+					wantRescued(t, f, o, onlyFile(t, rescue))
+				}
+			})
+		})
+	}
+}
+
+// TestRescueFirstState has the very first apply on a full disk, with a server that fails every
+// request. The printed state was never saved and has no lineage: it must get one, and be pushed
+// once the server works again.
+func TestRescueFirstState(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, h := harness.Faulty(t, runtime)
+		d := harness.SmallDisk(t, filepath.Join(f.Dir, "disk"))
+		f.SlowSecond(t, "2s")
+		l := f.Start(t, "apply", "--workdir", filepath.Join(d.Dir, "work"))
+		l.Says(t, harness.CreatingSecond)
+		d.Fill(t)
+		h.Harms(harness.When(harness.Everything, harness.Fails))
+		l.Says(t, "rescuing it")
+		h.Harms(nil)
+		o := l.Finish(t)
+		harness.WantSaved(t, o, result.SavedPushed)
+		f.WantState(t, harness.Both...)
+		harness.WantInFlight(t, o)
+		if o.Result.State.Lineage == "" {
+			t.Errorf("state = %+v, want a lineage", o.Result.State)
+		}
+	})
+}

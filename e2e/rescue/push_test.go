@@ -1,0 +1,142 @@
+package rescue
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// erroredPath returns the path where a runtime leaves a state that it could not save.
+func erroredPath(f *harness.Fixture) string {
+	return filepath.Join(f.Dir, "work", "root", "errored.tfstate")
+}
+
+// TestRescueByPush has a state server that fails when the runtime saves the state, and then works
+// again. The runner must save the state, and take the lock for that: the server accepts no write
+// without one. cases.md 28.
+func TestRescueByPush(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, h := harness.Faulty(t, runtime)
+		h.Harms(harness.When(func(r *http.Request) bool { return harness.WritesState(r) && !harness.Exists(erroredPath(f)) }, harness.Fails))
+		o := f.Must(t, result.ExitRetry, "apply", harness.NoRetry...)
+		harness.WantSaved(t, o, result.SavedPushed)
+		if got := o.Steps(); got != "init apply state-push" {
+			t.Errorf("steps %q", got)
+		}
+		wantRescued(t, f, o, f.Backend.State(t))
+		harness.WantGone(t, erroredPath(f))
+		harness.WantFree(t, f, o)
+		harness.WantInFlight(t, o)
+		f.WantNothingToDo(t)
+	})
+}
+
+// TestRescueOfSavedState has a state server that saves each state but never confirms it. OpenTofu
+// then pushes the state with a newer serial, and its own next attempt is refused: the run must find
+// out that the state is saved.
+func TestRescueOfSavedState(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, h := harness.Faulty(t, runtime)
+		h.Harms(harness.When(harness.WritesState, harness.Unheard))
+		o := f.Must(t, result.ExitRetry, "apply", harness.NoRetry...)
+		harness.WantSaved(t, o, result.SavedPushed)
+		h.Harms(nil)
+		harness.WantFree(t, f, o)
+		harness.WantInFlight(t, o)
+		f.WantNothingToDo(t)
+	})
+}
+
+// wantRescued compares a rescued state with what the result says about it. It must contain both files.
+func wantRescued(t *testing.T, f *harness.Fixture, o harness.Outcome, state []byte) {
+	t.Helper()
+	s, got := o.Result.State, harness.ParseState(t, state)
+	if s.Serial == nil || got.Serial != *s.Serial && s.Saved != result.SavedPushed || s.Lineage == "" {
+		t.Errorf("state in the result = %+v, the rescued one has serial %d", s, got.Serial)
+	}
+	if addresses := got.Addresses(); len(addresses) != 2 {
+		t.Errorf("the rescued state has %v, want both files", addresses)
+	}
+}
+
+// TestRescueOverNewer has somebody else save a newer state while the run cannot save its own: the
+// newer one must never be overwritten.
+func TestRescueOverNewer(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f, h := harness.Faulty(t, runtime)
+		rescue := t.TempDir()
+		f.Must(t, 0, "apply")
+		f.Variables(t, map[string]string{"content": `"two"`})
+		var newer []byte
+		h.Harms(func(r *http.Request) harness.Fate {
+			if !harness.WritesState(r) || newer != nil {
+				return harness.Passes
+			}
+			newer = f.SaveNewer(t)
+			return harness.Fails
+		})
+		o := f.Must(t, result.ExitPerson, "apply", append(harness.NoRetry, "--rescue-dir", rescue)...)
+		harness.WantSaved(t, o, result.SavedRescueDir)
+		if string(f.Backend.State(t)) != string(newer) {
+			t.Error("the newer state was overwritten")
+		}
+		wantRescued(t, f, o, onlyFile(t, rescue))
+		if got := o.Steps(); got != "init apply state-push state-pull" {
+			t.Errorf("steps %q, want one push, and a look at what is stored", got)
+		}
+		if s := o.Result.Steps[2]; s.Attempts > 1 {
+			t.Errorf("step = %+v, want one try", s)
+		}
+		harness.WantFree(t, f, o)
+	})
+}
+
+// onlyFile reads the only file in a folder. Nobody else may be able to read it.
+func onlyFile(t *testing.T, dir string) []byte {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(entries) != 1 {
+		t.Fatalf("%s has the files %v, want one", dir, entries)
+	}
+	info, err := entries[0].Info()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode() != 0o600 {
+		t.Errorf("%s has mode %s, want 0600", info.Name(), info.Mode())
+	}
+	data, err := os.ReadFile(filepath.Join(dir, info.Name()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+// TestStateInConfig has an errored.tfstate in the root, which somebody could not save in a manual
+// run. A run that fails must not mistake it for its own, and push it over the stored state.
+func TestStateInConfig(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewStatesrv)
+		f.Must(t, result.ExitDone, "apply")
+		f.Write(t, "errored.tfstate", `{"version":4,"terraform_version":"1.5.7","serial":99,"lineage":"`+
+			harness.ParseState(t, f.Backend.State(t)).Lineage+`","outputs":{},"resources":[]}`)
+		f.Write(t, "third.tf", "resource \"probe_file\" \"third\" {\n  path = \"/nowhere/file\"\n  content = \"x\"\n}\n")
+		o := f.Must(t, result.ExitFailed, "apply")
+		if o.Result.State != nil {
+			t.Errorf("state = %+v, want that nothing had to be done about it\n%s", o.Result.State, o)
+		}
+		f.WantState(t, "probe_file.first", "probe_file.second")
+	})
+}
