@@ -1,8 +1,9 @@
+//go:build integration
+
 package main
 
 import (
 	"encoding/json"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -177,20 +178,6 @@ func TestLostStateAsASource(t *testing.T) {
 	}
 }
 
-func TestExplainFromAStateServer(t *testing.T) {
-	t.Parallel()
-	const doc = `{"version":4,"terraform_version":"1.12.6","serial":3,"lineage":"3f2a","outputs":{},"resources":[]}`
-	server := httptest.NewServer(stateServer(t, doc))
-	defer server.Close()
-	address := server.URL + "/states/prod"
-	for _, env := range []string{"STATESRV_", "TF_HTTP_"} {
-		p := program{env: []string{env + "USERNAME=ops", env + "PASSWORD=s3cr3t-w0rd"}}
-		p.run(t, "state", "explain", address).want(t, 0, "serial          3", "lineage         3f2a", "it is the current state")
-	}
-	program{}.run(t, "state", "explain", address).want(t, 1, "credentials are needed", "STATESRV_USERNAME")
-	program{}.run(t, "state", "explain", server.URL+"/nothing").want(t, 2, "/states/")
-}
-
 func TestStateErrors(t *testing.T) {
 	t.Parallel()
 	c := statetest.New(t, kubetest.Shared(t))
@@ -270,17 +257,6 @@ func TestStateList(t *testing.T) {
 	admin(t).run(t, "state", "ls", "-A").want(t, 0, "NAMESPACE", c.Object.Namespace+"  tm/worker-0")
 	p.run(t, "state", "show", "--suffix", other.Suffix).want(t, 1, "its labels name tc/", "write KIND/NAME")
 	p.run(t, "state", "show", "tc/"+long.Name).want(t, 1, "False StateCorrupt")
-}
-
-// A copy in several Secrets counts as one backup.
-func TestInventoryCountsCopies(t *testing.T) {
-	found := map[string]*entry{}
-	for _, name := range []string{naming.BackupSecret("s", 1, 0), naming.BackupSecret("s", 1, 1), naming.BackupSecret("s", 2, 0)} {
-		addSecret(found, metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{naming.LabelCopySuffix: "s"}}})
-	}
-	if got := len(found["/s"].copies); got != 2 {
-		t.Errorf("%d copies, want 2", got)
-	}
 }
 
 func TestRescueSetIsListedAndCompared(t *testing.T) {

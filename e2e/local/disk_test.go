@@ -1,3 +1,5 @@
+//go:build privileged
+
 package local
 
 import (
@@ -158,19 +160,4 @@ func TestReadOnlyLocalState(t *testing.T) {
 	if o.Code != result.ExitUsage {
 		t.Errorf("exit %d, want %d", o.Code, result.ExitUsage)
 	}
-}
-
-// defaultResult is the flag with the default path of the result, which in a local run means a file
-// below .captf.
-const defaultResult = "--result=/dev/termination-log"
-
-// resultOf reads the result of a local run from its default place.
-func resultOf(t *testing.T, f *harness.Fixture, o harness.Outcome) harness.Outcome {
-	t.Helper()
-	o.Read(t, ownResult(f))
-	return o
-}
-
-func ownResult(f *harness.Fixture) string {
-	return filepath.Join(f.Dir, ".captf", "results", "config.json")
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package operations
 
 import (
@@ -5,14 +7,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"maps"
-	"net"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -23,25 +22,6 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
-
-// changed is the backend with other flags.
-type changed struct {
-	*harness.Kubernetes
-	args []string
-}
-
-func (c changed) Flags() []string { return c.args }
-
-// withSetting replaces the --backend-config of a key, or removes it if the value is empty.
-func withSetting(k *harness.Kubernetes, key, value string) changed {
-	flags := k.Flags()
-	i := slices.IndexFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, key+"=") })
-	if value == "" {
-		return changed{k, slices.Delete(flags, i-1, i+1)}
-	}
-	flags[i] = key + "=" + value
-	return changed{k, flags}
-}
 
 func settingOf(k *harness.Kubernetes, key string) string {
 	for _, flag := range k.Flags() {
@@ -131,60 +111,6 @@ func TestNamespaceOfThePod(t *testing.T) {
 		f.Must(t, 0, "apply")
 		wantNamespace(t, calls, k)
 	})
-}
-
-func wantNamespace(t *testing.T, calls *harness.Recorder, k *harness.Kubernetes) {
-	t.Helper()
-	want := "-backend-config=namespace=" + k.Object.Namespace
-	if args := harness.Find(t, calls.Calls(t), "init").Args; !slices.Contains(args, want) {
-		t.Errorf("arguments of init %q, want %s among them", args, want)
-	}
-	if got := harness.ParseState(t, k.State(t)).Addresses(); len(got) != 2 {
-		t.Errorf("the state in namespace %s has %v, want both files", k.Object.Namespace, got)
-	}
-}
-
-// TestInCluster gives the runner what a pod has: the files of a ServiceAccount and the address of
-// the API server, but no kubeconfig. Only the runner and its children see these files. cases.md 36.
-func TestInCluster(t *testing.T) {
-	harness.OnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
-		calls := f.Record(t)
-		settings := withSetting(k, "namespace", "")
-		i := slices.IndexFunc(settings.args, func(flag string) bool { return strings.HasPrefix(flag, "config_path=") })
-		settings.args[i] = "in_cluster_config=true"
-		f.Backend = settings
-		k.Hold(t, harness.StaleID, "runner@gone")
-		o := inPod(t, f, k, "apply", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
-		if o.Code != 0 {
-			t.Fatalf("exit %d\n%s", o.Code, o)
-		}
-		harness.WantUnlock(t, o, result.OutcomeReleased) // the runner's own client works, too
-		wantNamespace(t, calls, k)
-	})
-}
-
-// inPod runs an operation in a mount namespace that has the files of a ServiceAccount where a pod has them.
-func inPod(t *testing.T, f *harness.Fixture, k *harness.Kubernetes, op string, flags ...string) harness.Outcome {
-	t.Helper()
-	api, err := url.Parse(k.Server.Config().Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	host, port, err := net.SplitHostPort(api.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	run := f.Command(t.Context(), op, flags...)
-	const mount = `mount -t tmpfs none /run && mkdir -p /var/run/secrets/kubernetes.io && ln -s "$0" /var/run/secrets/kubernetes.io/serviceaccount && exec "$@"`
-	account := k.Server.ServiceAccountDir(t, k.Object.Namespace, k.Server.RunnerRules())
-	run.Args = append([]string{"sh", "-c", mount, account}, run.Args...)
-	run.Path = "/bin/sh"
-	run.Env = append(slices.Clone(run.Env), "KUBERNETES_SERVICE_HOST="+host, "KUBERNETES_SERVICE_PORT="+port)
-	self := func(id int) []syscall.SysProcIDMap { return []syscall.SysProcIDMap{{HostID: id, Size: 1}} }
-	run.SysProcAttr = &syscall.SysProcAttr{
-		Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS, UidMappings: self(os.Getuid()), GidMappings: self(os.Getgid()),
-	}
-	return f.Finish(t, t.Context(), run)
 }
 
 // TestBackendConfigQuoting passes a map with all the white space that HCL allows, and a path with

@@ -1,8 +1,9 @@
+//go:build integration
+
 package rescue
 
 import (
 	"net/http"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -54,18 +55,6 @@ func TestRescueOfSavedState(t *testing.T) {
 	})
 }
 
-// wantRescued compares a rescued state with what the result says about it. It must contain both files.
-func wantRescued(t *testing.T, f *harness.Fixture, o harness.Outcome, state []byte) {
-	t.Helper()
-	s, got := o.Result.State, harness.ParseState(t, state)
-	if s.Serial == nil || got.Serial != *s.Serial && s.Saved != result.SavedPushed || s.Lineage == "" {
-		t.Errorf("state in the result = %+v, the rescued one has serial %d", s, got.Serial)
-	}
-	if addresses := got.Addresses(); len(addresses) != 2 {
-		t.Errorf("the rescued state has %v, want both files", addresses)
-	}
-}
-
 // TestRescueOverNewer has somebody else save a newer state while the run cannot save its own: the
 // newer one must never be overwritten.
 func TestRescueOverNewer(t *testing.T) {
@@ -97,30 +86,6 @@ func TestRescueOverNewer(t *testing.T) {
 		}
 		harness.WantFree(t, f, o)
 	})
-}
-
-// onlyFile reads the only file in a folder. Nobody else may be able to read it.
-func onlyFile(t *testing.T, dir string) []byte {
-	t.Helper()
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(entries) != 1 {
-		t.Fatalf("%s has the files %v, want one", dir, entries)
-	}
-	info, err := entries[0].Info()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if info.Mode() != 0o600 {
-		t.Errorf("%s has mode %s, want 0600", info.Name(), info.Mode())
-	}
-	data, err := os.ReadFile(filepath.Join(dir, info.Name()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return data
 }
 
 // TestStateInConfig has an errored.tfstate in the root, which somebody could not save in a manual

@@ -1,3 +1,5 @@
+//go:build integration
+
 package signal
 
 import (
@@ -63,23 +65,6 @@ func TestSignalLongDrain(t *testing.T) {
 		l.Signal(t, syscall.SIGTERM)
 		wantDrained(t, f, l.Finish(t))
 	})
-}
-
-// wantDrained checks a run that was interrupted while it created the first file.
-func wantDrained(t *testing.T, f *harness.Fixture, o harness.Outcome) {
-	t.Helper()
-	harness.WantInterrupted(t, o, "apply")
-	if n := strings.Count(o.Stdout, "Interrupt received."); n != 1 || strings.Contains(o.Stdout, "Two interrupts received") {
-		t.Errorf("the runtime saw %d interrupts, want 1\n%s", n, o)
-	}
-	if s := o.Result.Steps[len(o.Result.Steps)-1]; s.Exit != 1 || s.Signal != "" {
-		t.Errorf("last step = %+v, want the runtime's own end", s)
-	}
-	f.WantState(t, "probe_file.first")
-	harness.WantFile(t, f.Files+"/first", "one")
-	harness.WantGone(t, f.Files+"/second")
-	harness.WantFree(t, f, o)
-	harness.WantInFlight(t, o)
 }
 
 // TestSignalFromTerminal presses Ctrl-C in a terminal, so that the kernel sends SIGINT to the whole

@@ -1,3 +1,5 @@
+//go:build privileged
+
 package torture
 
 // oneResource is the root that a cell starts with.

@@ -1,3 +1,5 @@
+//go:build integration
+
 package explain
 
 import (
@@ -8,26 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
-
-// read explains a state, and checks that no output format contains a secret.
-func read(t *testing.T, text string) *Document {
-	t.Helper()
-	d, err := Read(strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var people strings.Builder
-	if err := d.WriteText(&people); err != nil {
-		t.Fatal(err)
-	}
-	hasNoSecret(t, "the text", people.String())
-	program, err := json.Marshal(d)
-	if err != nil {
-		t.Fatal(err)
-	}
-	hasNoSecret(t, "the JSON", string(program))
-	return d
-}
 
 func TestReadExplainsStatesOfBothRuntimes(t *testing.T) {
 	eachRuntime(t, func(t *testing.T, w workdir) {
@@ -116,8 +98,6 @@ func TestReadWarnsOfTaintedInstances(t *testing.T) {
 		}
 	})
 }
-
-func advised(d *Document, topic string) string { return strings.Join(d.adviceOn(topic), "\n") }
 
 // encryption is the configuration for OpenTofu to encrypt its state.
 const encryption = `

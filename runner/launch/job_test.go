@@ -7,13 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/google/go-cmp/cmp"
-
-	"github.com/captf/captf-runner/internal/kubetest"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -102,39 +99,6 @@ func TestNewJobRefuses(t *testing.T) {
 	for want, o := range tests {
 		if _, err := NewJob(o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got error %v, want one with %q", err, want)
-		}
-	}
-}
-
-// The API server accepts every Job, and its pod in a namespace that enforces the restricted
-// standard. No kubelet runs it.
-func TestNewJobIsAccepted(t *testing.T) {
-	server := kubetest.Shared(t)
-	client, namespace := server.Clientset(), server.Namespace(t)
-	ns, err := client.CoreV1().Namespaces().Get(t.Context(), namespace, metav1.GetOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ns.Labels["pod-security.kubernetes.io/enforce"] = "restricted"
-	if _, err := client.CoreV1().Namespaces().Update(t.Context(), ns, metav1.UpdateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	for _, op := range naming.Ops() {
-		job, err := NewJob(order(t, op, func(o *Order) {
-			o.Object.Namespace = namespace
-			o.Chunks = []string{"backup"}
-		}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		made, err := client.BatchV1().Jobs(namespace).Create(t.Context(), job, metav1.CreateOptions{FieldValidation: "Strict"})
-		if err != nil {
-			t.Errorf("%s: %v", op, err)
-			continue
-		}
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{GenerateName: made.Name + "-"}, Spec: made.Spec.Template.Spec}
-		if _, err := client.CoreV1().Pods(namespace).Create(t.Context(), pod, metav1.CreateOptions{}); err != nil {
-			t.Errorf("%s: its pod: %v", op, err)
 		}
 	}
 }

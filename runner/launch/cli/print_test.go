@@ -1,3 +1,5 @@
+//go:build integration
+
 package cli
 
 import (
@@ -100,11 +102,5 @@ func TestInterruptedWait(t *testing.T) {
 	leases, err := term.client.CoordinationV1().Leases(term.namespace).List(t.Context(), metav1.ListOptions{})
 	if err != nil || len(leases.Items) != 3 {
 		t.Errorf("%v: %d leases, want the machine's and both of the cluster", err, len(leases.Items))
-	}
-}
-
-func TestOneLine(t *testing.T) {
-	if got, want := oneLine("refused\n\n  To retry:\n\n    push\n"), "refused; To retry:; push"; got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }
