@@ -152,12 +152,12 @@ func (tr *trial) fillDisk() {
 // stopAPI kills the API server, and cuts the connections to it.
 func (tr *trial) stopAPI() {
 	tr.proxy.down()
-	tr.store.(*kubeStore).server.StopAPI()
+	tr.store.(*kubeStore).Server.StopAPI()
 }
 
 // startAPI starts it again at once, which takes a few seconds.
 func (tr *trial) startAPI() {
-	if err := tr.store.(*kubeStore).server.StartAPI(); err != nil {
+	if err := tr.store.(*kubeStore).Server.StartAPI(); err != nil {
 		tr.t.Fatal(err)
 	}
 	tr.proxy.up(tr.t)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/tools"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/statesrv"
@@ -126,7 +127,7 @@ func (s *httpStore) held(t *testing.T) (l lock.Lock) {
 func (s *httpStore) hold(t *testing.T, id string) {
 	t.Helper()
 	var info statesrv.LockInfo
-	if err := json.Unmarshal([]byte(lockInfo(id)), &info); err != nil {
+	if err := json.Unmarshal([]byte(harness.LockBody(id, deadHolder)), &info); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.remote.Lock(t.Context(), info); err != nil {

@@ -138,7 +138,7 @@ func (tr *trial) named(e ending) map[string]bool {
 
 func (s *kubeStore) document(t *testing.T, name, key string) []byte {
 	t.Helper()
-	cm, err := s.server.Clientset().CoreV1().ConfigMaps(s.object.Namespace).Get(t.Context(), name, metav1.GetOptions{})
+	cm, err := s.Server.Clientset().CoreV1().ConfigMaps(s.Object.Namespace).Get(t.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func (s servers) open(t *testing.T, c cell) (store, *proxy) {
 	if c.backend == onHTTP {
 		return openHTTP(t, s.statesrv, name), newProxy(t, forward(t, s.statesrv), false)
 	}
-	return openKube(t, name)
+	return openKube(t)
 }
 
 // forward returns a handler that passes requests on to a server.
@@ -58,10 +58,8 @@ func forward(t *testing.T, server string) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }, Transport: transport}
 }
 
-// lockInfo returns the lock info of a run that has died.
-func lockInfo(id string) string {
-	return `{"ID":"` + id + `","Operation":"OperationTypeApply","Info":"","Who":"runner@gone","Version":"1.5.7","Created":"2026-01-02T03:04:05.678Z","Path":""}`
-}
+// deadHolder is the holder in the lock info of a run that has died.
+const deadHolder = "runner@gone"
 
 // method matches requests by their method alone.
 func method(want string) match {

@@ -60,9 +60,12 @@ func (k *Kubernetes) flagsFor(kubeconfig string) []string {
 	return flags
 }
 
-func (k *Kubernetes) State(t *testing.T) []byte {
-	secret, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Get(t.Context(), naming.StateSecret(k.Suffix, 0), metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+func (k *Kubernetes) State(t *testing.T) []byte { return k.StateIn(t, naming.StateSecret(k.Suffix, 0)) }
+
+// StateIn returns the state in one Secret, nil if there is none.
+func (k *Kubernetes) StateIn(t *testing.T, name string) []byte {
+	secret, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Get(t.Context(), name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) || err == nil && len(secret.Data["tfstate"]) == 0 {
 		return nil
 	}
 	if err != nil {
