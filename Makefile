@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test race torture lint bench demo tools image e2e clean $(BINARIES)
+.PHONY: help build test unit integration matrix privileged torture lint bench demo tools image e2e clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -26,11 +26,29 @@ build: $(BINARIES) ## build the commands into bin/
 $(BINARIES):
 	$(GOBUILD) -o $(BIN)/$@ ./cmd/$@
 
-tools: ## build the pinned test tools (about 20 minutes once, then cached)
-	scripts/tools/build.sh probe tofu terraform k8s versitygw image
+tools: ## get the pinned test tools, once: as released with micromamba, otherwise from source (about 20 minutes)
+	scripts/tools/install.sh tofu terraform k8s
+	scripts/tools/build.sh probe versitygw image
 
-test: lint tools ## lint, then run all tests with the race detector, on real runtimes, etcd, kube-apiserver and S3, and in a real cluster (as root)
-	scripts/test.sh
+test: lint unit integration ## lint, unit and integration: needs no root, and installs nothing system-wide
+
+unit: ## the tests that need Go alone
+	scripts/test.sh unit
+
+integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
+	scripts/test.sh integration
+
+matrix: ## the tests on every supported runtime version, with real providers (needs micromamba)
+	scripts/tools/conda.sh tofu terraform k8s providers
+	scripts/tools/build.sh probe
+	scripts/test.sh matrix
+
+privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root)
+	scripts/test.sh privileged
+
+e2e: tools ## the tests in a browser and in a temporary cluster (as root; installs Debian packages)
+	scripts/chromium.sh
+	go test -C e2e/webpage -trimpath -tags e2e -count=1 ./...
 	scripts/e2e.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)
@@ -48,9 +66,6 @@ demo: captf-runner statesrv ## apply, apply again, drift, destroy and the histor
 image: ## write the runner's image for amd64 and arm64 to dist/captf-runner.oci.tar
 	scripts/tools/build.sh image
 	scripts/images.sh runner dist/captf-runner.oci.tar
-
-e2e: tools ## run the tests that need real pods, in a temporary cluster (as root); CAPTF_TORTURE=1 runs all of them
-	scripts/e2e.sh
 
 clean: ## remove what was built here (not the cached tools)
 	rm -rf bin dist .tools

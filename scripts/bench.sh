@@ -4,7 +4,7 @@
 # sets the number of pairs of each kind.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-for name in $(compgen -e | grep -E '^(TF_|KUBE|CAPTF_)' | grep -v '^CAPTF_TOOLS_CACHE$'); do unset "$name"; done
+. scripts/env.sh
 
 # table prints the metrics of a benchmark: a row for each name without the prefix, with these units in order.
 table() {
@@ -28,7 +28,7 @@ table() {
 out=$(mktemp)
 trap 'rm -f "$out"' EXIT
 echo "$(nproc) cores, load $(cut -d' ' -f1 /proc/loadavg) before"
-go test -run '^$' -bench 'Apply|Start|Footprint' -benchtime "${PAIRS:-30}x" -count 1 -timeout 30m ./e2e | tee "$out"
+go test -tags integration -run '^$' -bench 'Apply|Start|Footprint' -benchtime "${PAIRS:-30}x" -count 1 -timeout 30m ./e2e/bench | tee "$out"
 echo
 table Apply "shell-ms runner-ms ratio cpu-ratio"
 table Start start-ms
@@ -39,4 +39,4 @@ go test -run '^$' -bench Read -benchtime 15x -count 1 ./runner/state
 go test -run '^$' -bench 'Write|Lock' -cpu 8 -benchtime "${WRITES:-20000}x" -count 1 ./runner/statesrv
 go test -run '^$' -bench Read -benchtime 10x -count 1 ./runner/statesrv
 # A controller's search for stale locks among 1,000 objects: requests and seconds.
-go test -run '^$' -bench Sweep -benchtime 3x -count 1 ./runner/launch
+go test -tags integration -run '^$' -bench Sweep -benchtime 3x -count 1 ./runner/launch

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # demo.sh shows what captf-runner does, on this machine and without a cluster: apply, a second apply that
 # finds no changes, drift, destroy, and the history that is left. It uses the tofu or terraform on PATH. If
-# there is none, it builds the pinned OpenTofu first.
+# there is none, it gets the pinned OpenTofu first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 project=$PWD
 
 scripts/tools/build.sh probe
 if ! command -v tofu >/dev/null && ! command -v terraform >/dev/null; then
-	scripts/tools/build.sh tofu
+	scripts/tools/install.sh tofu
 	export PATH=$project/.tools/bin:$PATH
 fi
 

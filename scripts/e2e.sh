@@ -6,7 +6,7 @@
 #   CAPTF_KEEP=1      leave the cluster up, to run `go test -tags e2e ./e2e/cluster -run ...` by hand
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-for name in $(compgen -e | grep -E '^(TF_|KUBE|CAPTF_)' | grep --line-buffered -vE '^CAPTF_(TOOLS_CACHE|TORTURE|KEEP)$'); do unset "$name"; done
+. scripts/env.sh
 
 before=$(mktemp)
 finish() {

@@ -34,7 +34,7 @@ stage() {
 		[ "$arch" = "$native" ] || continue
 		CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o "$dir/pause" ./scripts/cluster/pause
 		for tool in tofu terraform; do
-			[ ! -e ".tools/bin/$tool" ] || cp -uL ".tools/bin/$tool" "$dir/"
+			[ ! -e ".tools/image-runtimes/$tool" ] || cp -uL ".tools/image-runtimes/$tool" "$dir/"
 		done
 		[ ! -e .tools/mirror ] || { mkdir -p "$dir/providers" && cp -ruL .tools/mirror/. "$dir/providers/"; }
 	done

@@ -1,11 +1,45 @@
 #!/usr/bin/env bash
-# test.sh runs all tests with the race detector. It needs `make tools`, and installs a browser.
+# test.sh TIER [PACKAGE...] runs the tests of one tier, and no others: unit (those without a build tag), or integration,
+# matrix or privileged (those that the tag of this name adds). See docs/testing.md.
+#
+#   JOBS     how many packages of a tagged tier run at once (default: 2); most start an API server
+#   RACE=0   do without the race detector, which needs a C compiler
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# The environment may set a CLI configuration, a plug-in cache or a cluster, which the tests must not use.
-for name in $(compgen -e | grep -E '^(TF_|KUBE|CAPTF_)' | grep -v '^CAPTF_TOOLS_CACHE$'); do unset "$name"; done
-export CGO_ENABLED=1 # the race detector needs it
-scripts/chromium.sh
-go test -race -count=1 -timeout 40m "$@" ./...
-cd e2e/webpage # a module of its own
-CGO_ENABLED=0 go test -count=1 -timeout 10m "$@" ./...
+. scripts/env.sh
+
+tier=${1:?usage: test.sh unit|integration|matrix|privileged [PACKAGE...]}
+shift
+packages=("${@:-./...}")
+export RACE=${RACE:-1}
+
+if [ "$tier" = unit ]; then
+	CGO_ENABLED=$RACE exec go test -race="$RACE" -count=1 "${packages[@]}"
+fi
+
+test_files() { # TAG PACKAGE...
+	local line='{{$.Dir}}/{{.}}{{"\n"}}'
+	go list -e -tags "$1" -f "{{range .TestGoFiles}}$line{{end}}{{range .XTestGoFiles}}$line{{end}}" "${@:2}" | sort
+}
+
+tagged_files() { comm -13 <(test_files "" "$@") <(test_files "$tier" "$@"); }
+
+test_package() { # DIR
+	local names race=$RACE
+	names=$(tagged_files "$1" | xargs -d '\n' sed -nE 's/^func ((Test|Fuzz|Example)\w*)\(.*/\1/p' | paste -sd '|')
+	# These test a binary that is built separately, where the race detector does not look.
+	[[ $1 != "$PWD"/e2e/* ]] || race=0
+	CGO_ENABLED=$race go test -race="$race" -tags "$tier" -count=1 -timeout 40m -run "^($names)\$" "$1"
+}
+
+go list -tags "$tier" "${packages[@]}" >/dev/null # a package that does not load must not pass as one without tests
+dirs=$(tagged_files "${packages[@]}" | sed 's,/[^/]*$,,' | sort -u)
+[ -n "$dirs" ] || { echo "test.sh: no test in ${packages[*]} has the tag $tier" >&2; exit 2; }
+
+PREBUILT_COMMANDS=$(mktemp -d) # for tools.Build
+trap 'rm -rf "$PREBUILT_COMMANDS"' EXIT
+go build -ldflags '-s -w' -o "$PREBUILT_COMMANDS" ./cmd/...
+
+export tier PREBUILT_COMMANDS
+export -f test_files tagged_files test_package
+xargs -d '\n' -n 1 -P "${JOBS:-2}" bash -euo pipefail -c 'test_package "$0"' <<<"$dirs"

@@ -5,13 +5,12 @@
 # go test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# The environment may set a CLI configuration, a plug-in cache or a cluster, which the tests must not use.
-for name in $(compgen -e | grep -E '^(TF_|KUBE|CAPTF_)' | grep -v '^CAPTF_TOOLS_CACHE$'); do unset "$name"; done
+. scripts/env.sh
 export CAPTF_TORTURE=1 CGO_ENABLED=1 # the race detector needs it
-run() { printf '\n== %s\n' "$*"; go test -race -count=1 -v -timeout 3h "$@"; }
+run() { printf '\n== %s\n' "$*"; go test -race -tags integration,privileged -p 1 -count=1 -v -timeout 3h "$@"; }
 run ./e2e/torture "$@"
 [ $# -eq 0 ] || exit 0
-run -run 'Signal|Killed|Ladder|NoSecret' ./e2e
+run -run 'Signal|Killed|Ladder|NoSecret' ./e2e/{operations,lock,signal,local,report}
 run -run 'TestKill$' ./runner/statesrv
 run -run 'TestModel|TestManyClients' ./runner/lease
 STATESRV_TEST_REQUESTS=10000 run -run TwoServers ./e2e/stores

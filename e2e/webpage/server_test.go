@@ -33,7 +33,7 @@ func run(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binary = filepath.Join(dir, "statesrv")
-	build := exec.Command("go", "build", "-o", binary, "./cmd/statesrv")
+	build := exec.Command("go", "build", "-trimpath", "-o", binary, "./cmd/statesrv")
 	build.Dir, build.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Printf("build statesrv: %v\n%s", err, out)

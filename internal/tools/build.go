@@ -13,9 +13,12 @@ import (
 
 // Build builds a command of this module, such as "./cmd/captf-runner", the way it is released:
 // static and stripped. It returns the absolute path of the executable. Each command is built once
-// per test process.
+// per test process, unless scripts/test.sh has built it for all of them.
 func Build(tb testing.TB, pkg string) string {
 	tb.Helper()
+	if dir := os.Getenv("PREBUILT_COMMANDS"); dir != "" && path.Dir(pkg) == "cmd" {
+		return filepath.Join(dir, path.Base(pkg))
+	}
 	once, _ := builds.LoadOrStore(pkg, &build{})
 	b := once.(*build)
 	b.once.Do(func() { b.path, b.err = goBuild(Root(tb), pkg) })

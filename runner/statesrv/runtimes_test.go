@@ -1,3 +1,5 @@
+//go:build integration
+
 package statesrv_test
 
 import (
@@ -10,24 +12,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/tools"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/store/memory"
 )
-
-// These tests run the real OpenTofu and Terraform, which "make tools" builds.
-
-// binary returns the path of a runtime.
-func binary(t *testing.T, name string) string {
-	t.Helper()
-	path, err := filepath.Abs(filepath.Join("..", "..", ".tools", "bin", name))
-	if err == nil {
-		_, err = os.Stat(path)
-	}
-	if err != nil {
-		t.Fatalf("%v: run make tools first", err)
-	}
-	return path
-}
 
 // root is a root module in its own directory, with its state on a server.
 type root struct {
@@ -52,7 +40,7 @@ func newRoot(t *testing.T, name, address string, env ...string) *root {
 	t.Helper()
 	home := t.TempDir()
 	config := filepath.Join(home, "tofurc")
-	r := &root{path: binary(t, name), dir: filepath.Join(home, "module")}
+	r := &root{path: tools.Bin(t, name), dir: filepath.Join(home, "module")}
 	r.env = append([]string{
 		"HOME=" + home, "PATH=" + os.Getenv("PATH"), "TF_CLI_CONFIG_FILE=" + config, "CHECKPOINT_DISABLE=1", "TF_IN_AUTOMATION=1", "TF_INPUT=0",
 		"TF_HTTP_ADDRESS=" + address, "TF_HTTP_LOCK_ADDRESS=" + address, "TF_HTTP_UNLOCK_ADDRESS=" + address, "TF_HTTP_RETRY_MAX=0",

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # build.sh TOOL... builds the pinned test tools from Go modules, each once, into a cache. It links them
-# into the checkout: commands to .tools/bin/NAME, the provider to .tools/mirror.
+# into the checkout: commands to .tools/bin/NAME, the provider to .tools/mirror. A runtime also joins
+# the matrix (.tools/runtimes), and is the one for images (.tools/image-runtimes).
 #
 # TOOL is tofu, terraform, k8s (etcd, the Kubernetes components and kubectl in one binary), versitygw
 # (an S3 gateway), probe (the test provider) or image (which builds images without a container engine).
@@ -40,7 +41,7 @@ build() { # TOOL DIR
 }
 
 link() { # TOOL DIR
-	local file mirror=$root/.tools/mirror/example.test/captf/probe/0.1.0
+	local file version place mirror=$root/.tools/mirror/example.test/captf/probe/0.1.0
 	if [ "$1" = probe ]; then
 		mkdir -p "$mirror"
 		ln -sfn "$2" "$mirror/$platform"
@@ -49,6 +50,12 @@ link() { # TOOL DIR
 	mkdir -p "$root/.tools/bin"
 	for file in "$2"/*; do
 		ln -sf "$file" "$root/.tools/bin/${file##*/}"
+	done
+	[[ $1 = tofu || $1 = terraform ]] || return 0
+	version=$(CHECKPOINT_DISABLE=1 "$2/$1" version | sed -n '1s/.* v//p')
+	for place in image-runtimes "runtimes/$1-$version"; do
+		mkdir -p "$root/.tools/$place"
+		ln -sf "$2/$1" "$root/.tools/$place/"
 	done
 }
 

@@ -2,14 +2,16 @@
 # conda.sh GROUP... installs released programs from conda-forge with micromamba, each once, into a cache. It needs no
 # root, and links them into the checkout:
 #
-#   runtimes    every version below, to .tools/runtimes/NAME-VERSION/NAME; the newest of each also to .tools/bin
+#   tofu,       every version below, to .tools/runtimes/NAME-VERSION/NAME; the newest also to .tools/bin, and the
+#   terraform   oldest to .tools/image-runtimes
 #   providers   a filesystem mirror of real providers that both runtimes can use, to .tools/providers
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #
 #   CAPTF_TOOLS_CACHE   the cache directory (default: captf-runner/tools in the user's cache directory)
 set -euo pipefail
 
-# Oldest first. Terraform after 1.5.7 is under the BUSL: it is tested with, and shipped in no image.
+# Oldest first. The oldest go into images, which have no dynamic loader: the newest need one, and Terraform after 1.5.7
+# is under the BUSL.
 terraform_versions=(1.5.7 1.10.3 1.15.5)
 tofu_versions=(1.9.1 1.11.5)
 providers=(random=3.9.0 tls=4.3.0 local=2.9.0 time=0.14.0 external=2.4.0 archive=2.8.0 kubernetes=3.1.0)
@@ -37,6 +39,7 @@ runtime() { # PACKAGE COMMAND VERSION...
 		ln -sf "$prefix/bin/$command" "$tools/runtimes/$command-$version/"
 	done
 	ln -sf "$prefix/bin/$command" "$tools/bin/"
+	ln -sf "$tools/runtimes/$command-$3/$command" "$tools/image-runtimes/"
 }
 
 mirror() {
@@ -47,20 +50,18 @@ mirror() {
 }
 
 command -v micromamba >/dev/null || { say "micromamba is not on PATH: install it to get the released runtimes and providers"; exit 1; }
-mkdir -p "$cache" "$tools/bin"
+mkdir -p "$cache" "$tools/bin" "$tools/image-runtimes"
 exec 9>"$cache/.lock"
 flock 9 # two checkouts may ask at once
 for group in "$@"; do
 	case $group in
-	runtimes)
-		runtime terraform terraform "${terraform_versions[@]}"
-		runtime opentofu tofu "${tofu_versions[@]}"
-		;;
+	terraform) runtime terraform terraform "${terraform_versions[@]}" ;;
+	tofu) runtime opentofu tofu "${tofu_versions[@]}" ;;
 	providers) mirror ;;
 	k8s)
 		install "${k8s[@]}"
 		ln -sf "$prefix"/bin/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl} "$tools/bin/"
 		;;
-	*) say "unknown group $group: use runtimes, providers or k8s"; exit 2 ;;
+	*) say "unknown group $group: use tofu, terraform, providers or k8s"; exit 2 ;;
 	esac
 done

@@ -1,0 +1,8 @@
+# env.sh is sourced by the scripts that check and test.
+
+# The environment may set a CLI configuration, a plug-in cache or a cluster, which the tests must not use.
+for name in $(compgen -e | grep -E '^(TF_|KUBE|CAPTF_)' | grep -vE '^CAPTF_(TOOLS_CACHE|TORTURE|KEEP)$'); do unset "$name"; done
+
+# The flags of a release: each other combination compiles all dependencies once more.
+GOFLAGS="$(go env GOFLAGS) -trimpath"
+export GOFLAGS CGO_ENABLED=0
