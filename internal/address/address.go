@@ -6,7 +6,10 @@ import "strings"
 // WithoutKeys removes the instance keys, which leaves the address in the configuration. A key may
 // itself contain brackets and escaped quotes: module.a["x]\"["].module.b[0] becomes
 // module.a.module.b.
-func WithoutKeys(address string) string {
+func WithoutKeys(address string) string { return strings.Join(AroundKeys(address), "") }
+
+// AroundKeys returns what stands before, between and after the instance keys.
+func AroundKeys(address string) (parts []string) {
 	var out strings.Builder
 	inKey, inQuotes := false, false
 	for i := 0; i < len(address); i++ {
@@ -18,13 +21,15 @@ func WithoutKeys(address string) string {
 		case inQuotes:
 		case c == '[':
 			inKey = true
+			parts = append(parts, out.String())
+			out.Reset()
 		case c == ']':
 			inKey = false
 		case !inKey:
 			out.WriteByte(c)
 		}
 	}
-	return out.String()
+	return append(parts, out.String())
 }
 
 // InModule returns the address of a resource within its own module, without keys.

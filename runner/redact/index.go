@@ -85,7 +85,7 @@ func (x *index) longest(s string) int {
 	return 0
 }
 
-func (x *index) replace(s string) string {
+func (x *index) replace(s string, keep public) string {
 	if x.byHead == nil {
 		return s
 	}
@@ -93,7 +93,7 @@ func (x *index) replace(s string) string {
 	done := 0 // s[:done] is in out
 	for i := 0; i < len(s); i++ {
 		n := x.longest(s[i:])
-		if n == 0 {
+		if n == 0 || keep.covers(s, i, i+n) {
 			continue
 		}
 		out.WriteString(s[done:i])

@@ -38,8 +38,9 @@ const MinLength = 4
 // Redactor replaces secret values in text. It is safe for concurrent use. String replaces every
 // value for which Add has returned.
 type Redactor struct {
-	mu    sync.RWMutex
-	known index
+	mu     sync.RWMutex
+	known  index
+	public public
 }
 
 // New returns a Redactor without any values.
@@ -47,13 +48,16 @@ func New() *Redactor { return &Redactor{} }
 
 // Add adds values to replace. If a value has several lines, each line is replaced on its own too.
 // Both are also replaced as they appear in quotes in JSON, HCL and Go, and in URLs, and whole
-// values in base64. Add ignores values that are too short or too common, see the package comment.
+// values in base64. So is the text that a value in base64 stands for, and what [FromSettings] finds
+// in either. Add ignores values that are too short or too common, see the package comment.
 func (r *Redactor) Add(values ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, v := range values {
-		for _, form := range forms(v) {
-			r.known.add(form)
+		for _, part := range unpacked(v) {
+			for _, form := range forms(part) {
+				r.known.add(form)
+			}
 		}
 	}
 }
@@ -74,7 +78,7 @@ func (r *Redactor) String(s string) string {
 		}
 		s = strings.Join(parts, result.LineCut)
 	}
-	return r.known.replace(s)
+	return r.known.replace(s, r.public)
 }
 
 // worthHiding reports whether a text is long and rare enough to be replaced. Surrounding white

@@ -3,13 +3,14 @@ package redact
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 )
 
 // secretWords are the words that mark a variable as secret.
 var secretWords = []string{"KEY", "SECRET", "TOKEN", "PASS", "CREDENTIAL", "PRIVATE", "AUTH", "CERT", "SESSION"}
 
-// SecretName reports whether the value of an environment variable or module variable with this name
+// SecretName reports whether the value of an environment variable or a setting with this name
 // counts as a secret. That is the case if the name contains KEY, SECRET, TOKEN, PASS, CREDENTIAL,
 // PRIVATE, AUTH, CERT or SESSION, in upper or lower case.
 func SecretName(name string) bool {
@@ -20,6 +21,16 @@ func SecretName(name string) bool {
 		}
 	}
 	return false
+}
+
+// aboutSecret are the last words of names that only say something about a secret.
+var aboutSecret = []string{"name", "names", "namespace", "arn", "arns", "type", "algorithm", "bits", "size", "length"}
+
+// SecretVariable is [SecretName] for the variables of a module, except that key_name, kms_key_arn
+// and the like do not count: their values become keys of instances and IDs, which people need.
+func SecretVariable(name string) bool {
+	last := name[strings.LastIndexAny(name, "_-")+1:]
+	return SecretName(name) && !slices.Contains(aboutSecret, strings.ToLower(last))
 }
 
 // FromEnv returns the values of the environment variables whose name is a [SecretName]. The entries
