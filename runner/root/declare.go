@@ -2,6 +2,7 @@ package root
 
 import (
 	"path/filepath"
+	"slices"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -27,6 +28,7 @@ var (
 	}}
 	variableSchema = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{
 		{Name: "sensitive"},
+		{Name: "ephemeral"},
 		{Name: "type"},
 		{Name: "default"},
 	}}
@@ -103,8 +105,8 @@ func literal(body hcl.Body, name string) string {
 func (d *declarations) addVariable(block *hcl.Block, src []byte) hcl.Diagnostics {
 	content, _, diags := block.Body.PartialContent(variableSchema)
 	v := d.variables[block.Labels[0]]
-	if a := content.Attributes["sensitive"]; a != nil && !plainlyFalse(a.Expr) {
-		v.Sensitive = true
+	for _, a := range content.Attributes {
+		v.Sensitive = v.Sensitive || marksSecret(a)
 	}
 	if a := content.Attributes["type"]; a != nil {
 		v.Type = typeText(a.Expr, src)
@@ -114,6 +116,13 @@ func (d *declarations) addVariable(block *hcl.Block, src []byte) hcl.Diagnostics
 	}
 	d.variables[block.Labels[0]] = v
 	return diags
+}
+
+// secretMarks are the arguments by which a variable says that its value is secret.
+var secretMarks = []string{"sensitive", "ephemeral"}
+
+func marksSecret(a *hcl.Attribute) bool {
+	return slices.Contains(secretMarks, a.Name) && !plainlyFalse(a.Expr)
 }
 
 // plainlyFalse reports whether e is false, "false" or null. Anything else may make a variable

@@ -47,7 +47,7 @@ type Location struct {
 
 // Variable is a declared input variable.
 type Variable struct {
-	// Sensitive is true unless the declaration leaves it out or clearly sets it to false.
+	// Sensitive is true if the declaration has sensitive or ephemeral, unless that is clearly false.
 	Sensitive bool
 	// Type is the type constraint as it is written, or empty if there is none.
 	Type string

@@ -31,8 +31,12 @@ func leaves(e hcl.Expression) []string {
 	if value == cty.NilVal {
 		return nil
 	}
+	return leavesOf([]cty.Value{value})
+}
+
+func leavesOf(values []cty.Value) []string {
 	var found []string
-	_ = cty.Walk(value, func(_ cty.Path, v cty.Value) (bool, error) {
+	_ = cty.Walk(cty.TupleVal(values), func(_ cty.Path, v cty.Value) (bool, error) {
 		if v.IsNull() || !v.IsKnown() || !v.Type().IsPrimitiveType() || v.Type() == cty.Bool {
 			return true, nil
 		}

@@ -1,0 +1,84 @@
+package root
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+)
+
+// Inputs has every value that variables files give to the variables of a root, also those that a
+// later file overrides. The zero value has none.
+type Inputs struct{ given scope }
+
+// Add adds the values of a file. The error for an invalid one has its name and the position, but
+// nothing of its content, which may be secret.
+func (in *Inputs) Add(f VarFile) error {
+	if in.given == nil {
+		in.given = scope{}
+	}
+	if isJSON(f.Ext()) {
+		return in.addJSON(f)
+	}
+	if len(f.Content) > maxFileSize || tooDeep(f.Content) {
+		return fmt.Errorf("%s: %w", f.Name, errTooLarge)
+	}
+	body, diags := parse(f.Content, f.Name)
+	if diags.HasErrors() {
+		return syntaxError(f.Name, diags)
+	}
+	attributes, diags := body.JustAttributes()
+	if diags.HasErrors() {
+		diags[0].Summary = "Unexpected block" // without its name, which may be part of a value
+		return syntaxError(f.Name, diags)
+	}
+	for name, a := range attributes {
+		in.given.add(name, func() []cty.Value { return constant(a.Expr) })
+	}
+	return nil
+}
+
+// addJSON does without HCL's parser, which takes too much memory for the files that controllers
+// render.
+func (in *Inputs) addJSON(f VarFile) error {
+	var members map[string]json.RawMessage
+	err := json.Unmarshal(f.Content, &members)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		lines := bytes.Split(f.Content[:max(syntax.Offset-1, 0)], []byte("\n"))
+		return fmt.Errorf("%s is not valid JSON at line %d, column %d", f.Name, len(lines), utf8.RuneCount(lines[len(lines)-1])+1)
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not a JSON object", f.Name)
+	}
+	for name, text := range members {
+		in.given.add(name, func() []cty.Value {
+			var v ctyjson.SimpleJSONValue
+			if v.UnmarshalJSON(text) != nil {
+				return nil // a key stands twice, which the runtime rejects
+			}
+			return []cty.Value{v.Value}
+		})
+	}
+	return nil
+}
+
+// syntaxError leaves out the detail of the first error, which may quote the source.
+func syntaxError(name string, diags hcl.Diagnostics) error {
+	if at := diags[0].Subject; at != nil {
+		name = fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column)
+	}
+	return fmt.Errorf("%s: %s", name, diags[0].Summary)
+}
+
+// Names returns the names of the variables that have a value, sorted.
+func (in *Inputs) Names() []string { return slices.Sorted(maps.Keys(in.given)) }
+
+// Leaves returns the strings and numbers in the values of a variable, at any depth.
+func (in *Inputs) Leaves(name string) []string { return leavesOf(in.given.values(name)) }

@@ -1,0 +1,74 @@
+package root
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+)
+
+// VarFile is a file that sets variables, in HCL or JSON.
+type VarFile struct {
+	Name    string // for errors; its extension tells the syntax
+	Content []byte
+}
+
+// Ext returns the extension under which both runtimes read the content: .tfvars or .tfvars.json. If
+// the name has neither, as that of a pipe, the content decides.
+func (f VarFile) Ext() string {
+	if isJSON(f.Name) || !strings.HasSuffix(f.Name, ".tfvars") && bytes.HasPrefix(bytes.TrimSpace(f.Content), []byte("{")) {
+		return ".tfvars.json"
+	}
+	return ".tfvars"
+}
+
+// Assign is [Variable.Assign] for NAME=VALUE. Like a runtime, it returns an error if the module
+// declares no such variable.
+func (m *Module) Assign(assignment string) (VarFile, error) {
+	name, value, ok := strings.Cut(assignment, "=")
+	variable, declared := m.Variables[name]
+	switch {
+	case !ok || !hclsyntax.ValidIdentifier(name):
+		return VarFile{}, errors.New("want NAME=VALUE")
+	case !declared && len(m.Broken) > 0:
+		return VarFile{}, fmt.Errorf("variable %s is not found: %s is invalid or larger than 1 MiB", name, m.Broken[0])
+	case !declared:
+		return VarFile{}, fmt.Errorf("the root declares no variable %s", name)
+	}
+	return variable.Assign(name, value)
+}
+
+// Assign returns a file that means what -var name=value means to a runtime: the value is text if
+// the variable has a primitive type or none, and otherwise an expression. An error does not contain
+// the value.
+func (v Variable) Assign(name, value string) (VarFile, error) {
+	if slices.Contains([]string{"", "string", "number", "bool"}, v.Type) {
+		content, err := json.Marshal(map[string]string{name: value})
+		return VarFile{Name: name + ".tfvars.json", Content: content}, err
+	}
+	if tooDeep([]byte(value)) {
+		return VarFile{}, fmt.Errorf("%s: %w", name, errTooLarge)
+	}
+	// Only one whole expression goes between the parentheses, so it can set no other variable.
+	if _, diags := hclsyntax.ParseExpression([]byte(value), name, hcl.InitialPos); diags.HasErrors() {
+		return VarFile{}, syntaxError(name, diags)
+	}
+	return VarFile{Name: name + ".tfvars", Content: fmt.Appendf(nil, "%s = (%s\n)\n", name, value)}, nil
+}
+
+// IsAutoLoaded reports whether a runtime reads a variables file of this name in the root by itself.
+func IsAutoLoaded(name string) bool {
+	name = strings.TrimSuffix(name, ".json")
+	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
+}
+
+// IsHidden reports whether a file is left out of a copy of a root: its name starts with a dot, and
+// no runtime reads it by itself.
+func IsHidden(name string) bool {
+	return strings.HasPrefix(name, ".") && name != ".terraform.lock.hcl" && !IsAutoLoaded(name)
+}
