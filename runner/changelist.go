@@ -62,7 +62,7 @@ func (r *run) changeList(step string, planned []runtime.Change) result.ChangeLis
 	for _, c := range planned {
 		switch c.Action {
 		case plan.Create, plan.Update, plan.Replace, plan.Delete:
-			list.Resources = append(list.Resources, result.Change{Address: r.redact.String(c.Resource.Addr), Action: c.Action})
+			list.Resources = append(list.Resources, result.Change{Address: r.redact.Address(c.Resource.Addr), Action: c.Action})
 		}
 	}
 	return list

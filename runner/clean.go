@@ -11,23 +11,23 @@ import (
 // or look up (kinds, IDs of locks, names of objects): if a password is the word "apply", the
 // document must not claim that something else ran.
 func (rp *report) cleaned() *result.Result {
-	clean := rp.redact.String
+	clean, address := rp.redact.String, rp.redact.Address
 	c := *rp.Result
 	c.Runtime.Command = each(c.Runtime.Command, func(s *string) { *s = clean(*s) })
 	c.Plan = changed(c.Plan, func(p *result.Plan) { p.Resources = each(p.Resources, rp.cleanChange) })
 	c.Drift = changed(c.Drift, func(d *result.Drift) { d.Resources = each(d.Resources, rp.cleanChange) })
 	c.Lock = changed(c.Lock, func(l *result.Lock) { l.Who, l.Operation = clean(l.Who), clean(l.Operation) })
 	c.Unsaved = changed(withEarlier(c.Unsaved, rp.earlier), func(u *result.Unsaved) {
-		u.Resources = each(u.Resources, func(u *result.UnsavedResource) { u.Address, u.ID = clean(u.Address), clean(u.ID) })
+		u.Resources = each(u.Resources, func(u *result.UnsavedResource) { u.Address, u.ID = address(u.Address), clean(u.ID) })
 	})
 	c.Error = changed(c.Error, func(e *result.Error) {
 		e.Tail = clean(e.Tail)
-		e.Resources = each(e.Resources, func(e *result.ErrorResource) { e.Address, e.Summary = clean(e.Address), clean(e.Summary) })
+		e.Resources = each(e.Resources, func(e *result.ErrorResource) { e.Address, e.Summary = address(e.Address), clean(e.Summary) })
 	})
 	return &c
 }
 
-func (rp *report) cleanChange(c *result.Change) { c.Address = rp.redact.String(c.Address) }
+func (rp *report) cleanChange(c *result.Change) { c.Address = rp.redact.Address(c.Address) }
 
 // changed returns a changed copy of p, or nil if p is nil.
 func changed[T any](p *T, change func(*T)) *T {

@@ -10,23 +10,6 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// scanRoot reads what the root declares. It is not known yet which runtime will run, so the root
-// must declare the same backend for both.
-func scanRoot(dir string) (*root.Module, error) {
-	tofu, err := root.Scan(dir)
-	if err != nil {
-		return nil, fmt.Errorf("config: %w: %s", err, orMoreFiles(err, "try again"))
-	}
-	terraform, err := root.ScanTerraform(dir)
-	if err != nil {
-		return nil, fmt.Errorf("config: %w: %s", err, orMoreFiles(err, "try again"))
-	}
-	if backendType(tofu) != backendType(terraform) {
-		return nil, usagef("root: the backend is declared in a .tofu file, which Terraform ignores: declare it in a .tf file")
-	}
-	return tofu, nil
-}
-
 func backendType(m *root.Module) string {
 	switch {
 	case m.Cloud != nil:

@@ -19,6 +19,9 @@ func (r *run) dryRun() error {
 	for _, args := range r.argvs(actual) {
 		fmt.Fprintln(w, quoteArgs(append(r.rt.Command[:len(r.rt.Command):len(r.rt.Command)], args...)))
 	}
+	for _, path := range r.inputs.private {
+		fmt.Fprintf(w, "every step reads %s\n", actual.dir+strings.TrimPrefix(path, r.work.dir))
+	}
 	printDropped(w, r.report.Env.Dropped)
 	if _, err := io.WriteString(r.host.Out, w.String()); err != nil {
 		return fmt.Errorf("print the steps: %w", err)

@@ -1,29 +1,61 @@
 package runner
 
 import (
+	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/runner/root"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// writeCLIConfig writes the CLI configuration for all steps. With a mirror, no provider is ever
-// downloaded.
-func (w workspace) writeCLIConfig(mirror string) error {
-	text := "disable_checkpoint = true\n"
-	if mirror != "" {
-		text += "provider_installation {\n  filesystem_mirror {\n    path    = " + strconv.Quote(mirror) +
-			"\n    include = [\"*/*/*\"]\n  }\n}\n"
+// environ returns the environment of the children.
+func (r *run) environ() runtime.Environ {
+	set := r.work.environment(r.host.Environ, r.opts.DebugLog)
+	passed := passenv.Select(r.host.Environ, r.opts.PassEnv)
+	maps.Copy(set, passed)
+	maps.Copy(set, r.backend.env)
+	env := runtime.NewEnviron(r.host.Environ, set)
+	env.Dropped = slices.DeleteFunc(env.Dropped, func(name string) bool {
+		_, ok := passed[name]
+		return ok
+	})
+	return env
+}
+
+// warnDropped logs the variables that the children do not get, and one by one those that were
+// probably meant for them.
+func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
+	if len(dropped) > 0 {
+		log.Warn("dropped environment variables that would change the run", "names", dropped)
 	}
-	if err := os.WriteFile(w.cliConfig(), []byte(text), 0o600); err != nil {
-		return workdirError(err)
+	for _, name := range dropped {
+		if loss := lostWith(name, module); loss != "" {
+			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
+		}
 	}
-	return nil
+}
+
+// lostWith says what a run lacks without a variable, or "" if nobody is likely to miss it.
+func lostWith(name string, module *root.Module) string {
+	variable, isVariable := strings.CutPrefix(name, "TF_VAR_")
+	switch _, declared := module.Variables[variable]; {
+	case name == "TF_ENCRYPTION":
+		return "the state is not encrypted as it says"
+	case strings.HasPrefix(name, "TF_TOKEN_"):
+		return "init does not log in with it"
+	case isVariable && declared:
+		return "the root's variable does not get its value"
+	}
+	return ""
 }
 
 // environment returns the variables that the runner sets for every child.
-func (w workspace) environment(inherited []string, backend map[string]string, debugLog string) map[string]string {
+func (w workspace) environment(inherited []string, debugLog string) map[string]string {
 	set := map[string]string{
 		"HOME":               w.dir,
 		"TF_DATA_DIR":        w.dataDir(),
@@ -36,9 +68,6 @@ func (w workspace) environment(inherited []string, backend map[string]string, de
 	}
 	if debugLog != "" {
 		set["TF_LOG"], set["TF_LOG_PATH"] = "DEBUG", debugLog
-	}
-	for name, value := range backend {
-		set[name] = value
 	}
 	return set
 }
@@ -74,7 +103,10 @@ func getenv(environ []string, name string) string {
 }
 
 // foreign returns environ without the variables of the runner itself. Their secrets are known by
-// the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret.
+// the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret. It also
+// leaves out the values of the root's variables, which are judged as those in a file are.
 func foreign(environ []string) []string {
-	return slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.HasPrefix(pair, "CAPTF_") })
+	return slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
+		return strings.HasPrefix(pair, "CAPTF_") || strings.HasPrefix(pair, "TF_VAR_")
+	})
 }

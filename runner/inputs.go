@@ -1,78 +1,92 @@
 package runner
 
 import (
+	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/captf/captf-runner/runner/redact"
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// varFile is the name of the variables file in a rendered root.
-const varFile = "terraform.tfvars.json"
-
 // inputs is what an operation works with, read before it runs.
 type inputs struct {
-	module   *root.Module // what the root declares
-	varFiles []string     // for -var-file
-	planKey  []byte       // key for plan hashes, nil if there is none
+	module  *root.Module // what the root declares
+	values  root.Inputs  // until the called modules are known
+	private []string     // files with the user's secrets, to be removed at the end
+	planKey []byte       // key for plan hashes, nil if there is none
 }
 
-// isAutoLoaded reports whether a runtime reads a variables file of this name by itself.
-func isAutoLoaded(name string) bool {
-	return name == "terraform.tfvars" || name == varFile || strings.HasSuffix(name, ".auto.tfvars") || strings.HasSuffix(name, ".auto.tfvars.json")
-}
-
-// collectVariables collects the variables files of the run, and the values of sensitive variables,
-// which must not be printed.
-func (r *run) collectVariables() error {
-	if _, err := os.Stat(filepath.Join(r.work.root, varFile)); err == nil {
-		r.inputs.varFiles = append(r.inputs.varFiles, varFile)
-	}
-	r.inputs.varFiles = append(r.inputs.varFiles, r.opts.VarFiles...)
-	for name, variable := range r.inputs.module.Variables {
-		if r.sensitive(name) {
-			r.redact.Add(variable.Default...)
-		}
-	}
-	found, err := listNamed(r.work.root, "", "")
+// collectVariables gives the root the values of --var-file and --var, and hides the values of its
+// sensitive variables, wherever they come from. environ is that of the children.
+func (r *run) collectVariables(environ []string) error {
+	in := &r.inputs
+	own, err := readAutoLoaded(r.work.root)
 	if err != nil {
 		return fmt.Errorf("variables: %w", err)
 	}
-	files := slices.DeleteFunc(found, func(path string) bool { return !isAutoLoaded(filepath.Base(path)) })
-	for _, file := range files {
-		if err := r.redactFile(file); err != nil {
-			return fmt.Errorf("variables: %w", err)
+	given, err := r.opts.givenVariables(in.module)
+	if err != nil {
+		return err
+	}
+	for _, file := range slices.Concat(own, given) {
+		if err := in.values.Add(file); err != nil {
+			return fmt.Errorf("variables: %w: correct the file", err)
 		}
 	}
-	for _, file := range r.opts.VarFiles {
-		if err := r.redactFile(file); err != nil {
-			return usagef("--var-file: %w: name a file that can be read more than once", err)
+	for name, variable := range in.module.Variables {
+		if value := getenv(environ, "TF_VAR_"+name); value != "" {
+			// A file may override an invalid value; if none does, the runtime reports it.
+			if file, err := variable.Assign(name, value); err == nil {
+				_ = in.values.Add(file)
+			}
+		}
+	}
+	r.redact.Add(in.secrets()...)
+	for i, name := range overridingNames(own, given) {
+		path := filepath.Join(r.work.root, name)
+		in.private = append(in.private, path)
+		if err := os.WriteFile(path, given[i].Content, 0o600); err != nil {
+			return workdirError(err)
 		}
 	}
 	return nil
 }
 
-// redactFile hides the sensitive values in a variables file.
-func (r *run) redactFile(path string) error {
-	if strings.HasSuffix(path, ".json") {
-		data, err := os.ReadFile(path)
-		r.redact.Add(redact.FromVariables(data, r.sensitive)...)
-		return err
-	}
-	values, err := root.Values(path)
-	for name, leaves := range values {
-		if r.sensitive(name) {
-			r.redact.Add(leaves...)
+// secrets returns the values of the root's variables that are secret by name or by declaration.
+func (in *inputs) secrets() (found []string) {
+	names := slices.AppendSeq(in.values.Names(), maps.Keys(in.module.Variables))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if v := in.module.Variables[name]; v.Sensitive || redact.SecretVariable(name) {
+			found = slices.Concat(found, v.Default, in.values.Leaves(name))
 		}
 	}
-	return err
+	return found
 }
 
-// sensitive reports whether the value of a root variable is secret, by its name or its declaration.
-func (r *run) sensitive(name string) bool {
-	return redact.SecretName(name) || r.inputs.module.Variables[name].Sensitive
+// inspectModules does for the modules that init has installed what was done for the root before.
+func (r *run) inspectModules(ctx context.Context) error {
+	tree, err := root.Installed(r.work.root, r.work.dataDir())
+	if err != nil {
+		return workdirError(err)
+	}
+	for _, path := range slices.Sorted(maps.Keys(tree)) {
+		if path == "" {
+			continue
+		}
+		if _, err := r.ignoresTofuFiles(ctx, "module "+path, tree[path]); err != nil {
+			return err
+		}
+	}
+	secrets, err := tree.Secrets(&r.inputs.values)
+	if err != nil {
+		return moduleError(err)
+	}
+	r.redact.Add(secrets...)
+	r.inputs.values = root.Inputs{}
+	return nil
 }

@@ -91,11 +91,10 @@ func (r *run) localRoot(ctx context.Context) error {
 		}
 	}
 	// This includes an http backend: its own address would override that of the local server.
-	module, err := scanRoot(r.work.root)
-	if err != nil {
+	if err := r.scanRoot(ctx); err != nil {
 		return err
 	}
-	if module.Backend != nil {
+	if module := r.inputs.module; module.Backend != nil {
 		return usagef("%s declares backend %q: a local run would start from an empty state and create everything again; "+
 			"remove the block, or run without --local and with --backend-config", module.Backend.File, module.Backend.Type)
 	}

@@ -25,6 +25,9 @@ func (r *run) operate(ctx context.Context) error {
 	}
 	r.takenOver()
 	r.settleEarlier(ctx)
+	if err := r.inspectModules(ctx); err != nil {
+		return err
+	}
 	switch r.opts.Op {
 	case naming.Apply:
 		if r.opts.GuardDeletes || r.opts.ExpectPlan != "" {
@@ -93,6 +96,8 @@ func (r *run) plan(ctx context.Context) error {
 }
 
 // applyApproved makes a plan, compares it with what was approved, and applies exactly that plan.
+// One without changes is applied too: that saves what the refresh found, and encrypts the state if
+// the root now asks for it.
 func (r *run) applyApproved(ctx context.Context) error {
 	shown, err := r.makePlan(ctx, true)
 	if err != nil {
@@ -103,11 +108,6 @@ func (r *run) applyApproved(ctx context.Context) error {
 	}
 	if err := r.approve(shown.summary); err != nil {
 		return err
-	}
-	if !shown.changes {
-		r.log.Info("no changes, so there is nothing to apply")
-		r.report.Changes = &result.Changes{}
-		return nil
 	}
 	// Reading a plan of 20 MiB takes 100 MiB, which the runtime and its providers now need more.
 	shown.plan = nil
@@ -151,10 +151,13 @@ func (r *run) blocked(s plan.Summary) *failure {
 	return f
 }
 
-// removeInputs removes the files that contain inputs and outputs: the saved plan and the state of a
-// restore.
+// removeInputs removes the files that contain inputs and outputs: the saved plan, the state of a
+// restore, and the copies of what the flags gave.
 func (r *run) removeInputs() {
-	for _, file := range []string{r.work.plan(), restoreFile(r.work)} {
+	if r.inputs.module == nil {
+		return // nothing was written, and the directory may be another run's
+	}
+	for _, file := range append(r.inputs.private, r.work.plan(), restoreFile(r.work)) {
 		if err := os.Remove(file); err != nil && !os.IsNotExist(err) {
 			r.log.Warn("a file that contains secrets could not be removed", "error", err)
 		}

@@ -3,13 +3,12 @@ package runner
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -38,7 +37,13 @@ type Options struct {
 
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
 	BackendConfig []string // key=value pairs
-	VarFiles      []string // in addition to the root's own terraform.tfvars.json
+	VarFiles      []string // files with variables, which override the root's own
+	Vars          []string // NAME=VALUE, or @FILE; each overrides VarFiles and those before it
+	PassEnv       []string // names of variables that the runtime gets after all; a final * makes a prefix
+	CLIConfig     string   // file with the runtime's CLI configuration
+
+	Scope       naming.Scope // --target, --replace and --refresh
+	Parallelism int          // maximum number of concurrent changes; 0 leaves it to the runtime
 
 	LockTimeout time.Duration // maximum time that the run waits for the lock in total; 0 means not to wait
 	Deadline    time.Duration // maximum duration of the run; 0 means none
@@ -99,7 +104,10 @@ func (o Options) Validate() error {
 	if _, err := naming.ParseOp(string(o.Op)); err != nil {
 		return usagef("--op: %w", err)
 	}
-	for _, check := range []func() error{o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateEvents} {
+	if err := passenv.Check(o.PassEnv); err != nil {
+		return usagef("--pass-env: %w", err)
+	}
+	for _, check := range []func() error{o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateEvents, o.validateScope} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -140,6 +148,16 @@ func (o Options) validateApprovals() error {
 	return nil
 }
 
+func (o Options) validateScope() error {
+	if o.Parallelism < 0 {
+		return usagef("--parallelism %d is negative: leave it out for the runtime's default", o.Parallelism)
+	}
+	if err := o.Scope.Validate(o.Op); err != nil {
+		return usagef("%w", err)
+	}
+	return nil
+}
+
 func (o Options) validateRestore() error {
 	switch {
 	case o.Op != naming.Restore:
@@ -169,15 +187,12 @@ func (o Options) validateEvents() error {
 	return err
 }
 
-// absolute makes all paths absolute, because the steps run in another directory.
+// absolute makes the paths that the steps use absolute, because they run in another directory.
 func (o Options) absolute() (Options, error) {
 	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog}
-	o.Bin, o.VarFiles = slices.Clone(o.Bin), slices.Clone(o.VarFiles)
+	o.Bin = slices.Clone(o.Bin)
 	if len(o.Bin) > 0 && strings.ContainsRune(o.Bin[0], filepath.Separator) { // otherwise it is a name on PATH
 		paths = append(paths, &o.Bin[0])
-	}
-	for i := range o.VarFiles {
-		paths = append(paths, &o.VarFiles[i])
 	}
 	for _, path := range paths {
 		if *path == "" {
@@ -188,19 +203,5 @@ func (o Options) absolute() (Options, error) {
 			return o, err
 		}
 	}
-	return o, o.checkVarFiles()
-}
-
-func (o Options) checkVarFiles() error {
-	for _, path := range o.VarFiles {
-		file, err := os.Open(path)
-		if err == nil {
-			_, err = file.Read(make([]byte, 1)) // opening a directory succeeds
-			_ = file.Close()
-		}
-		if err != nil && !errors.Is(err, io.EOF) {
-			return usagef("--var-file: %w: name a readable file", err)
-		}
-	}
-	return nil
+	return o, nil
 }

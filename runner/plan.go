@@ -13,7 +13,6 @@ import (
 
 // shownPlan is a plan that was made and, if it changes anything, read.
 type shownPlan struct {
-	changes bool
 	plan    *tfjson.Plan
 	summary plan.Summary
 }
@@ -40,7 +39,7 @@ func (r *run) showPlan(ctx context.Context) (shownPlan, error) {
 		return shownPlan{}, err
 	}
 	r.redact.Add(plan.Sensitive(shown)...)
-	return shownPlan{changes: true, plan: shown, summary: plan.Summarise(shown)}, nil
+	return shownPlan{plan: shown, summary: plan.Summarise(shown)}, nil
 }
 
 // readPlan makes the runtime print the saved plan.

@@ -106,16 +106,15 @@ func (r *run) prepareRoot(ctx context.Context) error {
 	if err := r.work.copyConfig(r.opts.Config); err != nil {
 		return err
 	}
+	if err := r.scanRoot(ctx); err != nil {
+		return err
+	}
 	return r.prepareBackend(ctx, r.opts.Backend)
 }
 
 // prepareBackend connects the root to its backend. If wanted is not empty, the backend must be of
 // that type.
 func (r *run) prepareBackend(ctx context.Context, wanted string) error {
-	var err error
-	if r.inputs.module, err = scanRoot(r.work.root); err != nil {
-		return err
-	}
 	kind, note, err := declareBackend(r.inputs.module, r.work.root, wanted, &r.backend)
 	if err != nil {
 		return err
@@ -156,33 +155,34 @@ func (r *run) settleBackend(ctx context.Context, kind string) error {
 }
 
 // prepareRuntime finds the runtime and builds its environment.
-func (r *run) prepareRuntime() error {
-	mirror, err := r.opts.mirror()
-	if err != nil {
+func (r *run) prepareRuntime() (err error) {
+	if err := r.writeCLIConfig(); err != nil {
 		return err
 	}
-	r.report.Image.ProvidersMirror = mirror != ""
-	if err := r.work.writeCLIConfig(mirror); err != nil {
+	env := r.environ()
+	if err := r.collectVariables(env.Vars); err != nil {
 		return err
 	}
-	if err := r.collectVariables(); err != nil {
-		return err
-	}
-	env := runtime.NewEnviron(r.host.Environ, r.work.environment(r.host.Environ, r.backend.env, r.opts.DebugLog))
+	r.redact.Add(redact.FromSettings(getenv(env.Vars, "TF_ENCRYPTION"))...)
 	r.report.Env = &result.Env{Dropped: env.Dropped}
-	if len(env.Dropped) > 0 {
-		r.log.Warn("dropped environment variables that would change the run", "names", env.Dropped)
+	warnDropped(r.log, env.Dropped, r.inputs.module)
+	if r.rt, err = r.newRuntime(env); err != nil {
+		return err
 	}
-	r.rt, err = runtime.New(r.opts.Bin, r.work.root, env, r.stop)
-	if err != nil && !errors.Is(err, runtime.ErrNotExecutable) {
-		return fmt.Errorf("runtime: %w", err)
-	}
-	if err != nil {
-		return layoutf("%w: %s", err,
-			r.opts.wayOut("put tofu or terraform into the image, or name it with --bin", "install tofu or terraform, or name it with --bin"))
-	}
-	r.rt.Inherited, r.rt.Outputs = r.work.inUse, r.opts.Local
 	r.report.Runtime.Command = r.rt.Command
 	r.report.save()
 	return nil
+}
+
+func (r *run) newRuntime(env runtime.Environ) (*runtime.Runtime, error) {
+	rt, err := runtime.New(r.opts.Bin, r.work.root, env, r.stop)
+	if err != nil && !errors.Is(err, runtime.ErrNotExecutable) {
+		return nil, fmt.Errorf("runtime: %w", err)
+	}
+	if err != nil {
+		return nil, layoutf("%w: %s", err,
+			r.opts.wayOut("put tofu or terraform into the image, or name it with --bin", "install tofu or terraform, or name it with --bin"))
+	}
+	rt.Inherited, rt.Outputs = r.work.inUse, r.opts.Local
+	return rt, nil
 }

@@ -6,13 +6,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/captf/captf-runner/runner/root"
 )
 
 // copyConfig copies every regular top-level file of the rendered configuration into the root. It
-// skips directories and names that start with a dot, in which a mounted Secret keeps its versions.
+// skips directories and hidden files, such as those in which a mounted Secret keeps its versions.
 // It also skips a state that a manual run could not save and left there: if a step failed, that
 // state would be pushed over the true one.
 func (w workspace) copyConfig(from string) error {
@@ -21,7 +20,7 @@ func (w workspace) copyConfig(from string) error {
 		return configError(err)
 	}
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), ".") || entry.Name() == erroredState {
+		if root.IsHidden(entry.Name()) || entry.Name() == erroredState {
 			continue
 		}
 		source := filepath.Join(from, entry.Name())

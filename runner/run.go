@@ -110,7 +110,7 @@ func newRun(o Options, host Host) *run {
 		budget:  lockBudget{total: o.LockTimeout},
 		stale:   staleLock{id: o.ForceUnlock},
 		report: report{log: log, redact: secrets, Result: &result.Result{
-			Version: result.Version, Op: string(o.Op),
+			Version: result.Version, Op: string(o.Op), Targeted: o.Scope.Targeted(),
 			Image:   result.Image{Ref: o.Image},
 			Runtime: result.Runtime{Command: o.Bin},
 			Lock:    &result.Lock{},
@@ -131,13 +131,13 @@ func (r *run) execute(ctx context.Context) error {
 	if err := r.opts.Validate(); err != nil {
 		return err
 	}
+	defer r.removeInputs()
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
 	if r.opts.DryRun {
 		return r.dryRun()
 	}
-	defer r.removeInputs()
 	r.notify("RunStarted", string(r.opts.Op))
 	err := r.operate(ctx)
 	if r.report.Runtime.Version == "" && !errors.Is(err, errLayout) && r.stop.Cause() == nil {

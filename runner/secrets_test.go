@@ -50,10 +50,13 @@ func TestSecretsOfTheInputs(t *testing.T) {
 	if err := r.prepareInputs(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	if err := r.scanRoot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	if err := r.prepareBackend(t.Context(), ""); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.collectVariables(); err != nil {
+	if err := r.collectVariables(nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, secret := range []string{"in-the-default-0", "in-tfvars-11111", "in-auto-tfvars-2", "in-tfvars-json-3", "in-auto-json-444", "in-a-var-file-55", "in-the-backend-6"} {

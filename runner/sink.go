@@ -30,6 +30,9 @@ type sink struct {
 }
 
 func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
+	for _, name := range namesIn(e) {
+		s.console.redact.Keep(name)
+	}
 	s.waitLine(e.WaitsForLock())
 	switch {
 	case e.IsVersion() || e.WaitsForLock():
@@ -52,6 +55,21 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	if text := e.Text(); text != "" {
 		s.console.Print(text)
 	}
+}
+
+// namesIn returns the address of the resource and the path of the file that an event is about.
+func namesIn(e runtime.Event) []string {
+	switch d := e.Diagnostic; {
+	case e.Hook != nil:
+		return []string{e.Hook.Resource.Addr}
+	case e.Change != nil:
+		return []string{e.Change.Resource.Addr}
+	case d != nil && d.Range != nil:
+		return []string{d.Address, d.Range.Filename}
+	case d != nil:
+		return []string{d.Address}
+	}
+	return nil
 }
 
 func (s *sink) Text(line string) {

@@ -166,7 +166,10 @@ func (r *run) watch(ctx context.Context, s step, giveUp context.CancelCauseFunc)
 
 // args returns the arguments for every step, with what is left of the lock timeout.
 func (r *run) args() runtime.Args {
-	return runtime.Args{LockTimeout: r.budget.left(), BackendConfig: r.backend.args, VarFiles: r.inputs.varFiles}
+	return runtime.Args{
+		LockTimeout: r.budget.left(), BackendConfig: r.backend.args, Parallelism: r.opts.Parallelism,
+		Targets: r.opts.Scope.Targets, Replace: r.opts.Scope.Replace, SkipRefresh: r.opts.Scope.SkipRefresh,
+	}
 }
 
 // ended updates the result after a step that succeeded.

@@ -91,7 +91,7 @@ func TestUnreadFolder(t *testing.T) {
 		"variables": func(dir string) error {
 			r := quietRun()
 			r.work.root = dir
-			return r.collectVariables()
+			return r.collectVariables(nil)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -215,7 +215,7 @@ func TestSecretsInOddlyNamedWorkdir(t *testing.T) {
 	r := quietRun()
 	r.work.root = filepath.Join(t.TempDir(), "work[1]")
 	put(t, filepath.Join(r.work.root, "a.auto.tfvars"), `api_key = "hunter2-hunter2"`)
-	if err := r.collectVariables(); err != nil {
+	if err := r.collectVariables(nil); err != nil {
 		t.Fatal(err)
 	}
 	if got := r.redact.String("it is hunter2-hunter2"); strings.Contains(got, "hunter2") {

@@ -29,7 +29,19 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.StringVar(&o.Workdir, "workdir", runner.DefaultWorkdir, "a writable `directory`")
 	f.StringVar(&o.Backend, "backend", "", "the `type` of the backend that --backend-config configures; inferred for kubernetes and http")
 	f.Var(&listFlag{values: &o.BackendConfig, adds: true}, "backend-config", "a `key=value` for init, in addition to those in CAPTF_BACKEND_CONFIG; repeatable")
-	f.Var(newList(&o.VarFiles), "var-file", "a `file` with variables in addition to the root's terraform.tfvars.json; repeatable")
+	vars := newList(&o.Vars)
+	f.Var(vars, "var", "`name=value` of a variable of the root; repeatable, and the last --var or --var-file wins")
+	f.Var(&listFlag{values: &o.VarFiles, vars: vars}, "var-file", "a `file` with variables, which override those of the root's own files; repeatable")
+	f.Var(newList(&o.PassEnv), "pass-env", "the `name` of an environment variable that the runtime gets after all, or a prefix and *; repeatable")
+	f.StringVar(&o.CLIConfig, "cli-config", "", "the `file` with the runtime's CLI configuration, for credentials or a network mirror")
+	f.Var(newList(&o.Scope.Targets), "target", "limit the operation to this `address`; repeatable")
+	f.Var(newList(&o.Scope.Replace), "replace", "replace the resource with this `address`; repeatable")
+	f.IntVar(&o.Parallelism, "parallelism", 0, "the `number` of resources that are worked on at once; 0 leaves it to the runtime")
+	f.BoolFunc("refresh", "--refresh=false plans from the state, without reading the real resources", func(text string) error {
+		refresh, err := strconv.ParseBool(text)
+		o.Scope.SkipRefresh = !refresh
+		return err
+	})
 	seconds(f, &o.LockTimeout, "lock-timeout", runner.DefaultLockTimeout, "the `time` that all waits for the lock may take together; 0 does not wait")
 	seconds(f, &o.Deadline, "deadline", 0, "the `time` after which the run is stopped; 0 for none")
 	seconds(f, &o.StopTimeout, "stop-timeout", runner.DefaultStopTimeout, "the `time` from the first SIGTERM to the last byte of the result; 0 kills at once, and may lose the state")
@@ -150,6 +162,7 @@ type listFlag struct {
 	values   *[]string
 	replaced bool
 	adds     bool
+	vars     *listFlag // takes the files that follow one of its elements, so that their order is kept
 }
 
 func newList(values *[]string, defaults ...string) *listFlag {
@@ -167,6 +180,9 @@ func (l *listFlag) String() string {
 func (l *listFlag) Set(s string) error {
 	if !l.replaced && !l.adds {
 		*l.values, l.replaced = nil, true
+	}
+	if l.vars != nil && l.vars.replaced {
+		return l.vars.Set("@" + s)
 	}
 	*l.values = append(*l.values, s)
 	return nil

@@ -101,7 +101,7 @@ var life = []row{
 	},
 	{
 		name: "guarded apply without changes", op: "apply", flags: []string{"--guard-deletes"},
-		steps: "init plan", state: []string{"probe_file.first"},
+		steps: "init plan apply", state: []string{"probe_file.first"},
 		check: func(t *testing.T, o harness.Outcome) { harness.WantChanges(t, o, result.Changes{}) },
 	},
 	{

@@ -23,6 +23,9 @@ type Result struct {
 	Image   Image   `json:"image"`
 	Runtime Runtime `json:"runtime"`
 	Steps   []Step  `json:"steps"`
+	// Targeted is true if the operation was limited to some resources. Its success says nothing
+	// about the others.
+	Targeted bool `json:"targeted,omitempty"`
 	// Error is nil if nothing has failed so far.
 	Error *Error `json:"error"`
 	// Changes counts what an apply or destroy did.

@@ -87,7 +87,7 @@ const (
 // where the state is, whether there is drift, and whether the run had finished.
 func minimal(r *Result) *Result {
 	m := &Result{Version: r.Version, Op: word(r.Op), Steps: []Step{}, Drift: r.Drift, Partial: r.Partial, Document: short(r.Document, maxName)}
-	m.Runtime.Command = []string{}
+	m.Runtime.Command, m.Targeted = []string{}, r.Targeted
 	if e := r.Error; e != nil {
 		m.Error = &Error{Kind: Kind(word(string(e.Kind))), Reason: Reason(word(string(e.Reason))), Step: word(e.Step)}
 	}

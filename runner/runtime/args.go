@@ -9,7 +9,11 @@ import (
 type Args struct {
 	LockTimeout   time.Duration // passed on in whole seconds, rounded down
 	BackendConfig []string      // key=value pairs, each a single argument however it is quoted
-	VarFiles      []string      // passed to the steps that read variables
+	VarFiles      []string      // passed to the steps that plan
+	Targets       []string      // for -target
+	Replace       []string      // for -replace, which only Apply and Plan allow
+	SkipRefresh   bool          // -refresh=false, which RefreshOnly does not allow
+	Parallelism   int           // 0 leaves it to the runtime
 }
 
 func (a Args) lockTimeout() string {
@@ -21,9 +25,26 @@ func (a Args) common(command string) []string {
 	return []string{command, "-input=false", "-no-color", a.lockTimeout()}
 }
 
-func (a Args) withVariables(args []string) []string {
+// planning adds the arguments of a step that makes a plan.
+func (a Args) planning(args []string) []string {
+	if a.SkipRefresh {
+		args = append(args, "-refresh=false")
+	}
 	for _, file := range a.VarFiles {
 		args = append(args, "-var-file="+file)
+	}
+	for _, address := range a.Targets {
+		args = append(args, "-target="+address)
+	}
+	for _, address := range a.Replace {
+		args = append(args, "-replace="+address)
+	}
+	return a.withParallelism(args)
+}
+
+func (a Args) withParallelism(args []string) []string {
+	if a.Parallelism > 0 {
+		args = append(args, "-parallelism="+strconv.Itoa(a.Parallelism))
 	}
 	return args
 }
@@ -40,32 +61,30 @@ func (a Args) Init() []string {
 
 // Apply plans and applies in one step.
 func (a Args) Apply() []string {
-	return a.withVariables(append(a.common("apply"), "-json", "-auto-approve"))
+	return a.planning(append(a.common("apply"), "-json", "-auto-approve"))
 }
 
 // ApplyPlan applies a saved plan, which contains its variables.
 func (a Args) ApplyPlan(plan string) []string {
-	return append(a.common("apply"), "-json", plan)
+	return append(a.withParallelism(a.common("apply")), "-json", plan)
 }
 
 // Destroy destroys everything in the state.
 func (a Args) Destroy() []string {
-	return a.withVariables(append(a.common("destroy"), "-json", "-auto-approve"))
+	return a.planning(append(a.common("destroy"), "-json", "-auto-approve"))
 }
 
 // RefreshOnly updates the state to match the real resources, without changing them.
 func (a Args) RefreshOnly() []string {
-	return a.withVariables(append(a.common("apply"), "-json", "-refresh-only", "-auto-approve"))
+	return a.planning(append(a.common("apply"), "-json", "-refresh-only", "-auto-approve"))
 }
 
 // Plan saves a plan to the file out. A drift check, which plans right after a refresh, sets refresh
 // to false.
 func (a Args) Plan(out string, refresh bool) []string {
 	args := append(a.common("plan"), "-json", "-detailed-exitcode")
-	if !refresh {
-		args = append(args, "-refresh=false")
-	}
-	return append(a.withVariables(args), "-out="+out)
+	a.SkipRefresh = a.SkipRefresh || !refresh
+	return append(a.planning(args), "-out="+out)
 }
 
 // Show prints a saved plan as JSON.

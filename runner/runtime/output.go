@@ -3,6 +3,7 @@ package runtime
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,14 +26,20 @@ type Diagnostic struct {
 	Summary string
 	Detail  string
 	Address string // address of the resource that it is about, if any
+	File    string // of the configuration, if the error has a place in it
+	Line    int
 }
 
-// Text returns the diagnostic as a sentence or two.
+// Text returns the diagnostic as a sentence or two, after its place.
 func (d Diagnostic) Text() string {
-	if d.Detail == "" {
-		return d.Summary
+	text := d.Summary
+	if d.File != "" {
+		text = fmt.Sprintf("%s:%d: %s", d.File, d.Line, text)
 	}
-	return d.Summary + ": " + d.Detail
+	if d.Detail != "" {
+		text += ": " + d.Detail
+	}
+	return text
 }
 
 // Output is what a step printed, as far as it is needed for decisions.
@@ -153,7 +160,11 @@ func (o *Output) diagnostic(d *tfjson.Diagnostic) {
 	if len(o.Errors) >= maxDiagnostics {
 		return
 	}
-	o.Errors = append(o.Errors, Diagnostic{Summary: d.Summary, Detail: d.Detail, Address: d.Address})
+	found := Diagnostic{Summary: d.Summary, Detail: d.Detail, Address: d.Address}
+	if d.Range != nil {
+		found.File, found.Line = d.Range.Filename, d.Range.Start.Line
+	}
+	o.Errors = append(o.Errors, found)
 }
 
 // beforeEnd has the errors that a runtime reports although it has not saved its state: when it is
@@ -262,10 +273,11 @@ func lastLines(text string, n int) string {
 type textBuffer struct {
 	head, tail []byte
 	cut        bool
+	snippets
 }
 
 func (b *textBuffer) add(line []byte) {
-	if line = unframed(line); line == nil {
+	if line = unframed(line); line == nil || b.quotesValues(line) {
 		return
 	}
 	if len(line) > maxText/4 {

@@ -33,7 +33,7 @@ type Runtime struct {
 	// terraform-exec, or nil. A flock on it is held until the last of them has ended.
 	Inherited *os.File
 
-	// tf is nil if the command has several elements, since terraform-exec takes only a path.
+	// tf is nil if terraform-exec cannot run the command: it takes only a path, and no TF_VAR_*.
 	tf *tfexec.Terraform
 	// tofu is the answer of IsTofu, nil until it is known.
 	tofu *bool
@@ -56,7 +56,7 @@ func New(command []string, dir string, env Environ, stop *Stop) (*Runtime, error
 		return nil, fmt.Errorf("%w: %w", ErrNotExecutable, err)
 	}
 	r := &Runtime{Command: append([]string{path}, command[1:]...), Dir: dir, Env: env, Stop: stop}
-	if len(command) == 1 {
+	if len(command) == 1 && len(tfexec.ProhibitedEnv(env.forTerraformExec())) == 0 {
 		if r.tf, err = newTerraformExec(dir, path, env, stop); err != nil {
 			return nil, err
 		}
@@ -169,7 +169,9 @@ func (r *reader) text(line []byte) {
 	defer r.mu.Unlock()
 	text := result.Plain(string(line)) // errors are recognised by exit codes and text, never by colours
 	r.output.text.add([]byte(text))
-	r.sink.Text(text)
+	if !r.output.text.quotesValues(unframed([]byte(text))) {
+		r.sink.Text(text)
+	}
 }
 
 func (r *reader) state(document []byte) {

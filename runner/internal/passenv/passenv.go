@@ -1,0 +1,66 @@
+// Package passenv has the rules of --pass-env: which variables of the container a user may hand to
+// the runtime, although its environment is kept clean. A pattern is a name, or a prefix and a *.
+package passenv
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// barred has the patterns of the variables that are never passed, and why.
+var barred = []struct{ pattern, why string }{
+	{"TF_WORKSPACE", "it would switch to another state"},
+	{"TF_CLI_ARGS*", "it would rewrite the steps: use --var, --target and the like"},
+	{"TF_HTTP_*", "it would redirect the backend: use --backend-config"},
+	{"KUBE_*", "it would redirect the backend: use --backend-config, and configure a provider in its block"},
+	{"TF_CLOUD_*", "it would redirect the backend"},
+	{"TF_DATA_DIR", "that directory says where the state is: use --workdir"},
+	{"TF_CLI_CONFIG_FILE", "use --cli-config"},
+	{"TF_LOG*", "it would print credentials: use --debug-log"},
+	{"CAPTF_*", "it is for the runner itself"},
+}
+
+// Check returns an error if a pattern is malformed, or matches only what is never passed.
+func Check(patterns []string) error {
+	for _, pattern := range patterns {
+		if name, _, hasValue := strings.Cut(pattern, "="); hasValue {
+			return fmt.Errorf("%s has a value: give only the name, and set the value in the environment", name)
+		}
+		if pattern == "" || strings.ContainsAny(strings.TrimSuffix(pattern, "*"), "*, ") {
+			return fmt.Errorf("%q is neither one name nor a prefix that ends in *", pattern)
+		}
+		if why := whyBarred(pattern); why != "" {
+			return fmt.Errorf("%s can never be passed: %s", pattern, why)
+		}
+	}
+	return nil
+}
+
+// Select returns the variables of environ, which is in the form of os.Environ, that are passed.
+func Select(environ, patterns []string) map[string]string {
+	passed := map[string]string{}
+	for _, pair := range environ {
+		name, value, ok := strings.Cut(pair, "=")
+		if ok && whyBarred(name) == "" && slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) }) {
+			passed[name] = value
+		}
+	}
+	return passed
+}
+
+func whyBarred(name string) string {
+	for _, b := range barred {
+		if match(b.pattern, name) {
+			return b.why
+		}
+	}
+	return ""
+}
+
+func match(pattern, name string) bool {
+	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
+		return strings.HasPrefix(name, prefix)
+	}
+	return name == pattern
+}
