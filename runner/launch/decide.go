@@ -88,7 +88,7 @@ func resting(o Observed) *Decision {
 		return &Decision{Action: Repair, Reason: ReasonOrphaned, Message: "chunks of the state have no owner"}
 	case o.Desired.Op == "":
 		return &Decision{Action: Idle, Reason: ReasonNothingDesired}
-	case o.Desired.Op != naming.Destroy && o.done():
+	case !o.Desired.ends() && o.done():
 		return &Decision{Action: Idle, Reason: ReasonDone, Message: fmt.Sprintf("%s is done", o.Desired.Op)}
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -15,7 +14,7 @@ const maxDestroys = 3
 
 // cleaning applies after a successful destroy, or if there is nothing to destroy.
 func cleaning(o Observed) *Decision {
-	if o.Desired.Op != naming.Destroy {
+	if !o.Desired.ends() {
 		return nil
 	}
 	never := errors.Is(o.State.Err, state.NotFound) && !o.Desired.Applied && o.lastWriter() == nil
@@ -42,7 +41,7 @@ func cleaning(o Observed) *Decision {
 // nothing to destroy: every write encrypts the state anew, and so changes it.
 func (o Observed) destroyed() bool {
 	last := o.lastWriter()
-	if last == nil || last.Op != naming.Destroy || last.verdict() != Succeeded {
+	if last == nil || !last.ends() || last.verdict() != Succeeded {
 		return false
 	}
 	switch {
@@ -62,7 +61,7 @@ func (o Observed) unproven() bool {
 // destroys counts the successful destroys at the end of the runs of what is desired.
 func (o Observed) destroys() (n int) {
 	for _, r := range slices.Backward(o.ofDesired()) {
-		if r.Op != naming.Destroy || r.verdict() != Succeeded {
+		if !r.ends() || r.verdict() != Succeeded {
 			break
 		}
 		n++

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"strconv"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -91,6 +92,9 @@ func (o Order) validate() error {
 	if err := o.Template.Validate(); err != nil {
 		return err
 	}
+	if err := o.Desired.Scope.Validate(o.Desired.Op); err != nil {
+		return err
+	}
 	if o.Desired.Op == naming.Restore && len(o.Chunks) == 0 {
 		return fmt.Errorf("restore has no backup")
 	}
@@ -110,6 +114,7 @@ func (o Order) annotations() map[string]string {
 		AnnotationOwnerName:    longName,
 		AnnotationInputsHash:   o.Desired.InputsHash,
 		AnnotationTick:         o.Desired.Tick,
+		AnnotationScope:        scopeMark(o.Desired.Scope),
 		AnnotationApproval:     o.Desired.Approval.mark(),
 		AnnotationForceUnlock:  o.ForceUnlock,
 		AnnotationStateVersion: o.StateVersion,
@@ -162,7 +167,7 @@ func podFailurePolicy() *batchv1.PodFailurePolicy {
 	}}
 }
 
-// args returns the arguments of captf-runner. Kubernetes expands $(NAME) in arguments, so every
+// args returns the arguments of captf-runner. Kubernetes expands $(NAME) and $$ in arguments, so every
 // value is escaped.
 func (o Order) args() ([]string, error) {
 	backend, err := naming.BackendConfig(o.Object)
@@ -171,14 +176,14 @@ func (o Order) args() ([]string, error) {
 	}
 	t, d := o.Template, o.Desired
 	args := []string{"run", "--op=" + string(d.Op)}
-	add := func(flag, value string) {
-		if value != "" {
-			args = append(args, "--"+flag+"="+strings.ReplaceAll(value, "$(", "$$("))
+	add := func(flag string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				args = append(args, "--"+flag+"="+strings.ReplaceAll(value, "$", "$$"))
+			}
 		}
 	}
-	for _, setting := range backend {
-		add("backend-config", setting)
-	}
+	add("backend-config", backend...)
 	add("lock-timeout", fmt.Sprintf("%ds", seconds(*t.LockTimeout)))
 	add("deadline", fmt.Sprintf("%ds", seconds(t.Deadline)))
 	add("stop-timeout", fmt.Sprintf("%ds", seconds(t.Grace-stopMargin)))
@@ -188,6 +193,21 @@ func (o Order) args() ([]string, error) {
 	add("job-name", o.Name)
 	for _, file := range t.VarFiles {
 		add("var-file", naming.ConfigPath+"/"+file)
+	}
+	add("var", t.Vars...)
+	add("pass-env", t.PassEnv...)
+	if t.CLIConfig != "" {
+		add("cli-config", naming.ConfigPath+"/"+t.CLIConfig)
+	}
+	if t.Parallelism > 0 {
+		add("parallelism", strconv.Itoa(t.Parallelism))
+	}
+	if s := d.Scope; s != nil {
+		add("target", s.Targets...)
+		add("replace", s.Replace...)
+		if s.SkipRefresh {
+			add("refresh", "false")
+		}
 	}
 	args = append(args, o.eventObject())
 	return append(args, o.opArgs()...), nil

@@ -62,7 +62,7 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 	}
 	r := Run{
 		Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion, Job: parsed,
-		InputsHash: job.Annotations[AnnotationInputsHash], Tick: job.Annotations[AnnotationTick],
+		InputsHash: job.Annotations[AnnotationInputsHash], Tick: job.Annotations[AnnotationTick], Scope: ScopeOf(job),
 		Approval: job.Annotations[AnnotationApproval], ForceUnlock: job.Annotations[AnnotationForceUnlock],
 		LockVersion: job.Annotations[AnnotationLockVersion], StateVersion: job.Annotations[AnnotationStateVersion],
 		CreatedAt: job.CreationTimestamp.Time, Owner: ownerOf(job), evidence: jobEvidence(job),

@@ -42,10 +42,10 @@ func (p *pass) pruneBackups(ctx context.Context) error {
 	return err
 }
 
-// adopt makes the object an owner of the state that a successful apply or restore wrote, and
+// adopt makes the object an owner of the state that a successful run wrote, and
 // records the inputs hash on it.
 func (p *pass) adopt(ctx context.Context, r *Run) error {
-	if r.Outcome.Verdict != Succeeded || r.Op != naming.Apply && r.Op != naming.Restore || r.InputsHash == "" || p.owner(r).UID == "" {
+	if r.appliedHash() == "" || p.owner(r).UID == "" {
 		return nil
 	}
 	set, err := p.chunks().Gather(ctx, p.id)
@@ -53,7 +53,7 @@ func (p *pass) adopt(ctx context.Context, r *Run) error {
 		return err
 	}
 	want := p.adoption(p.owner(r))
-	want.InputsHash = r.InputsHash
+	want.InputsHash = r.appliedHash()
 	_, err = p.chunks().Adopt(ctx, set, want)
 	if errors.Is(err, state.Mislabelled) { // the next pass reports this; booking must not wait for a person
 		p.log().Warn("the state could not be adopted", "object", p.id.String(), "job", r.Name, "error", err)

@@ -20,6 +20,8 @@ const (
 	AnnotationTick        = "captf.io/tick"
 	AnnotationApproval    = "captf.io/approval"
 	AnnotationForceUnlock = "captf.io/force-unlock" // ID of the stale lock that the Job has to release
+	// AnnotationScope is [Desired.Scope] as JSON.
+	AnnotationScope = "captf.io/scope"
 	// AnnotationLockVersion is the resource version of the lock Lease when the Job was created, or
 	// "none". If it is unchanged afterwards, the Job changed nothing.
 	AnnotationLockVersion = "captf.io/state-lock-version"

@@ -46,6 +46,11 @@ type Desired struct {
 	Approval Approval
 	// Restore is what to restore, for the operation restore.
 	Restore Restore
+	// Scope limits the operation to targets, replaces resources or skips the refresh; it may be nil.
+	// An operation with targets or replacements is due once for each InputsHash, Tick and Scope. Its
+	// Job is the only record of that, so remove the scope when it is done. A targeted apply or
+	// destroy leaves the state with [PartialInputs], and never ends the object.
+	Scope *naming.Scope
 }
 
 // Approval is what a person has approved, see "Approvals" in spec/runner.md.

@@ -98,12 +98,12 @@ func (o Observed) applied() bool {
 }
 
 // Applied reports whether there must be a state according to runs, which are sorted oldest first:
-// one of them has written it, and no destroy has succeeded since. Later runs that failed do not
+// one of them has written it, and no full destroy has succeeded since. Later runs that failed do not
 // matter.
 func Applied(runs []Run) bool {
 	for i := len(runs) - 1; i >= 0; i-- {
 		if r := &runs[i]; mutates(r.Op) && r.verdict() == Succeeded {
-			return r.Op != naming.Destroy
+			return !r.ends()
 		}
 	}
 	return false
@@ -161,10 +161,11 @@ func (o Observed) done() bool {
 	switch {
 	case d.Once && ended:
 		return true
-	case d.Op != naming.Apply || d.InputsHash == "":
+	case d.Op != naming.Apply || d.InputsHash == "" || d.Scope.Targeted():
 		return succeeded
 	}
-	return o.carriesDesired() && (d.Tick == "" || succeeded)
+	forced := d.Tick != "" || d.Scope != nil && len(d.Scope.Replace) > 0
+	return o.carriesDesired() && (!forced || succeeded)
 }
 
 // carriesDesired reports whether the state was made from the desired inputs. If the hash cannot be

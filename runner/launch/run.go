@@ -20,10 +20,11 @@ type Run struct {
 
 	InputsHash   string
 	Tick         string
-	Approval     string // what was approved, as recorded on the Job
-	ForceUnlock  string // ID of the stale lock that the Job had to release
-	LockVersion  string // version of the lock Lease when the Job was created
-	StateVersion string // version of the state when the Job was created
+	Scope        *naming.Scope // nil if the Job has none
+	Approval     string        // what was approved, as recorded on the Job
+	ForceUnlock  string        // ID of the stale lock that the Job had to release
+	LockVersion  string        // version of the lock Lease when the Job was created
+	StateVersion string        // version of the state when the Job was created
 	CreatedAt    time.Time
 	// Owner is the object that the Job was created for. It has no UID if the Job was started by
 	// hand.
@@ -65,7 +66,7 @@ func (r Run) podRuns() bool {
 
 // same reports whether the run belongs to what is desired.
 func (r Run) same(d Desired) bool {
-	return r.Op == d.Op && r.InputsHash == d.InputsHash && r.Tick == d.Tick
+	return r.Op == d.Op && r.InputsHash == d.InputsHash && r.Tick == d.Tick && scopeMark(r.Scope) == scopeMark(d.Scope)
 }
 
 // verdict returns the verdict, empty if there is no outcome yet.

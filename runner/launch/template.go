@@ -6,6 +6,8 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/captf/captf-runner/runner/internal/passenv"
 )
 
 // The defaults of a [Template].
@@ -59,15 +61,23 @@ type Template struct {
 	// Resources applies to the runner's container.
 	Resources corev1.ResourceRequirements
 	// Env is added to the environment of the runner's container. The runner does not pass variables
-	// that start with TF_ or KUBE_ on to the runtime, with a few exceptions listed in
-	// docs/runner.md.
+	// that start with TF_ or KUBE_ on to the runtime, unless PassEnv names them.
 	Env []corev1.EnvVar
 	// EnvFrom is added to the runner's container, for example a Secret with the credentials of a
 	// provider.
 	EnvFrom []corev1.EnvFromSource
-	// VarFiles names the files of the rendered root that contain variables, in addition to
-	// terraform.tfvars.json.
+	// PassEnv has the names of variables in Env and EnvFrom that the runtime gets after all, such as
+	// TF_ENCRYPTION or TF_TOKEN_*.
+	PassEnv []string
+	// VarFiles names files of the rendered root with variables. They override those that a runtime
+	// loads by itself.
 	VarFiles []string
+	// Vars has NAME=VALUE pairs, which override VarFiles. Whoever may read the Job sees them.
+	Vars []string
+	// CLIConfig names the file of the rendered root that has the runtime's CLI configuration.
+	CLIConfig string
+	// Parallelism is how many resources are worked on at once; 0 leaves it to the runtime.
+	Parallelism int
 	// Adjust may change the finished Job in ways that have no field here, such as tolerations, a
 	// node selector, a sidecar, volumes or more labels.
 	//
@@ -119,6 +129,11 @@ func (t Template) Validate() error {
 			seconds(t.Grace), seconds(stopMargin))
 	case t.Runtime != "" && t.Runtime != RuntimeTofu && t.Runtime != RuntimeTerraform:
 		return fmt.Errorf("job template: runtime %q is unknown: use %s or %s", t.Runtime, RuntimeTofu, RuntimeTerraform)
+	case t.Parallelism < 0:
+		return fmt.Errorf("job template: parallelism %d is negative", t.Parallelism)
+	}
+	if err := passenv.Check(t.PassEnv); err != nil {
+		return fmt.Errorf("job template: pass-env: %w", err)
 	}
 	return nil
 }

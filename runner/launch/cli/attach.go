@@ -53,7 +53,7 @@ func (e Env) attach(ctx context.Context, name, output string) error {
 	}
 	o := &object{id: id}
 	if parsed, _ := naming.ParseJob(id, name); parsed.Op == naming.Destroy && len(job.OwnerReferences) == 0 {
-		o.desired = launch.Desired{Op: naming.Destroy, Once: true, Tick: job.Annotations[launch.AnnotationTick]}
+		o.desired = launch.Desired{Op: naming.Destroy, Once: true, Tick: job.Annotations[launch.AnnotationTick], Scope: launch.ScopeOf(job)}
 	}
 	f := e.follower(client, &launch.Launcher{Clients: launch.NewClients(client, namespace)}, o)
 	f.json, f.job, f.attached = output == outputJSON, name, true

@@ -4,15 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/runner/naming"
@@ -22,30 +17,33 @@ import (
 // maxFile is the maximum size of a file of the root in bytes. A whole Secret holds no more.
 const maxFile = 1 << 20
 
+// cliConfigName is the name of --cli-config among the files. It is hidden, so the runner does not
+// copy it into the root.
+const cliConfigName = ".captf.tfrc"
+
 // files returns the files of the root, and the names of those that contain variables.
 func (o *options) files() (files map[string][]byte, varFiles []string, err error) {
+	given, variables, err := o.variableFiles()
+	if err != nil {
+		return nil, nil, err
+	}
 	files = map[string][]byte{}
-	var variables []string
-	for i, path := range o.varFiles {
-		content, err := readFile(path)
-		var names []string
-		if err == nil {
-			names, err = variableNames(path, content)
+	for _, file := range given {
+		files[file.Name], varFiles = file.Content, append(varFiles, file.Name)
+	}
+	if o.cliConfig != "" {
+		if files[cliConfigName], err = readFile(o.cliConfig); err != nil {
+			return nil, nil, unread("--cli-config", err)
 		}
-		if err != nil {
-			return nil, nil, unread("--var-file", err)
-		}
-		name := fmt.Sprintf("var-%d.tfvars", i)
-		if strings.HasSuffix(path, ".json") {
-			name += ".json"
-		}
-		files[name] = content
-		varFiles, variables = append(varFiles, name), append(variables, names...)
 	}
 	if o.dir != "" {
 		return files, varFiles, addRoot(files, o.dir)
 	}
-	files["main.tf.json"], err = o.callingRoot(variables)
+	passed, err := o.passedVariables()
+	if err != nil {
+		return nil, nil, err
+	}
+	files["main.tf.json"], err = o.callingRoot(append(variables, passed...))
 	return files, varFiles, err
 }
 
@@ -71,11 +69,14 @@ func addRoot(files map[string][]byte, dir string) error {
 		if err != nil {
 			return unread("-f", err)
 		}
-		if strings.HasPrefix(name, ".") || !info.Mode().IsRegular() {
+		if root.IsHidden(name) || !info.Mode().IsRegular() {
 			continue
 		}
 		if len(validation.IsConfigMapKey(name)) > 0 {
 			return usagef("-f: a Secret cannot hold the file %q: use letters, digits, '-', '_' and '.' only", name)
+		}
+		if _, taken := files[name]; taken {
+			return usagef("-f: the name %s is needed for a --var or --var-file: rename the file", name)
 		}
 		if files[name], err = readFile(filepath.Join(dir, name)); err != nil {
 			return unread("-f", err)
@@ -128,24 +129,4 @@ func (o *options) callingRoot(names []string) ([]byte, error) {
 	}
 	root["output"] = outputs
 	return json.MarshalIndent(root, "", "  ")
-}
-
-// variableNames returns the names of the variables that a file sets.
-func variableNames(path string, content []byte) ([]string, error) {
-	if strings.HasSuffix(path, ".json") {
-		var doc map[string]json.RawMessage
-		if err := json.Unmarshal(content, &doc); err != nil {
-			return nil, fmt.Errorf("%s is not a JSON object: %w", path, err)
-		}
-		return slices.Collect(maps.Keys(doc)), nil
-	}
-	file, diags := hclsyntax.ParseConfig(content, path, hcl.InitialPos)
-	if diags.HasErrors() {
-		return nil, diags
-	}
-	attributes, diags := file.Body.JustAttributes()
-	if diags.HasErrors() {
-		return nil, diags
-	}
-	return slices.Collect(maps.Keys(attributes)), nil
 }

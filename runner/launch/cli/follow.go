@@ -241,7 +241,7 @@ func (f *follower) last(r launch.Report) *launch.Run {
 // cleans reports whether there is more to do after a run. After a destroy the next pass deletes the
 // state; if that is encrypted, another destroy is needed first.
 func (f *follower) cleans(run launch.Run) bool {
-	return run.Op == naming.Destroy && run.Outcome.Verdict == launch.Succeeded && f.object.Desired().Op == naming.Destroy
+	return run.Op == naming.Destroy && !run.Scope.Targeted() && run.Outcome.Verdict == launch.Succeeded && f.object.Desired().Op == naming.Destroy
 }
 
 // newPod matches the names that the Job controller gives to pods of launched Jobs. Every attempt to

@@ -55,7 +55,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		return nil, err
 	}
 	found.desired = launch.Desired{
-		Op: o.op, Once: true,
+		Op: o.op, Once: true, Scope: o.scope(),
 		// Each command is a run of its own.
 		Tick:     time.Now().UTC().Format(time.RFC3339Nano),
 		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve},

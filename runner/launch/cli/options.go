@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -38,10 +39,17 @@ type options struct {
 	memory, cpu    string
 	envFrom        []string
 
-	dir      string
-	module   string
-	outputs  []string
-	varFiles []string
+	dir       string
+	module    string
+	outputs   []string
+	variables []variable
+	passEnv   []string
+	cliConfig string
+
+	targets     []string
+	replace     []string
+	refresh     bool
+	parallelism int
 
 	lockTimeout time.Duration
 	deadline    time.Duration
@@ -65,7 +73,7 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of the rendered root: its files go into a Secret that lives as long as the Job runs")
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f)")
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")
-	f.StringArrayVar(&o.varFiles, "var-file", nil, "a `file` with variables, HCL or JSON; repeatable")
+	o.runtimeFlags(c)
 	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its state, newest Job or newest copy, or else the name of a TerraformCluster)")
 	f.StringVar(&o.serviceAccount, "service-account", launch.DefaultServiceAccount, "the Job's ServiceAccount")
 	f.StringVar(&o.pullPolicy, "image-pull-policy", "", "Always, IfNotPresent or Never")
@@ -89,6 +97,29 @@ func (o *options) flags(c *cobra.Command) {
 		f.StringVar(&o.backup, "backup", "", "the `name` of the first Secret of the backup or rescue set (required)")
 		f.StringVar(&o.lineage, "lineage", "", "the backup's `lineage`, to replace a state that has another one")
 	}
+}
+
+// runtimeFlags adds the flags that stand for a flag or a setting of the runtime.
+func (o *options) runtimeFlags(c *cobra.Command) {
+	f := c.Flags()
+	add := func(isFile bool) func(string) error {
+		return func(arg string) error {
+			o.variables = append(o.variables, variable{arg, isFile})
+			return nil
+		}
+	}
+	f.Func("var", "`name=value` of a variable; repeatable, and the last --var or --var-file wins", add(false))
+	f.Func("var-file", "a `file` with variables, HCL or JSON; repeatable", add(true))
+	f.StringArrayVar(&o.passEnv, "pass-env", nil, "the `name` of a variable of --env-from-secret that the runtime gets, such as TF_ENCRYPTION or TF_TOKEN_*; repeatable")
+	f.StringVar(&o.cliConfig, "cli-config", "", "the `file` with the runtime's CLI configuration, for credentials or a network mirror")
+	f.StringArrayVar(&o.targets, "target", nil, "limit the operation to this `address`; repeatable")
+	f.StringArrayVar(&o.replace, "replace", nil, "apply and plan: replace the resource with this `address`; repeatable")
+	f.BoolVar(&o.refresh, "refresh", true, "apply, plan and destroy: read the real resources first")
+	f.IntVar(&o.parallelism, "parallelism", 0, "the `number` of resources that are worked on at once (default: the runtime's)")
+}
+
+func (o *options) scope() *naming.Scope {
+	return &naming.Scope{Targets: o.targets, Replace: o.replace, SkipRefresh: !o.refresh}
 }
 
 func (o *options) validate() error {
@@ -122,7 +153,7 @@ func (o *options) validate() error {
 	if err != nil {
 		return err
 	}
-	if err := template.Validate(); err != nil {
+	if err := cmp.Or(template.Validate(), o.scope().Validate(o.op)); err != nil {
 		return usagef("%w", err)
 	}
 	return nil
@@ -132,6 +163,10 @@ func (o *options) template() (launch.Template, error) {
 	t := launch.Template{
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
+		PassEnv: o.passEnv, Parallelism: o.parallelism,
+	}
+	if o.cliConfig != "" {
+		t.CLIConfig = cliConfigName
 	}
 	if t.RunnerImage == "" {
 		t.RunnerImage = o.image

@@ -23,7 +23,7 @@ func TestCallingRoot(t *testing.T) {
 		}
 		return path
 	}
-	o := options{outputs: []string{"url"}, varFiles: []string{write("a.tfvars", "size = 3\n"), write("b.json", `{"name":"x"}`)}}
+	o := options{outputs: []string{"url"}, variables: []variable{{write("a.tfvars", "size = 3\n"), true}, {write("b.json", `{"name":"x"}`), true}}}
 	files, varFiles, err := o.files()
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,74 @@
+//go:build integration
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/jobtest"
+)
+
+// launched starts a Job, and returns its arguments and its files.
+func (t *terminal) launched(args ...string) (string, map[string]string) {
+	t.Helper()
+	t.must(0, append(args, "--detach")...)
+	job := t.jobs()[0]
+	config, err := t.client.CoreV1().Secrets(t.namespace).Get(t.Context(), job.Name+"-config", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := map[string]string{}
+	for name, content := range config.Data {
+		files[name] = string(content)
+	}
+	return strings.Join(job.Spec.Template.Spec.Containers[0].Args, " "), files
+}
+
+func TestRuntimeFlags(t *testing.T) {
+	term := setUp(t)
+	want := map[string]string{"main.tf.json": `{"variable": {"v": {}}}`, ".terraform.lock.hcl": "# pins", ".env": "private"}
+	for name, text := range want {
+		if err := os.WriteFile(filepath.Join(term.dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	args, files := term.launched(term.args("apply", "--var", "v=[hunter2]", "--var-file", term.write("a.tfvars", "v = 1"),
+		"--cli-config", term.write("rc", "# login"), "--pass-env", "TF_TOKEN_*", "--parallelism", "3",
+		"--target", `a.b["$(x),$$"]`, "--replace", "a.c", "--refresh=false")...)
+	const wantArgs = " --var-file=/captf/config/var-0.tfvars.json --var-file=/captf/config/var-1.tfvars --pass-env=TF_TOKEN_* " +
+		`--cli-config=/captf/config/.captf.tfrc --parallelism=3 --target=a.b["$$(x),$$$$"] --replace=a.c --refresh=false `
+	if !strings.Contains(args, wantArgs) || strings.Contains(args, "hunter2") {
+		t.Errorf("the arguments are %s", args)
+	}
+	delete(want, ".env")
+	want["var-0.tfvars.json"], want["var-1.tfvars"], want[".captf.tfrc"] = `{"v":"[hunter2]"}`, "v = 1", "# login"
+	if diff := cmp.Diff(want, files); diff != "" {
+		t.Errorf("files (-want +got)\n%s", diff)
+	}
+}
+
+func TestCallingRootHandsOnEveryVariable(t *testing.T) {
+	term := setUp(t)
+	term.must(2, "apply", "tc/prod", "--image", "i", "--pass-env", "TF_VAR_*")
+	_, files := term.launched("apply", "tc/prod", "--image", "i", "--var", `zones=["a"]`, "--pass-env", "TF_VAR_word")
+	if root := files["main.tf.json"]; !strings.Contains(root, "${var.zones}") || !strings.Contains(root, "${var.word}") || files["var-0.tfvars"] == "" {
+		t.Errorf("the files are %q", files)
+	}
+}
+
+func TestTargetedDestroyKeepsState(t *testing.T) {
+	term := setUp(t)
+	code := term.begin(term.args("destroy", "--target", "a.b")...)
+	job := term.end(jobtest.Succeeded)
+	term.code(code, 0)
+	term.must(0, "attach", job)
+	if !term.stateIsThere() {
+		t.Error("the state is gone")
+	}
+}
