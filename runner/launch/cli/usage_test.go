@@ -66,7 +66,7 @@ func TestAddRoot(t *testing.T) {
 	if err := addRoot(files, dir); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(map[string][]byte{"main.tf": []byte("a"), "linked.tf": []byte("a")}, files); diff != "" {
+	if diff := cmp.Diff(map[string][]byte{"main.tf": []byte("a"), "linked.tf": []byte("a"), ".terraform.lock.hcl": []byte("b")}, files); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }

@@ -3,8 +3,6 @@
 package cli
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -32,14 +30,12 @@ func (t *terminal) launched(args ...string) (string, map[string]string) {
 
 func TestRuntimeFlags(t *testing.T) {
 	term := setUp(t)
-	want := map[string]string{"main.tf.json": `{"variable": {"v": {}}}`, ".terraform.lock.hcl": "# pins", ".env": "private"}
+	want := map[string]string{"main.tf.json": `{"variable": {"v": {}}}`, ".terraform.lock.hcl": "# pins", ".env": "private", "a.tfvars": "v = 1", "rc": "# login"}
 	for name, text := range want {
-		if err := os.WriteFile(filepath.Join(term.dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		term.write(name, text)
 	}
-	args, files := term.launched(term.args("apply", "--var", "v=[hunter2]", "--var-file", term.write("a.tfvars", "v = 1"),
-		"--cli-config", term.write("rc", "# login"), "--pass-env", "TF_TOKEN_*", "--parallelism", "3",
+	args, files := term.launched(term.args("apply", "--var", "v=[hunter2]", "--var-file", term.dir+"/a.tfvars",
+		"--cli-config", term.dir+"/rc", "--pass-env", "TF_TOKEN_*", "--parallelism", "3",
 		"--target", `a.b["$(x),$$"]`, "--replace", "a.c", "--refresh=false")...)
 	const wantArgs = " --var-file=/captf/config/var-0.tfvars.json --var-file=/captf/config/var-1.tfvars --pass-env=TF_TOKEN_* " +
 		`--cli-config=/captf/config/.captf.tfrc --parallelism=3 --target=a.b["$$(x),$$$$"] --replace=a.c --refresh=false `
