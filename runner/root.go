@@ -10,8 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// copyConfig copies every regular top-level file of the rendered configuration into the root. It
-// skips directories and hidden files, such as those in which a mounted Secret keeps its versions.
+// copyConfig copies every regular top-level file of the rendered configuration into the root, and
+// links its directories. It skips hidden files, such as those in which a mounted Secret keeps its versions.
 // It also skips a state that a manual run could not save and left there: if a step failed, that
 // state would be pushed over the true one.
 func (w workspace) copyConfig(from string) error {
@@ -28,10 +28,15 @@ func (w workspace) copyConfig(from string) error {
 		if err != nil {
 			return configError(err)
 		}
+		if info.IsDir() {
+			if err := os.Symlink(source, filepath.Join(w.root, entry.Name())); err != nil {
+				return workdirError(err)
+			}
+		}
 		if !info.Mode().IsRegular() {
 			continue
 		}
-		if err := copyFile(source, filepath.Join(w.root, entry.Name()), 0o600, configError); err != nil {
+		if err := copyFile(source, filepath.Join(w.root, entry.Name()), 0o600|info.Mode().Perm()&0o100, configError); err != nil {
 			return err
 		}
 	}

@@ -89,6 +89,17 @@ func addRoot(files map[string][]byte, dir string) error {
 	return nil
 }
 
+// foldersOf returns the directories that addRoot leaves out.
+func foldersOf(dir string) (names []string) {
+	entries, _ := os.ReadDir(dir) // addRoot has reported the error
+	for _, entry := range entries {
+		if entry.IsDir() && !root.IsHidden(entry.Name()) {
+			names = append(names, entry.Name())
+		}
+	}
+	return names
+}
+
 func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err == nil && info.Size() > maxFile {

@@ -54,6 +54,9 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if found.files, found.template.VarFiles, err = o.files(); err != nil {
 		return nil, err
 	}
+	if folders := foldersOf(o.dir); len(folders) > 0 {
+		fmt.Fprintf(e.Err, "warning: -f: the Job does not get the folders %q: put what the root needs of them into the image\n", folders)
+	}
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(),
 		// Each command is a run of its own.

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -34,6 +35,9 @@ func TestRuntimeFlags(t *testing.T) {
 	for name, text := range want {
 		term.write(name, text)
 	}
+	if err := os.Mkdir(term.dir+"/manifests", 0o700); err != nil {
+		t.Fatal(err)
+	}
 	args, files := term.launched(term.args("apply", "--var", "v=[hunter2]", "--var-file", term.dir+"/a.tfvars",
 		"--cli-config", term.dir+"/rc", "--pass-env", "TF_TOKEN_*", "--parallelism", "3",
 		"--target", `a.b["$(x),$$"]`, "--replace", "a.c", "--refresh=false")...)
@@ -42,6 +46,7 @@ func TestRuntimeFlags(t *testing.T) {
 	if !strings.Contains(args, wantArgs) || strings.Contains(args, "hunter2") {
 		t.Errorf("the arguments are %s", args)
 	}
+	term.says(term.err, `does not get the folders ["manifests"]`)
 	delete(want, ".env")
 	want["var-0.tfvars.json"], want["var-1.tfvars"], want[".captf.tfrc"] = `{"v":"[hunter2]"}`, "v = 1", "# login"
 	if diff := cmp.Diff(want, files); diff != "" {
