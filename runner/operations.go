@@ -61,7 +61,7 @@ func (r *run) change(ctx context.Context, s step) error {
 }
 
 func (r *run) refresh(ctx context.Context) error {
-	d, err := r.step(ctx, step{name: "apply-refresh-only", locks: true, args: runtime.Args.RefreshOnly})
+	d, err := r.step(ctx, step{name: stepRefresh, locks: true, args: runtime.Args.RefreshOnly})
 	if err == nil {
 		r.report.drifted = d.output.Drifted
 	}

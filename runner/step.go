@@ -27,6 +27,16 @@ type step struct {
 // mayLock reports whether the step may take the lock. An init does if there is no state.
 func (s step) mayLock() bool { return s.locks || s.name == stepInit }
 
+const stepRefresh = "apply-refresh-only"
+
+// succeeded reports whether the step has done its job.
+func (s step) succeeded(exit runtime.Exit, output *runtime.Output) bool {
+	if s.name == stepRefresh && exit.Code == 1 && output.NothingToRefresh() {
+		return true
+	}
+	return (exit.Code == 0 || slices.Contains(s.accepts, exit.Code)) && !output.Broke()
+}
+
 // done is the outcome of a step that succeeded.
 type done struct {
 	code   int
@@ -48,7 +58,7 @@ func (r *run) step(ctx context.Context, s step) (done, error) {
 			return done{}, f
 		}
 		r.report.record(s.name, exit, attempt)
-		if (exit.Code == 0 || slices.Contains(s.accepts, exit.Code)) && !output.Broke() {
+		if s.succeeded(exit, output) {
 			r.ended(exit, output)
 			r.notifyEnd(s.name, nil)
 			return done{code: exit.Code, output: output}, nil

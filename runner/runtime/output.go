@@ -97,6 +97,12 @@ func (o *Output) Unanswered() []Started {
 	})
 }
 
+// NothingToRefresh reports whether a refresh failed only because the state is up to date. Newer
+// versions of Terraform refuse their own plan if all that it has is an output that is not yet known.
+func (o *Output) NothingToRefresh() bool {
+	return len(o.Errors) == 1 && o.Errors[0].Summary == "Cannot apply non-applyable plan" && len(o.Drifted) == 0
+}
+
 func (o *Output) hasErrorOf(address string) bool {
 	return slices.ContainsFunc(o.Errors, func(d Diagnostic) bool { return d.Address == address })
 }
