@@ -26,7 +26,7 @@ import (
 // s3 is a bucket with a state in a real S3 gateway, which stores objects as files. The lock is
 // either an object next to the state or an item in a DynamoDB table.
 type s3 struct {
-	runtime tools.Runtime
+	runtime tools.Release
 	dir     string // the bucket's
 	url     string
 	table   *table // nil if the lock is an object
@@ -48,7 +48,7 @@ func newS3LockTable(t *testing.T, f *harness.Fixture) harness.Backend {
 
 func newS3(t *testing.T, f *harness.Fixture) *s3 {
 	t.Helper()
-	s := &s3{runtime: f.Runtime, dir: filepath.Join(t.TempDir(), "states")}
+	s := &s3{runtime: tools.Default(t, f.Runtime.Name), dir: filepath.Join(t.TempDir(), "states")}
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,8 @@ func (s *s3) Flags() []string {
 		settings = append(settings, "dynamodb_table=locks")
 		endpoints += `,dynamodb="` + s.table.url + `"`
 	}
-	if s.runtime.Name == "tofu" {
+	// Without skip_requesting_account_id, a newer runtime would send requests to AWS.
+	if s.runtime.Name == "tofu" || s.runtime.Since("terraform", "1.6") {
 		settings = append(settings, "endpoints={"+endpoints+"}", "skip_requesting_account_id=true", "skip_s3_checksum=true")
 	} else {
 		settings = append(settings, "endpoint="+s.url, "dynamodb_endpoint="+s.table.url)

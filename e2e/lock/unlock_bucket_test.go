@@ -16,7 +16,7 @@ func TestForceUnlockOnBucket(t *testing.T) {
 	rows := map[string]struct {
 		newBackend   func(*testing.T, *harness.Fixture) harness.Backend
 		stale, other string
-		onlyTofu     bool // the pinned Terraform has no such lock
+		lockFile     bool // an older Terraform has no such lock
 	}{
 		"Cloud Storage":    {newGCS, "1700000000000001", "1700000000000002", false},
 		"S3, a lock file":  {newS3LockFile, harness.StaleID, harness.OtherID, true},
@@ -26,7 +26,7 @@ func TestForceUnlockOnBucket(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-				if row.onlyTofu && runtime.Name != "tofu" {
+				if row.lockFile && runtime.Name != "tofu" && !tools.Default(t, runtime.Name).Since("terraform", "1.10") {
 					return
 				}
 				f := harness.New(t, runtime, row.newBackend)

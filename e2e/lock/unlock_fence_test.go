@@ -24,7 +24,7 @@ import (
 func TestFence(t *testing.T) {
 	harness.OnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		f.Must(t, 0, "apply")
-		parts := []string{naming.StateSecret(k.Suffix, 0), copyPart(t, k, 1)}
+		parts := []string{naming.StateSecret(k.Suffix, 0), addSurplus(t, k, 1)}
 		key := f.PlanKey(t)
 
 		f.Must(t, 0, "plan", "--plan-key-file", key)
@@ -61,12 +61,12 @@ func writeLate(t *testing.T, k *harness.Kubernetes, read *corev1.Secret) error {
 	return err
 }
 
-// copyPart adds a chunk after the state, like one that Terraform leaves when a state has become smaller.
-func copyPart(t *testing.T, k *harness.Kubernetes, part int) (name string) {
+// addSurplus adds a chunk after the state, like one that Terraform leaves when a state has become smaller.
+func addSurplus(t *testing.T, k *harness.Kubernetes, part int) (name string) {
 	t.Helper()
 	base := k.Secret(t)
 	name = naming.StateSecret(k.Suffix, part)
-	chunk := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: base.Labels}, Data: base.Data}
+	chunk := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: base.Labels}, Data: map[string][]byte{"tfstate": []byte("the end of a longer state")}}
 	if _, err := k.Server.Clientset().CoreV1().Secrets(k.Object.Namespace).Create(t.Context(), chunk, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}

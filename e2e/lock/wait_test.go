@@ -6,6 +6,7 @@ import (
 	"context"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -39,7 +40,10 @@ func TestLockWait(t *testing.T) {
 			wantWaited(t, o, 4*time.Second, 5*time.Second+pollingStep)
 		})
 		t.Run("is stopped", func(t *testing.T) {
-			o := f.Terminated(t, "3", "destroy", "--lock-timeout", "5m")
+			l := f.Start(t, "destroy", "--lock-timeout", "5m")
+			awaitWaiting(t, l)
+			l.Signal(t, syscall.SIGTERM)
+			o := l.Finish(t)
 			if e := o.Result.Error; o.Code != result.ExitRetry || e == nil || e.Kind != result.KindInterrupted || e.Step != "destroy" {
 				t.Errorf("exit %d, error = %+v, want an interrupted wait\n%s", o.Code, e, o)
 			}
@@ -60,9 +64,7 @@ func TestLockWait(t *testing.T) {
 func mustWait(t *testing.T, f *harness.Fixture, id, op string, flags ...string) harness.Outcome {
 	t.Helper()
 	l := f.Start(t, op, flags...)
-	l.Await(t, "it waits for the lock", func() bool {
-		return strings.Contains(l.Stderr.String(), "waiting for the lock") || strings.Contains(l.Stdout.String(), "Acquiring state lock")
-	})
+	awaitWaiting(t, l)
 	time.Sleep(2 * time.Second)
 	f.Backend.Release(t, id)
 	o := l.Finish(t)
@@ -70,6 +72,13 @@ func mustWait(t *testing.T, f *harness.Fixture, id, op string, flags ...string) 
 		t.Fatalf("%s: exit %d, want 0\n%s", op, o.Code, o)
 	}
 	return o
+}
+
+func awaitWaiting(t *testing.T, l *harness.Live) {
+	t.Helper()
+	l.Await(t, "it waits for the lock", func() bool {
+		return strings.Contains(l.Stderr.String(), "waiting for the lock") || strings.Contains(l.Stdout.String(), "Acquiring state lock")
+	})
 }
 
 // pollingStep is how late a runtime may notice that a lock is free.

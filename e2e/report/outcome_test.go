@@ -4,6 +4,7 @@ package report
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
@@ -141,7 +142,10 @@ exit 1
 		}},
 		{"interrupted", 3, result.KindInterrupted, "", func(t *testing.T, f *harness.Fixture) harness.Outcome {
 			f.Write(t, "slow_override.tf", "resource \"probe_file\" \"first\" {\n  delay = \"1m\"\n}\n")
-			return f.Terminated(t, "3", "apply")
+			l := f.Start(t, "apply")
+			l.Says(t, harness.CreatingFirst)
+			l.Signal(t, syscall.SIGTERM)
+			return l.Finish(t)
 		}},
 		{"deadline", 3, result.KindInterrupted, result.ReasonDeadline, func(t *testing.T, f *harness.Fixture) harness.Outcome {
 			f.Write(t, "slow_override.tf", "resource \"probe_file\" \"first\" {\n  delay = \"1m\"\n}\n")

@@ -60,12 +60,12 @@ terraform {
 }
 `
 
-// s3Backend returns the backend block for a bucket. Of the two runtimes, only OpenTofu can store
-// its lock there.
-func s3Backend(runtime tools.Runtime, endpoint, key string) string {
+// s3Backend returns the backend block for a bucket. Terraform 1.5 cannot store its lock there.
+// Without skip_requesting_account_id, a newer runtime would send requests to AWS.
+func s3Backend(runtime tools.Release, endpoint, key string) string {
 	settings := fmt.Sprintf(`endpoint = %q
     force_path_style = true`, endpoint)
-	if runtime.Name == "tofu" {
+	if runtime.Name == "tofu" || runtime.Since("terraform", "1.6") {
 		settings = fmt.Sprintf(`endpoints = { s3 = %q }
     use_path_style = true
     skip_requesting_account_id = true
@@ -95,7 +95,7 @@ func TestComingFrom(t *testing.T) {
 			name := runtime.Name + "-" + how
 			for from, backend := range map[string]string{
 				"gitlab": gitLabBackend(gitlab + "/states/" + name),
-				"s3":     s3Backend(runtime, gateway, name+".tfstate"),
+				"s3":     s3Backend(tools.Default(t, runtime.Name), gateway, name+".tfstate"),
 				"local":  localBackend,
 			} {
 				t.Run(name+"-"+from, func(t *testing.T) {

@@ -1,7 +1,10 @@
 package tools
 
 import (
+	"encoding/json"
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -40,6 +43,22 @@ func Releases(tb testing.TB) []Release {
 		releases = append(releases, Release{Runtime{Name: name, Path: built(tb, "runtimes", entry.Name(), name)}, v})
 	}
 	return releases
+}
+
+// Default returns the release that [Runtimes] has under this name.
+func Default(tb testing.TB, name string) Release {
+	tb.Helper()
+	path := Bin(tb, name)
+	cmd := exec.Command(path, "version", "-json")
+	cmd.Env = []string{"CHECKPOINT_DISABLE=1"}
+	out, err := cmd.Output()
+	var answer struct {
+		Version *version.Version `json:"terraform_version"`
+	}
+	if err := errors.Join(err, json.Unmarshal(out, &answer)); err != nil {
+		tb.Fatalf("%s version: %v", name, err)
+	}
+	return Release{Runtime{Name: name, Path: path}, answer.Version}
 }
 
 // Providers returns the absolute path of the mirror of real providers that "make matrix" has

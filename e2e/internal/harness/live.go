@@ -184,14 +184,3 @@ func (l *Live) Child(t *testing.T, step string) Process {
 
 // StopBudget is the --stop-timeout of the runs that hang. A quarter of it is left after the last signal.
 const StopBudget = 8 * time.Second
-
-// Terminated runs an operation that gets two SIGTERMs in quick succession after this many seconds.
-func (f *Fixture) Terminated(t *testing.T, seconds, op string, flags ...string) Outcome {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), f.Timeout)
-	defer cancel()
-	run := f.Command(ctx, op, flags...)
-	cmd := exec.CommandContext(ctx, "timeout", append([]string{"--preserve-status", "--signal=TERM", seconds}, run.Args...)...)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = run.Dir, run.Env, run.WaitDelay
-	return f.Finish(t, ctx, cmd)
-}
