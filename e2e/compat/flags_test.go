@@ -1,0 +1,29 @@
+package compat
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestFlags(t *testing.T) {
+	s := newShell(t)
+	for line := range strings.Lines(string(read(t, "testdata/flags.txt"))) {
+		command, released, _ := strings.Cut(line, ":")
+		today := s.flags(command)
+		for _, name := range strings.Fields(released) {
+			if !slices.Contains(today, name) {
+				t.Errorf("%s no longer has the flag %q", command, name)
+			}
+		}
+	}
+}
+
+// TestUnlistedFlags passes the flags that are in no list of a help text, most of them kubectl's.
+func TestUnlistedFlags(t *testing.T) {
+	s := newShell(t)
+	s.run(0, "captf-runner version -o json")
+	s.run(0, `captf version --as x --as-group x --as-uid x --certificate-authority x --client-certificate x
+		--client-key x --cluster x --disable-compression --insecure-skip-tls-verify --proxy-url x
+		--request-timeout 1s --server x -s x --tls-server-name x --token x --user x`)
+}

@@ -1,0 +1,100 @@
+//go:build integration
+
+package compat
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/captf/captf-runner/internal/jobtest"
+	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+func TestKubernetesStore(t *testing.T) {
+	s := unpack(t, "store-kubernetes.tar.gz")
+	s.load("states")
+	s.wantStore("kubernetes://states/team")
+}
+
+// TestNamespace has today's launcher take over from the released one.
+func TestNamespace(t *testing.T) {
+	s := unpack(t, "namespace.tar.gz")
+	client, stored := s.load("infra")
+	s.wantAnswers() // states, backups and the rescue set
+	launcher := &launch.Launcher{
+		Clients: launch.NewClients(client, "infra"),
+		// By the real clock, the leases ran out long ago.
+		Now: func() time.Time { return stored.Jobs[0].CreationTimestamp.Add(10 * time.Minute) },
+	}
+
+	t.Run("an applied object is left alone", func(t *testing.T) {
+		runs := cluster(t, "applied").pass(t, launcher, launch.Idle).Runs
+		if len(runs) != 1 || !runs[0].Booked {
+			t.Fatalf("runs = %+v, want one that is booked", runs)
+		}
+		outcome, err := json.Marshal(runs[0].Outcome)
+		check(t, err)
+		wantFields(t, "outcome", stored.Jobs[0].Annotations["captf.io/outcome"], string(outcome))
+	})
+
+	t.Run("a rescued state waits for its restore", func(t *testing.T) {
+		o := cluster(t, "rescued")
+		last := o.pass(t, launcher, launch.Refuse).Last(o.desired)
+		if last == nil || last.Outcome.Verdict != launch.StateUnsaved {
+			t.Fatalf("last run = %+v, want one that could not save its state", last)
+		}
+		set := strings.TrimPrefix(last.Outcome.Result.State.Where, "Secret infra/")
+		o.desired = launch.Desired{Op: naming.Restore, Restore: launch.Restore{Set: set}}
+		o.pass(t, launcher, launch.Start)
+	})
+
+	t.Run("a running Job keeps its leases until it is booked", func(t *testing.T) {
+		o := cluster(t, "running")
+		machine := o
+		machine.id.Kind = naming.Machine
+		job := o.pass(t, launcher, launch.Follow).Decision.Run.Name
+		machine.pass(t, launcher, launch.Wait)
+		check(t, jobtest.Kubelet{Client: client, Object: o.id}.Run(t.Context(), job, jobtest.Succeeded))
+		o.pass(t, launcher, launch.Book)
+		o.pass(t, launcher, launch.Idle)
+		machine.pass(t, launcher, launch.Start)
+	})
+}
+
+// load creates the fixture's objects. Their names are derived from that of the namespace, so it is
+// fixed, and each test has an API server to itself.
+func (s *shell) load(namespace string) (kubernetes.Interface, contents) {
+	server := kubetest.Start(s.t)
+	s.namespace(server, namespace)
+	client, ctx := server.Clientset(), s.t.Context()
+	stored := decode[contents](s.t, read(s.t, s.path("objects.json")))
+	for _, secret := range stored.Secrets {
+		secret.ResourceVersion = ""
+		_, err := client.CoreV1().Secrets(namespace).Create(ctx, &secret, metav1.CreateOptions{})
+		check(s.t, err)
+	}
+	for _, lease := range stored.Leases {
+		lease.ResourceVersion = ""
+		_, err := client.CoordinationV1().Leases(namespace).Create(ctx, &lease, metav1.CreateOptions{})
+		check(s.t, err)
+	}
+	for _, job := range stored.Jobs {
+		// The API server derives these from the UID, which is a new one.
+		job.ResourceVersion, job.Spec.Selector = "", nil
+		delete(job.Spec.Template.Labels, "controller-uid")
+		delete(job.Spec.Template.Labels, "batch.kubernetes.io/controller-uid")
+		created, err := client.BatchV1().Jobs(namespace).Create(ctx, &job, metav1.CreateOptions{})
+		check(s.t, err)
+		created.Status = job.Status
+		_, err = client.BatchV1().Jobs(namespace).UpdateStatus(ctx, created, metav1.UpdateOptions{})
+		check(s.t, err)
+	}
+	return client, stored
+}

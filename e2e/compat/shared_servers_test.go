@@ -1,0 +1,101 @@
+//go:build integration
+
+package compat
+
+import (
+	"context"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	batchv1 "k8s.io/api/batch/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/s3test"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// s3Object is one in the bucket "states".
+type s3Object struct {
+	Key, Body string
+	Metadata  map[string]string
+}
+
+// bucket starts a gateway with the empty bucket "states", and points the shell at it.
+func (s *shell) bucket() *s3.Client {
+	url := s3test.Start(s.t, s.t.TempDir())
+	s.env = append(s.env, "AWS_ENDPOINT_URL_S3="+url, "AWS_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true",
+		"AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
+	client := s3.New(s3.Options{
+		BaseEndpoint: &url, Region: "us-east-1", UsePathStyle: true,
+		Credentials: credentials.NewStaticCredentialsProvider(s3test.AccessKey, s3test.SecretKey, ""),
+	})
+	_, err := client.CreateBucket(s.t.Context(), &s3.CreateBucketInput{Bucket: new("states")})
+	check(s.t, err)
+	return client
+}
+
+// contents are the objects of a namespace.
+type contents struct {
+	Secrets []corev1.Secret
+	Leases  []coordinationv1.Lease
+	Jobs    []batchv1.Job
+}
+
+// namespace creates one that is ready for Jobs, and gives the shell all permissions in it.
+func (s *shell) namespace(server *kubetest.Server, name string) {
+	_, err := server.Clientset().CoreV1().Namespaces().Create(s.t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	check(s.t, err)
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "captf-runner"}}
+	_, err = server.Clientset().CoreV1().ServiceAccounts(name).Create(s.t.Context(), account, metav1.CreateOptions{})
+	check(s.t, err)
+	all := []string{"*"}
+	s.env = append(s.env, "KUBECONFIG="+server.Kubeconfig(s.t, name, []rbacv1.PolicyRule{{APIGroups: all, Resources: all, Verbs: all}}))
+}
+
+// object is a controller's object in the namespace "infra".
+type object struct {
+	id      naming.Object
+	desired launch.Desired
+}
+
+// cluster returns a TerraformCluster that wants inputs applied.
+func cluster(t *testing.T, name string) object {
+	hash, err := inputs.Hash()
+	check(t, err)
+	return object{
+		naming.Object{Kind: naming.Cluster, Namespace: "infra", Name: name, Cluster: name},
+		launch.Desired{Op: naming.Apply, InputsHash: hash},
+	}
+}
+
+func (o object) Identity() naming.Object { return o.id }
+func (o object) Desired() launch.Desired { return o.desired }
+
+func (o object) Reference() corev1.ObjectReference {
+	return corev1.ObjectReference{APIVersion: "example.test/v1", Kind: string(o.id.Kind), Name: o.id.Name, UID: "uid-1"}
+}
+
+func (object) Template() launch.Template {
+	return launch.Template{Image: inputs.Image, RunnerImage: "example.test/runner:1"}
+}
+
+func (o object) Files(context.Context) (map[string][]byte, error) {
+	return map[string][]byte{"main.tf": []byte(`resource "terraform_data" "a" { input = "` + o.desired.InputsHash + `" }`)}, nil
+}
+
+// pass makes one pass over the object, which must take this action.
+func (o object) pass(t *testing.T, l *launch.Launcher, want launch.Action) launch.Report {
+	t.Helper()
+	report, err := l.Pass(t.Context(), o)
+	check(t, err)
+	if report.Decision.Action != want {
+		t.Fatalf("%s: decision = %+v, want %s", o.id.Name, report.Decision, want)
+	}
+	return report
+}
