@@ -18,6 +18,13 @@ const (
 	// to have no resources.
 	AnnotationEmpty = "captf.io/state-empty"
 
+	// AnnotationSupersededBy, on the first Secret of a backup, is the lineage of a state that has
+	// replaced the backup's on purpose.
+	AnnotationSupersededBy = "captf.io/superseded-by"
+
 	AnnotationRescuedAt  = "captf.io/rescued-at"   // RFC 3339
 	AnnotationBackedUpAt = "captf.io/backed-up-at" // RFC 3339
 )
+
+// LabelDamaged is the only label of a [DamagedSecret]. Its value is the secret_suffix of the state.
+const LabelDamaged = "captf.io/damaged-state"

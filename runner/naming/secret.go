@@ -6,10 +6,11 @@ import (
 )
 
 const (
-	statePrefix  = "tfstate-default-"
-	backupPrefix = "captf-state-backup-"
-	rescuePrefix = "captf-rescue-"
-	partInfix    = "-part-"
+	statePrefix   = "tfstate-default-"
+	backupPrefix  = "captf-state-backup-"
+	rescuePrefix  = "captf-rescue-"
+	damagedPrefix = "captf-damaged-"
+	partInfix     = "-part-"
 )
 
 // AnnotationFenced is set on every Secret of a state that was fenced off from a dead lock holder.
@@ -82,6 +83,12 @@ const (
 // not the name of a rescue set of this state.
 func RescuePart(suffix, name string) (serial uint64, part int, ok bool) {
 	return parseCopy(rescuePrefix+suffix, name)
+}
+
+// DamagedSecret returns the name under which a restore keeps a chunk of a damaged state. The version
+// is a hex SHA-256 that tells such states apart; the name contains its first eight characters.
+func DamagedSecret(suffix, version string, part int) string {
+	return withPart(damagedPrefix+suffix+digestInfix+version[:digestLen], part)
 }
 
 func withPart(base string, part int) string {

@@ -98,12 +98,8 @@ func (s Source) gap(parts []part) error {
 		strings.Join(missing, ", "), strings.Join(there, ", "), bringBack)
 }
 
-const (
-	// bringBack tells the user what to do about missing chunks.
-	bringBack = "bring the missing ones back, for example from a backup of the cluster, or restore a copy of the state"
-	// chunkSize is how many bytes of a compressed state Terraform puts into one Secret.
-	chunkSize = 1 << 20
-)
+// bringBack tells the user what to do about missing chunks.
+const bringBack = "bring the missing ones back, for example from a backup of the cluster, or restore a copy of the state"
 
 // cutOff returns the error for a state that continues after the last of its chunks. Terraform fills
 // every chunk but the last, so after a full chunk another one must be missing.
@@ -113,7 +109,7 @@ func (s Source) cutOff(chunks []Chunk) error {
 	for _, c := range chunks {
 		there = append(there, c.Name)
 	}
-	if len(last.Data) == chunkSize {
+	if len(last.Data) == ChunkSize {
 		return inconsistent(next, "it is missing: the state continues after the last chunk; found %s: %s", strings.Join(there, ", "), bringBack)
 	}
 	return corrupt("gunzip: %w: the state continues after the last chunk; found %s: either %s is cut off at %d bytes, or %s is missing: %s",
@@ -127,10 +123,20 @@ func (s Source) missing(detail string) error {
 // joined reads the concatenation of chunks. It implements [io.ByteReader], so that gunzip reads no
 // byte more than it needs.
 type joined struct {
-	rest   []Chunk // chunks after the current one
-	data   []byte  // data of the current chunk
-	pos    int     // in data
-	before int64   // number of bytes in earlier chunks
+	next   func() ([]byte, bool) // returns the data of the next chunk
+	data   []byte                // data of the current chunk
+	pos    int                   // in data
+	before int64                 // number of bytes in earlier chunks
+}
+
+func join(chunks []Chunk) *joined {
+	return &joined{next: func() (data []byte, ok bool) {
+		if len(chunks) == 0 {
+			return nil, false
+		}
+		data, chunks = chunks[0].Data, chunks[1:]
+		return data, true
+	}}
 }
 
 // offset returns the number of bytes read so far.
@@ -157,11 +163,12 @@ func (j *joined) Read(p []byte) (int, error) {
 // advance moves to the next chunk that has data.
 func (j *joined) advance() bool {
 	for j.pos == len(j.data) {
-		if len(j.rest) == 0 {
+		data, ok := j.next()
+		if !ok {
 			return false
 		}
 		j.before += int64(j.pos)
-		j.data, j.rest, j.pos = j.rest[0].Data, j.rest[1:], 0
+		j.data, j.pos = data, 0
 	}
 	return true
 }

@@ -10,7 +10,9 @@ var errEncrypted = errors.New("OpenTofu encrypted it: serial and lineage are rea
 // document collects the parts of a state that go into its summary. If a key occurs twice, the last
 // one counts, as it does for the runtimes.
 type document struct {
-	s         *scanner
+	s           *scanner
+	skipOutputs bool // they are the only part that takes memory
+
 	version   *uint64
 	serial    uint64
 	lineage   string
@@ -47,6 +49,9 @@ func (d *document) member(key []byte) error {
 		d.tool = ""
 		return d.s.decode(&d.tool)
 	case "outputs":
+		if d.skipOutputs {
+			break
+		}
 		d.outputs = map[string]Output{}
 		return d.s.object(d.output)
 	case "resources":

@@ -19,7 +19,7 @@ func (s Source) Read() (*Summary, error) {
 	if err != nil {
 		return nil, err
 	}
-	src := &joined{rest: chunks}
+	src := join(chunks)
 	sum, err := ReadJSON(&member{src: src, cutOff: func() error { return s.cutOff(chunks) }})
 	if sum != nil {
 		sum.Chunks = len(chunks)
@@ -37,7 +37,7 @@ func (s Source) Open() (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	compressed := &member{src: &joined{rest: chunks}, cutOff: func() error { return s.cutOff(chunks) }}
+	compressed := &member{src: join(chunks), cutOff: func() error { return s.cutOff(chunks) }}
 	return &bounded{r: compressed, left: MaxSize}, nil
 }
 

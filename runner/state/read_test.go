@@ -182,7 +182,7 @@ func TestReadWithoutTheLastChunk(t *testing.T) {
 	for n := 1; n <= 2; n++ {
 		var there [][]byte
 		for i := range n {
-			there = append(there, whole[i*chunkSize:(i+1)*chunkSize])
+			there = append(there, whole[i*ChunkSize:(i+1)*ChunkSize])
 		}
 		_, err := source(there...).Read()
 		next := fmt.Sprintf("%s-part-%d", base, n)

@@ -15,6 +15,9 @@ const (
 	NotFound Reason = "StateNotFound"
 	// Lost: there is no state although the object has been applied.
 	Lost Reason = "StateLost"
+	// Replaced: the state has another lineage than the newest backup with resources, so it may have
+	// been erased.
+	Replaced Reason = "StateReplaced"
 	// Inconsistent: the Secrets are not the chunks of one state.
 	Inconsistent Reason = "StateInconsistent"
 	// Corrupt: the data is not a state of version 4, or is too large.
@@ -85,3 +88,7 @@ func inconsistent(secret, format string, args ...any) error {
 func corrupt(format string, args ...any) error {
 	return &Error{Reason: Corrupt, Err: fmt.Errorf(format, args...)}
 }
+
+// Damaged reports whether err says that the Secrets do not form an intact state. They also look
+// like that while Terraform writes several chunks.
+func Damaged(err error) bool { return errors.Is(err, Inconsistent) || errors.Is(err, Corrupt) }

@@ -62,6 +62,8 @@ type Set struct {
 	// Size is the total size of the existing Secrets in bytes of compressed state.
 	Size int64
 
+	supersededBy string // the value of naming.AnnotationSupersededBy
+
 	there []int // existing parts, in order
 	stray []int // leftover parts of another set of the same name
 }
@@ -171,6 +173,7 @@ func parse(suffix string, secret *corev1.Secret) (p piece, ok bool) {
 	s.Empty, s.Cluster = a[naming.AnnotationEmpty] == "true", secret.Labels[naming.LabelCluster]
 	s.Name = strings.TrimSuffix(secret.Name, "-part-"+strconv.Itoa(p.part))
 	s.Lineage, s.Digest = a[naming.AnnotationLineage], a[naming.AnnotationDigest]
+	s.supersededBy = a[naming.AnnotationSupersededBy]
 	s.Parts, _ = strconv.Atoi(a[naming.AnnotationParts]) // a set with 0 parts is never complete
 	s.Time, _ = time.Parse(time.RFC3339Nano, a[made])
 	p.size = int64(len(secret.Data[state.DataKey]))

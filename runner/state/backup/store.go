@@ -50,7 +50,7 @@ func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
 	suffix := naming.Suffix(object)
 	var all []corev1.Secret
 	for _, selector := range []labels.Set{
-		{naming.LabelBackup: "true", naming.LabelCopySuffix: suffix},
+		backupLabels(suffix),
 		{naming.LabelRescue: "true"}, // a runner does not label its rescue sets with the suffix
 	} {
 		found, err := page.Secrets(ctx, s.Secrets, selector.String(), math.MaxInt)
@@ -60,6 +60,10 @@ func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
 		all = append(all, found...)
 	}
 	return sets(suffix, all), nil
+}
+
+func backupLabels(suffix string) labels.Set {
+	return labels.Set{naming.LabelBackup: "true", naming.LabelCopySuffix: suffix}
 }
 
 // Remove deletes the Secrets of a set. Secrets that no longer exist are not an error.
@@ -75,9 +79,13 @@ func (s Store) Remove(ctx context.Context, set Set) error {
 // MarkEmpty records on a set that its state has no resources. It is meant for an encrypted state,
 // which cannot be read.
 func (s Store) MarkEmpty(ctx context.Context, set Set) error {
-	mark := fmt.Sprintf(`{"metadata":{"annotations":{%q:"true"}}}`, naming.AnnotationEmpty)
+	return s.annotate(ctx, set, naming.AnnotationEmpty, "true")
+}
+
+func (s Store) annotate(ctx context.Context, set Set, key, value string) error {
+	mark := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, key, value)
 	if _, err := s.Secrets.Patch(ctx, set.Name, types.MergePatchType, []byte(mark), metav1.PatchOptions{}); err != nil {
-		return fmt.Errorf("mark %s %s as empty: patch secret %s: %w", set.Origin, set.Name, set.Name, err)
+		return fmt.Errorf("mark %s %s with %s: patch secret %s: %w", set.Origin, set.Name, key, set.Name, err)
 	}
 	return nil
 }
