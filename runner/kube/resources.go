@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Leases reads and updates the Leases of one namespace. Its methods have the signatures of the
+// Leases reads and writes the Leases of one namespace. Its methods have the signatures of the
 // typed client of client-go.
 type Leases struct {
 	r resource[coordinationv1.Lease, *coordinationv1.Lease]
@@ -22,6 +22,11 @@ func (c *Client) Leases(namespace string) Leases {
 // Get returns a Lease.
 func (l Leases) Get(ctx context.Context, name string, opts metav1.GetOptions) (*coordinationv1.Lease, error) {
 	return l.r.get(ctx, name, opts)
+}
+
+// Create creates a Lease. It returns an AlreadyExists error if there is one of this name.
+func (l Leases) Create(ctx context.Context, lease *coordinationv1.Lease, opts metav1.CreateOptions) (*coordinationv1.Lease, error) {
+	return l.r.create(ctx, lease, opts)
 }
 
 // Update replaces a Lease. It returns a Conflict error if the resource version is not the current

@@ -25,6 +25,9 @@ type Info struct {
 	CreatedText string
 }
 
+// infoDocument is the JSON of an [Info].
+type infoDocument struct{ ID, Operation, Info, Who, Version, Path, Created string }
+
 // ParseInfo parses lock info from JSON: the annotation of the lock Lease, or the body of an http
 // backend's LOCK request. It ignores unknown fields and leaves missing ones empty. If Created is
 // not a valid time, only CreatedText is set. The error matches [ErrNoInfo] if the text is empty or
@@ -33,7 +36,7 @@ func ParseInfo(text string) (Info, error) {
 	if strings.TrimSpace(text) == "" {
 		return Info{}, ErrNoInfo
 	}
-	var doc *struct{ ID, Operation, Info, Who, Version, Path, Created string }
+	var doc *infoDocument
 	if err := json.Unmarshal([]byte(text), &doc); err != nil {
 		return Info{}, fmt.Errorf("lock info: %w", plainly(err))
 	}
