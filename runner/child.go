@@ -54,6 +54,11 @@ func (c *child) mayHold(holder *lock.Info, step string) bool {
 	return onThisHost(holder) && !holder.Created.Before(c.start)
 }
 
+// left reports whether this lock is the child's or, if that was never seen, probably is.
+func (c *child) left(holder *lock.Info) bool {
+	return holder.ID == c.lock || c.mayHaveLeft() && c.mayHold(holder, "")
+}
+
 // leftUnseen reports whether the child ended without releasing a lock whose ID was never seen.
 func (c *child) leftUnseen() bool {
 	return c.lock == "" && c.leftLock && c.gone && !c.lockedAt.IsZero()

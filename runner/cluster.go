@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/runner/internal/integrity"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -21,12 +22,19 @@ type cluster struct {
 	client *kube.Client
 	suffix string
 	labels map[string]string
+	state  *integrity.Store
+	noPush bool // the backup to restore is encrypted, so the runner writes it
+	warned bool // of the size of the state
 }
 
 // newCluster returns a client for the cluster of the backend. If there is no connection, it returns
 // nil and the run relies on what the runtime prints.
 func newCluster(b backend, log *slog.Logger) (*cluster, error) {
-	if b.kind != "kubernetes" || b.suffix() == "" {
+	if b.kind != "kubernetes" {
+		return nil, nil
+	}
+	if b.suffix() == "" {
+		log.Warn("the runner cannot check the state for damage: give the backend's settings with --backend-config, not in the root")
 		return nil, nil
 	}
 	config, err := b.kubeConfig()
@@ -43,10 +51,10 @@ func newCluster(b backend, log *slog.Logger) (*cluster, error) {
 		return nil, usagef("--backend-config: %w: the runtime would look for the state on localhost; name an existing kubeconfig", err)
 	}
 	if err != nil {
-		log.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it", "error", err)
+		log.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it, and cannot check the state for damage", "error", err)
 		return nil, nil
 	}
-	return &cluster{client: client, suffix: b.suffix(), labels: labels}, nil
+	return &cluster{client: client, suffix: b.suffix(), labels: labels, state: integrity.NewStore(client, b.suffix(), labels)}, nil
 }
 
 func (c *cluster) lease() string { return naming.LockLease(c.suffix) }

@@ -50,6 +50,10 @@ func made(c runtime.Started) bool { return completed(c) && c.Action == plan.Crea
 func (r *run) pullState(ctx context.Context) []byte {
 	ctx, cancel := r.within(ctx, pullTime, pullShare)
 	defer cancel()
+	if err := r.cluster.check(ctx, r.child.left); err != nil {
+		r.log.Warn("the state is not read back", "error", err)
+		return nil
+	}
 	state, exit, err := r.rt.PullState(ctx)
 	r.report.record("state-pull", exit, 1)
 	if err != nil {

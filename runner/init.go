@@ -18,11 +18,14 @@ const stepInit = "init"
 
 // initialise runs init, and checks that the program is a runtime.
 func (r *run) initialise(ctx context.Context) error {
-	if err := <-r.outlook.selected; err != nil {
+	if err := unchecked(r.stop, stepInit, <-r.outlook.scanned); err != nil {
 		return err
 	}
 	r.adoptEarlierLock(ctx)
 	if err := r.adoptDeadLock(ctx); err != nil {
+		return err
+	}
+	if err := r.makeRestorable(ctx); err != nil {
 		return err
 	}
 	if err := r.clearBeforeInit(ctx); err != nil {

@@ -2,10 +2,12 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/integrity"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -50,14 +52,27 @@ func (r *run) holdsOwnLock() bool {
 	return r.child.lock != "" && !r.report.Lock.Released && r.report.holder().ID == r.child.lock
 }
 
-// releaseOwnLock releases the lock that a child left behind because it was killed or could not
-// reach the lock. It does nothing while a process of that child may be alive.
-func (r *run) releaseOwnLock(ctx context.Context) {
+// reopen prepares the state for the next command after a child has failed, and returns an error if
+// no runtime may open it. Once no process of the child is left, it releases the child's lock,
+// unless the state is damaged: then only that lock keeps a runtime from erasing it.
+func (r *run) reopen(ctx context.Context) error {
 	r.lookForLeftLock(ctx)
-	if r.keeper == nil || !r.child.gone || !r.holdsOwnLock() {
-		return
+	left := r.keeper != nil && r.child.gone && r.holdsOwnLock()
+	if left {
+		r.fenceOwn(ctx)
 	}
-	r.fenceOwn(ctx)
+	checking, cancel := r.within(ctx, pullTime, lookShare)
+	defer cancel()
+	err := r.cluster.check(checking, r.child.left)
+	if left && !errors.Is(err, integrity.ErrDamaged) {
+		r.releaseOwnLock(ctx)
+	}
+	return err
+}
+
+// releaseOwnLock releases the lock that a child left behind because it was killed or could not
+// reach the lock.
+func (r *run) releaseOwnLock(ctx context.Context) {
 	ctx, cancel := r.look(ctx)
 	defer cancel()
 	unlock, err := r.keeper.Release(ctx, r.child.lock)

@@ -56,7 +56,7 @@ func TestLeftLock(t *testing.T) {
 			if tt.change != nil {
 				tt.change(r)
 			}
-			r.releaseOwnLock(t.Context())
+			_ = r.reopen(t.Context()) // there are no Secrets to check
 			if l := r.report.Lock; l.Released != tt.want || (l.ID == "id-1") != tt.want {
 				t.Errorf("lock = %+v, want it released: %v", l, tt.want)
 			}

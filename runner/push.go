@@ -16,6 +16,7 @@ import (
 
 	"github.com/cenkalti/backoff/v4"
 
+	"github.com/captf/captf-runner/runner/internal/integrity"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -125,7 +126,13 @@ func (p *pusher) try() error {
 }
 
 func (r *run) pushOnce(ctx context.Context, stop *runtime.Stop, state unsavedState, attempt int) error {
-	r.releaseOwnLock(ctx) // the push needs the lock, and its backend may only be reachable again now
+	// The push needs the lock, and its backend may only be reachable again now.
+	switch err := r.reopen(ctx); {
+	case errors.Is(err, integrity.ErrDamaged), errors.Is(err, integrity.ErrMislabelled):
+		return backoff.Permanent(err)
+	case err != nil:
+		return err
+	}
 	deadline, _ := ctx.Deadline()
 	wait := min(max(time.Until(deadline)/2, 0), pushWait)
 	if r.local.diskFault() != nil {

@@ -84,7 +84,9 @@ func (rp *report) record(name string, exit runtime.Exit, attempt int) {
 	rp.update(func(res *result.Result) {
 		if attempt > 1 {
 			s.Attempts = attempt
-			res.Steps = res.Steps[:len(res.Steps)-1]
+			if last := len(res.Steps) - 1; res.Steps[last].Name == name { // earlier attempts may not have started
+				res.Steps = res.Steps[:last]
+			}
 		}
 		res.Steps = append(res.Steps, s)
 	})

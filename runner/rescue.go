@@ -64,10 +64,11 @@ func (r *run) rescue(ctx context.Context, f *failure, output *runtime.Output) (s
 		}
 	})
 	r.log.Warn("rescue of the state finished", "outcome", string(saved), "where", where)
-	f.err = fmt.Errorf("%w; %s", f.err, r.whereabouts(saved, where))
-	if saved == result.SavedRescued && result.TooLarge(output.Tail()) {
-		f.err = fmt.Errorf("%w once it is smaller: it is too large for a Secret", f.err)
+	wayOut := r.whereabouts(saved, where)
+	if where != "" && r.cluster != nil && result.TooLarge(output.Tail()) {
+		wayOut = "the state of this run is in " + where + ": it is too large for a Secret: make it smaller, or store it in another backend"
 	}
+	f.err = fmt.Errorf("%w; %s", f.err, wayOut)
 	if saved == result.SavedPushed {
 		r.removeErrored()
 	}

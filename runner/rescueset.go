@@ -32,23 +32,25 @@ func (s unsavedState) digest() string {
 // rescue stores the state as a rescue set: Secrets written by the runner itself. They are gzipped
 // like those of the backend, so that they can be restored like a backup.
 func (c *cluster) rescue(ctx context.Context, state unsavedState) (where string, err error) {
-	var compressed bytes.Buffer
-	z := gzip.NewWriter(&compressed)
-	if _, err := z.Write(state.bytes); err != nil {
-		return "", err
-	}
-	if err := z.Close(); err != nil {
-		return "", err
-	}
+	compressed := compress(state.bytes)
 	name := func(part int) string { return naming.RescueSecret(c.suffix, state.serial, part) }
-	err = c.storeSet(ctx, state, compressed.Bytes(), name)
+	err = c.storeSet(ctx, state, compressed, name)
 	if errors.Is(err, errOtherSet) {
 		name = func(part int) string {
 			return naming.OtherRescueSecret(c.suffix, state.serial, state.digest(), part)
 		}
-		err = c.storeSet(ctx, state, compressed.Bytes(), name)
+		err = c.storeSet(ctx, state, compressed, name)
 	}
 	return "Secret " + c.client.Namespace() + "/" + name(0), err
+}
+
+// compress gzips a state as the backend does.
+func compress(state []byte) []byte {
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
+	_, _ = z.Write(state) // cannot fail in memory
+	_ = z.Close()
+	return compressed.Bytes()
 }
 
 // errOtherSet means that an earlier run rescued another state with the same serial, which must

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/integrity"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -61,6 +62,7 @@ func (r *run) step(ctx context.Context, s step) (done, error) {
 		if s.succeeded(exit, output) {
 			r.ended(exit, output)
 			r.notifyEnd(s.name, nil)
+			r.warnOfSize(ctx, output)
 			return done{code: exit.Code, output: output}, nil
 		}
 		f := r.stepFailure(s.name, exit, output)
@@ -85,6 +87,9 @@ func (r *run) mayStart(ctx context.Context, s step, attempt int) (err error) {
 		err = interrupted(r.stop, s.name, "not started")
 	} else if s.locks || attempt > 1 {
 		err = r.awaitLock(ctx, s.name)
+	}
+	if err == nil {
+		err = r.guardState(ctx, s.name)
 	}
 	switch {
 	case attempt > 1 && err != nil:
@@ -201,7 +206,9 @@ func (r *run) afterFailure(ctx context.Context, s step, f *failure, exit runtime
 	cancel()
 	r.child.fail(s, f, exit, output)
 	// A state that is to be rescued is pushed under a new lock, and compared with what is stored.
-	r.releaseOwnLock(ctx)
+	if err := r.reopen(ctx); errors.Is(err, integrity.ErrDamaged) {
+		defer f.addDamage(err)
+	}
 	if f.step != stepStatePush { // the state of a restore is still in the backup
 		safe := r.rescue(ctx, f, output)
 		if !cameToEnd(exit, output) {

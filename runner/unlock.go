@@ -21,6 +21,8 @@ type staleLock struct {
 	other lock.Info // holder of the lock if it has another ID by now
 }
 
+func (s staleLock) is(holder *lock.Info) bool { return holder != nil && holder.ID == s.id }
+
 // clearBeforeInit releases a handed-down lock on a state that does not exist. In this case init and
 // force-unlock both fail at once, because opening a missing state locks it. See "A lock without a
 // state" in spec/runner.md. If the state cannot be read, init will report why.
@@ -33,6 +35,9 @@ func (r *run) clearBeforeInit(ctx context.Context) error {
 	cancel()
 	if exists || err != nil {
 		return nil
+	}
+	if err := r.guardState(ctx, stepInit); err != nil {
+		return err // only the first of several chunks is gone
 	}
 	if before, looked := r.judge(ctx); looked && before.Outcome == lock.Released {
 		r.fence(ctx) // a run that was killed while it created the state may have left an empty Secret
@@ -70,6 +75,9 @@ func (r *run) forceUnlock(ctx context.Context) error {
 	}
 	if r.stop.Cause() != nil {
 		return interrupted(r.stop, stepForceUnlock, "not started")
+	}
+	if err := r.guardState(ctx, stepForceUnlock); err != nil {
+		return err // a write of the dead holder arrived before the fence
 	}
 	r.notify("StepStarted", stepForceUnlock)
 	err := r.releaseByRuntime(ctx, id)

@@ -96,7 +96,7 @@ func TestHungAPIServer(t *testing.T) {
 			"clusters":[{"name":"x","cluster":{"server":"https://`+api.address()+`","insecure-skip-tls-verify":true}}],"users":[{"name":"x","user":{"token":"t0ken"}}]}`)
 		l := f.Start(t, "apply", "--stop-timeout", harness.StopBudget.String(), "--backend-config", "secret_suffix=x", "--backend-config", "namespace=n",
 			"--backend-config", "config_path="+f.Config+"/kubeconfig", "--event-object", "v1/ConfigMap/n/x/uid", "--job-name", "j", "--job-uid", "u")
-		l.Child(t, "init")
+		l.Await(t, "the runner asks for the state", func() bool { return len(api.taken) > 0 })
 		l.Signal(t, syscall.SIGTERM)
 		o := l.Finish(t)
 		l.InsideBudget(t, harness.StopBudget)

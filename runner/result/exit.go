@@ -54,6 +54,8 @@ func (e *Error) exitCode() int {
 	switch e.Reason {
 	case ReasonUsage:
 		return ExitUsage
+	case ReasonStateDamaged, ReasonStateTooLarge:
+		return ExitPerson
 	case ReasonLocked, ReasonRegistry, ReasonBackend, ReasonDeadline:
 		return ExitRetry
 	case ReasonStateWrite:

@@ -43,6 +43,12 @@ const (
 	ReasonBackend Reason = "backend"
 	// ReasonStateWrite: the runtime could not save the state; [State] says where it is now.
 	ReasonStateWrite Reason = "state-write"
+	// ReasonStateDamaged: the Secrets of the state do not form one intact state, so no runtime may
+	// open them.
+	ReasonStateDamaged Reason = "state-damaged"
+	// ReasonStateTooLarge: the state, or the backup to restore, needs several Secrets, and the
+	// runtime handles only one.
+	ReasonStateTooLarge Reason = "state-too-large"
 	// ReasonDeadline: the run's own deadline passed.
 	ReasonDeadline Reason = "deadline"
 	// ReasonKilled: a child was killed by SIGKILL, probably because it ran out of memory, or

@@ -46,7 +46,9 @@ func (d Diagnostic) Text() string {
 type Output struct {
 	// Version is the version of the runtime, empty if the step does not print it.
 	Version string
-	Errors  []Diagnostic
+	// Tofu is true if that version is one of OpenTofu.
+	Tofu   bool
+	Errors []Diagnostic
 	// Counts is the last change_summary of an apply or destroy, or nil if the step did not get that
 	// far.
 	Counts *Counts
@@ -113,7 +115,7 @@ func (o *Output) event(e Event) {
 	}
 	switch e.Type {
 	case versionLine:
-		o.Version = cmp.Or(e.Tofu, e.Terraform)
+		o.Version, o.Tofu = cmp.Or(e.Tofu, e.Terraform), e.Tofu != ""
 	case diagnostic:
 		o.diagnostic(e.Diagnostic)
 	case changeSummary:

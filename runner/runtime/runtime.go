@@ -35,8 +35,8 @@ type Runtime struct {
 
 	// tf is nil if terraform-exec cannot run the command: it takes only a path, and no TF_VAR_*.
 	tf *tfexec.Terraform
-	// tofu is the answer of IsTofu, nil until it is known.
-	tofu *bool
+	// banner is what the version command prints, nil until Identify has asked.
+	banner *string
 }
 
 // New returns a Runtime that runs command in dir. The first element of command is a path or a name

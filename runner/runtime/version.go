@@ -1,11 +1,11 @@
 package runtime
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/hashicorp/go-version"
 	tfjson "github.com/hashicorp/terraform-json"
@@ -42,14 +42,24 @@ func (r *Runtime) Version(ctx context.Context) (*version.Version, error) {
 // IsTofu reports whether the runtime is OpenTofu and not Terraform, which the name of its file does
 // not tell. The first call runs a command. It is not safe for concurrent use.
 func (r *Runtime) IsTofu(ctx context.Context) (bool, error) {
-	if r.tofu == nil {
+	tofu, _, err := r.Identify(ctx)
+	return tofu, err
+}
+
+// Identify is like [Runtime.IsTofu], and also returns the version that the same command prints.
+func (r *Runtime) Identify(ctx context.Context) (tofu bool, release string, err error) {
+	if r.banner == nil {
 		text, err := r.ask(ctx, []string{"version"}) // with -json, both call themselves terraform
 		if err != nil {
-			return false, err
+			return false, "", err
 		}
-		r.tofu = new(bytes.Contains(text, []byte("OpenTofu v")))
+		r.banner = new(string(text))
 	}
-	return *r.tofu, nil
+	if _, release, tofu = strings.Cut(*r.banner, "OpenTofu v"); !tofu {
+		_, release, _ = strings.Cut(*r.banner, "Terraform v")
+	}
+	release, _, _ = strings.Cut(release, "\n")
+	return tofu, release, nil
 }
 
 // ask returns what a command prints about the runtime itself.
