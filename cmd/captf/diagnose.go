@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -116,7 +117,28 @@ func (s observed) pull(copyName string) string {
 }
 
 func (s observed) ofState() []finding {
+	all := s.ofReading()
+	if sum := s.state.Summary; sum != nil && !s.seenChunked() {
+		if warning := state.SizeWarning(sum.CompressedSize); warning != "" {
+			all = append(all, finding{Level: note, Text: warning, Next: s.command("state explain")})
+		}
+	}
+	return all
+}
+
+// seenChunked reports whether the object's runtime has split a state, which nothing else tells.
+func (s observed) seenChunked() bool {
+	return s.state.Summary != nil && s.state.Summary.Chunks > 1 ||
+		slices.ContainsFunc(s.copies, func(c backup.Set) bool { return c.Origin == backup.Backup && c.Parts > 1 })
+}
+
+func (s observed) ofReading() []finding {
 	v := s.state
+	if replaced, ok := errors.AsType[*backup.ReplacedError](v.err); ok {
+		b := replaced.Backup
+		return []finding{{Level: problem, Text: v.Message,
+			Next: "look first: " + s.compare(b.Name) + "; then: " + s.restore(b, "--lineage", shell.Quote(b.Lineage))}}
+	}
 	switch reason := state.Reason(v.Reason); {
 	case v.Readable == "True":
 		return []finding{{Level: fine, Text: fmt.Sprintf("readable: serial %d, %d %s, lineage %s",
@@ -125,10 +147,13 @@ func (s observed) ofState() []finding {
 		return []finding{{Level: fine, Text: fmt.Sprintf("encrypted by OpenTofu: serial %d, lineage %s; the rest needs the encryption key", v.Summary.Serial, v.Summary.Lineage)}}
 	case reason == state.NotFound:
 		return []finding{s.withoutState()}
-	case v.cure:
-		return []finding{{Level: problem, Text: v.Message, Next: v.Next}}
 	case v.unfilled && !launch.Applied(s.runs):
 		return []finding{{Level: note, Text: "no state yet: the first init was killed before it wrote one; the next Job continues from there"}}
+	case state.Damaged(v.err) && (s.lock.Verdict == lock.Alive || s.lock.Verdict == lock.Foreign):
+		return []finding{{Level: note, Text: "cannot be read now, but the holder of the lock may be writing it: " + v.Message,
+			Next: "once the holder is gone: " + s.command("doctor")}}
+	case v.cure:
+		return []finding{{Level: problem, Text: v.Message, Next: v.Next}}
 	}
 	return []finding{{Level: problem, Text: v.Message, Next: s.restoreNewest()}}
 }
@@ -151,15 +176,25 @@ func (s observed) gone() bool {
 }
 
 // restore returns the command that restores a copy. The user fills in IMAGE and ROOT, which are
-// those of the object's other Jobs.
-func (s observed) restore(copyName string) string {
-	return s.command("launch restore", "--image IMAGE -f ROOT --backup", copyName)
+// those of the object's other Jobs. A copy that the runtime may be unable to store is to be pulled.
+func (s observed) restore(c backup.Set, flags ...string) string {
+	restore := s.command("launch restore", "--image IMAGE -f ROOT --backup", c.Name, strings.Join(flags, " "))
+	shrink := "it is too large for a Secret, so make it smaller or store it elsewhere: " + s.pull(c.Name) + " > state.json"
+	switch {
+	case c.Size <= state.ChunkSize:
+		return restore
+	case s.tooLarge():
+		return shrink
+	case s.seenChunked():
+		return restore
+	}
+	return "only with Terraform 1.6 or later: " + restore + "; otherwise " + shrink
 }
 
 // restoreNewest returns the command for a state that is missing or unreadable.
 func (s observed) restoreNewest() string {
 	if best, ok := s.newest(); ok {
-		return s.restore(best.Name)
+		return s.restore(best)
 	}
 	return "there is no complete copy; list what exists: " + s.kubectl + " get secret -n " + s.object.Namespace + " -l tfstateSecretSuffix=" + naming.Suffix(s.object)
 }
@@ -242,7 +277,7 @@ func (s observed) ofRescue(c backup.Set) finding {
 	case !c.Complete():
 		return finding{Level: problem, Text: text + ", but is incomplete", Next: s.command("state rescue")}
 	case in == nil:
-		return finding{Level: problem, Text: text + ", and there is no readable state", Next: s.restore(c.Name)}
+		return finding{Level: problem, Text: text + ", and there is no readable state", Next: s.restore(c)}
 	case in.Lineage != c.Lineage:
 		return finding{Level: note, Text: text + ", but another lineage than the state", Next: s.compare(c.Name)}
 	case in.Serial >= c.Serial:
@@ -252,6 +287,6 @@ func (s observed) ofRescue(c backup.Set) finding {
 			"make it smaller or store it elsewhere before running anything else", text, in.Serial), Next: s.pull(c.Name) + " > state.json"}
 	default:
 		return finding{Level: problem, Text: fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run; restore the set before running anything else", text, in.Serial),
-			Next: "look first: " + s.compare(c.Name) + "; then: " + s.restore(c.Name)}
+			Next: "look first: " + s.compare(c.Name) + "; then: " + s.restore(c)}
 	}
 }

@@ -126,6 +126,8 @@ func (s observed) afterFailure(r launch.Run, o launch.Outcome) string {
 	switch o.Reason {
 	case string(result.ReasonLocked):
 		return s.command("lock show")
+	case string(result.ReasonStateDamaged), string(result.ReasonStateTooLarge):
+		return s.command("state show")
 	case string(result.ReasonRBAC):
 		return s.kubectl + " get rolebinding -n " + s.object.Namespace + " -o wide"
 	case string(result.ReasonQuota):

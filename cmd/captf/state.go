@@ -41,8 +41,9 @@ type stateView struct {
 
 	Summary *summaryView `json:"state,omitempty"` // nil if the state cannot be read
 
-	cure     bool // Next repairs the state
-	unfilled bool // there is only a Secret that a first init was going to fill
+	err      error // what Reason and Message come from
+	cure     bool  // Next repairs the state
+	unfilled bool  // there is only a Secret that a first init was going to fill
 }
 
 // usable decides the exit code. A state that OpenTofu encrypted counts as usable.
@@ -83,6 +84,13 @@ func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error
 	if err == nil || encrypted {
 		err = cmp.Or(checkLabels(set, unknown), err)
 	}
+	if err == nil || errors.Is(err, state.Encrypted) {
+		if replaced := cl.copies().CheckReplaced(ctx, o, sum.Lineage); errors.Is(replaced, state.Replaced) {
+			err = replaced
+		} else if replaced != nil {
+			return v, replaced
+		}
+	}
 	if v.unfilled = set.Unfilled(); v.unfilled || errors.Is(err, state.NotFound) {
 		if missing := cl.copies().CheckMissing(ctx, o); errors.Is(missing, state.Lost) {
 			err, v.unfilled = missing, false
@@ -90,6 +98,7 @@ func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error
 			return v, missing
 		}
 	}
+	v.err = err
 	v.Next, v.cure = cl.nextForState(ctx, set, err)
 	condition := state.Readable(err)
 	v.Readable, v.Reason, v.Message = condition.Status, condition.Reason, condition.Message
@@ -128,6 +137,9 @@ func (cl *cluster) nextForState(ctx context.Context, set *chunks.Set, err error)
 	}
 	if stranger := strangerOf(o, err); stranger != "" {
 		return fmt.Sprintf("%s label secret -n %s %s %s-", cl.kubectl, o.Namespace, stranger, naming.LabelStateSuffix), true
+	}
+	if surplus := set.Source(false).Surplus(); len(surplus) > 0 && errors.Is(err, state.Inconsistent) {
+		return fmt.Sprintf("the state is complete without the surplus chunks: %s delete secret -n %s %s", cl.kubectl, o.Namespace, strings.Join(surplus, " ")), true
 	}
 	return doctor, false
 }

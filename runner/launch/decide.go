@@ -8,6 +8,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -102,10 +103,6 @@ func doubting(o Observed) *Decision {
 	if err := o.Template.Validate(); err != nil {
 		return refuse(ReasonInvalidTemplate, "%v", err)
 	}
-	if o.Template.Runtime == RuntimeTofu && o.State.Summary != nil && o.State.Summary.Chunks > 1 {
-		return refuse(ReasonChunkedState, "the state of %s is in %d Secrets, which OpenTofu cannot read: use a Terraform image, or make the state smaller",
-			o.Object, o.State.Summary.Chunks)
-	}
 	reason, bad := untrusted(o)
 	if o.Desired.Op == naming.Restore && reason != state.Mislabelled {
 		if o.Copy.Err != nil {
@@ -113,18 +110,36 @@ func doubting(o Observed) *Decision {
 		}
 		return nil // a restore solves the problems below
 	}
+	if o.Template.Runtime == RuntimeTofu && o.State.chunked() {
+		return refuse(ReasonChunkedState, "the state of %s is in %d Secrets, which OpenTofu cannot read: use a Terraform image, or make the state smaller",
+			o.Object, o.State.Summary.Chunks)
+	}
+	if wait := held(o); wait != nil && bad && state.Damaged(o.State.Err) {
+		wait.Message += fmt.Sprintf("; unless it is writing the state, that is damaged: %v", o.State.Err)
+		return wait
+	}
 	if bad {
 		return refuse(string(reason), "%v", o.State.Err)
 	}
 	if r := o.unsaved(); r != nil && o.Desired.Op != naming.Plan {
-		return refuse(ReasonStateUnsaved, "job %s could not save the state in its backend: restore it, or delete the job once the state is correct: %s",
-			r.Name, r.Outcome.whereabouts())
+		wayOut := "restore it, or delete the job once the state is correct"
+		if result.TooLarge(r.Outcome.Message) {
+			wayOut = "it is too large for a Secret: make it smaller or store it elsewhere, then delete the job"
+		}
+		return refuse(ReasonStateUnsaved, "job %s could not save the state in its backend: %s: %s", r.Name, wayOut, r.Outcome.whereabouts())
 	}
 	if r := newest(o.ofDesired()); r != nil && r.Approval == o.Desired.Approval.mark() &&
 		(r.verdict() == Blocked || r.verdict() == PlanChanged) {
 		return refuse(ReasonNeedsApproval, "job %s: %s", r.Name, r.Outcome.Message)
 	}
 	return nil
+}
+
+// chunked reports whether the state needs several Secrets. Those left by a shrinking write do not
+// count, if the size is known.
+func (s StateView) chunked() bool {
+	sum := s.Summary
+	return sum != nil && sum.Chunks > 1 && (sum.CompressedSize == 0 || sum.CompressedSize > state.ChunkSize)
 }
 
 // untrusted returns the reason why no operation may build on the state. A state that does not exist

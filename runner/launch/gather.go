@@ -107,9 +107,28 @@ func (p *pass) gatherState(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	p.metrics().StateRead(p.id, view.Summary, view.Err)
 	view.Orphaned = p.ref.UID != "" && !errors.Is(view.Err, state.Mislabelled) && p.orphaned()
+	switch err := p.checkLineage(ctx); {
+	case errors.Is(err, state.Replaced):
+		view.Err = err
+	case err != nil:
+		return err
+	}
+	p.metrics().StateRead(p.id, view.Summary, view.Err)
 	return nil
+}
+
+// checkLineage compares a readable state with its backups. Listing them is expensive, so an idle
+// pass does it only for an empty state: one that was erased still carries its inputs hash.
+func (p *pass) checkLineage(ctx context.Context) error {
+	view := p.seen.State
+	if view.Err != nil && !errors.Is(view.Err, state.Encrypted) {
+		return nil
+	}
+	if empty := view.Err == nil && view.resources() == 0; !empty && resting(p.seen) != nil {
+		return nil
+	}
+	return p.backups().CheckReplaced(ctx, p.id, view.Summary.Lineage)
 }
 
 // orphaned reports whether a chunk of the state lacks an owner reference to the object.

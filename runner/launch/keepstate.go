@@ -31,6 +31,9 @@ func (p *pass) keepState(ctx context.Context, r *Run) error {
 	if err := p.backUp(ctx, r, true); err != nil {
 		return err
 	}
+	if err := p.acceptRestored(ctx, r); err != nil {
+		return err
+	}
 	return p.pruneBackups(ctx)
 }
 

@@ -179,6 +179,8 @@ func fromResult(r *result.Result) (v Verdict, reason, message string) {
 		return "", "", ""
 	case r.Succeeded():
 		return Succeeded, "", ""
+	case r.State == nil && (reason == string(result.ReasonStateDamaged) || reason == string(result.ReasonStateTooLarge)):
+		// Nothing is unsaved, and the next pass sees for itself whether the state has been mended.
 	case r.ExitCode() == result.ExitPerson && (r.Error == nil || r.Error.Kind != result.KindBlocked && r.Error.Kind != result.KindPlanChanged):
 		return StateUnsaved, string(result.ReasonStateWrite), whereState(r, message)
 	case r.Error.Kind == result.KindInterrupted:

@@ -21,18 +21,19 @@ func TestRequestsToCreateAJob(t *testing.T) {
 	}{
 		"machine applies": {naming.Machine, naming.Apply, []string{
 			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", // what exists
+			"GET secrets",                                             // the lineage of the backups
 			"GET leases cluster", "POST leases", "GET leases cluster", // whose turn it is
 			"GET jobs",          // nothing has changed
 			"GET secrets state", // the state has a backup
 			"POST secrets", "POST jobs", "PATCH secrets m",
 		}},
 		"machine looks for drift": {naming.Machine, naming.Drift, []string{
-			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate",
+			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets",
 			"GET leases cluster", "POST leases", "GET leases cluster",
 			"GET jobs", "POST secrets", "POST jobs", "PATCH secrets m",
 		}},
 		"cluster applies": {naming.Cluster, naming.Apply, []string{
-			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate",
+			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets",
 			"POST leases", "POST leases", "GET leases",
 			"GET jobs", "GET secrets state", "POST secrets", "POST jobs", "PATCH secrets c",
 		}},
@@ -76,7 +77,7 @@ func TestRequestsOfAnIdlePass(t *testing.T) {
 	m, client := newMortal(t, 1<<20, false)
 	f.launcher = &Launcher{Clients: NewClients(client, f.object.id.Namespace)}
 	f.expect(Idle, ReasonDone)
-	want := []string{"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate"}
+	want := []string{"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets"} // the last only for an empty state
 	if diff := cmp.Diff(want, brieflyAll(m.Calls())); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
@@ -30,8 +31,36 @@ func (p *pass) copied(ctx context.Context) (CopyView, error) {
 	case err != nil:
 		return CopyView{}, err
 	}
-	if err := sets[i].CheckLineage(p.seen.State.Summary, want.Lineage); err != nil {
+	if p.seen.Template.Runtime == RuntimeTofu && content.Summary.CompressedSize > state.ChunkSize {
+		return CopyView{Reason: ReasonChunkedState, Err: fmt.Errorf(
+			"%s is too large for one Secret, and OpenTofu uses only one: use a Terraform image, or make the state smaller", want.Set)}, nil
+	}
+	if err := sets[i].CheckLineage(p.atStake(), want.Lineage); err != nil {
 		return CopyView{Reason: ReasonCopyLineage, Err: err}, nil
 	}
 	return CopyView{Chunks: sets[i].Secrets(), Resources: content.Summary.Resources}, nil
+}
+
+// atStake returns the state that a restore would overwrite. It is nil if that is only the empty one
+// which a runtime wrote in place of the real state, as the init of an interrupted restore does.
+func (p *pass) atStake() *state.Summary {
+	if errors.Is(p.seen.State.Err, state.Replaced) {
+		if sum, err := p.set.Read(false); err == nil && sum.Resources == 0 {
+			return nil
+		}
+	}
+	return p.seen.State.Summary
+}
+
+// acceptRestored records that the lineage which a restore has brought back is wanted. Its backup
+// may be an old one, and the newest that of the state which it has overwritten.
+func (p *pass) acceptRestored(ctx context.Context, r *Run) error {
+	if r.Op != naming.Restore || r.Outcome.Verdict != Succeeded {
+		return nil
+	}
+	sum, _ := p.set.Read(false)
+	if sum == nil {
+		return nil // the next pass reports why
+	}
+	return p.backups().Accept(ctx, p.id, sum.Lineage)
 }
