@@ -1,0 +1,183 @@
+//go:build matrix
+
+package damage
+
+import (
+	"bytes"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// fills matches the request that writes the data of a chunk.
+func (s *site) fills(part int) func(*http.Request) bool {
+	return func(r *http.Request) bool {
+		return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/secrets/"+s.name(part))
+	}
+}
+
+// startUntil starts a run, and returns once it hangs in the nth request that matches.
+func (s *site) startUntil(t *testing.T, n int32, matches func(*http.Request) bool, op string, flags ...string) *harness.Live {
+	t.Helper()
+	var seen atomic.Int32
+	s.faults.Harms(harness.When(func(r *http.Request) bool { return matches(r) && seen.Add(1) == n }, harness.Hangs))
+	l := s.Start(t, op, flags...)
+	l.Await(t, "the request is sent", func() bool { return seen.Load() >= n })
+	return l
+}
+
+// killPod kills the runner and then its children.
+func killPod(t *testing.T, l *harness.Live) {
+	t.Helper()
+	children := harness.ChildrenOf(l.Cmd.Process.Pid)
+	l.Signal(t, syscall.SIGKILL)
+	for _, child := range children {
+		_ = syscall.Kill(child.PID, syscall.SIGKILL) // it may have ended with its parent
+	}
+	<-l.Ended
+}
+
+func TestKillBetweenChunks(t *testing.T) {
+	t.Parallel()
+	tests := []struct {
+		name, runtime string
+		size          int
+		pod           bool
+	}{
+		{"the runtime, with a new chunk still empty", terraform, small, false},
+		{"the runtime, with an old chunk behind a new one", terraform110, large, false},
+		{"the pod, with a new chunk still empty", terraform, small, true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			s := applied(t, tt.runtime, tt.size)
+			s.Write(t, "ballast", ballast(large))
+			l := s.startUntil(t, 1, s.fills(1), "apply")
+			torn, id := s.digests(t, listed), s.kube.Holder(t)
+			if tt.pod {
+				killPod(t, l)
+			} else {
+				l.Child(t, "apply").Kill(t)
+				wantPerson(t, l.Finish(t), result.ReasonStateDamaged, s.name(0), "restore")
+			}
+			s.Must(t, result.ExitRetry, "apply", "--lock-timeout", "0") // the holder could be alive
+			wantPerson(t, s.Run(t, "apply", "--force-unlock", id), result.ReasonStateDamaged, s.name(0))
+			s.wantUnchanged(t, torn)
+			if s.kube.Holder(t) != id {
+				t.Error("the lock that protects the state was released")
+			}
+			s.Must(t, 0, "restore", s.restoring(t)...)
+			s.wantOriginal(t)
+			s.wantKept(t, torn)
+		})
+	}
+}
+
+// A refused chunk tears the state, and the runtime releases its lock. A push would erase the
+// chunks, so the new state has to go into a rescue set.
+func TestRefusedChunk(t *testing.T) {
+	t.Parallel()
+	s := applied(t, terraform, small)
+	text := ballast(large / 2)
+	s.Write(t, "ballast", text)
+	s.faults.Harms(harness.When(s.fills(1), harness.Denied))
+	o := s.Run(t, "apply")
+	wantPerson(t, o, result.ReasonStateWrite, s.name(1)+" has no data")
+	if n := len(s.digests(t, listed)); n != 2 || o.Steps() != "init apply" {
+		t.Fatalf("%d Secrets after the steps %s, want both as the apply left them", n, o.Steps())
+	}
+	s.faults.Harms(nil)
+	s.doctor(t, 1, "only with Terraform 1.6 or later")
+	_, set, _ := strings.Cut(o.Result.State.Where, "/")
+	s.Restore(t, s.kube, set)
+	if !bytes.Contains(s.pull(t), []byte(text)) {
+		t.Error("the restored state lacks what the apply created")
+	}
+}
+
+func TestKilledFirstInitHeals(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, terraform)
+	killPod(t, s.startUntil(t, 1, s.fills(0), "apply"))
+	harness.WantChanges(t, s.Must(t, 0, "apply", "--force-unlock", s.kube.Holder(t)), result.Changes{Add: 1})
+}
+
+func TestLiveWriterIsWaitedFor(t *testing.T) {
+	t.Parallel()
+	s := applied(t, terraform, large)
+	last := s.store.Secret(t, 2).Data["tfstate"]
+	s.kube.Hold(t, deadID, "somebody@laptop")
+	s.remove(t, 2)
+	s.store.PutChunk(t, s.name(2), nil)
+	if d := newController(s).nextApply(t); d.Action != launch.Wait {
+		t.Errorf("the launcher decides %+v, want that it waits", d)
+	}
+	s.doctor(t, 1, "may be writing")
+	l := s.Start(t, "apply")
+	l.Says(t, "waiting for the lock")
+	s.remove(t, 2)
+	s.store.PutChunk(t, s.name(2), last)
+	s.kube.Release(t, deadID)
+	harness.WantChanges(t, l.Finish(t), result.Changes{})
+}
+
+// The state is intact during init, and the holder that the apply waits for leaves it damaged.
+func TestDamageDuringTheWait(t *testing.T) {
+	t.Parallel()
+	s := applied(t, terraform, small)
+	s.kube.Hold(t, deadID, "somebody@laptop")
+	l := s.Start(t, "apply")
+	l.Says(t, "waiting for the lock")
+	emptyPart(t, s)
+	damaged := s.digests(t, listed)
+	s.kube.Release(t, deadID)
+	wantPerson(t, l.Finish(t), result.ReasonStateDamaged, s.name(1))
+	s.wantUnchanged(t, damaged)
+}
+
+// A restore is killed before each of its own writes: here it updates one chunk, creates one and
+// deletes one.
+func TestKilledRestore(t *testing.T) {
+	t.Parallel()
+	for n, write := range []string{"lock", "copy 0", "copy 2", "update 0", "create 1", "delete 2", "release"} {
+		t.Run(write, func(t *testing.T) {
+			t.Parallel()
+			s := applied(t, terraform, small)
+			s.original = stateWith(t, ballast(large/2))
+			surplusAfterGap(t, s)
+			damaged := s.digests(t, listed)
+			killPod(t, s.startUntil(t, int32(n+1), func(r *http.Request) bool { return r.Method != http.MethodGet }, "restore", s.restoring(t)...))
+			if id := s.kube.Holder(t); (id != "") != (n > 0) {
+				t.Errorf("the holder is %q, want the lock to be the first write", id)
+			}
+			s.Must(t, 0, "restore", s.restoring(t)...)
+			s.wantOriginal(t)
+			s.wantKept(t, damaged)
+		})
+	}
+}
+
+func TestRestoreWithoutRoomForCopies(t *testing.T) {
+	t.Parallel()
+	s := applied(t, terraform, small)
+	emptyPart(t, s)
+	damaged := s.digests(t, listed)
+	s.faults.Harms(harness.When(func(r *http.Request) bool { return r.Method == http.MethodPost && harness.About("secrets")(r) }, harness.Denied))
+	for _, locked := range []bool{false, true} {
+		if locked {
+			s.kube.Hold(t, deadID, "runner@gone")
+		}
+		o := s.Must(t, result.ExitFailed, "restore", s.restoring(t)...)
+		s.wantUnchanged(t, damaged)
+		if id := s.kube.Holder(t); (id != "") != locked || o.Result.Lock.ID != id {
+			t.Errorf("locked before: %v; now the holder is %q, and the result names %q", locked, id, o.Result.Lock.ID)
+		}
+	}
+}
