@@ -32,4 +32,4 @@ trap 'exit 130' INT TERM
 scripts/cluster.sh up .tools/layout >/dev/null
 CAPTF_DOCKER_HOST=$(scripts/docker.sh up)
 export CAPTF_DOCKER_HOST
-CGO_ENABLED=1 go test -race -tags e2e -count=1 -timeout 40m -v "$@" ./e2e/cluster | grep --line-buffered -vE '^(=== |    --- PASS)'
+CGO_ENABLED=${RACE:-1} go test -race="${RACE:-1}" -tags e2e -count=1 -timeout 40m -v "$@" ./e2e/cluster | grep --line-buffered -vE '^(=== |    --- PASS)'

@@ -161,11 +161,11 @@ func losesRight(t *testing.T, k *harness.Kubernetes, f *harness.Fixture, content
 	return o
 }
 
-// TestRescueSetOfParts has a state that is too large for one Secret: Terraform cannot save it, but
+// TestRescueSetOfParts has a state that is too large for one Secret: OpenTofu cannot save it, but
 // the runner must.
 func TestRescueSetOfParts(t *testing.T) {
 	t.Parallel()
-	runtime := tools.Runtimes(t)[1]
+	runtime := tools.Runtimes(t)[0]
 	f, k := harness.ClusterFixture(t, runtime)
 	f.Variables(t, map[string]string{"content": strconv.Quote(incompressible(1 << 20))}) // it is in the state three times
 	o := f.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0")
@@ -182,7 +182,7 @@ func TestRescueSetOfParts(t *testing.T) {
 	if set := k.CopyNamed(t, secrets[0].Name); set.Parts != len(parts) || set.Digest != secrets[0].Annotations["captf.io/state-digest"] {
 		t.Errorf("the library lists %+v", set)
 	}
-	into := harness.New(t, runtime, harness.Backends["http"]) // Terraform could not store it in the cluster
+	into := harness.New(t, runtime, harness.Backends["http"]) // OpenTofu could not store it in the cluster
 	into.Chunks(t, parts...)
 	into.Must(t, 0, "restore", "--restore-chunks", strconv.Itoa(len(parts)), "--restore-resources", "2")
 	into.WantState(t, harness.Both...)

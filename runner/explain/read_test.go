@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/captf/captf-runner/internal/tools"
 )
 
 func TestReadExplainsStatesOfBothRuntimes(t *testing.T) {
@@ -48,7 +50,7 @@ func TestReadExplainsStatesOfBothRuntimes(t *testing.T) {
 func checkSensitive(t *testing.T, w workdir, d *Document) {
 	t.Helper()
 	bySchema := Marked
-	if w.runtime.Name == "terraform" {
+	if w.runtime.Name == "terraform" && !tools.Default(t, "terraform").Since("terraform", "1.10") {
 		bySchema = Named
 	}
 	want := []Sensitive{
