@@ -1,0 +1,36 @@
+//go:build matrix
+
+package differential
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/tools"
+)
+
+// difference is one between the runner and the bare runtime. The test fails if it does not occur.
+type difference struct {
+	tests string // a pattern for the start of "MODULE/RELEASE"
+	facts string // a pattern for the start of "STAGE: FACT"
+	why   string
+}
+
+var intended = []difference{
+	{`environment/`, `\w+: output\.ambient\.value`, "TF_VAR_* in the container does not override the inputs"},
+	{`environment/`, `\w+: output\.(home|cwd)\.value`, "the runtime works, and has its HOME, in --workdir"},
+	{`module-path/`, `\w+: .*\.source$`, "path.module of a module with an absolute source is an absolute path in --workdir"},
+	{`scratch-file/`, `(replan|drift): verdict\.(Planned|Drifted)|drift: managed\.local_file`, "a file written into the root ends with the Job"},
+}
+
+// knownFaults are the runner's to fix.
+var knownFaults = []difference{
+	{`files/terraform-1\.15`, `redrift: verdict`, "a second drift check fails if a deleted resource feeds an output"},
+	{`ephemeral-resource/tofu-1\.11`, `drift: verdict\.Succeeded`, "a drift check fails with the runtime's refresh-only apply"},
+}
+
+func expectedDifferences(m module, release tools.Release) []difference {
+	return slices.DeleteFunc(slices.Concat(intended, knownFaults), func(d difference) bool {
+		return !regexp.MustCompile("^(" + d.tests + ")").MatchString(m.name + "/" + release.String())
+	})
+}
