@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
@@ -28,11 +29,7 @@ func TestNamespace(t *testing.T) {
 	s := unpack(t, "namespace.tar.gz")
 	client, stored := s.load("infra")
 	s.wantAnswers() // states, backups and the rescue set
-	launcher := &launch.Launcher{
-		Clients: launch.NewClients(client, "infra"),
-		// By the real clock, the leases ran out long ago.
-		Now: func() time.Time { return stored.Jobs[0].CreationTimestamp.Add(10 * time.Minute) },
-	}
+	launcher := &launch.Launcher{Clients: launch.NewClients(client, "infra")}
 
 	t.Run("an applied object is left alone", func(t *testing.T) {
 		runs := cluster(t, "applied").pass(t, launcher, launch.Idle).Runs
@@ -59,12 +56,19 @@ func TestNamespace(t *testing.T) {
 		o := cluster(t, "running")
 		machine := o
 		machine.id.Kind = naming.Machine
+		then := *launcher // leases run out, so ask at the time of the recording
+		then.Now = func() time.Time { return stored.Jobs[0].CreationTimestamp.Add(10 * time.Minute) }
+		machine.pass(t, &then, launch.Wait)
+
 		job := o.pass(t, launcher, launch.Follow).Decision.Run.Name
-		machine.pass(t, launcher, launch.Wait)
 		check(t, jobtest.Kubelet{Client: client, Object: o.id}.Run(t.Context(), job, jobtest.Succeeded))
 		o.pass(t, launcher, launch.Book)
 		o.pass(t, launcher, launch.Idle)
-		machine.pass(t, launcher, launch.Start)
+		for _, name := range naming.Leases(o.id) {
+			if _, err := client.CoordinationV1().Leases("infra").Get(t.Context(), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+				t.Errorf("get Lease %s: %v, want it gone", name, err)
+			}
+		}
 	})
 }
 
