@@ -51,14 +51,14 @@ func TestKillBetweenChunks(t *testing.T) {
 		pod           bool
 	}{
 		{"the runtime, with a new chunk still empty", terraform, small, false},
-		{"the runtime, with an old chunk behind a new one", terraform110, large, false},
+		{"the runtime, with an old chunk behind a new one", terraform110, large / 2, false},
 		{"the pod, with a new chunk still empty", terraform, small, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			s := applied(t, tt.runtime, tt.size)
-			s.Write(t, "ballast", ballast(large))
+			s.Write(t, "ballast", ballast(large/2))
 			l := s.startUntil(t, 1, s.fills(1), "apply")
 			torn, id := s.digests(t, listed), s.kube.Holder(t)
 			if tt.pod {
