@@ -81,16 +81,22 @@ func (c *cluster) WaitFree(ctx context.Context) (lock.Wait, error) {
 }
 
 func (c *cluster) HasState(ctx context.Context) (bool, error) {
-	secret, err := c.client.Secrets(c.client.Namespace()).Get(ctx, naming.StateSecret(c.suffix, 0), metav1.GetOptions{})
-	if absent.Is(err) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
 	// If a run is killed between the two requests that create the first state, an empty Secret
 	// stays.
-	return len(secret.Data["tfstate"]) > 0, nil
+	size, err := c.baseSize(ctx)
+	return size > 0, err
+}
+
+// baseSize returns how many bytes of the state its first Secret holds.
+func (c *cluster) baseSize(ctx context.Context) (int64, error) {
+	secret, err := c.client.Secrets(c.client.Namespace()).Get(ctx, naming.StateSecret(c.suffix, 0), metav1.GetOptions{})
+	if absent.Is(err) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	return int64(len(secret.Data["tfstate"])), nil
 }
 
 func (c *cluster) Release(ctx context.Context, id string) (lock.Unlock, error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -16,9 +15,6 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 	"github.com/captf/captf-runner/runner/state"
 )
-
-// scanTimeout limits reading all Secrets of a state once.
-const scanTimeout = time.Minute
 
 // errOneSecret means that a state is too large for the runtime of this run.
 var errOneSecret = errors.New("this runtime keeps a state in one Secret of 1 MiB")
@@ -58,18 +54,11 @@ func (r *run) guardState(ctx context.Context, step string) error {
 	}
 }
 
-// scan reads the Secrets of the state.
-func (c *cluster) scan(ctx context.Context) (*integrity.Scan, error) {
-	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
-	defer cancel()
-	return c.state.Scan(ctx)
-}
-
 // inspect returns a scan that can be relied on, or the holder of the lock who may be writing the
 // state. A dead holder writes nothing.
 func (c *cluster) inspect(ctx context.Context, dead func(*lock.Info) bool) (scan *integrity.Scan, writer *lock.Info, err error) {
 	for before := ""; ; before = scan.Version {
-		if scan, err = c.scan(ctx); err != nil {
+		if scan, err = c.state.Scan(ctx); err != nil {
 			return nil, nil, err
 		}
 		// A single Secret is written atomically. Several are at rest if they were the same before
@@ -120,11 +109,11 @@ func (r *run) warnOfSize(ctx context.Context, output *runtime.Output) {
 	}
 	ctx, cancel := r.lookAhead(ctx)
 	defer cancel()
-	scan, err := c.scan(ctx)
+	size, err := c.baseSize(ctx)
 	if err != nil {
 		return // the step has succeeded all the same
 	}
-	if warning := state.SizeWarning(scan.Size); warning != "" {
+	if warning := state.SizeWarning(size); warning != "" {
 		c.warned = true
 		r.log.Warn(warning)
 		r.warn("StateNearlyFull", warning)

@@ -23,7 +23,7 @@ func (r *run) lookOut(ctx context.Context) *outlook {
 	go func() {
 		var err error
 		if c != nil {
-			_, err = c.scan(ctx) // the check before init then only has to see that nothing has changed
+			err = c.state.Prefetch(ctx)
 		}
 		o.scanned <- err
 		var free time.Time

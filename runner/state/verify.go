@@ -8,23 +8,22 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Verify checks that chunks hold an intact state, and returns its compressed size. It calls next
-// for each chunk that it needs, in order; next returns false if there is none. The error has the
-// reason [Corrupt].
+// Verify checks that chunks hold an intact state. It calls next for each chunk that it needs, in
+// order; next returns false if there is none. The error has the reason [Corrupt].
 //
 // Unlike [Source.Read], it keeps only one chunk in memory, and accepts what the runtimes read: a
 // state of any size, of an older version, or encrypted.
-func Verify(next func() (data []byte, ok bool)) (size int64, err error) {
+func Verify(next func() (data []byte, ok bool)) error {
 	src := &joined{next: next}
 	cutOff := func() error { return corrupt("gunzip: %w", io.ErrUnexpectedEOF) }
 	d := document{s: newScanner(&member{src: src, cutOff: cutOff}, windowSize), skipOutputs: true}
 	if err := d.read(); err != nil {
-		return 0, err
+		return err
 	}
 	if !d.encrypted && (d.version == nil || *d.version > version) {
-		return 0, corrupt("it is not a state of version %d or older", version)
+		return corrupt("it is not a state of version %d or older", version)
 	}
-	return src.offset(), nil
+	return nil
 }
 
 // Surplus returns the names of the chunks that follow the end of an intact state: deleting them
@@ -37,7 +36,7 @@ func (s Source) Surplus() []string {
 		}
 	}
 	part := 0
-	_, err := Verify(func() ([]byte, bool) {
+	err := Verify(func() ([]byte, bool) {
 		name := naming.StateSecret(s.Suffix, part)
 		data := unread[name]
 		delete(unread, name)

@@ -17,7 +17,7 @@ func gzipText(text string) []byte {
 	return b.Bytes()
 }
 
-func verifyInPieces(data []byte) (int64, error) {
+func verifyInPieces(data []byte) error {
 	var chunks []Chunk
 	for piece := range slices.Chunk(data, 7) {
 		chunks = append(chunks, Chunk{Data: piece})
@@ -36,10 +36,8 @@ func TestVerify(t *testing.T) {
 		`{}`:             Corrupt,
 		``:               Corrupt,
 	} {
-		data := gzipText(text)
-		size, err := verifyInPieces(slices.Concat(data, []byte("surplus")))
-		if !errors.Is(err, want) || err == nil && size != int64(len(data)) {
-			t.Errorf("%.60s: %d bytes, %v; want %d, %v", text, size, err, len(data), want)
+		if err := verifyInPieces(append(gzipText(text), "surplus"...)); !errors.Is(err, want) {
+			t.Errorf("%.60s: %v, want %v", text, err, want)
 		}
 	}
 }
@@ -47,7 +45,7 @@ func TestVerify(t *testing.T) {
 func TestVerifyNoticesEveryCut(t *testing.T) {
 	data := gzipText(`{"version":4,"resources":[]}`)
 	for n := range data {
-		if _, err := verifyInPieces(data[:n]); !errors.Is(err, Corrupt) {
+		if err := verifyInPieces(data[:n]); !errors.Is(err, Corrupt) {
 			t.Errorf("%d of %d bytes: %v", n, len(data), err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cenkalti/backoff/v4"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -21,11 +22,18 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
+const (
+	scanTimeout = time.Minute
+	// prefetchAge is about how long a runtime takes to start, during which nobody checks either.
+	prefetchAge = 100 * time.Millisecond
+)
+
 // Store gives access to the Secrets of one state. It is not safe for concurrent use.
 type Store struct {
 	place
-	secrets kube.Secrets
-	last    *Scan
+	secrets    kube.Secrets
+	last       *Scan
+	prefetched time.Time // when Prefetch read last; zero once Scan has been called
 }
 
 // NewStore returns the store of a backend with this secret_suffix and these labels.
@@ -34,20 +42,41 @@ func NewStore(client *kube.Client, suffix string, labels map[string]string) *Sto
 	return &Store{place: place{namespace, suffix, naming.BackendSelector(suffix, labels)}, secrets: client.Secrets(namespace)}
 }
 
+// Prefetch does the work of the next [Store.Scan] in advance. If that follows at once, it makes no
+// request.
+func (s *Store) Prefetch(ctx context.Context) error {
+	_, err := s.Scan(ctx)
+	if err == nil {
+		s.prefetched = time.Now()
+	}
+	return err
+}
+
 // Scan reads the Secrets one at a time. If none has changed since the last scan, it costs a single
 // list of metadata. The error is that of the API server.
 func (s *Store) Scan(ctx context.Context) (*Scan, error) {
+	fresh := time.Since(s.prefetched) < prefetchAge
+	s.prefetched = time.Time{}
+	if fresh {
+		return s.last, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
+	defer cancel()
 	listed, version, err := s.list(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if s.last != nil && s.last.Version == version {
-		return s.last, nil
+	if s.last == nil || s.last.Version != version {
+		s.last, err = s.readAll(ctx, listed, version)
 	}
-	scan := &Scan{place: s.place, Version: version}
+	return s.last, err
+}
+
+func (s *Store) readAll(ctx context.Context, listed []kube.Metadata, version string) (scan *Scan, err error) {
+	scan = &Scan{place: s.place, Version: version}
 	// Reading by name also finds a chunk that has lost its labels.
 	next := 0
-	scan.Size, scan.readErr = state.Verify(func() (data []byte, ok bool) {
+	scan.readErr = state.Verify(func() (data []byte, ok bool) {
 		if next > scan.Used {
 			return nil, false // the last one was missing
 		}
@@ -71,7 +100,6 @@ func (s *Store) Scan(ctx context.Context) (*Scan, error) {
 		}
 	}
 	slices.SortFunc(scan.chunks, func(a, b chunk) int { return cmp.Compare(a.part, b.part) })
-	s.last = scan
 	return scan, nil
 }
 

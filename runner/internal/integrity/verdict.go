@@ -33,8 +33,6 @@ type Scan struct {
 	Version string
 	// Used is the number of chunks that the state takes up, or that were read until it broke off.
 	Used int
-	// Size is the compressed size of an intact state.
-	Size int64
 
 	place
 	chunks  []chunk  // in order, possibly with gaps
