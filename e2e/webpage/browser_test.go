@@ -123,7 +123,9 @@ func (b *tab) waitFor(selector, text string) {
 	b.t.Helper()
 	var got string
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if got = b.text(selector); strings.Contains(got, text) {
+		// In one request: between two, the page may replace the element.
+		b.do(chromedp.Evaluate(`document.querySelector("`+selector+`")?.innerText ?? ""`, &got))
+		if got = strings.Join(strings.Fields(got), " "); strings.Contains(got, text) {
 			return
 		}
 	}
