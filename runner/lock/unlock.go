@@ -11,15 +11,15 @@ var unlockTexts = []struct {
 	text    func() *regexp.Regexp
 	outcome Outcome
 }{
-	{pattern(`does not match existing lock`), HeldByOther},
+	{pattern(`does not match (the )?existing lock`), HeldByOther},
 	{pattern(`failed to unlock state: unexpected http response code (409|423)\b`), HeldByOther},
 	{pattern(`failed to unlock state: (\d errors occurred: \* )?googleapi: error 412\b`), HeldByOther},
 
 	{pattern(`state is already unlocked`), AlreadyUnlocked},
 	{pattern(`failed to unlock state: unexpected http response code 404\b`), AlreadyUnlocked},
 	{pattern(`leases\.coordination\.k8s\.io "[^"]*" not found`), AlreadyUnlocked},
-	{pattern(`retrieve (s3 )?lock info: (unexpected end of json input|no lock info found|blob metadata "[^"]*" was empty)`), AlreadyUnlocked},
-	{pattern(`retrieve s3 lock info: operation error s3: getobject\b.*\bnosuchkey\b`), AlreadyUnlocked},
+	{pattern(`retrieve (s3 )?lock info( for lock id "[^"]*")?: (unexpected end of json input|no lock info found|blob metadata "[^"]*" was empty)`), AlreadyUnlocked},
+	{pattern(`retrieve (s3 lock info|file from s3 bucket '.*'): operation error s3: getobject\b.*\bnosuchkey\b`), AlreadyUnlocked},
 	{pattern(`failed to unlock state: (\d errors occurred: \* )?storage: object doesn't exist`), AlreadyUnlocked},
 
 	{pattern(`localstate not locked`), Unsupported},

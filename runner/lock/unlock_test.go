@@ -36,6 +36,11 @@ func TestClassifyUnlock(t *testing.T) {
 		"local, asked":          {1, "Local state cannot be unlocked by another process", lock.Unsupported, ""},
 		"no unlock address":     {1, "Error: Locking disabled\n\nLocking is disabled for this backend.", lock.Unsupported, ""},
 
+		// S3, as Terraform 1.15 puts it.
+		"no item":      {1, `Failed to unlock state: failed to retrieve lock info for lock ID "x": unexpected end of JSON input`, lock.AlreadyUnlocked, ""},
+		"no file":      {1, "Failed to unlock state: unable to retrieve file from S3 bucket 'b' with key 'k.tflock': operation error S3: GetObject, https response error StatusCode: 404, NoSuchKey: no", lock.AlreadyUnlocked, ""},
+		"another file": {1, "Failed to unlock state: lock ID 'x' does not match the existing lock ID 'y'", lock.HeldByOther, ""},
+
 		// Failures.
 		"forbidden":          {1, `Failed to unlock state: leases.coordination.k8s.io "x" is forbidden: User "u" cannot get resource "leases"`, "", ""},
 		"S3 denied":          {1, "Failed to unlock state: failed to retrieve lock info: AccessDenied: no", "", ""},
