@@ -232,6 +232,7 @@ func restart(t *testing.T, path string) string {
 
 func writes(name, data string) func(*testing.T, string) {
 	return func(t *testing.T, state string) {
+		_ = os.Chmod(filepath.Join(state, name), 0o600) // a stored version is read-only; the file may also be new
 		if err := os.WriteFile(filepath.Join(state, name), []byte(data), 0o600); err != nil {
 			t.Fatal(err)
 		}
