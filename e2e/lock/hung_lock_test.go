@@ -99,7 +99,7 @@ func TestSlowStore(t *testing.T) {
 			"a statesrv": late, "another": func(h http.Handler) http.Handler { return late(harness.WithoutLook(h)) },
 		} {
 			f := harness.New(t, runtime, func(t *testing.T, f *harness.Fixture) harness.Backend {
-				return harness.Asked{harness.Serve(t, f, wrap)}
+				return harness.Asked{Served: harness.Serve(t, f, wrap)}
 			})
 			f.Timeout, f.Env = mostSilent, append(f.Env, "PROBE_GATES="+f.Dir)
 			gate := filepath.Join(f.Dir, "plan-first")
