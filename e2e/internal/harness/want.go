@@ -178,8 +178,8 @@ func WantLocked(t *testing.T, o Outcome, f *Fixture, id string) {
 	if l.ID != id {
 		t.Errorf("lock = %+v, want holder %s\n%s", l, id, o)
 	}
-	if f.OnServer() && f.Runtime.Name == "terraform" && !tools.Default(t, "terraform").Since("terraform", "1.10") {
-		// An older Terraform prints its own lock info instead of the holder's, except for the ID.
+	if f.OnServer() && f.Runtime.Name == "terraform" && !tools.Default(t, "terraform").Since("terraform", "1.11") {
+		// Terraform 1.10 still prints its own lock info instead of the holder's, except for the ID.
 		if l.Who+l.Operation+l.Created != "" {
 			t.Errorf("lock = %+v, want only an ID: the rest is that of the one who asked", l)
 		}
