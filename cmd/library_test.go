@@ -17,15 +17,15 @@ var arrows = map[string][]string{
 	"result":       nil,
 	"event":        {"result"},
 	"lease":        {"internal/absent", "naming"},
-	"lock":         {"internal/absent", "result"},
+	"lock":         {"internal/absent", "internal/lazyregexp", "result"},
 	"state":        {"naming", "result"},
 	"metrics":      {"internal/absent", "lease", "naming", "result", "state"},
-	"state/chunks": {"event", "internal/absent", "lock", "naming", "result", "state", "state/internal/page"},
-	"state/backup": {"event", "internal/absent", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
-	"launch": {"event", "internal/absent", "internal/passenv", "internal/plural", "lease", "lock", "naming", "result", "state", "state/backup", "state/chunks",
+	"state/chunks": {"event", "internal/absent", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
+	"state/backup": {"event", "internal/absent", "internal/lazyregexp", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
+	"launch": {"event", "internal/absent", "internal/lazyregexp", "internal/passenv", "internal/plural", "lease", "lock", "naming", "result", "state", "state/backup", "state/chunks",
 		"state/internal/page"},
 	"kube":    nil,
-	"explain": {"internal/address", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
+	"explain": {"internal/address", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
 }
 
 // TestArrows keeps the library's packages apart. Only launch and kube may link client-go:
@@ -51,6 +51,23 @@ func TestArrows(t *testing.T) {
 				t.Errorf("packages of ours (-allowed +linked):\n%s", diff)
 			}
 		})
+	}
+}
+
+// layers has the parts of a run, lowest first. Each may link only those before it, so no part knows
+// Options, and none that runs a step knows which backend it has, or that the run is local.
+var layers = []string{
+	"passenv", "failure", "timeout", "tfstate", "console", "report", "workdir", "input", "backend",
+	"step", "locking", "rescue", "operation", "integrity", "backend/kubernetes", "backend/http", "local",
+}
+
+func TestLayers(t *testing.T) {
+	for i, name := range layers {
+		for _, path := range deps(t, "./internal/"+name) {
+			if part, isPart := strings.CutPrefix(path, ours+"/runner/internal/"); isPart && !slices.Contains(layers[:i+1], part) {
+				t.Errorf("%s links %s", name, part)
+			}
+		}
 	}
 }
 

@@ -9,18 +9,18 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// checkLayout returns an error if the image has no module.
-func (o Options) checkLayout() error {
-	wayOut := o.wayOut("put the module into the image, or name it with --module", "name the module's directory with --module")
-	found, err := root.HasConfig(o.Module)
+// checkModule returns an error if there is no module in dir.
+func checkModule(dir, hint string) error {
+	found, err := root.HasConfig(dir)
 	if err != nil {
-		return layoutf("module: %w: %s", err, orMoreFiles(err, wayOut))
+		return failure.Layoutf("module: %w: %s", err, failure.OrMoreFiles(err, hint))
 	}
 	if !found {
-		return layoutf("module %s has no .tf, .tf.json, .tofu or .tofu.json file at its top level: %s", o.Module, wayOut)
+		return failure.Layoutf("module %s has no .tf, .tf.json, .tofu or .tofu.json file at its top level: %s", dir, hint)
 	}
 	return nil
 }
@@ -35,20 +35,20 @@ func (o Options) mirror() (string, error) {
 	case dir == "" || errors.Is(err, fs.ErrNotExist) && !named:
 		return "", nil
 	case err != nil && named:
-		return "", usagef("--providers: %w: name a filesystem mirror, or leave the flag out", err)
+		return "", failure.Usagef("--providers: %w: name a filesystem mirror, or leave the flag out", err)
 	case err != nil:
 		return "", fmt.Errorf("providers: %w", err)
 	case !info.IsDir():
-		return "", layoutf("providers %s is not a directory: make it a filesystem mirror, or name one with --providers", dir)
+		return "", failure.Layoutf("providers %s is not a directory: make it a filesystem mirror, or name one with --providers", dir)
 	}
 	if !named {
 		return dir, nil
 	}
 	switch found, err := isDeep(dir, 3); {
 	case err != nil:
-		return "", fmt.Errorf("--providers: %w: %s", err, orMoreFiles(err, "make the filesystem mirror readable, or name another"))
+		return "", fmt.Errorf("--providers: %w: %s", err, failure.OrMoreFiles(err, "make the filesystem mirror readable, or name another"))
 	case !found:
-		return "", usagef("--providers %s is not a filesystem mirror, which has HOST/NAMESPACE/TYPE folders: name one, or leave the flag out", dir)
+		return "", failure.Usagef("--providers %s is not a filesystem mirror, which has HOST/NAMESPACE/TYPE folders: name one, or leave the flag out", dir)
 	}
 	return dir, nil
 }

@@ -3,205 +3,203 @@ package runner
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"log/slog"
-	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"sync/atomic"
-	"time"
+	"slices"
 
-	"github.com/captf/captf-runner/runner/plan"
-	"github.com/captf/captf-runner/runner/root"
-	"github.com/captf/captf-runner/runner/statesrv"
-	"github.com/captf/captf-runner/runner/statesrv/store/dir"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/local"
+	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/result"
 )
 
-// localDir is the directory in which local runs keep everything. It is created in the current
-// directory.
-const localDir = ".captf"
-
-// Subdirectories of localDir for states, and for results and related documents.
-const (
-	statesDir  = "state"
-	resultsDir = "results"
-)
-
-// local is what a run without a cluster uses instead: a state server of its own on a loopback port.
-// It is also the lockKeeper of such a run.
-type local struct {
-	dir     string // .captf, absolute
-	name    string // name of the state
-	store   *dir.Store
-	states  *statesrv.States
-	fault   atomic.Pointer[error]
-	stop    context.CancelFunc
-	stopped chan struct{}
+// project stands in for the controller of a local run.
+type project struct {
+	*setup
+	results local.Results
+	dirs    local.Workdirs
+	server  *local.Server // nil unless the run is ready for its first step
 }
 
-// localUser is the user name of a local run at its state server.
-const localUser = "captf-runner"
-
-// prepareLocal prepares the root and starts the state server.
-func (r *run) prepareLocal(ctx context.Context) error {
-	var err error
-	l := &local{}
-	if l.name, err = localName(r.opts.Module); err != nil {
+// prepareLocal prepares a run on the http backend, with a state server of its own.
+func prepareLocal(ctx context.Context, s *setup, o Options) error {
+	home, err := o.localDefaults()
+	if err != nil {
+		return refusal(err)
+	}
+	p := &project{setup: s, results: local.Results{Home: home, Report: s.steps.Report, Log: s.steps.Console.Logger}}
+	s.controller, s.steps.Hints, s.steps.QuietInit = p, p.hints(o.Result == DefaultResult), true
+	s.onClose(p.results.Close)
+	s.onClose(p.dirs.Close)
+	switch {
+	case o.DryRun:
+	case o.Result == DefaultResult:
+		err = p.results.Open()
+	default:
+		err = s.steps.Report.Open(result.Open, o.Result)
+	}
+	if err != nil {
+		return refusal(err)
+	}
+	if err := readOptions(s, &o); err != nil {
 		return err
 	}
-	if l.dir, err = filepath.Abs(localDir); err != nil {
+	if err := p.prepareRoot(ctx, o); err != nil {
 		return err
 	}
-	r.local = l
-	if err := r.localRoot(ctx); err != nil {
-		return err
+	if o.DryRun {
+		return prepareSteps(s, o)
 	}
-	if r.opts.needsPlanKey() && r.inputs.planKey == nil {
-		if r.inputs.planKey, err = l.ownPlanKey(); err != nil {
+	if o.needsPlanKey() && s.request.PlanKey == nil {
+		if s.request.PlanKey, err = home.PlanKey(); err != nil {
 			return err
 		}
 	}
-	if r.opts.DryRun {
-		return nil
-	}
-	secret := rand.Text()
-	r.redact.Add(secret)
-	if r.backend.env, err = l.serve(ctx, r.log, secret, r.work.lockNote()); err != nil {
-		return err
-	}
-	r.keeper = l
-	return l.checkForeignState(ctx, cmp.Or(r.opts.Config, r.opts.Module))
+	return p.serve(ctx, o)
 }
 
-// localRoot prepares the root: the rendered one of --config, or else the module itself.
-func (r *run) localRoot(ctx context.Context) error {
-	if r.opts.Config != "" {
-		if err := r.work.copyConfig(r.opts.Config); err != nil {
-			return err
+// localDefaults finds the module's state, and replaces the default paths of the image contract by
+// those for a local run.
+func (o *Options) localDefaults() (home local.Home, err error) {
+	if there, _ := workdir.Exists(DefaultBin); !there && slices.Equal(o.Bin, []string{DefaultBin}) {
+		o.Bin = findRuntime()
+	}
+	if o.Config == DefaultConfig {
+		o.Config = ""
+	}
+	start, errStart := os.Getwd()
+	module, errModule := filepath.Abs(o.Module)
+	if home, err = local.HomeIn(start, module), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
+		home, err = local.FindHome(start, module)
+	}
+	if o.Workdir == DefaultWorkdir {
+		o.Workdir = home.Workdir()
+	}
+	if err == nil && !o.DryRun {
+		err = home.CheckOwner()
+	}
+	return home, err
+}
+
+// findRuntime returns the first runtime on PATH.
+func findRuntime() []string {
+	for _, name := range []string{"tofu", "terraform"} {
+		if _, err := exec.LookPath(name); err == nil {
+			return []string{name}
 		}
-	} else {
-		levels, err := root.Parents(r.opts.Module)
-		if err != nil {
-			return moduleError(err)
+	}
+	return []string{"tofu"} // for the error message
+}
+
+// prepareRoot prepares the root: the rendered one of --config, or else the module itself.
+func (p *project) prepareRoot(ctx context.Context, o Options) error {
+	if err := p.dirs.Claim(ctx, claimer(p.setup, o), o.Workdir); err != nil {
+		return err
+	}
+	if p.dir = p.dirs.Own; p.dir.Path != o.Workdir && filepath.Dir(p.results.State()) == o.Workdir {
+		p.results.Forget(p.results.State()) // it is for the run in that directory to push
+	}
+	err := prepareRoot(ctx, p.setup, o, func() error {
+		if o.Config != "" {
+			return p.dir.CopyConfig(o.Config)
 		}
-		if r.work.root, err = mirrorModule(r.opts.Module, r.work.root, levels); err != nil {
-			return err
-		}
-	}
-	// This includes an http backend: its own address would override that of the local server.
-	if err := r.scanRoot(ctx); err != nil {
-		return err
-	}
-	if module := r.inputs.module; module.Backend != nil {
-		return usagef("%s declares backend %q: a local run would start from an empty state and create everything again; "+
-			"remove the block, or run without --local and with --backend-config", module.Backend.File, module.Backend.Type)
-	}
-	return r.prepareBackend(ctx, "http")
-}
-
-// ownPlanKey returns the key for plan hashes that all local runs in this directory share.
-func (l *local) ownPlanKey() ([]byte, error) {
-	path := filepath.Join(l.dir, "plan.key")
-	there, err := isThere(path)
-	if err == nil && !there {
-		err = l.makePlanKey(path)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("plan key: %w: %s", err, l.wayOut(err))
-	}
-	return plan.ReadKey(path)
-}
-
-// makePlanKey creates the key atomically. If several runs do so at once, the first one wins.
-func (l *local) makePlanKey(path string) error {
-	if err := os.MkdirAll(l.dir, 0o700); err != nil {
-		return err
-	}
-	file, err := os.CreateTemp(l.dir, ".plan.key-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name())
-	_, err = file.WriteString(rand.Text() + rand.Text())
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := os.Link(file.Name(), path); err != nil && !errors.Is(err, os.ErrExist) {
-		return os.Rename(file.Name(), path) // the file system does not support links
-	}
-	return nil
-}
-
-// serve starts the state server for this run on a free loopback port. It returns the environment
-// that gives a child access, which includes the password. Every lock that is requested is recorded
-// in the file note.
-func (l *local) serve(ctx context.Context, log *slog.Logger, secret, note string) (env map[string]string, err error) {
-	// The runtime or this run reports what the server refuses.
-	quiet := slog.New(warnings{log.Handler()})
-	if err := l.openStates(ctx, quiet); err != nil {
-		return nil, err
-	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, fmt.Errorf("local state server: %w", err)
-	}
-	url := "http://" + listener.Addr().String() + "/states/" + flat(l.name)
-	handler := statesrv.NewHandler(l.states, statesrv.HandlerOptions{
-		Auth: statesrv.NewOneUser(localUser, secret), Log: quiet, OnFault: l.noteFault,
+		return local.Mirror(o.Module, p.dir)
 	})
-	noting := noteLocks(handler, note, secret, l.noteFault)
-	ctx, l.stop = context.WithCancel(ctx)
-	l.stopped = make(chan struct{})
-	go func() {
-		defer close(l.stopped)
-		if err := statesrv.Serve(ctx, listener, noting, log); err != nil {
-			log.Error("local state server", "error", err)
-		}
-	}()
-	return map[string]string{
-		"TF_HTTP_ADDRESS": url, "TF_HTTP_LOCK_ADDRESS": url, "TF_HTTP_UNLOCK_ADDRESS": url,
-		"TF_HTTP_USERNAME": localUser, "TF_HTTP_PASSWORD": secret,
-	}, nil
-}
-
-// openStates opens the local states, and repairs what killed runs have damaged.
-func (l *local) openStates(ctx context.Context, log *slog.Logger) (err error) {
-	if l.store, err = dir.Open(ctx, filepath.Join(l.dir, statesDir), dir.Options{}); err != nil {
-		return l.stateError(err)
-	}
-	if err := l.checkWritable(); err != nil {
+	if err != nil {
 		return err
 	}
-	l.states = statesrv.NewStates(l.store, statesrv.Rules{Log: log})
-	found, err := l.states.Repair(ctx)
+	if b := p.root.Module.Backend; b != nil { // also an http one: its own address would override that of the local server
+		return failure.Usagef("%s declares backend %q: a local run would start from an empty state and create everything again; "+
+			"remove the block, or run without --local and with --backend-config", b.File, b.Type)
+	}
+	p.settings.Kind = "http"
+	_, err = p.settings.Declare(p.root.Module, p.dir)
+	return err
+}
+
+// serve starts the state server, and hands down what earlier runs have left.
+func (p *project) serve(ctx context.Context, o Options) error {
+	server, err := local.Serve(ctx, p.results.Home, p.dir, p.steps.Console)
+	p.onClose(server.Close)
+	if err == nil {
+		err = server.CheckForeignState(ctx, cmp.Or(o.Config, o.Module))
+	}
 	if err != nil {
-		return l.stateError(err)
+		return err
 	}
-	for _, f := range found {
-		if f.State != "" { // otherwise another run is active and has checked
-			log.Warn("local state: "+f.Text, "state", f.State)
-		}
+	stale, states, err := p.dirs.Leftovers(ctx, server)
+	if err != nil {
+		return err
 	}
+	if stale != nil && p.staleLock == "" {
+		p.steps.Console.Warn("an earlier run left the state locked: releasing its lock first", "holder", stale.String())
+		p.staleLock = stale.ID
+	}
+	if inherited := p.results.State(); inherited != "" && !slices.Contains(states, inherited) {
+		states = append(states, inherited)
+	}
+	p.backend, p.settings.Env = server, server.Env
+	p.places = rescue.Places{Lasting: true, Fault: server.Fault, Earlier: states, Handled: p.results.Forget}
+	if err := prepareSteps(p.setup, o); err != nil {
+		return err
+	}
+	if o.Config == "" {
+		server.Note(o.Module)
+	}
+	p.steps.Report.AddStore(p.results.Store())
+	p.server, p.steps.Runtime.Outputs = server, true
 	return nil
 }
 
-// flushTime limits how long writing the files for people may take at the end.
-const flushTime = 10 * time.Second
+// hints returns the advice for a person. With the default result, the next run knows of any state.
+func (p *project) hints(defaultResult bool) failure.Hints {
+	const saves = "the next run saves it before anything else"
+	return failure.Hints{
+		Module:   "name the module's directory with --module",
+		Runtime:  "install tofu or terraform, or name it with --bin",
+		Unread:   saves,
+		LeftLock: func(string) string { return "the next run of this module releases it" },
+		Whereabouts: func(_ result.Saved, where string) string {
+			if defaultResult || filepath.Dir(where) == p.dir.Path {
+				return where + ": " + saves
+			}
+			return where + ": move it into " + p.dir.Path + ", and " + saves
+		},
+	}
+}
 
-// close stops the state server.
-func (l *local) close() {
-	if l.stop != nil {
-		l.stop()
-		<-l.stopped
+func (p *project) state() string { return p.results.Home.Name }
+
+func (p *project) recovered(ctx context.Context) error {
+	p.dirs.Tidy(ctx, p.server, true)
+	p.results.Settle(ctx, p.server)
+	return nil
+}
+
+func (p *project) conclude(err error, end func(error) error) (*result.Result, error) {
+	if f, ok := errors.AsType[*failure.Error](err); ok && f.Step == step.ForceUnlock && p.results.State() != "" {
+		f.Err = fmt.Errorf("%w; the state of an earlier run is in %s", f.Err, p.steps.Hints.Whereabouts(result.SavedLost, p.results.State()))
 	}
-	if l.states != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), flushTime)
-		defer cancel()
-		l.states.Flush(ctx)
+	if p.dir != nil {
+		stuck := p.dirs.WriteBack(p.steps.Console.Logger)
+		if stuck != nil && err != nil {
+			p.steps.Console.Error(stuck.Error())
+		}
+		err = cmp.Or(err, stuck)
 	}
-	if l.store != nil {
-		_ = l.store.Close()
+	err = end(err)
+	if p.server != nil {
+		p.dirs.Tidy(context.Background(), p.server, false)
+		p.server.Summarise(p.host.Out, p.steps.Report)
 	}
+	res, unwritten := p.steps.Report.Finish()
+	if unwritten == nil && p.server != nil {
+		p.results.Prune(res)
+	}
+	return res, errors.Join(err, unwritten)
 }

@@ -1,13 +1,14 @@
 package runner
 
 import (
-	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -25,8 +26,7 @@ const (
 	DefaultInitRetries = 4
 )
 
-// Options are the options of a run, one for each flag of captf-runner run. See "run flags" in
-// spec/runner.md.
+// Options are the options of a run, one for each flag of captf-runner run.
 type Options struct {
 	Op        naming.Op // required
 	Bin       []string  // command of the runtime, one argument each
@@ -68,44 +68,19 @@ type Options struct {
 	DebugLog         string // file for the runtime's debug log, which may contain credentials
 	Local            bool   // run without a cluster, with a state server of its own
 	DryRun           bool   // print the steps and run nothing
-
-	ownResult bool // Result is the default path of a local run
-}
-
-// Marks of errors that are found before anything runs.
-var (
-	errUsage  = errors.New("usage")        // the caller has to change something: exit code 2
-	errLayout = errors.New("image layout") // the image violates the image contract
-)
-
-// marked is an error with a mark for errors.Is. The mark does not appear in the text, because the
-// result contains it anyway.
-type marked struct {
-	error
-	mark error
-}
-
-func (m marked) Unwrap() []error { return []error{m.error, m.mark} }
-
-func usagef(format string, args ...any) error {
-	return marked{fmt.Errorf(format, args...), errUsage}
-}
-
-func layoutf(format string, args ...any) error {
-	return marked{fmt.Errorf(format, args...), errLayout}
 }
 
 // Validate returns an error if an option is missing or invalid, or if options contradict each
 // other. The error names the flag and says what to do.
 func (o Options) Validate() error {
 	if o.Op == "" {
-		return usagef("--op is missing: use one of %v", naming.Ops())
+		return failure.Usagef("--op is missing: use one of %v", naming.Ops())
 	}
 	if _, err := naming.ParseOp(string(o.Op)); err != nil {
-		return usagef("--op: %w", err)
+		return failure.Usagef("--op: %w", err)
 	}
 	if err := passenv.Check(o.PassEnv); err != nil {
-		return usagef("--pass-env: %w", err)
+		return failure.Usagef("--pass-env: %w", err)
 	}
 	for _, check := range []func() error{o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateEvents, o.validateScope} {
 		if err := check(); err != nil {
@@ -118,15 +93,15 @@ func (o Options) Validate() error {
 func (o Options) validateTimes() error {
 	switch {
 	case o.LockTimeout < 0:
-		return usagef("--lock-timeout %s is negative: use 0 for no wait", o.LockTimeout)
+		return failure.Usagef("--lock-timeout %s is negative: use 0 for no wait", o.LockTimeout)
 	case o.Deadline < 0:
-		return usagef("--deadline %s is negative: leave it out for none", o.Deadline)
+		return failure.Usagef("--deadline %s is negative: leave it out for none", o.Deadline)
 	case o.StopTimeout < 0:
-		return usagef("--stop-timeout %s is negative: use 0 to kill at once", o.StopTimeout)
+		return failure.Usagef("--stop-timeout %s is negative: use 0 to kill at once", o.StopTimeout)
 	case o.Deadline > 0 && o.LockTimeout >= o.Deadline:
-		return usagef("--lock-timeout %s is not below --deadline %s: a run could wait for the lock until it is killed", o.LockTimeout, o.Deadline)
+		return failure.Usagef("--lock-timeout %s is not below --deadline %s: a run could wait for the lock until it is killed", o.LockTimeout, o.Deadline)
 	case o.InitRetries < 0:
-		return usagef("--init-retries %d is negative: use 0 for no retries", o.InitRetries)
+		return failure.Usagef("--init-retries %d is negative: use 0 for no retries", o.InitRetries)
 	}
 	return nil
 }
@@ -134,26 +109,26 @@ func (o Options) validateTimes() error {
 // needsPlanKey reports whether the run computes or compares a plan hash.
 func (o Options) needsPlanKey() bool { return o.Op == naming.Plan || o.ExpectPlan != "" }
 
-var planHash = pattern(`^p2:[0-9a-f]+$`)
+var planHash = lazyregexp.New(`^p2:[0-9a-f]+$`)
 
 func (o Options) validateApprovals() error {
 	switch {
 	case (o.GuardDeletes || o.ExpectPlan != "") && o.Op != naming.Apply:
-		return usagef("--guard-deletes and --expect-plan work with --op apply, not %s", o.Op)
+		return failure.Usagef("--guard-deletes and --expect-plan work with --op apply, not %s", o.Op)
 	case o.ExpectPlan != "" && !planHash().MatchString(o.ExpectPlan):
-		return usagef("--expect-plan %s is not a plan hash: give the one that --op plan prints, p2:…", o.ExpectPlan)
+		return failure.Usagef("--expect-plan %s is not a plan hash: give the one that --op plan prints, p2:…", o.ExpectPlan)
 	case o.needsPlanKey() && o.PlanKeyFile == "" && !o.Local:
-		return usagef("--plan-key-file is missing: --op plan and --expect-plan need the key of the plan hash")
+		return failure.Usagef("--plan-key-file is missing: --op plan and --expect-plan need the key of the plan hash")
 	}
 	return nil
 }
 
 func (o Options) validateScope() error {
 	if o.Parallelism < 0 {
-		return usagef("--parallelism %d is negative: leave it out for the runtime's default", o.Parallelism)
+		return failure.Usagef("--parallelism %d is negative: leave it out for the runtime's default", o.Parallelism)
 	}
 	if err := o.Scope.Validate(o.Op); err != nil {
-		return usagef("%w", err)
+		return failure.Usagef("%w", err)
 	}
 	return nil
 }
@@ -163,18 +138,18 @@ func (o Options) validateRestore() error {
 	case o.Op != naming.Restore:
 		return nil
 	case o.Config == "":
-		return usagef("--config is missing: --op restore reads the backup from the folder restore in it")
+		return failure.Usagef("--config is missing: --op restore reads the backup from the folder restore in it")
 	case o.RestoreChunks < 1 || o.RestoreChunks > 32:
-		return usagef("--restore-chunks %d is not between 1 and 32", o.RestoreChunks)
+		return failure.Usagef("--restore-chunks %d is not between 1 and 32", o.RestoreChunks)
 	case o.RestoreResources < 0:
-		return usagef("--restore-resources %d is negative", o.RestoreResources)
+		return failure.Usagef("--restore-resources %d is negative", o.RestoreResources)
 	}
 	return nil
 }
 
 func (o Options) validateLocal() error {
 	if o.Local && (len(o.BackendConfig) > 0 || o.Backend != "") {
-		return usagef("--local keeps the state itself: leave out --backend and --backend-config")
+		return failure.Usagef("--local keeps the state itself: leave out --backend and --backend-config")
 	}
 	return nil
 }
@@ -183,7 +158,7 @@ func (o Options) validateEvents() error {
 	if o.EventObject == "" {
 		return nil
 	}
-	_, err := parseEventObject(o.EventObject)
+	_, err := kubernetes.ParseEventObject(o.EventObject)
 	return err
 }
 

@@ -1,3 +1,9 @@
+// Package runner runs one operation of OpenTofu or Terraform on one state. It prepares a clean
+// environment, initialises the backend, releases a stale lock whose ID it was given, runs the steps
+// of the operation, handles signals, and leaves a result document.
+//
+// [Run] does all of this; cmd/captf-runner is its command line. This package only turns [Options]
+// into the parts of a run, which docs/architecture.md describes.
 package runner
 
 import (
@@ -5,160 +11,79 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"time"
 
-	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/locking"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Host is the environment of a run, provided by the process that it runs in.
+// ErrSignal is the cause to pass to [runtime.Stop.Request] when the process has received SIGTERM or
+// SIGINT.
+var ErrSignal = errors.New("signal received")
+
+// Host is the environment of a run, provided by the process that it runs in. With the zero value a
+// run has an empty environment, and prints and logs nothing.
 type Host struct {
 	Environ []string // NAME=value pairs, as returned by os.Environ
 	Out     io.Writer
 	// Terminal is true if a person is watching Out. The run then shows a live line of progress.
 	Terminal bool
 	Log      *slog.Logger
-	Stop     *runtime.Stop // its budget is --stop-timeout
-}
-
-// run is a run of one operation.
-type run struct {
-	opts     Options
-	host     Host
-	log      *slog.Logger
-	stop     *runtime.Stop
-	redact   *redact.Redactor
-	console  *console
-	notifier *notifier // nil if no events are wanted
-
-	work   workspace
-	inputs inputs
-	rt     *runtime.Runtime // nil until it is found
-
-	backend backend
-	outlook *outlook   // nil until the backend is known
-	keeper  lockKeeper // nil if the lock cannot be looked at
-	cluster *cluster   // the keeper if the state is in Secrets that the runner can reach, else nil
-	local   *local     // nil without --local
-
-	budget lockBudget
-	stale  staleLock
-	child  child
-	legacy legacy
-	report report
+	// Stop has the budget of --stop-timeout. If it is nil, the end of the context stops the run.
+	Stop *runtime.Stop
 }
 
 // Run runs one operation. It returns the result, which it has also written to o.Result; the exit
 // code is [result.Result.ExitCode]. If the run failed, Run also returns an error, which explains
 // the failure in full for the log and contains no secrets.
 func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
-	o, err := o.localDefaults()
-	r := newRun(o, host)
-	if err == nil {
-		err = r.openResult()
+	s, prepare := newSetup(ctx, o, host), prepareJob
+	defer s.close()
+	if o.Local {
+		prepare = prepareLocal
 	}
-	defer r.release()
-	if err != nil && !isDiskFull(err) {
-		err = usagef("%w", err)
+	if err := prepare(ctx, s, o); err != nil { // the root, its backend and a clean environment
+		return s.finish(err, "")
 	}
-	if err != nil {
-		return r.finish(err)
+	if o.DryRun {
+		return s.finish(printCommands(s), "")
 	}
-	defer r.startDeadline()()
-	return r.finish(r.execute(ctx))
+	s.steps.Console.Notify("RunStarted", string(o.Op))
+	locks := locking.New(s.backend, s.steps, s.staleLock)
+	locks.AdoptEarlier(ctx, o.JobName)
+	saver := rescue.New(s.steps, locks, s.dir, s.places)
+	op := &operation.Operation{Request: s.request, Dir: s.dir, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver}
+	err := inOrder(ctx,
+		op.Init,
+		s.confirmBackend,
+		locks.ForceUnlock,
+		saver.PushEarlier,
+		s.controller.recovered,
+		s.root.InspectModules,
+		op.Run,
+	)
+	_ = s.steps.AskVersion(ctx) // for the result, if no step has printed it
+	return s.finish(err, locks.Left())
+}
+
+// inOrder runs the phases of a run until one fails.
+func inOrder(ctx context.Context, phases ...func(context.Context) error) error {
+	for _, phase := range phases {
+		if err := phase(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // UsageResult returns the result for a command line that could not be parsed because of err. It
 // does not write it.
 func UsageResult(o Options, err error) *result.Result {
-	r := newRun(o, Host{Log: slog.New(slog.DiscardHandler), Stop: runtime.NewStop(0)})
-	res, _ := r.finish(usagef("%w", err))
+	s := newSetup(context.Background(), o, Host{})
+	defer s.close()
+	res, _ := s.finish(failure.Usagef("%w", err), "")
 	return res
-}
-
-// openResult opens the result file and writes a first result. This shows before anything runs
-// whether the result can be written, and leaves a result even if the runner dies while it prepares.
-func (r *run) openResult() error {
-	if r.opts.DryRun {
-		return nil
-	}
-	open := result.Open
-	if r.opts.ownResult {
-		if err := r.claimResult(); err != nil {
-			return err
-		}
-		open = result.Continue
-	}
-	file, err := open(r.opts.Result)
-	if err == nil {
-		err = r.report.begin(file)
-	}
-	if err != nil {
-		return resultError(err)
-	}
-	return nil
-}
-
-func newRun(o Options, host Host) *run {
-	secrets := redact.New()
-	log := slog.New(redacting{host.Log.Handler(), secrets})
-	return &run{
-		opts: o, host: host, stop: host.Stop, redact: secrets,
-		console: &console{out: host.Out, redact: secrets, terminal: host.Terminal},
-		log:     log,
-		budget:  lockBudget{total: o.LockTimeout},
-		stale:   staleLock{id: o.ForceUnlock},
-		report: report{log: log, redact: secrets, Result: &result.Result{
-			Version: result.Version, Op: string(o.Op), Targeted: o.Scope.Targeted(),
-			Image:   result.Image{Ref: o.Image},
-			Runtime: result.Runtime{Command: o.Bin},
-			Lock:    &result.Lock{},
-		}},
-	}
-}
-
-// startDeadline enforces --deadline, in case nothing else does.
-func (r *run) startDeadline() (cancel func()) {
-	if r.opts.Deadline == 0 {
-		return func() {}
-	}
-	timer := time.AfterFunc(r.opts.Deadline, func() { r.stop.Request(errDeadline) })
-	return func() { timer.Stop() }
-}
-
-func (r *run) execute(ctx context.Context) error {
-	if err := r.opts.Validate(); err != nil {
-		return err
-	}
-	defer r.removeInputs()
-	if err := r.prepare(ctx); err != nil {
-		return err
-	}
-	if r.opts.DryRun {
-		return r.dryRun()
-	}
-	r.notify("RunStarted", string(r.opts.Op))
-	err := r.operate(ctx)
-	if r.report.Runtime.Version == "" && !errors.Is(err, errLayout) && r.stop.Cause() == nil {
-		_ = r.askVersion(ctx) // no step has reported it
-	}
-	return err
-}
-
-// release stops and closes everything that was started or opened.
-func (r *run) release() {
-	if r.outlook != nil {
-		r.outlook.cancel()
-	}
-	if r.local != nil {
-		r.local.close()
-	}
-	if r.child.lock != "" && !r.report.Lock.Released {
-		r.work.temporary = false // the next run has to know which lock to release
-	}
-	for _, w := range r.workspaces() {
-		w.release()
-	}
-	r.report.close()
 }

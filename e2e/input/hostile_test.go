@@ -195,9 +195,7 @@ func TestHostileEnvironment(t *testing.T) {
 		harness.Find(t, made, "version")
 
 		const stale = "0b5f0c3e-1111-2222-3333-444444444444"
-		if f.CanForceUnlock() {
-			f.Backend.Hold(t, stale, "runner@gone")
-		}
+		f.Backend.Hold(t, stale, "runner@gone")
 		o = f.Must(t, 0, "destroy", "--force-unlock", stale, "--lock-timeout", "0")
 		tr.check(t, o, calls.Calls(t), f.UnlockSteps("init", "force-unlock", "destroy"))
 		if left := harness.ParseState(t, f.Backend.State(t)).Addresses(); len(left) > 0 {

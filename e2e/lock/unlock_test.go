@@ -27,21 +27,13 @@ func testForceUnlock(t *testing.T, f *harness.Fixture) {
 		o := f.Must(t, 0, "plan", "--force-unlock", harness.StaleID, "--lock-timeout", "0", "--plan-key-file", f.PlanKey(t))
 		want := result.OutcomeAlreadyUnlocked
 		if f.OnServer() {
-			want = result.OutcomeReleased // both runtimes say so, and the runner knows no more
+			want = result.OutcomeReleased // the server grants a free lock as it grants one to its holder
 		}
 		harness.WantUnlock(t, o, want)
 	})
 	t.Run("released", func(t *testing.T) {
 		calls.Calls(t)
 		f.Backend.Hold(t, harness.StaleID, "runner@gone")
-		if !f.CanForceUnlock() {
-			o := f.Must(t, result.ExitRetry, "refresh", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
-			// This is the lock that was handed down, so it must not be reported as somebody else's.
-			harness.WantUnlock(t, o, result.OutcomeUnsupported)
-			harness.WantLocked(t, o, f, harness.StaleID)
-			f.Backend.Release(t, harness.StaleID)
-			return
-		}
 		o := f.Must(t, 0, "refresh", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
 		harness.WantUnlock(t, o, result.OutcomeReleased)
 		harness.WantFree(t, f, o)
@@ -58,15 +50,14 @@ func testForceUnlock(t *testing.T, f *harness.Fixture) {
 		if id := f.Backend.Holder(t); id != harness.OtherID {
 			t.Errorf("the lock of another holder, %s, is now %q", harness.OtherID, id)
 		}
-		if got := harness.Steps(calls.Calls(t)); !f.OnServer() && got != "init" && got != "init apply" {
+		if got := harness.Steps(calls.Calls(t)); got != "init" && got != "init apply" {
 			t.Errorf("commands %q: the lock can be seen to be another's, so nothing needs to try", got)
 		}
 	})
 	t.Run("held by another for a while", func(t *testing.T) {
 		o := mustWait(t, f, harness.OtherID, "destroy", "--force-unlock", harness.StaleID, "--lock-timeout", "60")
 		harness.WantUnlock(t, o, result.OutcomeHeldByOther)
-		// If the lock cannot be looked at, a refused unlock does not tell who holds it.
-		if l := o.Result.Lock; l.WaitedSeconds == 0 || l.ID != harness.OtherID && !f.OnServer() {
+		if l := o.Result.Lock; l.WaitedSeconds == 0 || l.ID != harness.OtherID {
 			t.Errorf("lock = %+v, want a wait for %s", l, harness.OtherID)
 		}
 		if id := f.Backend.Holder(t); id != "" {

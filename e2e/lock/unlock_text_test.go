@@ -14,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// byText has the backend's settings in the root instead of in --backend-config. The runner then has
+// byText has the backend's settings in a file of the root that is too large for the runner. It then has
 // no access of its own to the cluster, and relies on what the runtime prints.
 type byText struct{ *harness.Kubernetes }
 
@@ -28,7 +28,8 @@ func settingsInRoot(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
     namespace     = "`+k.Object.Namespace+`"
     config_path   = "`+k.Kubeconfig+`"
   }
-}`)
+}
+# `+strings.Repeat("x", 1<<20))
 	f.Backend = byText{k}
 }
 
@@ -86,7 +87,8 @@ func TestForceUnlockTexts(t *testing.T) {
 		{"anything else", "Failed to unlock state: the bucket is on fire", result.ExitFailed, ""},
 	}
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-		f := harness.New(t, runtime, harness.Backends["http"])
+		f := harness.New(t, runtime, harness.Backends["kubernetes"])
+		settingsInRoot(t, f, f.Backend.(*harness.Kubernetes))
 		for _, row := range rows {
 			t.Run(row.name, func(t *testing.T) {
 				f.Runtime = runtime

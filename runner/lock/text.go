@@ -3,20 +3,15 @@ package lock
 import (
 	"regexp"
 	"strings"
-	"sync"
 
+	"github.com/captf/captf-runner/internal/lazyregexp"
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// pattern compiles text at the first use: most runs meet no lock, and start faster without.
-func pattern(text string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
-}
-
 var (
-	blockHeader = pattern(`(?m)Lock Info:[ \t]*$`)
-	blockField  = pattern(`^(ID|Path|Operation|Who|Version|Created|Info):(.*)$`)
-	httpHolder  = pattern(`already locked:\s+ID=(\S+)`)
+	blockHeader = lazyregexp.New(`(?m)Lock Info:[ \t]*$`)
+	blockField  = lazyregexp.New(`^(ID|Path|Operation|Who|Version|Created|Info):(.*)$`)
+	httpHolder  = lazyregexp.New(`already locked:\s+ID=(\S+)`)
 )
 
 // ParseText finds the lock info in what a runtime prints when it cannot take or release a lock. The

@@ -3,6 +3,8 @@ package lock
 import (
 	"regexp"
 	"strings"
+
+	"github.com/captf/captf-runner/internal/lazyregexp"
 )
 
 // unlockTexts are the messages of a failed force-unlock that are not real failures, in lower case
@@ -11,21 +13,21 @@ var unlockTexts = []struct {
 	text    func() *regexp.Regexp
 	outcome Outcome
 }{
-	{pattern(`does not match (the )?existing lock`), HeldByOther},
-	{pattern(`failed to unlock state: unexpected http response code (409|423)\b`), HeldByOther},
-	{pattern(`failed to unlock state: (\d errors occurred: \* )?googleapi: error 412\b`), HeldByOther},
+	{lazyregexp.New(`does not match (the )?existing lock`), HeldByOther},
+	{lazyregexp.New(`failed to unlock state: unexpected http response code (409|423)\b`), HeldByOther},
+	{lazyregexp.New(`failed to unlock state: (\d errors occurred: \* )?googleapi: error 412\b`), HeldByOther},
 
-	{pattern(`state is already unlocked`), AlreadyUnlocked},
-	{pattern(`failed to unlock state: unexpected http response code 404\b`), AlreadyUnlocked},
-	{pattern(`leases\.coordination\.k8s\.io "[^"]*" not found`), AlreadyUnlocked},
-	{pattern(`retrieve (s3 )?lock info( for lock id "[^"]*")?: (unexpected end of json input|no lock info found|blob metadata "[^"]*" was empty)`), AlreadyUnlocked},
-	{pattern(`retrieve (s3 lock info|file from s3 bucket '.*'): operation error s3: getobject\b.*\bnosuchkey\b`), AlreadyUnlocked},
-	{pattern(`failed to unlock state: (\d errors occurred: \* )?storage: object doesn't exist`), AlreadyUnlocked},
+	{lazyregexp.New(`state is already unlocked`), AlreadyUnlocked},
+	{lazyregexp.New(`failed to unlock state: unexpected http response code 404\b`), AlreadyUnlocked},
+	{lazyregexp.New(`leases\.coordination\.k8s\.io "[^"]*" not found`), AlreadyUnlocked},
+	{lazyregexp.New(`retrieve (s3 )?lock info( for lock id "[^"]*")?: (unexpected end of json input|no lock info found|blob metadata "[^"]*" was empty)`), AlreadyUnlocked},
+	{lazyregexp.New(`retrieve (s3 lock info|file from s3 bucket '.*'): operation error s3: getobject\b.*\bnosuchkey\b`), AlreadyUnlocked},
+	{lazyregexp.New(`failed to unlock state: (\d errors occurred: \* )?storage: object doesn't exist`), AlreadyUnlocked},
 
-	{pattern(`localstate not locked`), Unsupported},
-	{pattern(`local state cannot be unlocked by another process`), Unsupported},
-	{pattern(`lock id should be numerical`), Unsupported},
-	{pattern(`locking is disabled for this backend`), Unsupported},
+	{lazyregexp.New(`localstate not locked`), Unsupported},
+	{lazyregexp.New(`local state cannot be unlocked by another process`), Unsupported},
+	{lazyregexp.New(`lock id should be numerical`), Unsupported},
+	{lazyregexp.New(`locking is disabled for this backend`), Unsupported},
 }
 
 // ClassifyUnlock tells what a force-unlock did from its exit code and everything that it printed.

@@ -1,11 +1,10 @@
 package redact
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 
+	"github.com/captf/captf-runner/internal/lazyregexp"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -26,9 +25,7 @@ func unpacked(v string) []string {
 func isText(s string) bool { return result.Plain(s) == strings.ReplaceAll(s, "\r", "") }
 
 // setting matches a name and its value, quoted or plain.
-var setting = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`([\w-]+)"?[ \t]*[=:][ \t]*("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;&"'{}\[\]]+)`)
-})
+var setting = lazyregexp.New(`([\w-]+)"?[ \t]*[=:][ \t]*("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;&"'{}\[\]]+)`)
 
 // FromSettings returns the values in a text in HCL, JSON or YAML whose name is that of a
 // [SecretVariable]. The text does not have to be valid, but a value has to be in the line of its

@@ -13,6 +13,7 @@ import (
 // declarations is what one file declares.
 type declarations struct {
 	backend   *Backend
+	settings  hcl.Body // of backend
 	cloud     *Location
 	variables map[string]Variable
 }
@@ -80,6 +81,7 @@ func (d *declarations) addSettings(body hcl.Body, file string) hcl.Diagnostics {
 		where := Location{File: file, Line: block.DefRange.Start.Line}
 		switch {
 		case block.Type == "backend" && d.backend == nil:
+			d.settings = block.Body
 			d.backend = &Backend{Type: block.Labels[0], Path: literal(block.Body, "path"), Location: where}
 		case block.Type == "cloud" && d.cloud == nil:
 			d.cloud = &where

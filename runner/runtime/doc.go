@@ -4,8 +4,8 @@
 // [New] returns a [Runtime] for one directory. Its methods run the commands listed in "Steps" in
 // spec/runner.md. All of them get the same environment, see [Environ].
 //
-// force-unlock goes through terraform-exec, unless the runtime is started by a command with
-// arguments of its own. All other commands are processes of this package, because they need what
+// force-unlock and state pull go through terraform-exec, unless the runtime has arguments of its own
+// or a TF_VAR_*. All other commands are processes of this package, because they need what
 // terraform-exec does not offer:
 //
 //   - -lock-timeout for init

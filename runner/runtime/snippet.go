@@ -2,8 +2,8 @@ package runtime
 
 import (
 	"bytes"
-	"regexp"
-	"sync"
+
+	"github.com/captf/captf-runner/internal/lazyregexp"
 )
 
 // snippets finds the source lines that readable errors quote from where values stand: a variables
@@ -12,8 +12,8 @@ import (
 type snippets struct{ ofValues bool }
 
 var (
-	snippetPlace = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^  on .*?(\.tf|\.tofu)? line \d+[:,]`) })
-	snippetLine  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^ *\d+: `) })
+	snippetPlace = lazyregexp.New(`^  on .*?(\.tf|\.tofu)? line \d+[:,]`)
+	snippetLine  = lazyregexp.New(`^ *\d+: `)
 )
 
 // quotesValues reports whether the next line of the output is such a line.

@@ -43,6 +43,9 @@ func (s *Stop) Request(cause error) bool {
 	return true
 }
 
+// Budget returns how long a run may take after the request.
+func (s *Stop) Budget() time.Duration { return s.budget }
+
 // Done returns a channel that is closed when the stop is requested.
 func (s *Stop) Done() <-chan struct{} { return s.requested.Done() }
 

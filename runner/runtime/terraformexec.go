@@ -60,14 +60,18 @@ func (r *Runtime) interruptible(ctx context.Context, command func(context.Contex
 // ForceUnlock releases a lock by its ID. If the command fails, it returns its exit and what it
 // printed. The error says that the command could not be run or was interrupted.
 func (r *Runtime) ForceUnlock(ctx context.Context, id string) (exit Exit, text string, err error) {
-	start := time.Now()
-	defer func() { exit.Duration = time.Since(start) }()
 	if r.tf == nil {
 		exit, output, err := r.Run(ctx, Args{}.ForceUnlock(id), Discard)
 		return exit, output.Text(), err
 	}
-	err = r.interruptible(ctx, func(ctx context.Context) error { return r.tf.ForceUnlock(ctx, id) })
-	if err == nil {
+	return r.viaTerraformExec(ctx, func(ctx context.Context) error { return r.tf.ForceUnlock(ctx, id) })
+}
+
+// viaTerraformExec runs a command of terraform-exec, and returns what [Runtime.ForceUnlock] does.
+func (r *Runtime) viaTerraformExec(ctx context.Context, command func(context.Context) error) (exit Exit, text string, err error) {
+	start := time.Now()
+	defer func() { exit.Duration = time.Since(start) }()
+	if err = r.interruptible(ctx, command); err == nil {
 		return Exit{}, "", nil
 	}
 	var failed *exec.ExitError

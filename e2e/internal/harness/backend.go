@@ -157,7 +157,7 @@ const (
 	Other   = "runner@other-pod"
 )
 
-// OnServer reports whether only the runtime's output tells what a force-unlock did.
+// OnServer reports whether the state is on a server that cannot show its lock.
 func (f *Fixture) OnServer() bool {
 	_, ok := f.Backend.(*Served)
 	return ok && !f.local()

@@ -124,13 +124,6 @@ func Find(t *testing.T, calls []Call, step string) Call {
 	return calls[i]
 }
 
-// CanForceUnlock is false for Terraform on a state server: its force-unlock sends no ID, so the
-// server refuses to release what could be anybody's lock.
-func (f *Fixture) CanForceUnlock() bool {
-	_, isServed := f.Backend.(*Served)
-	return !isServed || f.local() || f.Runtime.Name == "tofu"
-}
-
 func (f *Fixture) local() bool {
 	s, ok := f.Backend.(*Served)
 	return ok && len(s.args) > 0
@@ -138,7 +131,7 @@ func (f *Fixture) local() bool {
 
 // UnlockSteps removes the force-unlock if the runner has the server release the lock, which needs no process.
 func (f *Fixture) UnlockSteps(names ...string) string {
-	if _, ok := f.Backend.(Asked); ok || f.local() {
+	if _, ok := f.Backend.(Asked); ok || f.local() || f.OnServer() {
 		names = slices.DeleteFunc(names, func(name string) bool { return name == "force-unlock" })
 	}
 	return strings.Join(names, " ")

@@ -22,18 +22,14 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-const (
-	scanTimeout = time.Minute
-	// prefetchAge is about how long a runtime takes to start, during which nobody checks either.
-	prefetchAge = 100 * time.Millisecond
-)
+// scanTimeout limits reading all Secrets of a state once.
+const scanTimeout = time.Minute
 
 // Store gives access to the Secrets of one state. It is not safe for concurrent use.
 type Store struct {
 	place
-	secrets    kube.Secrets
-	last       *Scan
-	prefetched time.Time // when Prefetch read last; zero once Scan has been called
+	secrets kube.Secrets
+	last    *Scan
 }
 
 // NewStore returns the store of a backend with this secret_suffix and these labels.
@@ -42,24 +38,9 @@ func NewStore(client *kube.Client, suffix string, labels map[string]string) *Sto
 	return &Store{place: place{namespace, suffix, naming.BackendSelector(suffix, labels)}, secrets: client.Secrets(namespace)}
 }
 
-// Prefetch does the work of the next [Store.Scan] in advance. If that follows at once, it makes no
-// request.
-func (s *Store) Prefetch(ctx context.Context) error {
-	_, err := s.Scan(ctx)
-	if err == nil {
-		s.prefetched = time.Now()
-	}
-	return err
-}
-
 // Scan reads the Secrets one at a time. If none has changed since the last scan, it costs a single
 // list of metadata. The error is that of the API server.
 func (s *Store) Scan(ctx context.Context) (*Scan, error) {
-	fresh := time.Since(s.prefetched) < prefetchAge
-	s.prefetched = time.Time{}
-	if fresh {
-		return s.last, nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 	listed, version, err := s.list(ctx)

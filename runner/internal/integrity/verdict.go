@@ -14,8 +14,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/hashicorp/go-version"
-
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -126,11 +124,4 @@ func (s *Scan) checkSurplus() error {
 
 func (s *Scan) damaged(secret, what, wayOut string) error {
 	return fmt.Errorf("%w: Secret %s/%s %s: %s", ErrDamaged, s.namespace, secret, what, wayOut)
-}
-
-// CanChunk reports whether a runtime reads and writes a state of several Secrets.
-// A Terraform whose version cannot be parsed gets the benefit of the doubt.
-func CanChunk(tofu bool, release string) bool {
-	v, err := version.NewVersion(release)
-	return !tofu && (err != nil || v.Core().GreaterThanOrEqual(version.Must(version.NewVersion("1.6.0"))))
 }

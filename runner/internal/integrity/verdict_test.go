@@ -53,11 +53,3 @@ func TestVerdictOnLabels(t *testing.T) {
 		t.Errorf("verdict %v, want that part 1 is mislabelled", err)
 	}
 }
-
-func TestCanChunk(t *testing.T) {
-	for release, want := range map[string]bool{"1.5.7": false, "1.6.0-rc1": true, "1.15.5": true, "": true} {
-		if CanChunk(false, release) != want || CanChunk(true, release) {
-			t.Errorf("version %q: want %v for Terraform and false for OpenTofu", release, want)
-		}
-	}
-}

@@ -1,0 +1,105 @@
+// Package filetest makes files for tests, and folders that cannot be read, also for root.
+package filetest
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	goruntime "runtime"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// nobody is a user who owns no files.
+const nobody = 65534
+
+// AsNobody runs look with the file permissions of a user who is not root, since root can read
+// everything.
+func AsNobody(look func()) {
+	goruntime.LockOSThread() // the file system user ID belongs to the thread
+	defer goruntime.UnlockOSThread()
+	if own, _ := unix.SetfsuidRetUid(nobody); own == 0 {
+		defer func() { _ = unix.Setfsuid(own) }()
+	}
+	look()
+}
+
+// PublicDir returns a temporary directory that every user can search.
+func PublicDir(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// Put creates a file and its parent directories.
+func Put(t *testing.T, path, text string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Shut gives a directory to nobody and makes it unreadable, though still writable, for its owner.
+func Shut(t *testing.T, dir string) {
+	t.Helper()
+	Give(t, dir)
+	if err := os.Chmod(dir, 0o300); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
+}
+
+// Give changes the owner of a directory to nobody. If the tests do not run as root, the user who
+// runs them stands in for nobody.
+func Give(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.Chown(dir, nobody, nobody); err != nil && os.Geteuid() == 0 {
+		t.Fatal(err)
+	}
+}
+
+// Tree writes files to a new directory.
+func Tree(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// Exists reports whether there is anything at path.
+func Exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// WantUnread checks that look does not take the contents of an unreadable directory, named root, for
+// missing: its error names the directory, and a state in it stays.
+func WantUnread(t *testing.T, look func(dir string) error) {
+	t.Helper()
+	dir := filepath.Join(PublicDir(t), "root")
+	state := filepath.Join(dir, "errored.tfstate")
+	Put(t, state, "{}")
+	Shut(t, dir)
+	AsNobody(func() {
+		if err := look(dir); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), dir) {
+			t.Errorf("error = %v, want permission denied for %s", err, dir)
+		}
+	})
+	if !Exists(state) {
+		t.Error("the unread state is gone")
+	}
+}

@@ -1,0 +1,73 @@
+package backend
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+func TestDeclareBackend(t *testing.T) {
+	declared := func(kind string) *root.Module {
+		return &root.Module{Backend: &root.Backend{Type: kind, Location: root.Location{File: "main.tf"}}}
+	}
+	tests := []struct {
+		name     string
+		module   *root.Module
+		kind     string
+		settings []string
+		want     string // empty if refused
+		override bool
+	}{
+		{"s3 with a key", declared("s3"), "", []string{"bucket=b", "key=p", "secret_key=s"}, "s3", false},
+		{"consul with an address", declared("consul"), "", []string{"address=c:8500", "path=p"}, "consul", false},
+		{"consul with an address, said twice", declared("consul"), "consul", []string{"address=c:8500"}, "consul", false},
+		{"another one than --backend", declared("s3"), "http", nil, "", false},
+		{"settings of kubernetes", declared("s3"), "", []string{"secret_suffix=a-c"}, "", false},
+		{"settings of http", declared("kubernetes"), "", []string{"address=http://s"}, "", false},
+		{"none, and settings that tell", &root.Module{}, "", []string{"address=http://s"}, "http", true},
+		{"none, and --backend", &root.Module{}, "consul", []string{"address=c"}, "consul", true},
+		{"none, and settings that do not tell", &root.Module{}, "", []string{"key=p"}, "", false},
+		{"a cloud block", &root.Module{Cloud: &root.Location{File: "main.tf"}}, "", nil, "", false},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			dir := t.TempDir()
+			b, err := Parse(tt.kind, tt.settings, os.Getenv)
+			if err != nil {
+				t.Fatal(err)
+			}
+			added, err := b.Declare(tt.module, &workdir.Dir{Root: dir})
+			if tt.want != "" && b.Kind != tt.want || (tt.want == "") != (failure.ReasonOf(err) == result.ReasonUsage) {
+				t.Errorf("declared %q, err = %v, want %q", b.Kind, err, tt.want)
+			}
+			if _, err := os.Stat(filepath.Join(dir, root.OverrideName)); (err == nil) != tt.override || added != tt.override {
+				t.Errorf("override: %v, added: %t, want one: %v", err, added, tt.override)
+			}
+		})
+	}
+}
+
+func TestSettingsOfTheBlock(t *testing.T) {
+	for more, incomplete := range map[string]bool{"": false, "namespace = var.x": false, "host = var.x": true, "exec {}": true} {
+		dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{
+			"main.tf": "terraform {\nbackend \"kubernetes\" {\nsecret_suffix = \"a\"\nconfig_path = \"block\"\ninsecure = true\nlabels = { a = 1 }\n" + more + "\n}\n}\n",
+		})}
+		module, errScan := root.Scan(dir.Root)
+		s, errParse := Parse("", []string{"namespace=n", "config_path=flag"}, os.Getenv)
+		if _, err := s.Declare(module, dir); errors.Join(errScan, errParse, err) != nil {
+			t.Fatal(errScan, errParse, err)
+		}
+		want := map[string]string{"secret_suffix": "a", "namespace": "n", "config_path": "flag", "insecure": "true", "labels": `{"a":1}`}
+		if !maps.Equal(s.Values, want) || s.Incomplete != incomplete || len(s.Args) != 2 {
+			t.Errorf("with %q: %+v", more, s)
+		}
+	}
+}

@@ -1,0 +1,137 @@
+// Package http reaches the lock of an http backend.
+//
+// It never leaves a release to the runtime. The force-unlock of Terraform, and of OpenTofu before
+// 1.10, sends no ID: a server that checks IDs refuses it, and any other releases whichever lock it has.
+package http
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/lock"
+)
+
+// Backend is a state on a server. The protocol can only take and release a lock; statesrv can also
+// show it. No fence is needed, since every write carries the ID of its lock.
+type Backend struct {
+	backend.Opaque
+	Settings *backend.Settings
+	// Configured is the file in which init records the settings. It is read if those are incomplete.
+	Configured string
+	// Poll is the pause between two looks at a held lock.
+	Poll time.Duration
+}
+
+var errNoLook = fmt.Errorf("the state server is not statesrv, so its lock cannot be read: %w", errors.ErrUnsupported)
+
+func (b *Backend) Holder(ctx context.Context) (*lock.Info, error) {
+	if b.Settings.Incomplete {
+		return nil, errors.ErrUnsupported
+	}
+	return look(ctx, b.Settings)
+}
+
+func look(ctx context.Context, s *backend.Settings) (*lock.Info, error) {
+	if s.Values["lock_address"] == "" {
+		return nil, errors.ErrUnsupported
+	}
+	switch a, err := send(ctx, s, http.MethodGet, stateURL(s)+"/lock", ""); {
+	case err != nil:
+		return nil, err
+	case a.code == http.StatusNotFound && a.fromStatesrv:
+		return nil, nil
+	case a.code == http.StatusOK && a.holder != nil:
+		return a.holder, nil
+	}
+	return nil, errNoLook
+}
+
+func stateURL(s *backend.Settings) string { return strings.TrimSuffix(s.Values["address"], "/") }
+
+// WaitFree polls until the lock is free. An error ends the wait, since the runtime will report it
+// better.
+func (b *Backend) WaitFree(ctx context.Context) (wait lock.Wait, err error) {
+	start := time.Now()
+	defer func() { wait.Waited = time.Since(start) }()
+	tick := time.NewTicker(b.Poll)
+	defer tick.Stop()
+	for {
+		holder, err := b.Holder(ctx)
+		if holder != nil {
+			wait.Holder = *holder
+		}
+		if err != nil || holder == nil {
+			return wait, err
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return wait, context.Cause(ctx)
+		}
+	}
+}
+
+func (b *Backend) Release(ctx context.Context, id string, _ backend.UnlockFunc) (lock.Unlock, error) {
+	s := b.Settings
+	if s.Incomplete { // init has run: it takes no lock here, so none is released before it
+		s = backend.Configured(b.Configured)
+		maps.Copy(s.Values, b.Settings.Values)
+	}
+	method, address := "UNLOCK", stateURL(s)+"?ID="+url.QueryEscape(id)
+	holder, err := look(ctx, s)
+	if errors.Is(err, errors.ErrUnsupported) {
+		method, address = cmp.Or(s.Values["unlock_method"], method), s.Values["unlock_address"]
+		holder, err = contest(ctx, s, id)
+	}
+	switch unlock := backend.Compare(holder, id); {
+	case errors.Is(err, errors.ErrUnsupported):
+		return lock.Unlock{Outcome: lock.Unsupported}, nil
+	case err != nil:
+		return lock.Unlock{}, err
+	case unlock.Outcome != lock.Released:
+		return unlock, nil
+	}
+	a, err := send(ctx, s, method, address, id)
+	if err != nil {
+		return lock.Unlock{}, err
+	}
+	if a.code == http.StatusOK {
+		return lock.Unlock{Outcome: lock.Released}, nil
+	}
+	if holder, err = look(ctx, s); err != nil && a.refused() && a.holder != nil {
+		holder, err = a.holder, nil
+	}
+	if unlock := backend.Compare(holder, id); err == nil && unlock.Outcome != lock.Released {
+		return unlock, nil // it was released or has changed hands in the meantime
+	}
+	return lock.Unlock{}, a.failure("unlock " + id)
+}
+
+// contest learns the holder from a server that cannot show it, by asking for the lock: a refusal
+// names the holder. It asks under the stale ID, so a lock that it gets is released like that one, by
+// this run or by the next.
+func contest(ctx context.Context, s *backend.Settings, id string) (*lock.Info, error) {
+	if s.Values["lock_address"] == "" || s.Values["unlock_address"] == "" {
+		return nil, errors.ErrUnsupported
+	}
+	switch a, err := send(ctx, s, cmp.Or(s.Values["lock_method"], "LOCK"), s.Values["lock_address"], id); {
+	case err != nil:
+		return nil, err
+	case a.code == http.StatusOK:
+		return &lock.Info{ID: id}, nil
+	case !a.refused():
+		return nil, a.failure("ask who holds the lock")
+	case a.holder == nil:
+		return nil, errors.ErrUnsupported
+	default:
+		return a.holder, nil
+	}
+}

@@ -1,0 +1,67 @@
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/report"
+	"github.com/captf/captf-runner/runner/kube"
+)
+
+// ParseEventObject parses <apiVersion>/<kind>/<namespace>/<name>/<uid>. The apiVersion may contain
+// a slash.
+func ParseEventObject(s string) (kube.ObjectReference, error) {
+	parts := strings.Split(s, "/")
+	n := len(parts)
+	if n < 5 || n > 6 {
+		return kube.ObjectReference{}, failure.Usagef("--event-object %q is not <apiVersion>/<kind>/<namespace>/<name>/<uid>", s)
+	}
+	for _, part := range parts {
+		if part == "" {
+			return kube.ObjectReference{}, failure.Usagef("--event-object %q has an empty part", s)
+		}
+	}
+	return kube.ObjectReference{
+		APIVersion: strings.Join(parts[:n-4], "/"), Kind: parts[n-4], Namespace: parts[n-3], Name: parts[n-2], UID: parts[n-1],
+	}, nil
+}
+
+// Events returns a function that sends an event of a Job about an object.
+func (b *Backend) Events(about kube.ObjectReference, job string) func(context.Context, console.Event) {
+	return func(ctx context.Context, e console.Event) {
+		at := metav1.NewTime(e.Time)
+		_, _ = b.client.Events(about.Namespace).Create(ctx, &kube.Event{ // a lost event does not matter
+			ObjectMeta:     metav1.ObjectMeta{GenerateName: about.Name + ".", Namespace: about.Namespace},
+			InvolvedObject: about, Reason: e.Reason, Message: e.Message, Type: e.Type,
+			Source: kube.EventSource{Component: "captf-runner", Host: job}, ReportingController: "captf-runner", ReportingInstance: job,
+			FirstTimestamp: at, LastTimestamp: at, Count: 1,
+		}, metav1.CreateOptions{})
+	}
+}
+
+// ConfigMaps stores documents in ConfigMaps named <job>-<kind>. The Job owns them, or nothing would
+// ever delete them: the runner may only create one, and is given the UID because it may not read Jobs.
+func (b *Backend) ConfigMaps(job, uid string) report.Store {
+	maps := b.client.ConfigMaps(b.client.Namespace())
+	return report.Store{OfJob: true, Put: func(ctx context.Context, kind report.Kind, document []byte) (string, error) {
+		cm := &kube.ConfigMap{Data: map[string]string{string(kind) + ".json": string(document)}}
+		cm.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job, UID: types.UID(uid)}}
+		cm.Name = job + "-" + string(kind)
+		made, err := maps.Create(ctx, cm, metav1.CreateOptions{})
+		if apierrors.IsAlreadyExists(err) { // from an earlier pod
+			cm.Name, cm.GenerateName = "", cm.Name+"-"
+			made, err = maps.Create(ctx, cm, metav1.CreateOptions{})
+		}
+		if err != nil {
+			return "", fmt.Errorf("ConfigMap %s-%s: %w", job, kind, err)
+		}
+		return made.Name, nil
+	}}
+}

@@ -1,0 +1,75 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/integrity"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Inspect leaves missing rights to the runtime, which has the same ones and cannot write a Secret
+// without reading it.
+func (b *Backend) Inspect(ctx context.Context, dead func(*lock.Info) bool) (s backend.State, err error) {
+	scan, writer, err := b.scanAtRest(ctx, dead)
+	switch {
+	case denied(err):
+		return s, nil
+	case scan == nil:
+		return backend.State{Writer: writer}, err
+	}
+	s.Secret, s.Chunks = b.client.Namespace()+"/"+naming.StateSecret(b.suffix, 0), scan.Used
+	switch verdict := scan.Verdict(); {
+	case verdict == nil:
+		s.Unwritten = scan.Used == 0
+	case errors.Is(verdict, integrity.ErrDamaged):
+		s.Verdict = failure.New(result.ReasonStateDamaged, "", verdict)
+	default:
+		s.Verdict = failure.New(result.ReasonConfig, "", verdict)
+	}
+	return s, nil
+}
+
+// scanAtRest returns a scan that can be relied on, or the holder of the lock who may be writing the
+// state. A dead holder writes nothing.
+func (b *Backend) scanAtRest(ctx context.Context, dead func(*lock.Info) bool) (scan *integrity.Scan, writer *lock.Info, err error) {
+	for before := ""; ; before = scan.Version {
+		if scan, err = b.state.Scan(ctx); err != nil {
+			return nil, nil, err
+		}
+		// A single Secret is written atomically. Several are at rest if they were the same before
+		// and after a moment without a live holder.
+		if scan.Used <= 1 && !errors.Is(scan.Verdict(), integrity.ErrDamaged) || scan.Version == before {
+			return scan, nil, nil
+		}
+		holder, err := b.Holder(ctx)
+		if err != nil && !denied(err) {
+			return nil, nil, err
+		}
+		if holder != nil && !dead(holder) {
+			return nil, holder, nil
+		}
+	}
+}
+
+func (b *Backend) SecretSize(ctx context.Context) int64 {
+	secret, err := b.secrets.Get(ctx, naming.StateSecret(b.suffix, 0), metav1.GetOptions{})
+	if err != nil {
+		return 0
+	}
+	return int64(len(secret.Data[state.DataKey]))
+}
+
+func (b *Backend) Replace(ctx context.Context, compressed []byte) ([]string, error) {
+	kept, err := b.state.Replace(ctx, compressed)
+	return kept, classified(err)
+}
+
+var _ backend.Secrets = (*Backend)(nil)

@@ -1,0 +1,82 @@
+// Package console tells people what a run does, without its secrets: in the output, in the log and
+// in events.
+package console
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+	"sync"
+
+	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// maxShown is how many bytes of a line are printed.
+const maxShown = 16 << 10
+
+// Console logs, sends events, and prints lines and, on a terminal, a live line below them.
+type Console struct {
+	*slog.Logger
+	Secrets  *redact.Redactor
+	Terminal bool
+
+	out    io.Writer
+	events *queue // nil if no events are wanted
+	mu     sync.Mutex
+	alive  bool // a live line is visible
+}
+
+// New returns a console that knows no secret yet.
+func New(out io.Writer, terminal bool, log slog.Handler) *Console {
+	secrets := redact.New()
+	return &Console{Logger: slog.New(redacting{log, secrets}), Secrets: secrets, Terminal: terminal, out: out}
+}
+
+// Print prints text permanently.
+func (c *Console) Print(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.clear()
+	fmt.Fprintln(c.out, c.safe(text))
+}
+
+// safe removes secrets and terminal control characters from text. It looks for secrets both before
+// and after removing the control characters, which may be part of a secret or have been inserted
+// into one.
+func (c *Console) safe(text string) string {
+	text = c.Secrets.String(result.Plain(c.Secrets.String(text)))
+	if len(text) <= maxShown {
+		return text
+	}
+	var short strings.Builder
+	for line := range strings.Lines(text) {
+		line, end := strings.CutSuffix(line, "\n")
+		short.WriteString(result.Cut(line, maxShown))
+		if end {
+			short.WriteByte('\n')
+		}
+	}
+	return short.String()
+}
+
+// Live shows a line until the next Print or Live. An empty text removes it. Without a terminal it
+// does nothing.
+func (c *Console) Live(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.clear()
+	if c.Terminal && text != "" {
+		fmt.Fprint(c.out, c.Secrets.String(text))
+		c.alive = true
+	}
+}
+
+// clear removes the live line: carriage return, then erase to the end of the line.
+func (c *Console) clear() {
+	if c.alive {
+		fmt.Fprint(c.out, "\r\x1b[K")
+		c.alive = false
+	}
+}

@@ -1,0 +1,62 @@
+package failure
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Hints is the advice that differs between a Job and a person's machine.
+type Hints struct {
+	Module  string // there is no module
+	Runtime string // there is no runtime
+	Init    string // init rejects the configuration
+	Unread  string // a state that could not be saved cannot be read either
+	// Whereabouts is for a state that is not in its backend.
+	Whereabouts func(saved result.Saved, where string) string
+	// LeftLock is for a lock that the run could not release.
+	LeftLock func(id string) string
+}
+
+// File adds advice to the error of a file: that of full if its disk is full, and otherwise hint.
+func File(err error, hint, full string) error {
+	if DiskFull(err) {
+		hint = full
+	}
+	return fmt.Errorf("%w: %s", err, OrMoreFiles(err, hint))
+}
+
+// Workdir returns the error for a problem with the working directory.
+func Workdir(err error) error {
+	if path, ok := err.(*fs.PathError); ok && path.Op == "openfdat" { // os.RemoveAll reports the name of a system call
+		err = &fs.PathError{Op: "open", Path: path.Path, Err: path.Err}
+	}
+	return File(fmt.Errorf("workdir: %w", err), "make it and everything in it writable, or name another directory with --workdir",
+		"make room on its disk, or name a directory on another one with --workdir")
+}
+
+// Config returns the error for a rendered root that cannot be read.
+func Config(err error) error {
+	return fmt.Errorf("config: %w: %s", err, OrMoreFiles(err, "name a readable directory with the rendered root with --config"))
+}
+
+// Module returns the error for a module that cannot be read.
+func Module(err error) error {
+	return fmt.Errorf("module: %w: %s", err, OrMoreFiles(err, "make the module readable, or name another with --module"))
+}
+
+// OrMoreFiles returns hint, the advice for an error, unless the process has too many open files.
+func OrMoreFiles(err error, hint string) string {
+	if errors.Is(err, syscall.EMFILE) {
+		return "raise the limit of open files (ulimit -n)"
+	}
+	return hint
+}
+
+// DiskFull reports whether err is due to a full disk or quota.
+func DiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}

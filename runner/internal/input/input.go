@@ -1,0 +1,96 @@
+// Package input gives the runtime what the user meant it to have: variables, environment and CLI
+// configuration. It tells the console which of their values are secret.
+package input
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/root"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// Sources says where the inputs come from. Most fields are the options of the same name.
+type Sources struct {
+	Bin, Environ, PassEnv, VarFiles, Vars []string
+	CLIConfig, DebugLog                   string
+	DryRun                                bool
+	NoRuntime                             string // the hint if Bin is not executable
+}
+
+// Root is the root in the working directory, with its inputs.
+type Root struct {
+	Sources
+	Module  *root.Module // what the root declares
+	Private []string     // files with the user's secrets that were written for the runtime
+
+	dir     *workdir.Dir
+	console *console.Console
+	stop    *runtime.Stop
+	values  root.Inputs      // until the called modules are known
+	runtime *runtime.Runtime // nil until it is needed
+}
+
+// Read reads what the root in dir declares.
+func Read(ctx context.Context, from Sources, dir *workdir.Dir, con *console.Console, stop *runtime.Stop) (*Root, error) {
+	r := &Root{Sources: from, dir: dir, console: con, stop: stop}
+	return r, r.scan(ctx)
+}
+
+// Runtime gives the root its variables, and returns the runtime in its clean environment, to which
+// the backend adds backendEnv.
+func (r *Root) Runtime(backendEnv map[string]string) (*runtime.Runtime, error) {
+	env := r.environ(backendEnv)
+	if err := r.collectVariables(env.Vars); err != nil {
+		return nil, err
+	}
+	r.console.Secrets.Add(redact.FromSettings(Getenv(env.Vars, "TF_ENCRYPTION"))...)
+	warnDropped(r.console.Logger, env.Dropped, r.Module)
+	err := r.findRuntime(env)
+	return r.runtime, err
+}
+
+func (r *Root) findRuntime(env runtime.Environ) (err error) {
+	switch r.runtime, err = runtime.New(r.Bin, r.dir.Root, env, r.stop); {
+	case errors.Is(err, runtime.ErrNotExecutable):
+		return failure.Layoutf("%w: %s", err, r.NoRuntime)
+	case err != nil:
+		return fmt.Errorf("runtime: %w", err)
+	}
+	r.runtime.Inherited = r.dir.InUse
+	return nil
+}
+
+// Remove removes the files that contain inputs and outputs: the copies of what the flags gave, the
+// saved plan and the state of a restore.
+func (r *Root) Remove() {
+	for _, file := range append(r.Private, r.dir.Plan(), r.dir.Restore()) {
+		if err := os.Remove(file); err != nil && !os.IsNotExist(err) {
+			r.console.Warn("a file that contains secrets could not be removed", "error", err)
+		}
+	}
+}
+
+// maxInput is the maximum size in bytes of a file that is read whole. A pipe may have no end.
+const maxInput = 64 << 20
+
+// readInput reads a file once, so it may be a pipe.
+func readInput(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, maxInput+1))
+	if len(content) > maxInput {
+		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxInput>>20)
+	}
+	return content, err
+}

@@ -1,0 +1,122 @@
+package input
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// collectVariables gives the root the values of --var-file and --var, and hides the values of its
+// sensitive variables, wherever they come from. environ is that of the children.
+func (r *Root) collectVariables(environ []string) error {
+	own, err := readAutoLoaded(r.dir.Root)
+	if err != nil {
+		return fmt.Errorf("variables: %w", err)
+	}
+	given, err := r.givenVariables(r.Module)
+	if err != nil {
+		return err
+	}
+	for _, file := range slices.Concat(own, given) {
+		if err := r.values.Add(file); err != nil {
+			return fmt.Errorf("variables: %w: correct the file", err)
+		}
+	}
+	for name, variable := range r.Module.Variables {
+		if value := Getenv(environ, "TF_VAR_"+name); value != "" {
+			// A file may override an invalid value; if none does, the runtime reports it.
+			if file, err := variable.Assign(name, value); err == nil {
+				_ = r.values.Add(file)
+			}
+		}
+	}
+	r.console.Secrets.Add(r.secrets()...)
+	for i, name := range overridingNames(own, given) {
+		path := filepath.Join(r.dir.Root, name)
+		r.Private = append(r.Private, path)
+		if err := os.WriteFile(path, given[i].Content, 0o600); err != nil {
+			return failure.Workdir(err)
+		}
+	}
+	return nil
+}
+
+// secrets returns the values of the root's variables that are secret by name or by declaration.
+func (r *Root) secrets() (found []string) {
+	names := slices.AppendSeq(r.values.Names(), maps.Keys(r.Module.Variables))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if v := r.Module.Variables[name]; v.Sensitive || redact.SecretVariable(name) {
+			found = slices.Concat(found, v.Default, r.values.Leaves(name))
+		}
+	}
+	return found
+}
+
+// overridingNames returns the names under which the given files go into the root. A runtime loads
+// them by itself, in their order and after the root's own. So every command sees the same values,
+// although the versions disagree on which commands take -var-file, and which need it.
+func overridingNames(own, given []root.VarFile) []string {
+	last := "~" // the files are loaded in the order of their names
+	for _, file := range own {
+		last = max(last, file.Name)
+	}
+	names := make([]string, len(given))
+	for i, file := range given {
+		stem, _, _ := strings.Cut(filepath.Base(file.Name), ".") // the runtime's errors name the file
+		names[i] = fmt.Sprintf("%s%04d-%s.auto%s", last, i+1, stem, file.Ext())
+	}
+	return names
+}
+
+// IsOverriding reports whether a file in the root may be one of those for --var and --var-file.
+func IsOverriding(name string) bool { return name >= "~" && root.IsAutoLoaded(name) }
+
+// readAutoLoaded returns the variables files in dir that a runtime loads by itself.
+func readAutoLoaded(dir string) ([]root.VarFile, error) {
+	paths, err := workdir.List(dir, "", "")
+	var files []root.VarFile
+	for _, path := range paths {
+		if name := filepath.Base(path); root.IsAutoLoaded(name) {
+			content, err := readInput(path)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, root.VarFile{Name: name, Content: content})
+		}
+	}
+	return files, err
+}
+
+// givenVariables returns a file for each of VarFiles and Vars. A later one overrides an earlier one.
+func (s Sources) givenVariables(module *root.Module) ([]root.VarFile, error) {
+	var all []string
+	for _, path := range s.VarFiles {
+		all = append(all, "@"+path)
+	}
+	var files []root.VarFile
+	for _, arg := range append(all, s.Vars...) {
+		if path, isFile := strings.CutPrefix(arg, "@"); isFile {
+			content, err := readInput(path)
+			if err != nil {
+				return nil, failure.Usagef("--var-file: %w: %s", err, failure.OrMoreFiles(err, "name a readable file"))
+			}
+			files = append(files, root.VarFile{Name: path, Content: content})
+			continue
+		}
+		file, err := module.Assign(arg)
+		if err != nil {
+			return nil, failure.Usagef("--var: %w", err)
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}

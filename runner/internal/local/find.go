@@ -1,0 +1,152 @@
+package local
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/statesrv/store/dir"
+)
+
+// FindHome returns the home of a module for a run that starts in start. A module has one state from
+// wherever it is run, or everything would be created twice: so the search also covers the module's
+// own directory, and those above it and above start.
+func FindHome(start, module string) (Home, error) {
+	var found, holding []Home
+	for _, h := range candidates(start, module) {
+		if there, _ := workdir.Exists(h.stateDir()); !there || slices.ContainsFunc(found, h.is) {
+			continue
+		}
+		found = append(found, h)
+		if h.holds() {
+			holding = append(holding, h)
+		}
+	}
+	if len(holding) > 1 {
+		return Home{}, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
+			module, holding[0].stateDir(), holding[1].stateDir())
+	}
+	if other := notedHome(module); len(holding) == 0 && other.holds() {
+		return Home{}, fmt.Errorf("the state of the module %s is in %s: start the run in %s, or remove %s to create everything a second time",
+			module, other.stateDir(), filepath.Dir(other.Dir), homeNote(module))
+	}
+	return slices.Concat(holding, found, []Home{HomeIn(start, module)})[0], nil
+}
+
+// candidates returns the homes that a module may have, the nearest first.
+func candidates(start, module string) (all []Home) {
+	real, _ := filepath.EvalSymlinks(module)
+	for _, module := range slices.Compact([]string{module, cmp.Or(real, module)}) {
+		for _, dir := range append(upwards(start), upwards(module)...) {
+			all = append(all, HomeIn(dir, module))
+		}
+	}
+	return all
+}
+
+// upwards returns dir and every directory above it.
+func upwards(dir string) []string {
+	if parent := filepath.Dir(dir); parent != dir {
+		return append([]string{dir}, upwards(parent)...)
+	}
+	return []string{dir}
+}
+
+func (h Home) is(other Home) bool {
+	one, _ := os.Stat(h.stateDir())
+	two, _ := os.Stat(other.stateDir())
+	return os.SameFile(one, two)
+}
+
+// holds reports whether the state may have resources.
+func (h Home) holds() bool {
+	holds, err := holdsResources(h.statePath())
+	return h.Dir != "" && (holds || err != nil)
+}
+
+func homeNote(module string) string { return filepath.Join(module, Folder, "elsewhere.json") }
+
+func notedHome(module string) (h Home) {
+	data, _ := os.ReadFile(homeNote(module))
+	_ = json.Unmarshal(data, &h)
+	return h
+}
+
+// Note records a home in the module if a search from there would not find it. A module that is not
+// this user's to write goes without.
+func (h Home) Note(module string) {
+	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(candidates(module, module), h) {
+		data, _ := json.Marshal(h)
+		_ = os.Mkdir(filepath.Dir(homeNote(module)), 0o700)
+		_ = os.WriteFile(homeNote(module), data, 0o600)
+	}
+}
+
+// CheckForeignState returns an error if the module was applied by hand and has no local state yet:
+// the run would start with an empty state. The same applies to a module that declares a backend.
+func (s *Server) CheckForeignState(ctx context.Context, module string) error {
+	page, err := s.states.Versions(ctx, s.Name, 0, 1)
+	if err != nil {
+		return s.stateError(err)
+	}
+	if len(page.Versions) > 0 {
+		return nil
+	}
+	files, err := foreignStates(module)
+	if err != nil {
+		return failure.Module(err)
+	}
+	for _, path := range files {
+		holds, err := holdsResources(path)
+		if err != nil {
+			return failure.Module(err)
+		}
+		if holds {
+			return failure.Usagef("%s is a state of this module: a local run would start from an empty one and create everything again; "+
+				"import it with `statesrv push --data %s %s %s`, or move it away",
+				path, filepath.Join(s.shortDir(), statesDir), s.Name, path)
+		}
+	}
+	return nil
+}
+
+// foreignStates returns the files in which a runtime without a backend keeps the states of a
+// module, one for each workspace.
+func foreignStates(module string) ([]string, error) {
+	folders, err := workdir.List(filepath.Join(module, "terraform.tfstate.d"), "", "")
+	files := []string{filepath.Join(module, localState)}
+	for _, folder := range folders {
+		files = append(files, filepath.Join(folder, localState))
+	}
+	return files, err
+}
+
+// localState is the file name that a runtime uses for a local state.
+const localState = "terraform.tfstate"
+
+// shortDir returns Dir as a person would type it.
+func (h Home) shortDir() string {
+	if own, _ := filepath.Abs(Folder); own == h.Dir {
+		return Folder
+	}
+	return h.Dir
+}
+
+// holdsResources reports whether a state has resources. It returns true for a damaged or encrypted
+// state, which may have some.
+func holdsResources(path string) (bool, error) {
+	data, err := os.ReadFile(path)
+	if workdir.Absent(err) || err == nil && len(bytes.TrimSpace(data)) == 0 {
+		return false, nil
+	}
+	state, _ := tfstate.Parse(data)
+	return !state.Empty, err
+}

@@ -1,0 +1,83 @@
+package locking
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// child is what the run knows about the process that it started last, and about the lock that the
+// process took. No runtime prints the ID of its own lock, and one that is killed does not release it.
+type child struct {
+	host     string
+	start    time.Time
+	lockedAt time.Time // when it first showed that it holds the lock
+	lock     string    // ID of the lock that it was seen to hold
+
+	gone        bool // none of its processes is left
+	mayHaveLeft bool // it may have held the lock, and did not say that it released it
+	unanswered  bool // its request for the lock may still be on its way
+}
+
+// failed returns c after its command has failed.
+func (c child) failed(o step.Outcome) child {
+	reason := o.Failure.Reason
+	cut := reason == result.ReasonKilled || reason == result.ReasonCrashed || !o.Concluded()
+	mayLock := o.Locks || o.Name == step.Init || !c.lockedAt.IsZero() // an init does if there is no state
+	// The runtimes take the lock before they read the state, and if that fails, they do not mention that
+	// releasing the lock failed too. The answer to a request for the lock may also have been lost.
+	unreleased := reason == result.ReasonBackend || reason != result.ReasonLockLost && o.Output.LeftLock()
+	c.gone, c.mayHaveLeft = o.Exit.GroupGone, cut && mayLock || unreleased
+	c.unanswered = o.Name != step.Init && errors.Is(o.GaveUp, backend.ErrUnanswered)
+	return c
+}
+
+// mayHold reports whether the child may be this holder: the lock was taken on this host since it
+// started. If the lock is free (nil), it reports whether the child may still get it.
+func (c child) mayHold(holder *lock.Info) bool {
+	if holder == nil {
+		return c.unanswered
+	}
+	return c.host != "" && holder.Host() == c.host && !holder.Created.Before(c.start)
+}
+
+// holds reports whether the child is this holder for certain. A lock that was taken after the child
+// showed that it has one belongs to someone who took it away, or took it later.
+func (c child) holds(holder *lock.Info) bool {
+	return holder != nil && c.mayHold(holder) && !holder.Created.After(c.lockedAt)
+}
+
+// leftUnseen reports whether the child may have left a lock whose ID was never seen.
+func (c child) leftUnseen() bool { return c.lock == "" && c.mayHaveLeft }
+
+// left reports whether this lock is the child's or, if that was never seen, probably is.
+func (c child) left(holder *lock.Info) bool {
+	return holder.ID == c.lock || c.leftUnseen() && c.mayHold(holder)
+}
+
+// alone reports whether every earlier holder on this host is dead. As PID 1 the runner has outlived
+// all processes of an earlier container. The host name must be that of a pod of the Job, its name
+// and five characters: with hostNetwork or a chosen host name, others could have the same.
+func alone(pid int, host, job string) bool {
+	suffix, ok := strings.CutPrefix(host, job+"-")
+	return pid == 1 && job != "" && ok && len(suffix) == 5
+}
+
+// afterCommand says what a force-unlock did, by what a release would find now or, if the lock cannot
+// be seen (nil), by what it printed. It returns false if the command really failed.
+func afterCommand(now *lock.Unlock, exit int, text string) (lock.Unlock, bool) {
+	switch {
+	case now == nil, now.Outcome == lock.Released && exit != 0:
+		return lock.ClassifyUnlock(exit, text)
+	case now.Outcome == lock.Released: // it reports success, but the same ID still holds the lock
+		return lock.Unlock{Outcome: lock.Unsupported}, true
+	case now.Outcome == lock.AlreadyUnlocked && exit == 0:
+		return lock.Unlock{Outcome: lock.Released}, true
+	}
+	return *now, true
+}

@@ -1,0 +1,62 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Init runs init, after clearing away what would make it fail, and checks that the program is a
+// runtime.
+func (o *Operation) Init(ctx context.Context) error {
+	if err := o.makeRestorable(ctx); err != nil {
+		return err
+	}
+	if err := o.Locks.UnlockUnwritten(ctx); err != nil {
+		return err
+	}
+	defer o.Locks.Glance(ctx)()
+	out, err := o.initWithRetries(ctx)
+	// Asking for the version takes half as long as init. The last line of init proves that the program
+	// is a runtime, and a runtime prints its version when it plans or applies.
+	proven := err == nil && o.Op != naming.Restore && strings.Contains(out.Output.Text(), " has been successfully initialized!")
+	if proven || failure.ReasonOf(err) == result.ReasonKilled || errors.Is(err, syscall.EMFILE) {
+		return err
+	}
+	if noVersion := o.Steps.AskVersion(ctx); noVersion != nil && o.Steps.Stop.Cause() == nil {
+		return failure.Layoutf("`%s version -json` prints no version, so it is neither tofu nor terraform: %w; %s",
+			o.Steps.Runtime.Command[0], noVersion, o.Steps.Hints.Runtime)
+	}
+	return err
+}
+
+// initWithRetries repeats init, which changes nothing, after failures that are known to be
+// temporary. No other step is ever repeated blindly.
+func (o *Operation) initWithRetries(ctx context.Context) (step.Outcome, error) {
+	pauses := initPauses()
+	for c := initCommand; ; c.Retries++ {
+		out, err := o.run(ctx, c)
+		if failure.ReasonOf(err) != result.ReasonRegistry || c.Retries >= o.InitRetries {
+			return out, err
+		}
+		pause := pauses.NextBackOff()
+		o.Steps.Console.Warn("init failed with a usually temporary error: trying again",
+			"attempt", c.Retries+1, "pause", pause.Round(time.Millisecond), "error", out.Failure.Err)
+		if !timeout.Pause(ctx, o.Steps.Stop, pause) {
+			return out, failure.Interrupted(o.Steps.Stop, step.Init, "waiting to try again")
+		}
+	}
+}
+
+// initPauses returns the pauses between attempts of init.
+func initPauses() backoff.BackOff { return timeout.Backoff(time.Second, 15*time.Second) }

@@ -1,0 +1,156 @@
+// Package operation orders the steps of each operation.
+package operation
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/locking"
+	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Request is an operation with what it needs. Most fields are the options of the same name.
+type Request struct {
+	Op               naming.Op
+	InitRetries      int
+	Approval         Approval
+	PlanKey          []byte // nil if there is none
+	RestoreResources int
+}
+
+var initCommand = step.Command{Name: step.Init, Args: runtime.Args.Init}
+
+// commands returns the commands that follow init and force-unlock.
+func (r Request) commands(dir *workdir.Dir) []step.Command {
+	change := func(name string, args func(runtime.Args) []string) step.Command {
+		return step.Command{Name: name, Args: args, Locks: true, Changes: true}
+	}
+	refresh := step.Command{Name: step.Refresh, Locks: true, Args: runtime.Args.RefreshOnly}
+	plan := step.Command{Name: step.Plan, Locks: true, Args: func(a runtime.Args) []string { return a.Plan(dir.Plan(), r.Op != naming.Drift) }}
+	show := step.Command{Name: step.Show, Args: func(a runtime.Args) []string { return a.Show(dir.Plan()) }}
+	push := step.Command{Name: step.StatePush, Locks: true, Args: func(a runtime.Args) []string { return a.StatePush(dir.Restore(), true) }}
+	if r.Approval.GuardDeletes || r.Approval.ExpectPlan != "" {
+		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.
+		return []step.Command{plan, show, change("apply", func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}
+	}
+	return map[naming.Op][]step.Command{
+		naming.Apply:   {change("apply", runtime.Args.Apply)},
+		naming.Destroy: {change("destroy", runtime.Args.Destroy)},
+		naming.Refresh: {refresh},
+		naming.Drift:   {refresh, plan, show},
+		naming.Plan:    {plan, show},
+		naming.Restore: {push, {Name: step.StateList, Args: runtime.Args.StateList}},
+	}[r.Op]
+}
+
+// Commands returns all commands of a run in dir, as if each had something to do.
+func (r Request) Commands(dir *workdir.Dir, staleLock string) []step.Command {
+	all := []step.Command{initCommand}
+	if staleLock != "" {
+		all = append(all, step.Command{Name: step.ForceUnlock, Args: func(a runtime.Args) []string { return a.ForceUnlock(staleLock) }})
+	}
+	return append(all, r.commands(dir)...)
+}
+
+// Operation carries out a request.
+type Operation struct {
+	Request
+	Dir     *workdir.Dir
+	Backend backend.Backend
+	Steps   *step.Runner
+	Locks   *locking.Tracker
+	Saver   *rescue.Saver
+
+	noPush bool // the backup to restore is encrypted, so the runner has written it
+	warned bool // of the size of the state
+}
+
+// Run runs the commands that follow init and force-unlock.
+func (o *Operation) Run(ctx context.Context) (err error) {
+	done := map[string]step.Outcome{}
+	var planned []plan.Change
+	for _, c := range o.commands(o.Dir) {
+		switch c.Planned = planned; {
+		case c.Name == step.Show:
+			planned, err = o.review(ctx, done)
+		case c.Name != step.StatePush || !o.noPush:
+			done[c.Name], err = o.run(ctx, c)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if o.Op == naming.Restore {
+		return checkRestored(done[step.StateList].Output.Text(), o.RestoreResources)
+	}
+	return nil
+}
+
+func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, error) {
+	if c.Planned != nil {
+		debug.FreeOSMemory() // reading a plan of 20 MiB took 100 MiB, which the runtime and its providers now need
+	}
+	out, err := o.Locks.Run(ctx, c)
+	if out.Failure != nil {
+		o.cleanUp(ctx, out)
+	}
+	if err != nil {
+		return out, err
+	}
+	if c.Changes {
+		o.Steps.Report.Changed(out.Output)
+	}
+	o.warnOfSize(ctx, out.Output)
+	return out, nil
+}
+
+// cleanUp takes care of what a failed command left behind: its lock, and then its state, which is
+// pushed under a new lock and compared with what is stored.
+func (o *Operation) cleanUp(ctx context.Context, out step.Outcome) {
+	damage := o.Locks.Reopen(ctx)
+	pushed := out.Name != step.StatePush && o.Saver.Save(ctx, out) // the state of a restore is still in the backup
+	if out.Failure.Reason == result.ReasonLockLost {
+		o.Steps.Report.State(result.State{Saved: result.SavedNormally})
+	}
+	o.Locks.Settle(ctx, out, pushed)
+	if failure.ReasonOf(damage) == result.ReasonStateDamaged {
+		addDamage(out.Failure, damage)
+	}
+}
+
+// addDamage records that the failed step has left the state damaged, which matters more than why it
+// failed. Only a state that could not be saved keeps its reason: restoring it mends the damage.
+func addDamage(f *failure.Error, damage error) {
+	f.Err = fmt.Errorf("%w; %w", f.Err, damage)
+	f.Tail = strings.TrimSpace(damage.Error() + "\n" + f.Tail)
+	if f.Reason != result.ReasonStateWrite || f.Step == step.StatePush {
+		f.Kind, f.Reason = result.KindStep, result.ReasonStateDamaged
+	}
+}
+
+// warnOfSize warns once, after a step, if the state is about to outgrow its runtime.
+func (o *Operation) warnOfSize(ctx context.Context, output *runtime.Output) {
+	secrets, limited := o.Backend.(backend.Secrets)
+	if !limited || o.warned || backend.CanChunk(output.Tofu, output.Version) {
+		return
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, o.Steps.Stop)
+	defer cancel()
+	if warning := state.SizeWarning(secrets.SecretSize(ctx)); warning != "" {
+		o.warned = true
+		o.Steps.Console.Warn(warning)
+		o.Steps.Console.Alert("StateNearlyFull", warning)
+	}
+}

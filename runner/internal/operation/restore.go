@@ -1,0 +1,133 @@
+package operation
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/locking"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// maxState is the maximum size of a restored state in bytes, decompressed.
+const maxState = 64 << 20
+
+// PrepareRestore assembles the backup in the working directory, and checks it before anything runs.
+func PrepareRestore(from string, chunks, resources int, dir *workdir.Dir) error {
+	defer debug.FreeOSMemory() // the runtime reads the state too, and needs the memory more
+	state, err := readRestore(from, chunks)
+	if err == nil {
+		err = checkBackup(state, resources)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: restore another backup", err)
+	}
+	if err := os.WriteFile(dir.Restore(), state, 0o600); err != nil {
+		return failure.Workdir(err)
+	}
+	return nil
+}
+
+// readRestore joins the chunks of a backup.
+func readRestore(dir string, chunks int) ([]byte, error) {
+	var compressed bytes.Buffer
+	for i := range chunks {
+		data, err := os.ReadFile(filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
+			return nil, fmt.Errorf("chunk %d of %d: %w: put all chunks of the backup into the folder restore of --config", i, chunks, err)
+		}
+		compressed.Write(data)
+	}
+	return gunzip(&compressed)
+}
+
+// gunzip reads only the first member. What follows is a chunk left behind by a larger state.
+func gunzip(compressed io.Reader) ([]byte, error) {
+	z, err := gzip.NewReader(compressed)
+	if err != nil {
+		return nil, fmt.Errorf("chunks are not gzip: %w", err)
+	}
+	z.Multistream(false)
+	state, err := io.ReadAll(io.LimitReader(z, maxState+1))
+	if err != nil {
+		return nil, fmt.Errorf("chunks are damaged: %w", err)
+	}
+	if len(state) > maxState {
+		return nil, fmt.Errorf("state is larger than %d MiB", maxState>>20)
+	}
+	return state, nil
+}
+
+// checkBackup returns an error for a state that cannot come from a backend, before it replaces the
+// true one. A real one has a lineage, and the resources of the backup. An encrypted one does not
+// show them.
+func checkBackup(data []byte, resources int) error {
+	switch state, _ := tfstate.Parse(data); {
+	case state.Encrypted:
+	case state.Instances == nil:
+		return errors.New("chunks do not contain a state of version 4")
+	case state.Lineage == "":
+		return errors.New("chunks contain a state without a lineage, which cannot come from a backend")
+	case len(state.Instances) == 0 && resources > 0:
+		return fmt.Errorf("chunks contain a state without managed resources, but the backup had %d", resources)
+	}
+	return nil
+}
+
+// makeRestorable runs before the init of a restore. It refuses a backup that the runtime cannot
+// store. The runner writes the backup itself if no push could: even a forced one opens the present
+// state, and none reads an encrypted file.
+func (o *Operation) makeRestorable(ctx context.Context) error {
+	secrets, ok := o.Backend.(backend.Secrets)
+	if o.Op != naming.Restore || !ok {
+		return nil
+	}
+	defer debug.FreeOSMemory() // the runtime needs the memory more
+	plain, err := os.ReadFile(o.Dir.Restore())
+	if err != nil {
+		return failure.Workdir(err)
+	}
+	backup, _ := tfstate.Parse(plain)
+	o.noPush = backup.Encrypted
+	compressed := tfstate.Compress(plain)
+	if len(compressed) > state.ChunkSize && !o.Steps.CanChunk(ctx) {
+		return failure.New(result.ReasonStateTooLarge, step.StatePush, fmt.Errorf("the backup has %d bytes when compressed, but %w: nothing was changed; "+
+			"use Terraform 1.6 or later or another backend, or make the state smaller", len(compressed), locking.ErrOneSecret))
+	}
+	err = o.Locks.Check(ctx, step.Init)
+	if reason := failure.ReasonOf(err); reason == result.ReasonStateDamaged || reason == result.ReasonStateTooLarge || err == nil && o.noPush {
+		return o.Locks.Replace(ctx, secrets, compressed)
+	}
+	return err
+}
+
+// checkRestored returns an error if state list printed only data sources, although the backup had
+// resources. An encrypted state shows them only now.
+func checkRestored(list string, resources int) error {
+	if resources == 0 {
+		return nil
+	}
+	for line := range strings.Lines(list) {
+		if resource := address.InModule(strings.TrimSpace(line)); resource != "" && !strings.HasPrefix(resource, "data.") {
+			return nil
+		}
+	}
+	return failure.New(result.ReasonStateWrite, step.StateList,
+		fmt.Errorf("the restored state has no managed resources, but the backup had %d: restore another backup", resources))
+}

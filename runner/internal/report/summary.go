@@ -1,0 +1,126 @@
+package report
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// shownValue is how many bytes of an output's value are printed. The state has the full value.
+const shownValue = 400
+
+// Summarise prints for a person how the run on a state ended, after [Report.End]. stored, which may
+// be nil, is what its backend has now: the result says so unless a state is unsaved.
+func (r *Report) Summarise(w io.Writer, state string, stored *result.State) {
+	r.doc.State = cmp.Or(r.doc.State, stored)
+	fmt.Fprintf(w, "\n%s %s: %s\n", r.doc.Op, state, r.outcome())
+	r.printOutputs(w)
+	if u := r.cleaned().Unsaved; u != nil {
+		hint := "find them, and import or delete them"
+		if foundByNext(u) {
+			hint = "the next run finds out how far they got"
+		}
+		fmt.Fprintf(w, "changes that may be in no saved state (%d); %s: %s\n", u.Count, hint, ListUnsaved(u.Resources))
+	}
+}
+
+// outcome returns the outcome of the run in one line.
+func (r *Report) outcome() string {
+	switch doc := r.cleaned(); {
+	case doc.Error != nil && doc.Error.Kind == result.KindBlocked:
+		return "blocked, nothing was changed"
+	case doc.Error != nil && doc.Error.Kind == result.KindPlanChanged:
+		return "the plan changed, nothing was changed"
+	case doc.Error != nil:
+		return "failed"
+	case doc.Drift != nil && !doc.Drift.Detected:
+		return "no drift"
+	case doc.Drift != nil:
+		d := doc.Drift
+		return "drift: " + listDrift(d, r.drifted)
+	case doc.Changes != nil:
+		c := doc.Changes
+		if c.Add+c.Change+c.Destroy+c.Import == 0 {
+			return "no changes"
+		}
+		return fmt.Sprintf("%d added, %d changed, %d destroyed", c.Add, c.Change, c.Destroy)
+	case doc.Plan != nil:
+		return planned(doc.Plan) + "; hash " + doc.Plan.Hash
+	}
+	return "done"
+}
+
+// planned returns a short summary of a plan.
+func planned(p *result.Plan) string {
+	var parts []string
+	for _, c := range []struct {
+		n    int
+		what string
+	}{
+		{p.Create, "to create"}, {p.Update, "to update"}, {p.Replace, "to replace"}, {p.Delete, "to delete"},
+		{p.Import, "to import"}, {p.Move, "to move"}, {p.Forget, "to forget"}, {p.OutputChanges, plural.Of("output", p.OutputChanges) + " to change"},
+	} {
+		if c.n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", c.n, c.what))
+		}
+	}
+	if len(parts) == 0 {
+		return "no changes"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// listDrift describes the drift: what differs from the module, and what the refresh found changed
+// from outside.
+func listDrift(d *result.Drift, outside map[string]string) string {
+	const most = 5
+	var parts []string
+	for _, c := range d.Resources[:min(len(d.Resources), most)] {
+		parts = append(parts, c.Address+" ("+drifted(c.Action, outside[c.Address])+")")
+	}
+	if total := d.Create + d.Update + d.Replace + d.Delete; total > len(parts) {
+		parts = append(parts, fmt.Sprintf("and %d more", total-len(parts)))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// drifted describes the drift of a resource, according to what the refresh found, or else to what
+// an apply would do.
+func drifted(wanted, outside string) string {
+	switch {
+	case outside == plan.Delete:
+		return "deleted outside"
+	case outside != "":
+		return "changed outside"
+	case wanted == plan.Create:
+		return "missing"
+	case wanted == plan.Delete:
+		return "not in the module"
+	}
+	return "differs from the module"
+}
+
+func (r *Report) printOutputs(w io.Writer) {
+	if naming.Op(r.doc.Op) == naming.Destroy {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.outputs)) {
+		value := string(r.outputs[name].Value)
+		var text string
+		if r.outputs[name].Sensitive {
+			value = "(sensitive)"
+		} else if json.Unmarshal(r.outputs[name].Value, &text) == nil {
+			value = text
+		}
+		fmt.Fprintf(w, "output %s = %s\n", name, result.Cut(result.Plain(r.console.Secrets.String(value)), shownValue))
+	}
+}

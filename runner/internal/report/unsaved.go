@@ -1,0 +1,116 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// maxJournal is how many resources the result names while a step changes them; it counts all of
+// them. More would not fit into a termination message. The rest is in the list of the step's
+// changes.
+const maxJournal = 64
+
+// Journal records the changes that a running step has begun. If the run is killed, a partial result
+// is the only trace of them.
+func (r *Report) Journal(changes []runtime.Started) {
+	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, maxJournal) })
+	r.saver.soon(r.Save)
+}
+
+// Unsaved records the changes of an ended step that may be in no saved state.
+func (r *Report) Unsaved(changes []runtime.Started) {
+	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, len(changes)) })
+}
+
+func (r *Report) nameList(u *result.Unsaved) { u.Planned = r.listed }
+
+// listUnsaved lists the changes in flight and then those that ended, each newest first. It counts
+// all of them, but names at most limit.
+func listUnsaved(changes []runtime.Started, limit int) *result.Unsaved {
+	var list result.Unsaved
+	for _, ended := range []bool{false, true} {
+		for _, c := range slices.Backward(changes) {
+			if c.Ended != ended {
+				continue
+			}
+			list.Count++
+			if len(list.Resources) < limit {
+				list.Resources = append(list.Resources, result.UnsavedResource{Address: c.Address, Action: c.Action, ID: c.ID})
+			}
+		}
+	}
+	if list.Count == 0 {
+		return nil
+	}
+	return &list
+}
+
+// WithEarlier returns the unsaved resources of a run and those of earlier ones.
+func WithEarlier(own, earlier *result.Unsaved) *result.Unsaved {
+	if own == nil || earlier == nil {
+		return cmp.Or(own, earlier)
+	}
+	all := *own
+	all.Resources, all.Planned = slices.Clone(own.Resources), cmp.Or(own.Planned, earlier.Planned)
+	all.Count += max(earlier.Count-len(earlier.Resources), 0) // those that it does not name
+	for _, u := range earlier.Resources {
+		if !slices.Contains(all.Resources, u) {
+			all.Count++
+			all.Resources = append(all.Resources, u)
+		}
+	}
+	return &all
+}
+
+// maxNamed is how many resources the last line of the log names.
+const maxNamed = 3
+
+// unsavedText returns text for people, to be appended to a sentence: what may exist without any
+// state knowing, and what to do about it.
+func unsavedText(u *result.Unsaved) string {
+	if u == nil {
+		return ""
+	}
+	var names []string
+	for _, c := range u.Resources[:min(maxNamed, len(u.Resources))] {
+		if name := c.Action + " " + c.Address; c.ID == "" {
+			names = append(names, name)
+		} else {
+			names = append(names, name+" (ID "+c.ID+")")
+		}
+	}
+	if more := u.Count - len(names); more > 0 {
+		names = append(names, fmt.Sprintf("and %d more, see \"unsaved\" in the result", more))
+	}
+	hint := "find what was created, and import or delete it before the next run"
+	if foundByNext(u) {
+		hint = "nothing was created: the next run finds out how far they got"
+	}
+	return fmt.Sprintf("; changes that may be in no saved state (%d): %s; %s", u.Count, strings.Join(names, ", "), hint)
+}
+
+// foundByNext reports whether the next refresh finds all of these changes, because they only
+// concern resources that are in a state.
+func foundByNext(u *result.Unsaved) bool {
+	makes := func(c result.UnsavedResource) bool { return c.Action != plan.Delete && c.Action != plan.Update }
+	return u.Count == len(u.Resources) && !slices.ContainsFunc(u.Resources, makes)
+}
+
+// ListUnsaved names resources for people.
+func ListUnsaved(resources []result.UnsavedResource) string {
+	names := make([]string, len(resources))
+	for i, u := range resources {
+		names[i] = u.Address + " (" + u.Action
+		if u.ID != "" {
+			names[i] += ", id " + u.ID
+		}
+		names[i] += ")"
+	}
+	return strings.Join(names, ", ")
+}

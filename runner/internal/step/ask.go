@@ -1,0 +1,57 @@
+package step
+
+import (
+	"context"
+	"fmt"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+// Do runs a step between its events, unless the run was asked to stop.
+func (r *Runner) Do(name string, do func() error) error {
+	if r.Stop.Cause() != nil {
+		return failure.Interrupted(r.Stop, name, "not started")
+	}
+	return r.Console.Step(name, do)
+}
+
+// ShowPlan reads a saved plan, and hides what it marks as sensitive.
+func (r *Runner) ShowPlan(ctx context.Context, file string) (shown *tfjson.Plan, err error) {
+	err = r.Do(Show, func() error {
+		read, exit, output, err := r.Runtime.ShowPlan(ctx, file)
+		r.Report.Step(Show, exit, 1)
+		switch shown = read; {
+		case shown != nil:
+			r.Console.Secrets.Add(plan.Sensitive(shown)...)
+			return nil
+		case err != nil && r.Stop.Cause() == nil:
+			return failure.New(failure.From(err, r.Stop).Reason, Show, fmt.Errorf("read the saved plan: %w", err))
+		}
+		return r.Failed(Show, exit, output)
+	})
+	return shown, err
+}
+
+// AskVersion records the version of the runtime, unless a command has printed it.
+func (r *Runner) AskVersion(ctx context.Context) error {
+	if r.versioned || r.Stop.Cause() != nil {
+		return nil
+	}
+	r.versioned = true // a program that does not answer is not asked again
+	v, err := r.Runtime.Version(ctx)
+	if err == nil {
+		r.Report.Version(v.String())
+	}
+	return err
+}
+
+// CanChunk reports whether the runtime handles a state of several Secrets. If it does not say what
+// it is, its first step will fail with the better message.
+func (r *Runner) CanChunk(ctx context.Context) bool {
+	tofu, release, err := r.Runtime.Identify(ctx)
+	return err != nil || backend.CanChunk(tofu, release)
+}

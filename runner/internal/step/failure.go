@@ -1,0 +1,166 @@
+package step
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// Failed returns the failure of a command that did not go through [Runner.Run].
+func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) *failure.Error {
+	if r.Stop.Cause() != nil {
+		return failure.Interrupted(r.Stop, name, "the step was interrupted")
+	}
+	f, _ := r.judge(Outcome{Command: Command{Name: name}, Exit: exit, Output: output})
+	return f
+}
+
+// judge returns why a command failed.
+func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
+	stopped, out := r.Stop.Cause() != nil, o.Output
+	if o.Exit.Asked && stopped && causedByStop(out) {
+		f := failure.Interrupted(r.Stop, o.Name, "the step was interrupted")
+		f.Tail = f.Err.Error() + "\n" + out.Tail() // which may be only a banner
+		return f, ""
+	}
+	class := classOf(o, stopped)
+	hint := r.adviceOn(class, o)
+	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
+	f.Tail, f.Resources = out.Tail(), failedResources(out)
+	if signal := o.Exit.SignalName(); signal != "" {
+		f.Err = fmt.Errorf("ended by %s: %s", signal, hint)
+	}
+	if class == runtime.FailureBackend && errors.Is(o.GaveUp, backend.ErrUnanswered) {
+		f.Err = fmt.Errorf("%w a request of the step, which was stopped after %s (--lock-timeout is %s): try again when it does",
+			backend.ErrUnanswered, o.Exit.Duration.Round(time.Second), r.Budget.Total)
+		f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + out.Tail())
+	}
+	return f, class
+}
+
+// classOf returns the class of a failed command. stopped is true after a request to stop the run.
+func classOf(o Outcome, stopped bool) runtime.Failure {
+	overdue := o.Exit.Asked && !stopped && len(o.Output.Changes) == 0
+	switch class := runtime.Classify(o.Exit, o.Output, o.Name == Init); {
+	case overdue && errors.Is(o.GaveUp, backend.ErrUnanswered):
+		return runtime.FailureBackend
+	case overdue:
+		return runtime.FailureLocked
+	case o.Name == StatePush && class == runtime.FailureStateWrite && Forbidden().MatchString(o.Output.Text()):
+		return runtime.FailureRBAC // in a restore, no new state can be lost
+	default:
+		return class
+	}
+}
+
+// Forbidden matches the message of an API server about a missing right. The text may be wrapped.
+var Forbidden = lazyregexp.New(`is\s+forbidden:\s`)
+
+// notStarted returns the failure of a step whose process could not be started. If nothing has run
+// before, this may be the fault of the image; later the machine lacks some resource.
+func (r *Runner) notStarted(step string, err error) *failure.Error {
+	f := failure.New(result.ReasonBackend, step, fmt.Errorf("%w: %s", err, failure.OrMoreFiles(err, "try again")))
+	if !r.started && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOEXEC)) {
+		f.Kind, f.Reason, f.Err = result.KindImageLayout, result.ReasonConfig, err
+	}
+	return f
+}
+
+// maxCause is how many bytes of a runtime's message the last line of the log quotes.
+const maxCause = 300
+
+// causeText returns the first error, to be appended to a sentence, if the advice refers to it and
+// it is not about a resource.
+func (r *Runner) causeText(class runtime.Failure, out *runtime.Output) string {
+	switch class {
+	case runtime.FailureRBAC, runtime.FailureQuota, runtime.FailureBackend, runtime.FailureStateWrite:
+	default:
+		return ""
+	}
+	errors := out.Diagnostics()
+	if len(errors) == 0 {
+		return ""
+	}
+	text := result.Plain(r.Console.Secrets.String(errors[0].Text())) // remove secrets before cutting
+	return ": " + result.Cut(strings.Join(strings.Fields(text), " "), maxCause)
+}
+
+// failedResources returns the resources that have an error, and those that failed without one of
+// their own.
+func failedResources(out *runtime.Output) []result.ErrorResource {
+	var list []result.ErrorResource
+	nameless := ""
+	for _, d := range out.Errors {
+		if d.Address != "" {
+			list = append(list, result.ErrorResource{Address: d.Address, Summary: d.Summary})
+		} else {
+			nameless = cmp.Or(nameless, d.Summary)
+		}
+	}
+	for _, c := range out.Unanswered() {
+		if c.Failed {
+			list = append(list, result.ErrorResource{Address: c.Address, Summary: nameless})
+		}
+	}
+	return list
+}
+
+// advice tells the user what to do about each class of failure.
+var advice = map[runtime.Failure]string{
+	runtime.FailureConfig:   "correct the module or its inputs",
+	runtime.FailureProvider: "a provider refused or failed: see its message",
+	runtime.FailureLocked:   "another run holds the lock: try again when it is free",
+	runtime.FailureLockLost: "somebody released the lock of this run while it was working; the state was saved",
+	runtime.FailureRBAC:     "grant the ServiceAccount the verb and resource that the message names",
+	runtime.FailureCredentials: "the state server refused the user or the password: " +
+		"correct them in --backend-config or CAPTF_BACKEND_CONFIG, or grant this user access",
+	runtime.FailureQuota:      "raise the quota that the message names, or remove what is not needed",
+	runtime.FailureRegistry:   "a registry did not answer: try again later",
+	runtime.FailureBackend:    "the backend could not be reached, try again later",
+	runtime.FailureStateWrite: "the runtime could not save the state in its backend",
+	runtime.FailureKilled:     "the runtime was killed, probably for using too much memory: raise the limit",
+	runtime.FailureCrashed:    "the runtime ended without saying how: see its last words",
+	runtime.FailureDisk:       "the disk of the working directory is full: make room, or name another directory with --workdir",
+}
+
+func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
+	switch {
+	case class == runtime.FailureRBAC && !strings.Contains(o.Output.Tail(), "forbidden"):
+		return "the API server rejected the token, which may have expired: give the run a valid one"
+	case class == runtime.FailureConfig && o.Name == Init:
+		return cmp.Or(r.Hints.Init, advice[class])
+	}
+	return advice[class]
+}
+
+// byStop matches the messages of the runtimes about an interruption.
+var byStop = lazyregexp.New(`^(execution halted|[Oo]peration cancell?ed|Request cancell?ed|Error acquiring the state lock|Plugin did not respond)`)
+
+// cancelled matches the messages with which a provider, a provisioner, a client or init confirms an
+// interruption. The text may be wrapped.
+var cancelled = lazyregexp.New(`\bcontext\s+canceled\b|rpc\s+error:\s+code\s+=\s+Cancell?ed\b|:\s+signal:\s+(killed|interrupt)\b|` +
+	`\binstallation\s+was\s+canceled\s+by\s+an\s+interrupt\s+signal\b`)
+
+// causedByStop reports whether the interruption is the only cause of the failure, with or without a
+// final SIGKILL. Any other error during a stop is a failure of its own. A step that prints no
+// events works on only one thing, so whatever else it reports next to the interruption is part of
+// it.
+func causedByStop(out *runtime.Output) bool {
+	if len(out.Errors) == 0 && cancelled().MatchString(out.Text()) {
+		return true
+	}
+	return !slices.ContainsFunc(out.Diagnostics(), func(d runtime.Diagnostic) bool {
+		return !byStop().MatchString(d.Summary) && !cancelled().MatchString(d.Text())
+	})
+}

@@ -1,0 +1,103 @@
+package step
+
+import (
+	"context"
+	"io"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// If a resource failed without an error of its own, it gets the first one that names no resource.
+func TestFailedResources(t *testing.T) {
+	out := &runtime.Output{
+		Errors: []runtime.Diagnostic{{Summary: "no quota", Address: "a.b"}, {Summary: "plugin crashed"}, {Summary: "and more"}},
+		Changes: []runtime.Started{
+			{Address: "a.b", Ended: true, Failed: true}, {Address: "a.c", Failed: true}, {Address: "a.d", Ended: true}, {Address: "a.e"},
+		},
+	}
+	want := []result.ErrorResource{{Address: "a.b", Summary: "no quota"}, {Address: "a.c", Summary: "plugin crashed"}}
+	if diff := cmp.Diff(want, failedResources(out)); diff != "" {
+		t.Errorf("(-want +got)\n%s", diff)
+	}
+}
+
+func TestCausedByStop(t *testing.T) {
+	errors := func(all ...runtime.Diagnostic) *runtime.Output { return &runtime.Output{Errors: all} }
+	halted := runtime.Diagnostic{Summary: "execution halted"}
+	tests := []struct {
+		name string
+		out  *runtime.Output
+		want bool
+	}{
+		{"nothing is said", errors(), true},
+		{"halted", errors(halted, halted), true},
+		{"a provider that obeys", errors(runtime.Diagnostic{Summary: "creating x", Detail: "context canceled", Address: "a"}), true},
+		{"a provider that obeys gRPC", errors(runtime.Diagnostic{Summary: "rpc error: code = Canceled desc = x", Address: "a"}), true},
+		{"a provisioner that is killed", errors(halted, runtime.Diagnostic{Summary: "local-exec provisioner error", Detail: "Error running command 'sleep': signal: killed. Output: start", Address: "a"}), true},
+		{"an instance that is stopped", errors(runtime.Diagnostic{Summary: "instance i-1 is stopped", Detail: "shutting down", Address: "a"}), false},
+		{"an operation that the provider cancelled", errors(runtime.Diagnostic{Summary: "deploying x", Detail: "the operation was canceled by an administrator", Address: "a"}), false},
+		{"a request that the provider cancelled", errors(runtime.Diagnostic{Summary: "spot request cancelled", Address: "a"}), false},
+		{"a provider's own deadline", errors(runtime.Diagnostic{Summary: "waiting for x", Detail: "context deadline exceeded", Address: "a"}), false},
+		{"a provider error during the drain", errors(halted, runtime.Diagnostic{Summary: "quota exceeded", Address: "a"}), false},
+		{"init that is interrupted", runtime.TextOutput("Error: Failed to query available provider packages\n\nTLS handshake timeout\n\nError: Provider installation was canceled by an interrupt signal."), true},
+		{"init whose request is cancelled", runtime.TextOutput("Error: Failed to query available provider packages\n\nGet \"https://r.example\": context\ncanceled"), true},
+		{"init that says nothing", runtime.TextOutput("Initializing the backend..."), true},
+		{"init that fails by itself", runtime.TextOutput("Error: Invalid version constraint\n\nnot one"), false},
+		{"a push that is refused", runtime.TextOutput("Failed to write state: cannot import state with lineage x over y"), false},
+	}
+	for _, tt := range tests {
+		if got := causedByStop(tt.out); got != tt.want {
+			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
+
+// If a provider had already reported an error when the step was killed, that error is the reason.
+func TestKilledAfterAProvidersError(t *testing.T) {
+	r := newRunner(io.Discard)
+	r.Stop.Request(context.Canceled)
+	killed := runtime.Exit{Code: 137, Signal: syscall.SIGKILL, Asked: true, Killed: true}
+	failed := &runtime.Output{Errors: []runtime.Diagnostic{{Summary: "quota exceeded", Address: "a"}}}
+	if f, _ := r.judge(Outcome{Exit: killed, Output: failed}); f.Reason != result.ReasonProvider {
+		t.Errorf("failure = %s %s, want the provider's", f.Kind, f.Reason)
+	}
+	if f, _ := r.judge(Outcome{Exit: killed, Output: &runtime.Output{}}); f.Kind != result.KindInterrupted {
+		t.Errorf("failure = %s %s, want interrupted", f.Kind, f.Reason)
+	}
+}
+
+// TestAdviceAboutRights distinguishes a missing permission, which can be granted, from a token that
+// the API server does not know.
+func TestAdviceAboutRights(t *testing.T) {
+	r := newRunner(io.Discard)
+	for text, want := range map[string]string{
+		`Error: secrets is forbidden: User "u" cannot list resource "secrets"`: "grant the ServiceAccount",
+		"Error: Failed to get existing workspaces: Unauthorized":               "the API server rejected the token",
+	} {
+		f := r.Failed(Init, runtime.Exit{Code: 1}, runtime.TextOutput(text))
+		if f.Reason != result.ReasonRBAC || !strings.Contains(f.Err.Error(), want) {
+			t.Errorf("%s: reason %s, %v; want rbac, %q", text, f.Reason, f.Err, want)
+		}
+	}
+}
+
+// TestLastLineQuotes checks that advice that refers to an error message quotes it: shortened, and
+// without secrets and colours.
+func TestLastLineQuotes(t *testing.T) {
+	r := newRunner(io.Discard)
+	r.Console.Secrets.Add("hunter2hunter2")
+
+	text := "Error: secrets \"x\" is forbidden: User \"u\" cannot get resource \"secrets\" \x1b[31mhunter2hunter2 " + strings.Repeat("long ", 200)
+	f := r.Failed(Init, runtime.Exit{Code: 1}, runtime.TextOutput(text))
+	got := f.Error()
+	if f.Reason != result.ReasonRBAC || !strings.Contains(got, `the message names: secrets "x" is forbidden: User "u" cannot get`) ||
+		strings.Contains(got, "hunter2") || strings.Contains(got, "\x1b") || len(got) > 600 {
+		t.Errorf("%s: %q", f.Reason, got)
+	}
+}

@@ -1,0 +1,153 @@
+package step
+
+import (
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// lockThreshold is how long both runtimes wait for a lock before they report it.
+const lockThreshold = 400 * time.Millisecond
+
+// sink prints the output of a step without secrets, and measures how long the step waits for the
+// lock.
+type sink struct {
+	console  *console.Console
+	progress *progress
+	opening  func()                  // the step is about to wait for its lock or its state
+	locked   func()                  // the step holds the lock; called once
+	planned  func([]runtime.Change)  // the step has announced all of its changes; called once
+	journal  func([]runtime.Started) // a change to a resource began or ended
+
+	hold bool // show text only if the step fails
+
+	mu          sync.Mutex
+	unopened    bool // the step has not shown that it has its lock and state
+	waitStarted time.Time
+	waited      time.Duration
+}
+
+func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
+	for _, name := range namesIn(e) {
+		s.console.Secrets.Keep(name)
+	}
+	s.waitLine(e.WaitsForLock())
+	switch {
+	case e.IsVersion() || e.WaitsForLock():
+		s.opens()
+	case !e.BeforeLock():
+		s.opened()
+	}
+	if e.HoldsLock() && s.locked != nil {
+		s.locked()
+		s.locked = nil
+	}
+	s.progress.see(e, sofar)
+	if s.planned != nil && (e.EndsPlan() || e.ChangesResource()) {
+		s.planned(sofar.Planned)
+		s.planned = nil
+	}
+	if e.ChangesResource() {
+		s.journal(sofar.Changes)
+	}
+	if text := e.Text(); text != "" {
+		s.console.Print(text)
+	}
+}
+
+// namesIn returns the address of the resource and the path of the file that an event is about.
+func namesIn(e runtime.Event) []string {
+	switch d := e.Diagnostic; {
+	case e.Hook != nil:
+		return []string{e.Hook.Resource.Addr}
+	case e.Change != nil:
+		return []string{e.Change.Resource.Addr}
+	case d != nil && d.Range != nil:
+		return []string{d.Address, d.Range.Filename}
+	case d != nil:
+		return []string{d.Address}
+	}
+	return nil
+}
+
+func (s *sink) Text(line string) {
+	waits := strings.HasPrefix(line, "Acquiring state lock.")
+	s.waitLine(waits)
+	switch {
+	case waits || strings.HasPrefix(line, "Initializing the backend"):
+		s.opens()
+	case strings.HasPrefix(line, "Initializing "): // the next phase of init
+		s.opened()
+	}
+	if !s.hold {
+		s.console.Print(line)
+	}
+}
+
+// show prints the text that was held back, as far as the output contains it: a runtime may print
+// more than the runner can keep.
+func (s *sink) show(output *runtime.Output) {
+	if text := strings.TrimSuffix(output.Text(), "\n"); s.hold && text != "" {
+		s.console.Print(text)
+	}
+}
+
+// waitLine starts or ends measuring a wait. The line after the announcement of a wait is printed
+// when the lock is taken, or refused for good.
+func (s *sink) waitLine(begins bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if begins {
+		s.waitStarted = time.Now().Add(-lockThreshold)
+		return
+	}
+	s.endWait()
+}
+
+func (s *sink) endWait() {
+	if !s.waitStarted.IsZero() {
+		s.waited += time.Since(s.waitStarted)
+		s.waitStarted = time.Time{}
+	}
+}
+
+// lockWait returns how long the step has waited for the lock.
+func (s *sink) lockWait() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endWait()
+	return s.waited
+}
+
+// opens is called when the step is about to get its lock and its state.
+func (s *sink) opens() {
+	s.mu.Lock()
+	s.unopened = true
+	s.mu.Unlock()
+	s.opening()
+}
+
+// opened is called when the step has shown that it has both.
+func (s *sink) opened() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unopened = false
+	s.endWait()
+}
+
+// waitsForLock reports whether the last thing that the step printed is that it waits for the lock.
+func (s *sink) waitsForLock() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.waitStarted.IsZero()
+}
+
+// stillOpening reports whether the step has not yet shown that it has its lock and its state.
+func (s *sink) stillOpening() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.unopened
+}

@@ -1,0 +1,149 @@
+// Package step runs one command of the runtime once: it shows the output, records the step, and
+// says why it failed.
+package step
+
+import (
+	"context"
+	"sync"
+
+	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/report"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// The names of the steps that others have to tell apart.
+const (
+	Init         = "init"
+	ForceUnlock  = "force-unlock"
+	Plan         = "plan"
+	Show         = "show-json"
+	Refresh      = "apply-refresh-only"
+	StatePush    = "state-push"
+	StateList    = "state-list"
+	StateReplace = "state-replace"
+)
+
+// Command is a command of the runtime.
+type Command struct {
+	Name    string
+	Args    func(runtime.Args) []string
+	Locks   bool          // it takes the lock, and can wait for it
+	Changes bool          // it changes real resources
+	Planned []plan.Change // all of its changes, if they are known before it runs
+	Retries int           // how often it has run before
+}
+
+// Runner runs the commands of one run. Those who give it commands share its fields.
+type Runner struct {
+	Runtime *runtime.Runtime
+	Args    runtime.Args // without the lock timeout, which is what is left of Budget
+	Budget  *timeout.LockBudget
+	Stop    *runtime.Stop
+	Console *console.Console
+	Report  *report.Report
+	Hints   failure.Hints
+	// QuietInit shows the text of init only if it fails.
+	QuietInit bool
+
+	started   bool // some command could be started
+	versioned bool // the version of the runtime is recorded
+}
+
+// Observer knows about the lock while a command runs.
+type Observer struct {
+	// Locked is called once, at the first line that only a command with the lock prints.
+	Locked func()
+	// Foreign reports whether somebody else is seen to hold the lock.
+	Foreign func(context.Context) bool
+}
+
+// Outcome is how a command ended.
+type Outcome struct {
+	Command
+	Exit    runtime.Exit
+	Output  *runtime.Output
+	GaveUp  error           // why the runner stopped it: it waited too long for the lock or an answer
+	Class   runtime.Failure // empty unless it failed by itself
+	Failure *failure.Error  // nil if it succeeded
+}
+
+func (o Outcome) succeeded() bool {
+	hasChanges := o.Name == Plan && o.Exit.Code == 2
+	upToDate := o.Name == Refresh && o.Exit.Code == 1 && o.Output.NothingToRefresh()
+	return (o.Exit.Code == 0 || hasChanges || upToDate) && !o.Output.Broke()
+}
+
+// Concluded reports whether the command reached its own end: nobody killed it or pressed it to stop,
+// and it reported how it ended. The exit code proves neither, because a wrapper may have set it.
+func (o Outcome) Concluded() bool {
+	return o.Exit.Signal == 0 && !o.Exit.Pressed && !o.Exit.Killed && !o.Output.Broke()
+}
+
+// Unsaved returns what the command may have changed without any saved state containing it. A runtime
+// that reached its own end has saved its state, or left it to be rescued, with everything that the
+// providers reported. Any other may not have saved anything.
+func (o Outcome) Unsaved() []runtime.Started {
+	if o.Concluded() {
+		return o.Output.Unanswered()
+	}
+	return o.Output.Changes
+}
+
+// Argv returns the arguments that c would get now.
+func (r *Runner) Argv(c Command) []string {
+	args := r.Args
+	args.LockTimeout = r.Budget.Left()
+	return c.Args(args)
+}
+
+// Run runs a command. The error says that its process could not be started.
+func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outcome, err error) {
+	ctx, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
+	rt := r.Runtime
+	if c.Name == Init {
+		rt = rt.ForInit()
+	}
+	out, end := r.watch(ctx, c, observer, giveUp)
+	o.Exit, o.Output, err = rt.Run(ctx, r.Argv(c), out)
+	o.Command, o.GaveUp = c, context.Cause(ctx)
+	end()
+	if err != nil {
+		return o, r.notStarted(c.Name, err)
+	}
+	r.started = true
+	r.Budget.Use(out.lockWait())
+	if v := o.Output.Version; v != "" {
+		r.Report.Version(v)
+		r.versioned = true
+	}
+	r.Report.Step(c.Name, o.Exit, c.Retries+1)
+	r.Report.Unsaved(o.Unsaved())
+	if !o.succeeded() {
+		out.show(o.Output)
+		o.Failure, o.Class = r.judge(o)
+	}
+	return o, nil
+}
+
+// watch starts everything that runs alongside a command and depends on its output, until end is
+// called. None of it delays the command.
+func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp context.CancelCauseFunc) (out *sink, end func()) {
+	var background sync.WaitGroup
+	running, ended := context.WithCancel(context.WithoutCancel(ctx))
+	out = &sink{
+		console: r.Console, progress: &progress{planned: len(c.Planned)},
+		locked: observer.Locked, journal: r.Report.Journal, hold: c.Name == Init && r.QuietInit,
+	}
+	if c.Changes {
+		out.planned = func(all []runtime.Change) { background.Go(func() { r.Report.ListChanges(running, c.Name, all) }) }
+	}
+	dog := &watchdog{log: r.Console.Logger, out: out, giveUp: giveUp, work: runtime.WorkSoFar, foreign: observer.Foreign}
+	limit := r.Budget.Left() + pollingStep
+	out.opening = func() { dog.begin(ctx, limit) }
+	background.Go(func() { out.progress.tell(running, r.Console) })
+	return out, func() { ended(); background.Wait() }
+}

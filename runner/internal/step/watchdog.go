@@ -1,0 +1,75 @@
+package step
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// watchdog stops a runtime that waits for the lock longer than it was told to, or forever for a
+// server that never answers. A runtime may say when it starts to wait, but not when the wait is
+// over: with the lock it may be silent for a long time, until its providers have something to
+// report.
+type watchdog struct {
+	log     *slog.Logger
+	out     *sink
+	giveUp  context.CancelCauseFunc
+	work    func() runtime.Work
+	foreign func(context.Context) bool // see Observer
+	end     func()                     // ends the current watch
+}
+
+// pollingStep is how late a runtime may notice that a lock is free. It is therefore also how late
+// it may give up after its -lock-timeout.
+const pollingStep = 16 * time.Second
+
+// unansweredTime is how long an overdue runtime may do nothing at all.
+const unansweredTime = 45 * time.Second
+
+var errOverdue = errors.New("still waiting for the lock after --lock-timeout")
+
+// begin starts to watch a step that is about to open its state, and ends an earlier watch.
+func (w *watchdog) begin(ctx context.Context, limit time.Duration) {
+	if w.end != nil {
+		w.end()
+	}
+	ctx, w.end = context.WithCancel(ctx)
+	go w.watch(ctx, limit)
+}
+
+// watch checks the step after the limit, and again until it is clear whether the step is stuck.
+func (w *watchdog) watch(ctx context.Context, limit time.Duration) {
+	var before runtime.Work
+	for pause := limit; timeout.Sleep(ctx, pause) && w.out.stillOpening(); pause = unansweredTime {
+		now := w.work()
+		if now.HasPlugin() { // a provider only starts once the runtime has the state
+			w.out.opened()
+			return
+		}
+		err := w.judge(w.foreign(ctx), before, now)
+		if err != nil && w.out.stillOpening() {
+			w.log.Warn("the step has waited too long: asking it to stop", "why", err)
+			w.giveUp(err)
+			return
+		}
+		before = now
+	}
+}
+
+// judge returns why an overdue step should be given up, or nil. It compares what the processes of
+// the step had done at the last check and have done now. If the step itself holds the lock, that
+// proves nothing, because the answer to its request may have been lost.
+func (w *watchdog) judge(foreign bool, before, now runtime.Work) error {
+	switch {
+	case w.out.waitsForLock() && foreign:
+		return errOverdue
+	case before != nil && now.Idle(before):
+		return backend.ErrUnanswered
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+// Package timeout bounds the waits and requests of a run by its two budgets: --stop-timeout and
+// --lock-timeout.
+package timeout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+const (
+	// Request limits a request about the lock or the state to where it is kept.
+	Request = 5 * time.Second
+	// RequestShare is the part of the remaining stop budget that such a request may take.
+	RequestShare = 0.2
+	// minShare is how long anything may take if the stop budget is used up.
+	minShare = 100 * time.Millisecond
+)
+
+// Bound limits a request: it is [BeforeStep] or [AfterStep].
+type Bound func(context.Context, *runtime.Stop) (context.Context, context.CancelFunc)
+
+// BeforeStep returns a context for such a request before a step. It ends after a few seconds, or
+// when a stop is requested, since the step does not start then.
+func BeforeStep(ctx context.Context, stop *runtime.Stop) (context.Context, context.CancelFunc) {
+	ctx, cancelStop := stop.Context(ctx)
+	ctx, cancel := context.WithTimeout(ctx, Request)
+	return ctx, func() { cancel(); cancelStop() }
+}
+
+// AfterStep returns a context for such a request after a step. The request is also needed after a stop
+// was requested, and then gets a part of the remaining stop budget.
+func AfterStep(ctx context.Context, stop *runtime.Stop) (context.Context, context.CancelFunc) {
+	return Share(ctx, stop, Request, RequestShare)
+}
+
+// Share returns a context for a part of a rescue. It ends after d or, once a stop is requested,
+// after a share of the stop budget that remains then. The rescue itself continues after a stop.
+func Share(ctx context.Context, stop *runtime.Stop, d time.Duration, share float64) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), d)
+	unhook := stop.AfterFunc(func() {
+		left := time.Duration(share * float64(time.Until(stop.Deadline())))
+		time.AfterFunc(max(left, minShare), cancel)
+	})
+	return ctx, func() { unhook(); cancel() }
+}
+
+// Pause waits for d, unless a stop is requested or ctx ends first. It reports whether it waited for
+// all of d.
+func Pause(ctx context.Context, stop *runtime.Stop, d time.Duration) bool {
+	ctx, cancel := stop.Context(ctx)
+	defer cancel()
+	return Sleep(ctx, d)
+}
+
+// Sleep waits for d, unless ctx ends first. It reports whether it waited for all of d.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Backoff returns pauses between attempts that grow by half each time, up to most. They never
+// end: a context or a number of attempts has to limit them.
+func Backoff(first, most time.Duration) backoff.BackOff {
+	return backoff.NewExponentialBackOff(backoff.WithInitialInterval(first), backoff.WithMaxInterval(most), backoff.WithMaxElapsedTime(0))
+}
+
+// WithLast adds the error of the last attempt to the error of a context that ended the attempts.
+func WithLast(ctx context.Context, err, last error) error {
+	if err != nil && errors.Is(err, ctx.Err()) {
+		return fmt.Errorf("%w: %w", err, last)
+	}
+	return err
+}
+
+// LockBudget limits the total time that a run waits for the lock.
+type LockBudget struct {
+	Total, Used time.Duration
+	OnUse       func(used time.Duration)
+}
+
+// Use subtracts a wait from the budget.
+func (b *LockBudget) Use(d time.Duration) {
+	b.Used += d
+	b.OnUse(b.Used)
+}
+
+// Left returns how long the run may still wait.
+func (b *LockBudget) Left() time.Duration { return max(b.Total-b.Used, 0) }

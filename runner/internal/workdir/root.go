@@ -1,0 +1,82 @@
+package workdir
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// CopyConfig makes the root of a rendered configuration. It skips hidden files, such as those in
+// which a mounted Secret keeps its versions. It also skips a state that a manual run could not save
+// and left there: if a step failed, that state would be pushed over the true one.
+func (d *Dir) CopyConfig(from string) error {
+	entries, err := os.ReadDir(from)
+	if err != nil {
+		return failure.Config(err)
+	}
+	for _, entry := range entries {
+		if name := entry.Name(); !root.IsHidden(name) && name != ErroredState {
+			if err := CopyOrLink(filepath.Join(from, name), filepath.Join(d.Root, name), failure.Config); err != nil {
+				return err
+			}
+		}
+	}
+	return d.checkRoot(from)
+}
+
+// checkRoot returns an error for a root without configuration. With only variables in it, or only a
+// backend block, a runtime would destroy everything in the state.
+func (d *Dir) checkRoot(from string) error {
+	found, err := root.HasConfig(d.Root)
+	if err != nil {
+		return failure.Workdir(err)
+	}
+	if !found {
+		return fmt.Errorf("config %s has no .tf, .tf.json, .tofu or .tofu.json file at its top level: name the directory of the rendered root with --config", from)
+	}
+	return nil
+}
+
+// CopyOrLink copies a regular file into a working directory, links a directory, and skips anything
+// else. An error about the source is passed to sourceError.
+func CopyOrLink(from, to string, sourceError func(error) error) error {
+	info, err := os.Stat(from) // follows links, of which a mounted Secret consists
+	switch {
+	case err != nil:
+		return sourceError(err)
+	case info.IsDir():
+		err = os.Symlink(from, to)
+	case info.Mode().IsRegular():
+		var in *os.File
+		if in, err = os.Open(from); err != nil {
+			return sourceError(err)
+		}
+		defer in.Close()
+		err = WriteCopy(to, in, info)
+	}
+	if err != nil {
+		return failure.Workdir(err)
+	}
+	return nil
+}
+
+// WriteCopy writes a file with the permissions and the time of its original, which archives record.
+// Its owner may always read and write it.
+func WriteCopy(path string, content io.Reader, original fs.FileInfo) error {
+	out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, content)
+	_ = out.Chmod(original.Mode().Perm() | 0o600) // some volumes have neither permissions nor times
+	err = errors.Join(err, out.Close())
+	_ = os.Chtimes(path, time.Time{}, original.ModTime())
+	return err
+}

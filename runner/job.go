@@ -1,0 +1,115 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+var jobHints = failure.Hints{
+	Module:   "put the module into the image, or name it with --module",
+	Runtime:  "put tofu or terraform into the image, or name it with --bin",
+	Init:     "correct the module or its inputs, or the settings of --backend-config",
+	Unread:   "copy it out of this pod and restore it, or run again in the same working directory",
+	LeftLock: func(id string) string { return "give the next run --force-unlock " + id },
+	Whereabouts: func(saved result.Saved, where string) string {
+		if saved == result.SavedLost {
+			return where + ", which is deleted with this pod: copy it out and restore it, or run again in the same working directory"
+		}
+		return where + ": restore it"
+	},
+}
+
+// prepareJob prepares a run whose root and backend a controller has chosen.
+func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
+	s.steps.Hints = jobHints
+	if !o.DryRun {
+		if err := s.steps.Report.Open(result.Open, o.Result); err != nil {
+			return refusal(err)
+		}
+	}
+	if err := readOptions(s, &o); err != nil {
+		return err
+	}
+	s.settings, err = backend.Parse(o.Backend, o.BackendConfig, func(name string) string { return input.Getenv(s.host.Environ, name) })
+	if err != nil {
+		return err
+	}
+	// The backend is connected even without a root, so that events tell what is wrong with that.
+	if err := cmp.Or(prepareConfig(ctx, s, o), connect(s, o)); err != nil {
+		return err
+	}
+	if s.places.Earlier, err = s.dir.KeptStates(); err != nil {
+		return err
+	}
+	return prepareSteps(s, o)
+}
+
+// prepareConfig makes the root of --config, with a backend block.
+func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
+	if s.dir, err = claimer(s, o).Claim(ctx, o.Workdir); err != nil {
+		return err
+	}
+	s.onClose(s.dir.Close)
+	if err := prepareRoot(ctx, s, o, func() error { return s.dir.CopyConfig(o.Config) }); err != nil {
+		return err
+	}
+	added, err := s.settings.Declare(s.root.Module, s.dir)
+	if added && err == nil {
+		s.steps.Console.Info(fmt.Sprintf("the root declares no backend: added %s, which declares backend %q", root.OverrideName, s.settings.Kind))
+	}
+	return err
+}
+
+// connect gives the runner its own access to the backend, if it has one for that type.
+func connect(s *setup, o Options) error {
+	con, dir := s.steps.Console, cmp.Or(s.dir, workdir.At(o.Workdir))
+	con.Secrets.Add(s.settings.Secrets()...)
+	if s.settings.Kind == "http" {
+		s.backend = &httpbackend.Backend{Settings: s.settings, Configured: dir.Configured(), Poll: time.Second}
+	}
+	if s.settings.Kind != "kubernetes" {
+		return nil
+	}
+	cluster, err := kubernetes.Open(s.settings, dir.Root)
+	if errors.Is(err, kubernetes.ErrNoAccess) {
+		con.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it, and cannot check the state for damage", "error", err)
+		return nil
+	}
+	if err != nil || o.DryRun {
+		return err
+	}
+	s.backend = cluster
+	s.places.Destinations = []rescue.Destination{{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue}}
+	if o.JobName != "" && o.JobUID != "" {
+		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
+	}
+	if about, err := kubernetes.ParseEventObject(o.EventObject); err == nil {
+		con.SendEvents(cluster.Events(about, o.JobName))
+	}
+	return nil
+}
+
+// job is the controller of a Job, which only reads the result.
+type job struct{ *setup }
+
+func (j job) state() string                 { return j.settings.String() }
+func (job) recovered(context.Context) error { return nil }
+
+func (j job) conclude(err error, end func(error) error) (*result.Result, error) {
+	err = end(err)
+	res, unwritten := j.steps.Report.Finish()
+	return res, errors.Join(err, unwritten)
+}

@@ -1,0 +1,141 @@
+package runner
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// faulty is a log handler that panics on the first message.
+type faulty struct{ slog.Handler }
+
+func (faulty) Enabled(context.Context, slog.Level) bool { return true }
+
+func (faulty) Handle(context.Context, slog.Record) error { panic("a fault") }
+
+// A bug in the runner is not hidden, and the result keeps what was known before it.
+func TestPanicLeavesPartialResult(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "result.json")
+	o := Options{
+		Op: naming.Apply, Module: dir, Config: dir, Workdir: filepath.Join(dir, "work"), Bin: []string{"sh"},
+		Backend: "http", Result: file, Image: "registry.test/module:v1",
+	}
+	if err := os.WriteFile(filepath.Join(dir, "main.tf"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	host := Host{Out: io.Discard, Log: slog.New(faulty{slog.DiscardHandler}), Stop: runtime.NewStop(0)}
+	fault := func() (fault any) {
+		defer func() { fault = recover() }()
+		_, err := Run(t.Context(), o, host)
+		t.Errorf("Run returned, with error %v", err)
+		return nil
+	}()
+	if fault != "a fault" {
+		t.Errorf("panicked with %v, want the fault itself", fault)
+	}
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := result.Decode(data)
+	if err != nil {
+		t.Fatalf("%v in %q", err, data)
+	}
+	if !r.Partial || r.Succeeded() || r.ExitCode() != result.ExitRetry || r.Image.Ref != o.Image {
+		t.Errorf("result = %s, want a partial one of this run", data)
+	}
+}
+
+func TestZeroHost(t *testing.T) {
+	t.Chdir(filetest.Tree(t, map[string]string{"m/main.tf": ""}))
+	res, err := Run(t.Context(), localOptions(), Host{})
+	if err == nil || res.Error.Kind != result.KindImageLayout || len(res.Steps) != 1 {
+		t.Errorf("%v: %+v, want a run that finds out that its program is no runtime", err, res)
+	}
+}
+
+func localOptions() Options {
+	return Options{Op: naming.Apply, Local: true, Module: "m", Bin: []string{"false"}, Workdir: DefaultWorkdir, Result: DefaultResult}
+}
+
+func prepared(t *testing.T, prepare func(context.Context, *setup, Options) error, o Options) *setup {
+	t.Helper()
+	s := newSetup(t.Context(), o, Host{})
+	t.Cleanup(s.close)
+	if err := prepare(t.Context(), s, o); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// A run hides the secrets in variable files, in defaults and in --backend-config, and nothing else,
+// even if the name of its directory looks like a glob pattern.
+func TestSecretsOfTheInputs(t *testing.T) {
+	t.Chdir(filetest.Tree(t, map[string]string{
+		"m/main.tf":               "variable \"declared\" {\n  sensitive = true\n  default = \"secret-0\"\n}\n",
+		"m/terraform.tfvars":      "plain = \"shown\"\ndb_password = \"secret-1\"\n",
+		"m/a.auto.tfvars":         `declared = { deep = ["secret-2"] }`,
+		"m/terraform.tfvars.json": `{"plain": "shown", "db_password": "secret-3"}`,
+		"m/b.auto.tfvars.json":    `{"declared": {"deep": ["secret-4"]}}`,
+		"given.tfvars":            `db_password = "secret-5"`,
+	}))
+	s := prepared(t, prepareJob, Options{
+		Op: naming.Apply, Module: "m", Config: "m", Bin: []string{"false"}, Workdir: "work[1]", Result: "result.json", VarFiles: []string{"given.tfvars"},
+		BackendConfig: []string{"address=http://127.0.0.1:1/x", "username=some-user", "password=secret-6"},
+	})
+	got := s.steps.Console.Secrets.String("secret-0 secret-1 secret-2 secret-3 secret-4 secret-5 secret-6 shown some-user")
+	if want := strings.Repeat("(sensitive) ", 7) + "shown some-user"; got != want {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A run takes over what the result beside its own reports, but keeps that file until it has written
+// its own final result: if it is killed before, nothing is lost.
+func TestTakenResultStaysUntilTheEnd(t *testing.T) {
+	const beside = ".captf/results/m~1.json"
+	t.Chdir(filetest.Tree(t, map[string]string{
+		"m/main.tf": "", beside: `{"version":1,"op":"apply","error":null,"unsaved":{"count":1,"resources":[{"address":"a.b","action":"create"}]}}`,
+	}))
+	s := prepared(t, prepareLocal, localOptions())
+	if !filetest.Exists(beside) {
+		t.Error("the result is gone before the end")
+	}
+	if res, err := s.finish(nil, ""); err != nil || res.Unsaved == nil || filetest.Exists(beside) {
+		t.Errorf("at the end: %v, unsaved = %v; the result is there: %t", err, res.Unsaved, filetest.Exists(beside))
+	}
+}
+
+// A local run inherits a report of an unsaved state, then finds its working directory in use. If the
+// state is in that directory, the other run will push it. Otherwise this one names it until then, even
+// if it cannot release the lock.
+func TestBesideLeavesState(t *testing.T) {
+	for where, own := range map[string]bool{".captf/work/m/rescued-x.tfstate": false, "elsewhere/rescued-x.tfstate": true} {
+		dir := filetest.Tree(t, map[string]string{"m/main.tf": "", where: "{}"})
+		t.Chdir(dir)
+		filetest.Put(t, ".captf/results/m.json", `{"version":1,"op":"apply","error":null,"state":{"saved":"lost","where":"`+dir+"/"+where+`"}}`)
+		living, err := workdir.Claimer{}.Claim(t.Context(), ".captf/work/m")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer living.Close()
+		s := prepared(t, prepareLocal, localOptions())
+		res, err := s.finish(failure.New(result.ReasonDisk, step.ForceUnlock, syscall.ENOSPC), "")
+		if (res.State != nil) != own || (len(s.places.Earlier) == 1) != own || strings.Contains(err.Error(), where) != own {
+			t.Errorf("%s: state = %v, to push: %v, %v", where, res.State, s.places.Earlier, err)
+		}
+	}
+}

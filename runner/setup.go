@@ -1,0 +1,119 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/report"
+	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// setup has the parts of a run, as far as they are prepared. It never leaves this package.
+type setup struct {
+	host       Host
+	steps      *step.Runner
+	controller controller
+	workdir    string // the one that was asked for; dir may be a temporary one
+	dir        *workdir.Dir
+	root       *input.Root
+	settings   *backend.Settings
+	backend    backend.Backend
+	staleLock  string
+	places     rescue.Places
+	request    operation.Request
+	closers    []func()
+}
+
+// controller is what the starter of a run does around it. That of a Job does it from outside.
+type controller interface {
+	// state names the state in messages, as far as it is known.
+	state() string
+	// recovered is called once the stale lock is released and the states of earlier runs are pushed.
+	recovered(context.Context) error
+	// conclude calls end with the error of the run, and then [report.Report.Finish].
+	conclude(err error, end func(error) error) (*result.Result, error)
+}
+
+func newSetup(ctx context.Context, o Options, host Host) *setup {
+	s := &setup{settings: &backend.Settings{}, backend: backend.Opaque{}, staleLock: o.ForceUnlock}
+	if host.Out == nil {
+		host.Out = io.Discard
+	}
+	if host.Stop == nil {
+		host.Stop = runtime.NewStop(cmp.Or(o.StopTimeout, DefaultStopTimeout))
+		forget := context.AfterFunc(ctx, func() { host.Stop.Request(context.Cause(ctx)) })
+		s.onClose(func() { forget() })
+	}
+	if o.Deadline > 0 { // in case nothing else enforces it
+		timer := time.AfterFunc(o.Deadline, func() { host.Stop.Request(failure.ErrDeadline) })
+		s.onClose(func() { timer.Stop() })
+	}
+	con := console.New(host.Out, host.Terminal, cmp.Or(host.Log, slog.New(slog.DiscardHandler)).Handler())
+	rep := report.New(result.Result{
+		Op: string(o.Op), Targeted: o.Scope.Targeted(), Image: result.Image{Ref: o.Image}, Runtime: result.Runtime{Command: o.Bin},
+	}, con, host.Stop)
+	s.onClose(rep.Close)
+	s.host, s.controller = host, job{s}
+	s.steps = &step.Runner{Console: con, Report: rep, Stop: host.Stop, Budget: &timeout.LockBudget{Total: o.LockTimeout, OnUse: rep.Waited}}
+	return s
+}
+
+func (s *setup) onClose(f func()) { s.closers = append(s.closers, f) }
+
+// close stops and closes everything that was started or opened, the last first.
+func (s *setup) close() {
+	for _, f := range slices.Backward(s.closers) {
+		f()
+	}
+}
+
+func (s *setup) confirmBackend(context.Context) error {
+	return s.settings.Confirm(s.root.Module, s.dir)
+}
+
+// finish writes the final result. last is the end of the error's text.
+func (s *setup) finish(err error, last string) (*result.Result, error) {
+	if s.root != nil {
+		s.root.Remove()
+	}
+	return s.controller.conclude(err, func(err error) error { return s.steps.Report.End(err, s.controller.state(), last) })
+}
+
+// printCommands prints the exact arguments of each step, and what the environment would lose.
+func printCommands(s *setup) error {
+	w, rt := &strings.Builder{}, s.steps.Runtime
+	actual := func(path string) string { return s.workdir + strings.TrimPrefix(path, s.dir.Path) } // a dry run works elsewhere
+	fmt.Fprintf(w, "%s on %s, in %s\n", s.request.Op, s.controller.state(), actual(s.dir.Root))
+	for _, c := range s.request.Commands(workdir.At(s.workdir), s.staleLock) {
+		words := slices.Concat(rt.Command, s.steps.Argv(c))
+		for i, word := range words {
+			words[i] = shell.Quote(word)
+		}
+		fmt.Fprintln(w, strings.Join(words, " "))
+	}
+	for _, path := range s.root.Private {
+		fmt.Fprintln(w, "every step reads", actual(path))
+	}
+	fmt.Fprintln(w, "dropped from the environment:", cmp.Or(strings.Join(rt.Env.Dropped, ", "), "nothing"))
+	if _, err := io.WriteString(s.host.Out, w.String()); err != nil {
+		return fmt.Errorf("print the steps: %w", err)
+	}
+	return nil
+}
