@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/doctor"
 	"github.com/captf/captf-runner/internal/kubetest"
 	"github.com/captf/captf-runner/internal/statetest"
 	"github.com/captf/captf-runner/runner/naming"
@@ -168,7 +169,7 @@ func TestMissingNamespace(t *testing.T) {
 	}
 	var v doctorView
 	p.run(t, "doctor", "tm/worker-0", "-n", "no-such-namespace", "-o", "json").decode(t, &v)
-	if v.Healthy || len(v.Findings) != 1 || v.Findings[0].Area != "cluster" || v.Findings[0].Level != problem {
+	if v.Healthy || len(v.Findings) != 1 || v.Findings[0].Area != "cluster" || v.Findings[0].Level != doctor.Problem {
 		t.Errorf("got %+v", v)
 	}
 }

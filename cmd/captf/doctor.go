@@ -11,11 +11,10 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/internal/doctor"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // shownJobs is how many of the last Jobs are shown.
@@ -56,9 +55,9 @@ type doctorView struct {
 	Cluster   string `json:"cluster,omitempty"`
 	Suffix    string `json:"suffix"`
 	// Healthy is true if no finding is a problem.
-	Healthy  bool      `json:"healthy"`
-	Findings []finding `json:"findings"`
-	Jobs     []jobView `json:"jobs"` // the last ones, newest first
+	Healthy  bool             `json:"healthy"`
+	Findings []doctor.Finding `json:"findings"`
+	Jobs     []jobView        `json:"jobs"` // the last ones, newest first
 }
 
 // jobView is how a Job is printed.
@@ -84,62 +83,48 @@ func viewJob(r launch.Run) jobView {
 	return v
 }
 
-// observed is the input of a diagnosis. Each part was either read or has the error of the attempt.
-type observed struct {
-	object naming.Object
-	programs
-
-	silentErr    error // the cluster does not answer or rejects the login: nothing else was read
-	namespaceErr error // the namespace does not exist
-
-	state     stateView
-	stateErr  error
-	lock      lock.Finding
-	lockErr   error
-	leases    []leaseView
-	leasesErr error
-	runs      []launch.Run // oldest first
-	runsErr   error
-	copies    []backup.Set // newest first
-	copiesErr error
-}
-
 // examine reads everything live and changes nothing. It reads the lock before the leases and Jobs
 // that explain it.
 func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorView {
 	seen := a.observe(ctx, cl, o)
 	v := doctorView{
-		Object: objectName(o), Namespace: o.Namespace, Cluster: seen.object.Cluster, Suffix: naming.Suffix(o),
-		Findings: seen.diagnose(), Healthy: true, Jobs: []jobView{},
+		Object: objectName(o), Namespace: o.Namespace, Cluster: seen.Object.Cluster, Suffix: naming.Suffix(o),
+		Findings: seen.Diagnose(), Healthy: true, Jobs: []jobView{},
 	}
 	for _, f := range v.Findings {
-		v.Healthy = v.Healthy && f.Level != problem
+		v.Healthy = v.Healthy && f.Level != doctor.Problem
 	}
-	for i := len(seen.runs) - 1; i >= 0 && len(v.Jobs) < shownJobs; i-- {
-		v.Jobs = append(v.Jobs, viewJob(seen.runs[i]))
+	for i := len(seen.Runs) - 1; i >= 0 && len(v.Jobs) < shownJobs; i-- {
+		v.Jobs = append(v.Jobs, viewJob(seen.Runs[i]))
 	}
 	return v
 }
 
 // observe stops as soon as the cluster does not answer: each further request might take another
 // minute to fail.
-func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) observed {
+func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.Observed {
 	o, unknown := cl.withCluster(ctx, o)
-	seen := observed{object: o, programs: cl.programs, silentErr: silent(unknown)}
-	if seen.silentErr != nil {
+	seen := doctor.Observed{Object: o, Name: objectName(o), Captf: cl.captf, Kubectl: cl.kubectl, NoLease: noLease(o), SilentErr: silent(unknown)}
+	if seen.SilentErr != nil {
 		return seen
 	}
-	seen.state, seen.stateErr = cl.readState(ctx, o, unknown)
-	if seen.silentErr = silent(seen.stateErr); seen.silentErr != nil {
+	view, err := cl.readState(ctx, o, unknown)
+	seen.State, seen.StateErr = view.seen, err
+	if seen.SilentErr = silent(seen.StateErr); seen.SilentErr != nil {
 		return seen
 	}
-	seen.namespaceErr = cl.namespaceExists(ctx)
-	seen.lock, seen.lockErr = cl.checkLock(ctx, o)
-	if seen.leasesErr = unknown; unknown == nil || errors.Is(unknown, errClusters) { // reported for the state
-		seen.leases, seen.leasesErr = cl.leasesOf(ctx, o, a.now())
+	seen.NamespaceErr = cl.namespaceExists(ctx)
+	seen.Lock, seen.LockErr = cl.checkLock(ctx, o)
+	seen.LockWhy = whyVerdict(seen.Lock)
+	if seen.LeasesErr = unknown; unknown == nil || errors.Is(unknown, errClusters) { // reported for the state
+		var leases []leaseView
+		leases, seen.LeasesErr = cl.leasesOf(ctx, o, a.now())
+		for _, l := range leases {
+			seen.Leases = append(seen.Leases, doctor.Lease{Kind: l.Kind, Owner: l.Owner, Job: l.Job, Status: l.Status, Why: l.Why})
+		}
 	}
-	seen.runs, seen.runsErr = cl.Look(ctx, o)
-	seen.copies, seen.copiesErr = cl.copies().List(ctx, o)
+	seen.Runs, seen.RunsErr = cl.Look(ctx, o)
+	seen.Copies, seen.CopiesErr = cl.copies().List(ctx, o)
 	return seen
 }
 
@@ -149,7 +134,7 @@ func (a *app) doctorText(v doctorView) error {
 	fmt.Fprintf(out, "%s in namespace %s, cluster %s, state %s\n\n", v.Object, v.Namespace, table.OrDash(v.Cluster), naming.StateSecret(v.Suffix, 0))
 	width := table.Width(a.streams.Out)
 	for _, f := range v.Findings {
-		fmt.Fprintf(out, "%-4s %-7s %s\n", f.Level.mark(), f.Area, table.Wrap(table.Printable(f.Text), 13, width))
+		fmt.Fprintf(out, "%-4s %-7s %s\n", f.Level.Mark(), f.Area, table.Wrap(table.Printable(f.Text), 13, width))
 		if f.Next != "" {
 			fmt.Fprintf(out, "%12s -> %s\n", "", table.Printable(f.Next))
 		}

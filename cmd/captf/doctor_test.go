@@ -14,6 +14,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/doctor"
 	"github.com/captf/captf-runner/internal/kubetest"
 	"github.com/captf/captf-runner/internal/statetest"
 	"github.com/captf/captf-runner/internal/tools"
@@ -180,21 +181,21 @@ func TestDoctorOfAStateThatCouldNotBeSaved(t *testing.T) {
 	e.decode(t, &v)
 	set := naming.RescueSecret(c.Suffix, 8, 0)
 	look := "captf state diff tm/worker-0 tm/worker-0@" + set + " -n " + c.Object.Namespace
-	want := []finding{
-		{Area: "state", Level: fine, Text: "readable: serial 7, 0 resources, lineage 3f2a"},
-		{Area: "lock", Level: fine, Text: "Free: nobody holds it"},
-		{Area: "lease", Level: fine, Text: "none: nothing keeps a Job from being started"},
+	want := []doctor.Finding{
+		{Area: "state", Level: doctor.Fine, Text: "readable: serial 7, 0 resources, lineage 3f2a"},
+		{Area: "lock", Level: doctor.Fine, Text: "Free: nobody holds it"},
+		{Area: "lease", Level: doctor.Fine, Text: "none: nothing keeps a Job from being started"},
 		{
-			Area: "job", Level: problem,
+			Area: "job", Level: doctor.Problem,
 			Text: job.Name + ": StateUnsaved (state-write): the state is in Secret x: cannot save; restore its state before running anything else",
 			Next: "captf state rescue tm/worker-0 -n " + c.Object.Namespace,
 		},
 		{
-			Area: "copies", Level: problem,
+			Area: "copies", Level: doctor.Problem,
 			Text: "rescue set " + set + " has serial 8, the state has only 7: it lacks the changes of a run; restore the set before running anything else",
 			Next: "look first: " + look + "; then: captf launch restore tm/worker-0 -n " + c.Object.Namespace + " --image IMAGE -f ROOT --backup " + set,
 		},
-		{Area: "copies", Level: note, Text: "no backup", Next: "captf state backup tm/worker-0 -n " + c.Object.Namespace},
+		{Area: "copies", Level: doctor.Note, Text: "no backup", Next: "captf state backup tm/worker-0 -n " + c.Object.Namespace},
 	}
 	if diff := cmp.Diff(want, v.Findings); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)

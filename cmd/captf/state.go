@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/internal/doctor"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -41,9 +42,7 @@ type stateView struct {
 
 	Summary *summaryView `json:"state,omitempty"` // nil if the state cannot be read
 
-	err      error // what Reason and Message come from
-	cure     bool  // Next repairs the state
-	unfilled bool  // there is only a Secret that a first init was going to fill
+	seen doctor.State
 }
 
 // usable decides the exit code. A state that OpenTofu encrypted counts as usable.
@@ -91,15 +90,15 @@ func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error
 			return v, replaced
 		}
 	}
-	if v.unfilled = set.Unfilled(); v.unfilled || errors.Is(err, state.NotFound) {
+	if v.seen.Unfilled = set.Unfilled(); v.seen.Unfilled || errors.Is(err, state.NotFound) {
 		if missing := cl.copies().CheckMissing(ctx, o); errors.Is(missing, state.Lost) {
-			err, v.unfilled = missing, false
+			err, v.seen.Unfilled = missing, false
 		} else if missing != nil {
 			return v, missing
 		}
 	}
-	v.err = err
-	v.Next, v.cure = cl.nextForState(ctx, set, err)
+	v.Next, v.seen.Cure = cl.nextForState(ctx, set, err)
+	v.seen.Summary, v.seen.Err, v.seen.Next = sum, err, v.Next
 	condition := state.Readable(err)
 	v.Readable, v.Reason, v.Message = condition.Status, condition.Reason, condition.Message
 	if sum != nil {

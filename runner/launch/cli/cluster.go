@@ -13,11 +13,17 @@ import (
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// clusterOf returns the name of the object's cluster: the flag if it is set, otherwise the label on
-// the state, since an object's labels never change.
+// clusterOf returns the name of the object's cluster: the flag if it is set, otherwise the label of
+// its newest Job, as for every command of captf, or else that of its state.
 func clusterOf(ctx context.Context, client kubernetes.Interface, id naming.Object, flag string) (string, error) {
 	if flag != "" {
 		return flag, nil
+	}
+	if err := id.Validate(); err != nil {
+		return "", usagef("%w", err)
+	}
+	if name, named, err := launch.NewClients(client, id.Namespace).Cluster(ctx, id); named || err != nil {
+		return name, err
 	}
 	name := naming.StateSecret(naming.Suffix(id), 0)
 	base, err := client.CoreV1().Secrets(id.Namespace).Get(ctx, name, metav1.GetOptions{})
@@ -34,15 +40,9 @@ func clusterOf(ctx context.Context, client kubernetes.Interface, id naming.Objec
 	return cluster, nil
 }
 
-// clusterWithoutState returns the cluster according to the newest Job or else the newest copy of
-// the state that names one: a new state must have the same labels as the one that was lost.
+// clusterWithoutState returns the cluster according to the newest copy of the state that names
+// one: a new state must have the same labels as the one that was lost.
 func clusterWithoutState(ctx context.Context, client kubernetes.Interface, id naming.Object) (string, error) {
-	if err := id.Validate(); err != nil {
-		return "", usagef("%w", err)
-	}
-	if name, named, err := launch.NewClients(client, id.Namespace).Cluster(ctx, id); named || err != nil {
-		return name, err
-	}
 	copies, err := backup.Store{Secrets: client.CoreV1().Secrets(id.Namespace)}.List(ctx, id)
 	if err != nil {
 		return "", err

@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"encoding/json"
@@ -16,7 +16,7 @@ import (
 // Only a controller retries an interrupted Job. The pod is usually gone, so the advice must not
 // point to its log.
 func TestInterruptedJob(t *testing.T) {
-	s := observed{programs: programs{captf: "captf", kubectl: "kubectl --context=c"}, object: naming.Object{Kind: naming.Machine, Namespace: "n", Name: "worker-0"}}
+	s := Observed{Name: "tm/worker-0", Captf: "captf", Kubectl: "kubectl --context=c", Object: naming.Object{Kind: naming.Machine, Namespace: "n", Name: "worker-0"}}
 	const launchIt, attach, events = "captf launch apply tm/worker-0 -n n --image IMAGE -f ROOT", "captf launch attach -n n the-job", "kubectl --context=c get events -n n"
 	res := &result.Result{Version: result.Version, Op: "apply"}
 	for name, tt := range map[string]struct {
@@ -41,7 +41,7 @@ func TestInterruptedJob(t *testing.T) {
 // A state that only existed in the directory of an ended pod is in no rescue set. The doctor names
 // the command that shows what was in it.
 func TestLostState(t *testing.T) {
-	s := observed{programs: programs{captf: "captf"}, object: naming.Object{Kind: naming.Machine, Namespace: "n", Name: "worker-0"}}
+	s := Observed{Name: "tm/worker-0", Captf: "captf", Object: naming.Object{Kind: naming.Machine, Namespace: "n", Name: "worker-0"}}
 	document, err := json.Marshal(result.Result{
 		Version: result.Version, Op: "apply",
 		Error: &result.Error{Kind: result.KindStep, Reason: result.ReasonStateWrite, Step: "apply", Tail: "forbidden"},
@@ -52,7 +52,14 @@ func TestLostState(t *testing.T) {
 	}
 	outcome := launch.Conclude(launch.Evidence{Document: document, Pod: "the-pod", PodThere: true, Source: launch.SourcePod})
 	f := s.ended(launch.Run{Name: "the-job", Finished: true, Outcome: &outcome})
-	if f.Level != problem || !strings.Contains(f.Text, "x.tfstate (deleted with the pod, unless it is on a volume): forbidden") || f.Next != "captf launch attach -n n the-job" {
+	if f.Level != Problem || !strings.Contains(f.Text, "x.tfstate (deleted with the pod, unless it is on a volume): forbidden") || f.Next != "captf launch attach -n n the-job" {
 		t.Errorf("%s %q, next %q", f.Level, f.Text, f.Next)
+	}
+}
+
+func TestTargetedRunIsRepeatedAsSuch(t *testing.T) {
+	r := launch.Run{Job: naming.Job{Op: naming.Destroy}, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
+	if f := (Observed{}).interrupted(r, launch.Outcome{}, ""); !strings.Contains(f.Next, "-f ROOT --target 'a.b[0]'") {
+		t.Errorf("the next command is %s", f.Next)
 	}
 }

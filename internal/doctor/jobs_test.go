@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"testing"
@@ -17,15 +17,15 @@ func TestDoctorRemembersAnUnsavedStateUntilARestore(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		runs []launch.Run
-		want []level
+		want []Level
 	}{
-		{"last", []launch.Run{plan, lost}, []level{problem}},
-		{"a plan came after it", []launch.Run{lost, plan}, []level{problem, fine}},
-		{"a restore that failed", []launch.Run{lost, run(naming.Restore, launch.Failed)}, []level{problem, problem}},
-		{"a restore", []launch.Run{lost, run(naming.Restore, launch.Succeeded), plan}, []level{fine}},
+		{"last", []launch.Run{plan, lost}, []Level{Problem}},
+		{"a plan came after it", []launch.Run{lost, plan}, []Level{Problem, Fine}},
+		{"a restore that failed", []launch.Run{lost, run(naming.Restore, launch.Failed)}, []Level{Problem, Problem}},
+		{"a restore", []launch.Run{lost, run(naming.Restore, launch.Succeeded), plan}, []Level{Fine}},
 	} {
-		var got []level
-		for _, f := range (observed{runs: c.runs}).ofJobs() {
+		var got []Level
+		for _, f := range (Observed{Runs: c.runs}).ofJobs() {
 			got = append(got, f.Level)
 		}
 		if diff := cmp.Diff(c.want, got); diff != "" {

@@ -1,0 +1,293 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/lease"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/backup"
+)
+
+// Level is how much a finding matters.
+type Level string
+
+const (
+	Fine    Level = "ok"
+	Note    Level = "note"    // good to know, but resolves itself
+	Problem Level = "problem" // needs a person
+)
+
+// Mark returns the level as a table shows it.
+func (l Level) Mark() string {
+	if l == Problem {
+		return "!!"
+	}
+	return string(l)
+}
+
+// Finding is one observation, with the next command to run, if any.
+type Finding struct {
+	Area  string `json:"area"` // state, lock, lease, job or copies; cluster if nothing else could be read
+	Level Level  `json:"level"`
+	Text  string `json:"text"`
+	Next  string `json:"next,omitempty"`
+}
+
+// Diagnose returns the findings in the order in which to deal with them.
+func (s Observed) Diagnose() []Finding {
+	switch {
+	case apierrors.IsUnauthorized(s.SilentErr):
+		return []Finding{{Area: "cluster", Level: Problem, Text: "rejected your credentials: " + s.SilentErr.Error(), Next: s.Kubectl + " auth whoami"}}
+	case s.SilentErr != nil:
+		return []Finding{{Area: "cluster", Level: Problem, Text: "does not answer: " + s.SilentErr.Error(), Next: s.Kubectl + " cluster-info"}}
+	case s.NamespaceErr != nil:
+		return []Finding{{Area: "cluster", Level: Problem, Text: s.NamespaceErr.Error(), Next: s.Kubectl + " get namespace"}}
+	}
+	var all []Finding
+	for _, area := range []struct {
+		name string
+		err  error
+		look func() []Finding
+	}{
+		{"state", s.StateErr, s.ofState},
+		{"lock", s.LockErr, s.ofLock},
+		{"lease", s.LeasesErr, s.ofLeases},
+		{"job", s.RunsErr, s.ofJobs},
+		{"copies", s.CopiesErr, s.ofCopies},
+	} {
+		found := []Finding{s.unseen(area.err)}
+		if area.err == nil {
+			found = area.look()
+		}
+		for _, f := range found {
+			f.Area = area.name
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// unseen is the finding for something that could not be read.
+func (s Observed) unseen(err error) Finding {
+	if err == nil {
+		return Finding{}
+	}
+	f := Finding{Level: Problem, Text: "could not be read: " + err.Error(), Next: s.Kubectl + " cluster-info"}
+	var status apierrors.APIStatus
+	if apierrors.IsForbidden(err) && errors.As(err, &status) && status.Status().Details != nil {
+		d := status.Status().Details
+		resource := d.Kind
+		if d.Group != "" {
+			resource += "." + d.Group
+		}
+		f.Next = fmt.Sprintf("%s auth can-i --list -n %s, then ask for access to %s", s.Kubectl, s.Object.Namespace, resource)
+	}
+	return f
+}
+
+// command returns a command of this program for this object.
+func (s Observed) command(words string, more ...string) string {
+	return strings.TrimSpace(fmt.Sprintf("%s %s %s -n %s %s", s.Captf, words, s.Name, s.Object.Namespace, strings.Join(more, " ")))
+}
+
+// compare returns the command that shows what a copy has and the state lacks.
+func (s Observed) compare(copyName string) string {
+	name := s.Name
+	return fmt.Sprintf("%s state diff %s %s@%s -n %s", s.Captf, name, name, copyName, s.Object.Namespace)
+}
+
+// explain returns the command that shows what is in a copy.
+func (s Observed) explain(copyName string) string {
+	return fmt.Sprintf("%s state explain %s@%s -n %s", s.Captf, s.Name, copyName, s.Object.Namespace)
+}
+
+// pull returns the command that prints a copy.
+func (s Observed) pull(copyName string) string {
+	return fmt.Sprintf("%s state pull %s@%s -n %s", s.Captf, s.Name, copyName, s.Object.Namespace)
+}
+
+func (s Observed) ofState() []Finding {
+	all := s.ofReading()
+	if sum := s.State.Summary; sum != nil && !s.seenChunked() {
+		if warning := state.SizeWarning(sum.CompressedSize); warning != "" {
+			all = append(all, Finding{Level: Note, Text: warning, Next: s.command("state explain")})
+		}
+	}
+	return all
+}
+
+// seenChunked reports whether the object's runtime has split a state, which nothing else tells.
+func (s Observed) seenChunked() bool {
+	return s.State.Summary != nil && s.State.Summary.Chunks > 1 ||
+		slices.ContainsFunc(s.Copies, func(c backup.Set) bool { return c.Origin == backup.Backup && c.Parts > 1 })
+}
+
+func (s Observed) ofReading() []Finding {
+	v, message := s.State, state.Readable(s.State.Err).Message
+	if replaced, ok := errors.AsType[*backup.ReplacedError](v.Err); ok {
+		b := replaced.Backup
+		return []Finding{{Level: Problem, Text: message,
+			Next: "look first: " + s.compare(b.Name) + "; then: " + s.restore(b, "--lineage", shell.Quote(b.Lineage))}}
+	}
+	switch reason := state.ReasonOf(v.Err); {
+	case v.Err == nil:
+		return []Finding{{Level: Fine, Text: fmt.Sprintf("readable: serial %d, %d %s, lineage %s",
+			v.Summary.Serial, v.Summary.Resources, plural.Of("resource", v.Summary.Resources), v.Summary.Lineage)}}
+	case reason == state.Encrypted:
+		return []Finding{{Level: Fine, Text: fmt.Sprintf("encrypted by OpenTofu: serial %d, lineage %s; the rest needs the encryption key", v.Summary.Serial, v.Summary.Lineage)}}
+	case reason == state.NotFound:
+		return []Finding{s.withoutState()}
+	case v.Unfilled && !launch.Applied(s.Runs):
+		return []Finding{{Level: Note, Text: "no state yet: the first init was killed before it wrote one; the next Job continues from there"}}
+	case state.Damaged(v.Err) && (s.Lock.Verdict == lock.Alive || s.Lock.Verdict == lock.Foreign):
+		return []Finding{{Level: Note, Text: "cannot be read now, but the holder of the lock may be writing it: " + message,
+			Next: "once the holder is gone: " + s.command("doctor")}}
+	case v.Cure:
+		return []Finding{{Level: Problem, Text: message, Next: v.Next}}
+	}
+	return []Finding{{Level: Problem, Text: message, Next: s.restoreNewest()}}
+}
+
+// withoutState uses the Jobs to decide whether a missing state is lost, if no copy shows that it
+// is.
+func (s Observed) withoutState() Finding {
+	switch {
+	case launch.Applied(s.Runs):
+		return Finding{Level: Problem, Text: "lost: a Job has applied, but the Secret is gone; the next apply would create everything again", Next: s.restoreNewest()}
+	case len(s.Runs)+len(s.Copies) > 0 || s.State.Next == "":
+		return Finding{Level: Note, Text: "no state: nothing was applied yet, or everything was destroyed"}
+	}
+	return Finding{Level: Note, Text: "no object of this name has a state, a Job or a copy", Next: s.State.Next}
+}
+
+// gone reports whether there is no state and none is expected.
+func (s Observed) gone() bool {
+	return state.ReasonOf(s.State.Err) == state.NotFound && !launch.Applied(s.Runs)
+}
+
+// restore returns the command that restores a copy. The user fills in IMAGE and ROOT, which are
+// those of the object's other Jobs. A copy that the runtime may be unable to store is to be pulled.
+func (s Observed) restore(c backup.Set, flags ...string) string {
+	restore := s.command("launch restore", "--image IMAGE -f ROOT --backup", c.Name, strings.Join(flags, " "))
+	shrink := "it is too large for a Secret, so make it smaller or store it elsewhere: " + s.pull(c.Name) + " > state.json"
+	switch {
+	case c.Size <= state.ChunkSize:
+		return restore
+	case s.tooLarge():
+		return shrink
+	case s.seenChunked():
+		return restore
+	}
+	return "only with Terraform 1.6 or later: " + restore + "; otherwise " + shrink
+}
+
+// restoreNewest returns the command for a state that is missing or unreadable.
+func (s Observed) restoreNewest() string {
+	if best, ok := s.newest(); ok {
+		return s.restore(best)
+	}
+	return "there is no complete copy; list what exists: " + s.Kubectl + " get secret -n " + s.Object.Namespace + " -l tfstateSecretSuffix=" + naming.Suffix(s.Object)
+}
+
+// newest returns the newest complete copy. It does not go by serial, because a restore may set that
+// back.
+func (s Observed) newest() (backup.Set, bool) {
+	for _, c := range s.Copies {
+		if c.Complete() {
+			return c, true
+		}
+	}
+	return backup.Set{}, false
+}
+
+func (s Observed) ofLock() []Finding {
+	v, info := s.Lock, s.Lock.Lock.Info
+	text := fmt.Sprintf("%s: %s", v.Verdict, s.LockWhy)
+	switch {
+	case s.Lock.Lock.EmptyHolder:
+		return []Finding{{Level: Problem, Text: text, Next: s.command("lock release")}}
+	case v.Verdict == lock.Free:
+		return []Finding{{Level: Fine, Text: text}}
+	}
+	text += fmt.Sprintf("; held by %s for %s since %s, ID %s", table.OrDash(info.Who), table.OrDash(info.Operation), table.OrDash(table.Stamp(info.Created)), v.Lock.ID())
+	switch v.Verdict {
+	case lock.Alive:
+		return []Finding{{Level: Fine, Text: text, Next: fmt.Sprintf("%s logs -f -n %s %s", s.Kubectl, s.Object.Namespace, info.Host())}}
+	case lock.Stale:
+		return []Finding{{Level: Note, Text: text + "; the next Job releases it", Next: s.command("lock release")}}
+	}
+	return []Finding{{Level: Problem, Text: text, Next: "make sure that the holder is dead, then: " + s.command("lock release", "--foreign --id", shell.Quote(v.Lock.ID()))}}
+}
+
+func (s Observed) ofLeases() []Finding {
+	var all []Finding
+	for _, l := range s.Leases {
+		f := Finding{Level: Fine, Text: fmt.Sprintf("%s lease of %s: %s", l.Kind, l.Owner, l.Why)}
+		if l.Status == lease.Live && l.Job != "" {
+			f.Text += "; job " + l.Job
+			if l.Owner != s.Name {
+				f.Text += "; " + s.Name + " waits for it"
+			}
+			f.Next = fmt.Sprintf("%s get job,pod -n %s -l batch.kubernetes.io/job-name=%s", s.Kubectl, s.Object.Namespace, l.Job)
+		}
+		all = append(all, f)
+	}
+	if len(all) == 0 {
+		all = append(all, Finding{Level: Fine, Text: "none: " + s.NoLease})
+	}
+	return all
+}
+
+func (s Observed) ofCopies() []Finding {
+	var all []Finding
+	complete, without := 0, "no backup"
+	for _, c := range s.Copies {
+		switch {
+		case c.Origin == backup.Rescue:
+			all = append(all, s.ofRescue(c))
+		case c.Complete():
+			complete++
+		default:
+			without = "no complete backup"
+		}
+	}
+	f := Finding{Level: Fine, Text: fmt.Sprintf("%d complete %s", complete, plural.Of("backup", complete))}
+	if complete == 0 && s.State.Summary != nil {
+		f = Finding{Level: Note, Text: without, Next: s.command("state backup")}
+	}
+	return append(all, f)
+}
+
+// ofRescue reports whether a rescue set has something that the state lacks.
+func (s Observed) ofRescue(c backup.Set) Finding {
+	in := s.State.Summary
+	switch text := fmt.Sprintf("rescue set %s has serial %d", c.Name, c.Serial); {
+	case s.gone():
+		return Finding{Level: Note, Text: text + ", but the state is gone: if none of its resources exist any more, delete the set", Next: s.explain(c.Name)}
+	case !c.Complete():
+		return Finding{Level: Problem, Text: text + ", but is incomplete", Next: s.command("state rescue")}
+	case in == nil:
+		return Finding{Level: Problem, Text: text + ", and there is no readable state", Next: s.restore(c)}
+	case in.Lineage != c.Lineage:
+		return Finding{Level: Note, Text: text + ", but another lineage than the state", Next: s.compare(c.Name)}
+	case in.Serial >= c.Serial:
+		return Finding{Level: Note, Text: fmt.Sprintf("%s, the state has %d: if the state contains its changes, delete the set", text, in.Serial), Next: s.compare(c.Name)}
+	case s.tooLarge():
+		return Finding{Level: Problem, Text: fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run, and the newer state is too large for a Secret: "+
+			"make it smaller or store it elsewhere before running anything else", text, in.Serial), Next: s.pull(c.Name) + " > state.json"}
+	default:
+		return Finding{Level: Problem, Text: fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run; restore the set before running anything else", text, in.Serial),
+			Next: "look first: " + s.compare(c.Name) + "; then: " + s.restore(c)}
+	}
+}

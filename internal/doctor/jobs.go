@@ -1,0 +1,156 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// ofJobs covers the last Job, all running ones, and those whose state is still not saved.
+func (s Observed) ofJobs() []Finding {
+	if len(s.Runs) == 0 {
+		return []Finding{{Level: Fine, Text: "none"}}
+	}
+	var all []Finding
+	for i, r := range s.Runs {
+		switch {
+		case !r.Finished:
+			all = append(all, s.running(r))
+		case i == len(s.Runs)-1, launch.Unsaved(s.Runs, i):
+			all = append(all, s.ended(r))
+		}
+	}
+	return all
+}
+
+// running is the finding for an unfinished Job.
+func (s Observed) running(r launch.Run) Finding {
+	namespace := s.Object.Namespace
+	for _, p := range r.Pods {
+		if p.Waiting != "" {
+			return Finding{Level: Problem, Text: fmt.Sprintf("%s does not start: pod %s: %s: %s", r.Name, p.Name, p.Waiting, p.Message),
+				Next: fmt.Sprintf("%s describe pod -n %s %s", s.Kubectl, namespace, p.Name)}
+		}
+	}
+	if len(r.Pods) == 0 {
+		return Finding{Level: Note, Text: r.Name + " has no pod", Next: fmt.Sprintf("%s describe job -n %s %s", s.Kubectl, namespace, r.Name)}
+	}
+	return Finding{Level: Fine, Text: r.Name + " runs", Next: s.logs(r)}
+}
+
+func (s Observed) logs(r launch.Run) string {
+	return fmt.Sprintf("%s logs -n %s job/%s", s.Kubectl, s.Object.Namespace, r.Name)
+}
+
+// outcome returns the command that shows how a Job ended. It works even if the pod is gone.
+func (s Observed) outcome(r launch.Run) string {
+	return fmt.Sprintf("%s launch attach -n %s %s", s.Captf, s.Object.Namespace, r.Name)
+}
+
+// ended is the finding for a finished Job.
+func (s Observed) ended(r launch.Run) Finding {
+	o := *cmp.Or(r.Outcome, &launch.Outcome{})
+	text := r.Name + ": " + string(o.Verdict)
+	if o.Reason != "" {
+		text += " (" + o.Reason + ")"
+	}
+	if message, _, _ := strings.Cut(strings.TrimSpace(o.Message), "\n"); message != "" {
+		text += ": " + message
+	}
+	switch o.Verdict {
+	case launch.Succeeded:
+		return Finding{Level: Fine, Text: text}
+	case launch.StateUnsaved:
+		return s.stateUnsaved(r, o, text)
+	case launch.Blocked, launch.PlanChanged:
+		return Finding{Level: Problem, Text: text + "; a person has to approve its plan", Next: s.logs(r)}
+	case launch.Interrupted:
+		return s.interrupted(r, o, text)
+	}
+	return Finding{Level: Problem, Text: text, Next: s.afterFailure(r, o)}
+}
+
+// stateUnsaved is the finding for a Job that could not save its state, after which nothing may run.
+func (s Observed) stateUnsaved(r launch.Run, o launch.Outcome, text string) Finding {
+	f := Finding{Level: Problem, Text: text + "; restore its state before running anything else", Next: s.command("state rescue")}
+	switch res := o.Result; {
+	case result.TooLarge(o.Message):
+		f.Text = text + "; the state is too large for a Secret, so a restore would fail too: make it smaller or store it elsewhere before running anything else"
+	case res == nil || res.State == nil:
+	case res.State.Where == "" && res.Unsaved != nil:
+		f.Text, f.Next = text+"; run nothing else until they are imported or deleted; then delete the Job", s.logs(r)
+	case res.State.Saved == result.SavedLost:
+		f.Text, f.Next = text+"; run nothing else until the resources that only this Job knew of are imported or deleted; then delete the Job", s.outcome(r)
+	}
+	return f
+}
+
+// tooLarge reports whether a Job could not save its state because of its size, and nothing was
+// restored since.
+func (s Observed) tooLarge() bool {
+	for i, r := range s.Runs {
+		if r.Outcome != nil && launch.Unsaved(s.Runs, i) && result.TooLarge(r.Outcome.Message) {
+			return true
+		}
+	}
+	return false
+}
+
+// interrupted is the finding for an interrupted Job. Its pod is usually gone, and the log with it.
+// A Job that a person launched is not retried automatically.
+func (s Observed) interrupted(r launch.Run, o launch.Outcome, text string) Finding {
+	next, begun := s.outcome(r), o.Result != nil || !o.Untouched
+	if !begun {
+		text += "; it had not started"
+		next = fmt.Sprintf("%s get events -n %s --sort-by=.lastTimestamp | grep %s", s.Kubectl, s.Object.Namespace, r.Name)
+	}
+	if r.Owner.UID != "" {
+		return Finding{Level: Note, Text: text + "; it will be retried", Next: next}
+	}
+	again := s.command("launch "+string(r.Op), "--image IMAGE -f ROOT"+scopeFlags(r.Scope))
+	if r.Op == naming.Restore {
+		again = s.command("launch restore", "--image IMAGE -f ROOT --backup NAME")
+	}
+	if !begun { // for example because of its image: the same command would get stuck again
+		return Finding{Level: Note, Text: text + ": find out what stopped it, then launch it again", Next: "look first: " + next + "; then: " + again}
+	}
+	return Finding{Level: Note, Text: text + "; launch it again", Next: again + " (what happened: " + next + ")"}
+}
+
+// scopeFlags returns the flags for a scope, each after a space. Without them, a targeted destroy would
+// be repeated as a full one.
+func scopeFlags(s *naming.Scope) (flags string) {
+	s = cmp.Or(s, &naming.Scope{})
+	for _, address := range s.Targets {
+		flags += " --target " + shell.Quote(address)
+	}
+	for _, address := range s.Replace {
+		flags += " --replace " + shell.Quote(address)
+	}
+	if s.SkipRefresh {
+		flags += " --refresh=false"
+	}
+	return flags
+}
+
+// afterFailure returns the next command for the reason of a failure.
+func (s Observed) afterFailure(r launch.Run, o launch.Outcome) string {
+	switch o.Reason {
+	case string(result.ReasonLocked):
+		return s.command("lock show")
+	case string(result.ReasonStateDamaged), string(result.ReasonStateTooLarge):
+		return s.command("state show")
+	case string(result.ReasonRBAC):
+		return s.Kubectl + " get rolebinding -n " + s.Object.Namespace + " -o wide"
+	case string(result.ReasonQuota):
+		return s.Kubectl + " describe quota -n " + s.Object.Namespace
+	case launch.ReasonOOMKilled:
+		return fmt.Sprintf("%s describe job -n %s %s, and raise the memory limit", s.Kubectl, s.Object.Namespace, r.Name)
+	}
+	return s.logs(r)
+}

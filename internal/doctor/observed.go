@@ -1,0 +1,51 @@
+// Package doctor has the rules of captf doctor: from what was read of an object, they say what is
+// wrong and which command helps. It makes no request.
+package doctor
+
+import (
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/lease"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/backup"
+)
+
+// Observed is the input of a diagnosis. Each part was either read or has the error of the attempt.
+type Observed struct {
+	Object naming.Object
+	// Name, Captf and Kubectl are the object and the two programs as a person types them.
+	Name, Captf, Kubectl string
+
+	SilentErr    error // the cluster does not answer or rejects the login: nothing else was read
+	NamespaceErr error // the namespace does not exist
+
+	State     State
+	StateErr  error
+	Lock      lock.Finding
+	LockWhy   string // explains its verdict
+	LockErr   error
+	Leases    []Lease
+	NoLease   string // what it means if there is none
+	LeasesErr error
+	Runs      []launch.Run // oldest first
+	RunsErr   error
+	Copies    []backup.Set // newest first
+	CopiesErr error
+}
+
+// State is what was read of the state.
+type State struct {
+	Summary  *state.Summary // nil if it cannot be read
+	Err      error          // why it cannot be read or trusted
+	Next     string         // what to do about that
+	Cure     bool           // Next repairs the state
+	Unfilled bool           // there is only a Secret that a first init was going to fill
+}
+
+// Lease is a lease that may keep a Job of the object from starting.
+type Lease struct {
+	Kind, Owner, Job string
+	Status           lease.Status
+	Why              string
+}
