@@ -4,10 +4,12 @@ package differential
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/kubetest"
@@ -57,8 +59,19 @@ func TestModules(t *testing.T) {
 			t.Run(m.name+"/"+release.String(), func(t *testing.T) {
 				t.Parallel()
 				oracle, subject := newSite(t, m, release), newSite(t, m, release)
+				oracle.root = "checkout"
 				want := lifecycle(oracle, &bare{site: oracle})
 				checkOracle(t, m, want)
+				if m.Local {
+					t.Run("local", func(t *testing.T) {
+						local := newSite(t, m, release)
+						local.root, local.backend = "config", nil
+						compare(t, want, lifecycle(local, &job{site: local}), nil)
+					})
+				}
+				for _, r := range want {
+					maps.DeleteFunc(r.facts, func(name, _ string) bool { return strings.HasPrefix(name, "root") })
+				}
 				compare(t, want, lifecycle(subject, &job{site: subject}), expectedDifferences(m, release))
 			})
 		}

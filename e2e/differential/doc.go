@@ -3,7 +3,8 @@
 // Each module in testdata goes through the same stages twice, bare and as a Job runs it: plan, apply,
 // replan (of a changed version), guarded (its apply), drift and destroy. After each stage the two are
 // compared: success, what was planned, the state in the Secrets, and the files and objects that
-// exist. differences_test.go lists what may differ.
+// exist. differences_test.go lists what may differ. A module marked "local: true" also runs with
+// --local, where nothing may differ, and the files in the root are compared too.
 //
 //	go test -tags matrix -timeout 30m ./e2e/differential
 //	go test -tags matrix ./e2e/differential -run TestModules/nested/tofu-1.11

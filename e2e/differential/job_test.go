@@ -14,6 +14,7 @@ import (
 )
 
 // job runs captf-runner as Jobs do: the working directory always has the same path, and starts empty.
+// At a site without a backend it runs it as a person does, with --local.
 type job struct {
 	*site
 	hash string // of the last plan
@@ -29,7 +30,12 @@ func (j *job) run(op string, flags ...string) (*result.Result, verdict) {
 	}
 	args := []string{
 		"run", "--op", op, "--bin", j.release.Path, "--providers", tools.Providers(j.t),
-		"--config", j.path("config"), "--module", j.path(module), "--workdir", j.path("work"), "--result", j.path("result.json"),
+		"--result", j.path("result.json"),
+	}
+	if j.backend == nil {
+		args = append(args, "--local", "--module", j.root)
+	} else {
+		args = append(args, "--config", j.path("config"), "--module", j.path(module), "--workdir", j.path("work"))
 	}
 	_, code := j.exec(".", nil, tools.Build(j.t, "./cmd/captf-runner"), slices.Concat(args, j.backend, j.varFiles(), flags)...)
 	data, err := os.ReadFile(j.path("result.json"))

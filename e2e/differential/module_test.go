@@ -21,6 +21,8 @@ type module struct {
 	Since map[string]string
 	// Releases is "all" if the runtime's version is likely to matter.
 	Releases string
+	// Local is true if the module reads or writes files, and so also runs with --local.
+	Local bool
 	// Fails lists the stages that fail with the bare runtime.
 	Fails []string
 	// Chunks is the number of Secrets that the state has after the first apply, if not one. Such a

@@ -25,7 +25,10 @@ import (
 func (s *site) observe() facts {
 	f := facts{}
 	s.observeState(f)
-	s.observeFiles(f)
+	s.observeFiles(f, "out", "out")
+	if s.root != "" {
+		s.observeFiles(f, s.root, "root")
+	}
 	s.observeCluster(f)
 	return f
 }
@@ -67,6 +70,13 @@ func (s *site) observeState(f facts) {
 }
 
 func (s *site) storedState() (data []byte, chunks int) {
+	if s.backend == nil {
+		data, err := os.ReadFile(s.path(".captf/state/config/state.tfstate"))
+		if os.IsNotExist(err) {
+			data = []byte(`{"outputs": {}}`) // only the kubernetes backend stores a state in init
+		}
+		return data, 1
+	}
 	secrets := kubetest.Shared(s.t).Clientset().CoreV1().Secrets(s.namespace)
 	list, err := secrets.List(s.t.Context(), metav1.ListOptions{LabelSelector: "tfstate=true"})
 	check(s.t, err)
@@ -98,11 +108,16 @@ func (s *site) decryptedState() []byte {
 	return nil
 }
 
-func (s *site) observeFiles(f facts) {
-	check(s.t, fs.WalkDir(os.DirFS(s.base), "out", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil {
+// observeFiles adds the files in dir under the name label, except what the bare runtime needs there.
+func (s *site) observeFiles(f facts, dir, label string) {
+	check(s.t, fs.WalkDir(os.DirFS(s.base), dir, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil, path == "checkout/backend_override.tf.json":
 			return err
+		case path == "checkout/.terraform":
+			return fs.SkipDir
 		}
+		name := label + strings.TrimPrefix(path, dir)
 		info, err := entry.Info()
 		if err != nil {
 			return err
@@ -111,7 +126,7 @@ func (s *site) observeFiles(f facts) {
 		if entry.IsDir() {
 			return nil
 		}
-		data, err := os.ReadFile(s.path(name))
+		data, err := os.ReadFile(s.path(path))
 		f[name] = string(data)
 		return err
 	}))

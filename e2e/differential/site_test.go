@@ -26,6 +26,7 @@ type site struct {
 	release   tools.Release
 	base      string
 	namespace string
+	root      string       // the directory whose files are compared as those of the root; a Job has none
 	backend   []string     // flags that both the runner and the runtime's init take
 	log       bytes.Buffer // every command and its output
 }
