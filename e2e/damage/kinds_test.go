@@ -3,6 +3,7 @@
 package damage
 
 import (
+	"fmt"
 	"net/http"
 	"os/exec"
 	"strings"
@@ -163,5 +164,17 @@ func TestUncheckedState(t *testing.T) {
 	damaged := s.digests(t, listed)
 	s.faults.Harms(harness.When(func(r *http.Request) bool { return r.UserAgent() == "captf-runner" }, harness.Fails))
 	s.Must(t, result.ExitRetry, "apply")
+	s.wantUnchanged(t, damaged)
+}
+
+func TestDamageWithSettingsInTheRoot(t *testing.T) {
+	t.Parallel()
+	s := applied(t, terraform, small)
+	strayCopy(t, s)
+	damaged := s.digests(t, listed)
+	s.Backend = nil
+	s.Write(t, "backend.tf", fmt.Sprintf("terraform {\nbackend \"kubernetes\" {\nsecret_suffix = %q\nnamespace = %q\nconfig_path = %q\n}\n}\n",
+		s.kube.Suffix, s.kube.Object.Namespace, s.kube.Kubeconfig))
+	wantPerson(t, s.Run(t, "drift"), result.ReasonStateDamaged, "-backup has the labels")
 	s.wantUnchanged(t, damaged)
 }

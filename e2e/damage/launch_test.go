@@ -120,13 +120,16 @@ func (c *controller) restore(t *testing.T, set backup.Set, lineage string) {
 }
 
 // launch creates a Job, runs it to this exit code, and books it.
-func (c *controller) launch(t *testing.T, desired launch.Desired, code int) {
+func (c *controller) launch(t *testing.T, desired launch.Desired, code int, whilePending ...func(*testing.T, *site)) {
 	t.Helper()
 	desired.Tick = rand.Text()
 	report, client := c.settle(t, desired), c.kube.Server.Clientset()
 	job, err := client.BatchV1().Jobs(c.kube.Object.Namespace).Get(t.Context(), report.Created, metav1.GetOptions{})
 	if err != nil {
 		t.Fatalf("no Job after %+v: %v", report.Decision, err)
+	}
+	for _, change := range whilePending {
+		change(t, c.site)
 	}
 	end := jobtest.End{Message: c.Must(t, code, string(desired.Op), c.mount(t, job.Spec.Template.Spec)...).Raw, Code: int32(code)}
 	if code != 0 {
@@ -226,4 +229,12 @@ func TestLineageChangesOnPurpose(t *testing.T) {
 	c.launch(t, launch.Desired{Op: naming.Drift}, 0) // which writes an empty state
 	c.wantAllowed(t)
 	c.doctor(t, 0)
+}
+
+// The Job creates everything again, and booking it must not make that the newest backup.
+func TestStateErasedWhileJobIsPending(t *testing.T) {
+	t.Parallel()
+	c := newController(applied(t, terraform, small))
+	c.launch(t, launch.Desired{Op: naming.Apply}, 0, without(0))
+	c.wantRefused(t, "StateReplaced")
 }

@@ -28,6 +28,14 @@ func (p *pass) keepState(ctx context.Context, r *Run) error {
 	if p.set, err = p.chunks().Gather(ctx, p.id); err != nil {
 		return err
 	}
+	if sum, _ := p.set.Read(false); sum != nil && r.Op != naming.Restore {
+		// A backup of a state that took another's place would hide that from the next pass.
+		if err := p.backups().CheckReplaced(ctx, p.id, sum.Lineage); errors.Is(err, state.Replaced) {
+			return p.send(ctx, *r, r.Name+string(state.Replaced), event.New(event.StateBackupFailed, "%v", err))
+		} else if err != nil {
+			return err
+		}
+	}
 	if err := p.backUp(ctx, r, true); err != nil {
 		return err
 	}
@@ -45,7 +53,7 @@ func (p *pass) pruneBackups(ctx context.Context) error {
 	return err
 }
 
-// adopt makes the object an owner of the state that a successful run wrote, and
+// adopt makes the object an owner of the state that a run wrote, and
 // records the inputs hash on it.
 func (p *pass) adopt(ctx context.Context, r *Run) error {
 	if r.appliedHash() == "" || p.owner(r).UID == "" {

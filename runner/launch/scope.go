@@ -39,10 +39,12 @@ func (r Run) ends() bool { return r.Op == naming.Destroy && !r.Scope.Targeted() 
 // appliedHash returns the inputs hash of the state after the run, empty if it stays as it is.
 func (r Run) appliedHash() string {
 	switch {
-	case r.verdict() != Succeeded || !mutates(r.Op) || r.ends():
+	case !mutates(r.Op) || r.ends():
 		return ""
-	case r.Scope.Targeted():
+	case r.Scope.Targeted(): // also if it failed halfway
 		return PartialInputs
+	case r.verdict() != Succeeded:
+		return ""
 	}
 	return r.InputsHash
 }
