@@ -85,7 +85,8 @@ func connect(s *setup, o Options) error {
 	}
 	cluster, err := kubernetes.Open(s.settings, dir.Root)
 	if errors.Is(err, kubernetes.ErrNoAccess) {
-		con.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it, and cannot check the state for damage", "error", err)
+		con.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it, "+
+			"and goes without the check for damage, rescue Secrets, events and ConfigMaps", "error", err)
 		return nil
 	}
 	if err != nil || o.DryRun {

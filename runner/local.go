@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -28,7 +29,7 @@ type project struct {
 
 // prepareLocal prepares a run on the http backend, with a state server of its own.
 func prepareLocal(ctx context.Context, s *setup, o Options) error {
-	home, err := o.localDefaults()
+	home, err := o.localDefaults(s.steps.Console.Logger)
 	if err != nil {
 		return refusal(err)
 	}
@@ -65,7 +66,7 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 
 // localDefaults finds the module's state, and replaces the default paths of the image contract by
 // those for a local run.
-func (o *Options) localDefaults() (home local.Home, err error) {
+func (o *Options) localDefaults(log *slog.Logger) (home local.Home, err error) {
 	if there, _ := workdir.Exists(DefaultBin); !there && slices.Equal(o.Bin, []string{DefaultBin}) {
 		o.Bin = findRuntime()
 	}
@@ -75,7 +76,7 @@ func (o *Options) localDefaults() (home local.Home, err error) {
 	start, errStart := os.Getwd()
 	module, errModule := filepath.Abs(o.Module)
 	if home, err = local.HomeIn(start, module), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
-		home, err = local.FindHome(start, module)
+		home, err = local.FindHome(start, module, log)
 	}
 	if o.Workdir == DefaultWorkdir {
 		o.Workdir = home.Workdir()
@@ -186,7 +187,7 @@ func (p *project) conclude(err error, end func(error) error) (*result.Result, er
 		f.Err = fmt.Errorf("%w; the state of an earlier run is in %s", f.Err, p.steps.Hints.Whereabouts(result.SavedLost, p.results.State()))
 	}
 	if p.dir != nil {
-		stuck := p.dirs.WriteBack(p.steps.Console.Logger)
+		stuck := p.dirs.WriteBack(false, p.steps.Console.Logger)
 		if stuck != nil && err != nil {
 			p.steps.Console.Error(stuck.Error())
 		}

@@ -123,8 +123,8 @@ resource "terraform_data" "a" {
 
 func TestLocalModuleHasOneState(t *testing.T) {
 	for first, codes := range map[string]map[string]int{
-		".":      {"config": 0, "beside": 0, "config/below": 0},
-		"config": {".": 0, "beside": 0},
+		".":      {"config": 0, "beside": 2, "config/below": 0},
+		"config": {".": 0, "beside": 2},
 		"beside": {"beside": 0, ".": 2, "config": 2},
 	} {
 		t.Run("first in "+first, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,26 +20,46 @@ import (
 // FindHome returns the home of a module for a run that starts in start. A module has one state from
 // wherever it is run, or everything would be created twice: so the search also covers the module's
 // own directory, and those above it and above start.
-func FindHome(start, module string) (Home, error) {
-	var found, holding []Home
+func FindHome(start, module string, log *slog.Logger) (Home, error) {
+	own := HomeIn(start, module)
+	var found, claims []Home
 	for _, h := range candidates(start, module) {
-		if there, _ := workdir.Exists(h.stateDir()); !there || slices.ContainsFunc(found, h.is) {
+		there, err := workdir.Exists(h.stateDir())
+		if err != nil && h != own {
+			log.Warn("a folder that may have a state of this module cannot be searched", "error", err)
+		}
+		if !there || slices.ContainsFunc(found, h.is) {
 			continue
 		}
 		found = append(found, h)
-		if h.holds() {
-			holding = append(holding, h)
+		// An emptied state still shows that runs from here are meant to have their own.
+		if written, _ := workdir.Exists(h.statePath()); h.holds() || written && h == own {
+			claims = append(claims, h)
 		}
 	}
-	if len(holding) > 1 {
-		return Home{}, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
-			module, holding[0].stateDir(), holding[1].stateDir())
+	if noted := notedHome(module); len(claims) == 0 && noted.holds() {
+		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), homeNote(module))
 	}
-	if other := notedHome(module); len(holding) == 0 && other.holds() {
-		return Home{}, fmt.Errorf("the state of the module %s is in %s: start the run in %s, or remove %s to create everything a second time",
-			module, other.stateDir(), filepath.Dir(other.Dir), homeNote(module))
+	home := slices.Concat(claims, found, []Home{own})[0]
+	// A directory beside the module may be meant as another environment, with other variables.
+	beside := !slices.Contains(upwards(module), start) && !slices.Contains(upwards(start), module)
+	switch {
+	case len(claims) > 1:
+		return own, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
+			module, claims[0].stateDir(), claims[1].stateDir())
+	case home.Dir == own.Dir:
+	case beside && home.holds():
+		return own, elsewhere(module, home)
+	case beside:
+		return own, nil
+	default:
+		log.Info("the state of this module is in another folder", "state", home.stateDir())
 	}
-	return slices.Concat(holding, found, []Home{HomeIn(start, module)})[0], nil
+	return home, nil
+}
+
+func elsewhere(module string, h Home) error {
+	return fmt.Errorf("the state of the module %s is in %s: start the run in %s", module, h.stateDir(), filepath.Dir(h.Dir))
 }
 
 // candidates returns the homes that a module may have, the nearest first.

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
@@ -15,31 +17,46 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
+// Past these limits a mirror has symbolic links, so that a huge module does not delay every run.
+const (
+	maxMirrored = 20_000   // files and directories
+	maxCopied   = 16 << 20 // bytes of a file that cannot be hard-linked
+)
+
 // mirror is the record of the tree in which a run works instead of the module. The runtime needs a
 // backend block in its root, and one that a killed run left in the module itself would send the bare
 // runtime to a server that is gone.
 //
-// The tree repeats the module's whole path, so that names and every ../ mean the same. The module's
-// top-level files are copies. Everything else is a link, through which writes reach the original.
+// The tree repeats the module's whole path, so that names and every ../ mean the same. Each original
+// has a twin in it: in the module a directory, or a hard link or copy of a file; above it a symbolic
+// link.
 type mirror struct {
-	Module  string
-	Made    time.Time
-	Entries map[string]stamp // by the path of the original; zero for a link
+	Module, Tree string
+	Root         stamp // of Tree: the record is not about a copy of it
+	Made         time.Time
+	Twins        map[string]stamp // by the path of the original
 }
 
-// stamp changes when a file does.
+// stamp changes when a twin does. That of a hard link or a directory has only type and inode.
 type stamp struct {
-	Size, Time int64
 	Mode       fs.FileMode
+	Inode      uint64
+	Size, Time int64
+}
+
+func identity(info fs.FileInfo) stamp {
+	return stamp{Mode: info.Mode().Type(), Inode: info.Sys().(*syscall.Stat_t).Ino}
 }
 
 func stampOf(info fs.FileInfo) stamp {
-	return stamp{info.Size(), info.ModTime().UnixNano(), info.Mode()}
+	return stamp{info.Mode(), identity(info).Inode, info.Size(), info.ModTime().UnixNano()}
 }
 
 // mirrorNote returns the file of the record. It exists from when the tree is complete until its
 // changes are written back, by this run or, after a kill, by the next.
 func mirrorNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), Folder) }
+
+func (m mirror) twin(original string) string { return filepath.Join(m.Tree, original) }
 
 // Mirror makes the root of work a mirror of the module.
 func Mirror(module string, work *workdir.Dir) error {
@@ -47,38 +64,38 @@ func Mirror(module string, work *workdir.Dir) error {
 	if err != nil {
 		return failure.Module(err)
 	}
-	m := mirror{Module: module, Made: time.Now(), Entries: map[string]stamp{}}
-	work.Root = filepath.Join(work.Tree(), module)
+	m := mirror{Module: module, Tree: work.Tree(), Made: time.Now(), Twins: map[string]stamp{}}
+	work.Root = m.twin(module)
 	if err := os.MkdirAll(work.Root, 0o700); err != nil {
 		return failure.Workdir(err)
 	}
-	for _, dir := range upwards(module) {
-		paths, err := m.list("", dir)
-		if err != nil && (dir == module || !errors.Is(err, fs.ErrPermission)) {
-			return failure.Module(err)
-		}
-		for _, path := range paths {
-			if err := m.add(path, filepath.Join(work.Tree(), path)); err != nil {
-				return err
-			}
-		}
+	if err := m.fill(); err != nil {
+		return err
 	}
-	note, _ := json.Marshal(m) // cannot fail for strings and numbers
-	if err := os.WriteFile(mirrorNote(work), note, 0o600); err != nil {
+	info, err := os.Stat(m.Tree)
+	if err == nil {
+		err = m.link(upwards(module)[1:])
+	}
+	if err == nil {
+		m.Root = identity(info)
+		note, _ := json.Marshal(m) // cannot fail for strings and numbers
+		err = os.WriteFile(mirrorNote(work), note, 0o600)
+	}
+	if err != nil {
 		return failure.Workdir(err)
 	}
 	return nil
 }
 
-// list returns the paths of the originals for what is in dir below tree, except for the way to the
-// module and what belongs to a runtime, to this runner or to git.
+// list returns the originals for what is in dir below tree, except for the way to the module and what
+// belongs to a runtime or to this runner. Git would take the links above the module for changes.
 func (m mirror) list(tree, dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(filepath.Join(tree, dir))
 	way := upwards(m.Module)
 	for _, entry := range entries {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
 		switch {
-		case slices.Contains([]string{Folder, ".git", workdir.ErroredState}, name), slices.Contains(way, path):
+		case name == Folder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
 		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || strings.HasPrefix(strings.TrimPrefix(name, "."), localState)):
 		default:
 			paths = append(paths, path)
@@ -87,22 +104,88 @@ func (m mirror) list(tree, dir string) (paths []string, err error) {
 	return paths, err
 }
 
-func (m mirror) add(original, twin string) error {
-	m.Entries[original] = stamp{}
-	if filepath.Dir(original) == m.Module {
-		err := workdir.CopyOrLink(original, twin, failure.Module)
-		if info, missing := os.Lstat(twin); missing == nil {
-			if info.Mode().IsRegular() {
-				m.Entries[original] = stampOf(info)
-			}
-			return err
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a broken link stays one
-			return err
-		}
+// fill makes the twins in the module, level by level.
+func (m mirror) fill() error {
+	queue, err := m.list("", m.Module)
+	if err != nil {
+		return failure.Module(err)
 	}
-	if err := os.Symlink(original, twin); err != nil {
-		return failure.Workdir(err)
+	work, _ := os.Stat(filepath.Dir(m.Tree))
+	for i := 0; i < len(queue); i++ {
+		path, name := queue[i], filepath.Base(queue[i])
+		if _, err := os.Stat(path); err != nil && !workdir.Absent(err) && filepath.Dir(path) == m.Module {
+			return failure.Module(err)
+		}
+		info, err := os.Lstat(path)
+		if err != nil || os.SameFile(info, work) {
+			continue
+		}
+		enter := info.IsDir() && len(queue) < maxMirrored && name != ".git" && name != ".terraform"
+		if enter {
+			below, unread := m.list("", path)
+			if enter = unread == nil; enter {
+				queue = append(queue, below...)
+			}
+		}
+		if err := m.record(path, info, makeTwin(path, m.twin(path), info, enter)); err != nil {
+			return failure.Workdir(err)
+		}
 	}
 	return nil
+}
+
+func makeTwin(original, twin string, info fs.FileInfo, enter bool) error {
+	switch regular := info.Mode().IsRegular(); {
+	case enter:
+		return os.Mkdir(twin, info.Mode().Perm()|0o700)
+	case regular && os.Link(original, twin) == nil:
+		return nil
+	case regular && info.Size() <= maxCopied, info.Mode().Type() == fs.ModeSymlink:
+		if err := copyOver(original, twin, info); !errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+	}
+	return os.Symlink(original, twin)
+}
+
+// link gives everything in these directories a symbolic link as its twin.
+func (m mirror) link(dirs []string) error {
+	for _, dir := range dirs {
+		paths, err := m.list("", dir)
+		if err != nil && !errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+		for _, path := range paths {
+			if err := m.record(path, nil, os.Symlink(path, m.twin(path))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// record notes the stamp of a twin, unless making it has failed.
+func (m mirror) record(path string, original fs.FileInfo, failed error) error {
+	twin, err := os.Lstat(m.twin(path))
+	if err = cmp.Or(failed, err); err != nil {
+		return err
+	}
+	if m.Twins[path] = stampOf(twin); twin.IsDir() || os.SameFile(twin, original) {
+		m.Twins[path] = identity(twin)
+	}
+	return nil
+}
+
+// collapse replaces the twins by symbolic links, since a state may hold their absolute paths. It
+// leaves none above what the module refers to: whoever follows links would walk the whole machine.
+func (m mirror) collapse() {
+	way := upwards(m.Module)
+	for _, dir := range way {
+		paths, _ := m.list(m.Tree, dir)
+		for _, path := range paths {
+			_ = os.RemoveAll(m.twin(path))
+		}
+	}
+	levels, _ := root.Parents(m.Module)
+	_ = m.link(way[:levels+1])
 }

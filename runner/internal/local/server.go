@@ -120,6 +120,12 @@ func (s *Server) Release(ctx context.Context, id string, _ backend.UnlockFunc) (
 	return lock.Unlock{}, refused
 }
 
+// Inspect comes before each command, which must not be blamed for an earlier fault.
+func (s *Server) Inspect(context.Context, func(*lock.Info) bool) (backend.State, error) {
+	s.fault.Store(nil)
+	return backend.State{}, nil
+}
+
 // Fault returns the last error of the disk with advice for the user, or nil.
 func (s *Server) Fault() error {
 	if err := s.fault.Load(); err != nil {

@@ -50,13 +50,14 @@ func (w *Workdirs) Claim(ctx context.Context, claimer workdir.Claimer, path stri
 			return err
 		}
 	}
-	return w.WriteBack(claimer.Log)
+	return w.WriteBack(true, claimer.Log)
 }
 
-// WriteBack gives the module the files that runs in these directories have written.
-func (w *Workdirs) WriteBack(log *slog.Logger) (err error) {
+// WriteBack gives the module the files that runs in these directories have written: killed ones
+// before this run, or this one at its end.
+func (w *Workdirs) WriteBack(killed bool, log *slog.Logger) (err error) {
 	for _, dir := range w.all {
-		if failed := writeBack(dir, log); failed != nil {
+		if failed := writeBack(dir, killed, log); failed != nil {
 			dir.Temporary, err = false, errors.Join(err, failed)
 		}
 	}

@@ -2,6 +2,7 @@ package local
 
 import (
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,109 +21,166 @@ import (
 )
 
 // writeBack does to the module what the run in work did to its mirror. It can be killed and repeated.
-// A module that is read-only, as in an image, only gets a warning.
-func writeBack(work *workdir.Dir, log *slog.Logger) error {
-	var m mirror
-	note, err := os.ReadFile(mirrorNote(work))
-	if err != nil && !workdir.Absent(err) {
-		return failure.Workdir(err)
+// After a killed run it removes nothing, since anybody may have deleted twins in the meantime. A module
+// that is read-only, as in an image, only gets a warning.
+func writeBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
+	m, err := readMirror(work)
+	if m == nil {
+		return err
 	}
-	if json.Unmarshal(note, &m) != nil { // no runtime has run in this tree
-		return nil
+	changed, removed, err := m.changes()
+	if len(removed) > 0 && (killed || slices.ContainsFunc(removed, m.isConfig)) {
+		log.Warn("files are gone from the run's mirror of the module, perhaps not by its doing: the originals stay",
+			"count", len(removed), "such as", removed[:min(len(removed), 10)])
+		removed = nil
 	}
-	if there, _ := workdir.Exists(m.Module); !there {
-		return nil
-	}
-	changed, removed, err := m.changes(work.Tree())
-	carry := func(path string, failed error) {
+	var kept []string
+	m.apply(changed, removed, func(path string, failed error) {
 		if !errors.Is(failed, fs.ErrPermission) && !errors.Is(failed, syscall.EROFS) {
-			err = errors.Join(err, failed)
+			err = cmp.Or(err, failed)
 		} else if filepath.Base(path) != ".terraform.lock.hcl" {
-			log.Warn("a file was changed only in the run's copy of the module, which the next run replaces", "file", path, "error", failed)
+			kept = append(kept, path)
 		}
-	}
-	for _, path := range changed {
-		twin := filepath.Join(work.Tree(), path)
-		if target, _ := os.Readlink(twin); slices.Contains(removed, target) { // the run has renamed a link
-			carry(path, errors.Join(os.Remove(twin), os.Rename(target, path), os.Symlink(path, twin)))
-			continue
-		}
-		m.makeWay(path, work)
-		carry(path, m.bringBack(twin, path))
-	}
-	for _, path := range removed {
-		carry(path, m.discard(path, work, log))
-	}
+	})
 	if err == nil {
 		err = os.Remove(mirrorNote(work))
 	}
 	if err != nil {
-		return failure.File(fmt.Errorf("the files that a run wrote are still in %s: %w", filepath.Join(work.Tree(), m.Module), err),
+		return failure.File(fmt.Errorf("the files that a run wrote are still in %s: %w", m.twin(m.Module), err),
 			"move them, or clear the way for the next run to do so", "make room, and the next run moves them")
 	}
-	m.prune(work.Tree())
+	if len(kept) > 0 {
+		log.Warn("files that cannot be written were changed only in the run's mirror, which the next run replaces", "files", kept, "mirror", m.Tree)
+		return nil
+	}
+	m.collapse()
 	return nil
 }
 
-// changes returns the originals whose twins in tree are new or changed, and those whose twins are gone.
-func (m mirror) changes(tree string) (changed, removed []string, err error) {
-	missing := maps.Clone(m.Entries)
-	for _, dir := range upwards(m.Module) {
-		paths, err := m.list(tree, dir)
+// readMirror returns the record of a mirror whose changes are not written back, or nil.
+func readMirror(work *workdir.Dir) (m *mirror, err error) {
+	note, err := os.ReadFile(mirrorNote(work))
+	if err != nil && !workdir.Absent(err) {
+		return nil, failure.Workdir(err)
+	}
+	if json.Unmarshal(note, &m) != nil || m == nil { // no runtime has run in this tree
+		return nil, nil
+	}
+	now, _ := os.Stat(work.Tree())
+	noted, _ := os.Stat(m.Tree)
+	if there, _ := workdir.Exists(m.Module); !there || !os.SameFile(now, noted) || identity(now) != m.Root {
+		return nil, fmt.Errorf("%s has the files of a killed run of %s, and one of them was moved or copied since: take what you need, and remove %s",
+			work.Tree(), m.Module, mirrorNote(work))
+	}
+	return m, nil
+}
+
+func (m mirror) isConfig(path string) bool {
+	return filepath.Dir(path) == m.Module && root.IsConfig(filepath.Base(path))
+}
+
+// changes returns the originals whose twins are new or changed, and those whose twins are gone. A
+// directory comes before what is in it.
+func (m mirror) changes() (changed, removed []string, err error) {
+	missing := maps.Clone(m.Twins)
+	for dirs := upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
+		paths, err := m.list(m.Tree, dirs[0])
 		if err != nil && !workdir.Absent(err) {
 			return nil, nil, err
 		}
 		for _, path := range paths {
-			delete(missing, path)
-			twin := filepath.Join(tree, path)
-			target, _ := os.Readlink(twin)
-			if info, err := os.Lstat(twin); err == nil && target != path && stampOf(info) != m.Entries[path] && !input.IsOverriding(info.Name()) {
+			info, err := os.Lstat(m.twin(path))
+			if err != nil {
+				return nil, nil, err
+			}
+			if info.IsDir() {
+				dirs = append(dirs, path)
+			}
+			was := m.Twins[path]
+			if was.Mode.IsDir() == info.IsDir() {
+				delete(missing, path)
+			}
+			if was != identity(info) && was != stampOf(info) && !input.IsOverriding(info.Name()) {
 				changed = append(changed, path)
 			}
-		}
-	}
-	for path := range missing {
-		if filepath.Dir(path) == m.Module && root.IsConfig(filepath.Base(path)) {
-			return changed, nil, nil // not the run's doing: somebody is deleting the working directory
 		}
 	}
 	return changed, slices.Sorted(maps.Keys(missing)), nil
 }
 
-// bringBack moves a twin to its original, and leaves a link, since the state may hold its absolute
-// path. As between any two writers, the later one wins. A directory is merged into an existing one.
-func (m mirror) bringBack(twin, original string) error {
-	info, err := os.Lstat(twin)
+// apply makes the changes, and tells done how each went.
+func (m mirror) apply(changed, removed []string, done func(path string, err error)) {
+	renamed := map[string]string{} // the originals of symbolic links that the run has moved, by their new path
+	for _, path := range changed {
+		target, _ := os.Readlink(m.twin(path))
+		if i := slices.Index(removed, target); i >= 0 {
+			renamed[path], removed = target, slices.Delete(removed, i, i+1)
+		}
+	}
+	if len(removed) > 0 {
+		_ = os.RemoveAll(m.aside(""))
+	}
+	for _, path := range slices.Backward(removed) {
+		done(path, m.discard(path))
+	}
+	for _, path := range changed {
+		done(path, m.bringBack(cmp.Or(renamed[path], m.twin(path)), path))
+	}
+}
+
+// aside returns where a file is kept that the last run to remove any has removed.
+func (m mirror) aside(original string) string {
+	return filepath.Join(filepath.Dir(m.Tree), "removed", original)
+}
+
+// discard removes a file that nobody has written since the mirror was made, or an empty directory. The
+// removal is inferred and not seen, so the file is only moved aside.
+func (m mirror) discard(original string) error {
+	info, err := os.Lstat(original)
+	switch {
+	case err != nil:
+	case info.IsDir():
+		_ = os.Remove(original)
+	case !info.ModTime().After(m.Made):
+		return move(original, m.aside(original), info)
+	}
+	return nil
+}
+
+// bringBack moves a changed twin, or what it stands for, to its original. As between any two writers,
+// the later one wins.
+func (m mirror) bringBack(from, original string) error {
+	info, err := os.Lstat(from)
 	if err != nil {
 		return err
 	}
-	if target, err := os.Readlink(twin); err == nil && target == original {
+	if info.IsDir() && from == m.twin(original) {
+		return os.MkdirAll(original, info.Mode().Perm())
+	}
+	target, _ := os.Readlink(from)
+	if now, err := os.Lstat(original); target == original || err == nil && now.ModTime().After(m.Made) && now.ModTime().After(info.ModTime()) {
 		return nil
 	}
-	to := original
-	if real, err := filepath.EvalSymlinks(original); err == nil && info.Mode().Type() != fs.ModeSymlink {
-		to = real
+	return move(from, original, info)
+}
+
+// move moves a file or a link, also to another file system.
+func move(from, to string, info fs.FileInfo) error {
+	err := os.MkdirAll(filepath.Dir(to), 0o700)
+	if err == nil {
+		err = os.Rename(from, to)
 	}
-	if now, err := os.Lstat(to); err == nil && !info.IsDir() && now.ModTime().After(m.Made) && now.ModTime().After(info.ModTime()) {
-		return nil
-	}
-	if os.Rename(twin, to) == nil {
-		return os.Symlink(original, twin)
-	}
-	if !info.IsDir() {
-		return copyOver(twin, to, info) // to another file system
-	}
-	entries, err := os.ReadDir(twin)
-	err = errors.Join(err, os.MkdirAll(to, info.Mode().Perm()))
-	for _, entry := range entries {
-		err = cmp.Or(err, m.bringBack(filepath.Join(twin, entry.Name()), filepath.Join(original, entry.Name())))
+	if errors.Is(err, syscall.EXDEV) && !info.IsDir() {
+		if err = copyOver(from, to, info); err == nil {
+			err = os.Remove(from)
+		}
 	}
 	return err
 }
 
 // copyOver replaces a file or a link atomically.
 func copyOver(from, to string, info fs.FileInfo) error {
-	temporary := filepath.Join(filepath.Dir(to), ".captf-"+filepath.Base(to)+".tmp")
+	temporary := filepath.Join(filepath.Dir(to), ".captf-"+rand.Text())
 	defer os.Remove(temporary)
 	target, err := os.Readlink(from)
 	switch {
@@ -140,53 +198,4 @@ func copyOver(from, to string, info fs.FileInfo) error {
 		return err
 	}
 	return os.Rename(temporary, to)
-}
-
-// asideOf returns where the last version of a removed file or directory is kept.
-func asideOf(original string, work *workdir.Dir) string {
-	return filepath.Join(work.Path, "removed", original)
-}
-
-// makeWay moves a directory aside that the run has removed and made anew, as builds do. If that
-// fails, the two are merged.
-func (m mirror) makeWay(original string, work *workdir.Dir) {
-	twin, errTwin := os.Lstat(filepath.Join(work.Tree(), original))
-	old, errOld := os.Lstat(original)
-	if _, linked := m.Entries[original]; linked && errTwin == nil && errOld == nil && twin.IsDir() && old.IsDir() && old.ModTime().Before(m.Made) {
-		aside := asideOf(original, work)
-		_ = errors.Join(os.RemoveAll(aside), os.MkdirAll(filepath.Dir(aside), 0o700), os.Rename(original, aside))
-	}
-}
-
-// discard removes a file that the run has removed from the mirror, and that nobody has written since.
-// The removal is inferred and not seen, so a copy stays in the working directory, and a directory stays where it is.
-func (m mirror) discard(original string, work *workdir.Dir, log *slog.Logger) error {
-	info, err := os.Lstat(original)
-	if err != nil || info.ModTime().After(m.Made) {
-		return nil
-	}
-	if info.IsDir() {
-		log.Warn("the run removed its link to a folder, but the folder itself stays", "folder", original)
-		return nil
-	}
-	aside := asideOf(original, work)
-	if err := os.MkdirAll(filepath.Dir(aside), 0o700); err != nil {
-		return err
-	}
-	if err := copyOver(original, aside, info); err != nil {
-		return err
-	}
-	return os.Remove(original)
-}
-
-// prune removes the links above what the module refers to. Whoever follows links in the working
-// directory would otherwise walk the whole machine.
-func (m mirror) prune(tree string) {
-	levels, _ := root.Parents(m.Module)
-	beyond := upwards(m.Module)[levels+1:]
-	for path := range m.Entries {
-		if slices.Contains(beyond, filepath.Dir(path)) {
-			_ = os.Remove(filepath.Join(tree, path))
-		}
-	}
 }

@@ -49,7 +49,7 @@ func pushError(text string) error {
 		return backoff.Permanent(fmt.Errorf("%w: %w", errUnreadable, err))
 	case hopeless().MatchString(text):
 		return backoff.Permanent(err)
-	case strings.Contains(text, "is forbidden: "):
+	case step.Forbidden().MatchString(text):
 		return fmt.Errorf("%w: %w", errForbidden, err)
 	}
 	return err

@@ -23,7 +23,7 @@ func (d *Dir) CopyConfig(from string) error {
 	}
 	for _, entry := range entries {
 		if name := entry.Name(); !root.IsHidden(name) && name != ErroredState {
-			if err := CopyOrLink(filepath.Join(from, name), filepath.Join(d.Root, name), failure.Config); err != nil {
+			if err := copyOrLink(filepath.Join(from, name), filepath.Join(d.Root, name)); err != nil {
 				return err
 			}
 		}
@@ -44,19 +44,19 @@ func (d *Dir) checkRoot(from string) error {
 	return nil
 }
 
-// CopyOrLink copies a regular file into a working directory, links a directory, and skips anything
-// else. An error about the source is passed to sourceError.
-func CopyOrLink(from, to string, sourceError func(error) error) error {
+// copyOrLink copies a regular file into a working directory, links a directory, and skips anything
+// else.
+func copyOrLink(from, to string) error {
 	info, err := os.Stat(from) // follows links, of which a mounted Secret consists
 	switch {
 	case err != nil:
-		return sourceError(err)
+		return failure.Config(err)
 	case info.IsDir():
 		err = os.Symlink(from, to)
 	case info.Mode().IsRegular():
 		var in *os.File
 		if in, err = os.Open(from); err != nil {
-			return sourceError(err)
+			return failure.Config(err)
 		}
 		defer in.Close()
 		err = WriteCopy(to, in, info)

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/filetest"
-	"github.com/captf/captf-runner/runner/internal/failure"
 )
 
 func TestUnreadFolder(t *testing.T) {
@@ -54,11 +53,11 @@ func TestCopyFileBlames(t *testing.T) {
 	dir := filetest.Tree(t, map[string]string{"main.tf": ""})
 	source, nowhere := filepath.Join(dir, "main.tf"), filepath.Join(dir, "none", "main.tf")
 	for _, row := range []struct{ from, to, want string }{
-		{nowhere, filepath.Join(dir, "copy.tf"), "--module"},
+		{nowhere, filepath.Join(dir, "copy.tf"), "--config"},
 		{source, nowhere, "--workdir"},
 	} {
-		err := CopyOrLink(row.from, row.to, failure.Module)
-		if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "--module") != (row.want == "--module") {
+		err := copyOrLink(row.from, row.to)
+		if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "--config") != (row.want == "--config") {
 			t.Errorf("from %s to %s: %v, want it to name %s only", row.from, row.to, err, row.want)
 		}
 	}

@@ -2,6 +2,7 @@ package http
 
 import (
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -79,7 +80,8 @@ func TestNoReleaseWithoutKnowingTheHolder(t *testing.T) {
 		if r.Method == "UNLOCK" {
 			t.Error("the lock was released")
 		}
-		http.Error(w, "locked", http.StatusLocked)
+		asked, _ := io.ReadAll(r.Body)
+		http.Error(w, string(asked), http.StatusLocked)
 	}), "p")
 	if u, err := b.Release(t.Context(), "id-1", nil); err != nil || u.Outcome != lock.Unsupported {
 		t.Errorf("release = %+v, %v", u, err)

@@ -42,9 +42,10 @@ func (a answer) failure(what string) error {
 // info of a lock with that ID.
 func send(ctx context.Context, s *backend.Settings, method, address, id string) (a answer, err error) {
 	var body []byte
+	created := time.Now().UTC().Format(time.RFC3339Nano)
 	if id != "" {
 		body, _ = json.Marshal(map[string]string{ // some servers insist on every field
-			"ID": id, "Operation": "force-unlock", "Who": "captf-runner", "Created": time.Now().UTC().Format(time.RFC3339), "Info": "", "Path": "", "Version": "",
+			"ID": id, "Operation": "force-unlock", "Who": "captf-runner", "Created": created, "Info": "", "Path": "", "Version": "",
 		})
 	}
 	request, errRequest := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
@@ -68,7 +69,7 @@ func send(ctx context.Context, s *backend.Settings, method, address, id string) 
 	defer response.Body.Close()
 	body, err = io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	a = answer{code: response.StatusCode, fromStatesrv: response.Header.Get(statesrv.ErrorHeader) != ""}
-	if info, odd := lock.ParseInfo(string(body)); odd == nil && info.ID != "" {
+	if info, odd := lock.ParseInfo(string(body)); odd == nil && info.ID != "" && info.CreatedText != created { // an echo of the request names nobody
 		a.holder = &info
 	}
 	return a, err
