@@ -187,7 +187,7 @@ func TestKilledHelper(t *testing.T) {
 	} {
 		t.Run(step, func(t *testing.T) {
 			t.Parallel()
-			f := harness.New(t, tools.Runtimes(t)[0], harness.NewHTTP)
+			f := harness.New(t, tools.Runtimes(t)[0], harness.NewOpaque)
 			f.Stub(t, `[ "$1" = `+row.command+` ] && kill -9 $$
 exec "$REAL" "$@"
 `)

@@ -118,7 +118,7 @@ func TestHungRuntime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := harness.New(t, tools.Runtimes(t)[0], harness.NewHTTP)
+			f := harness.New(t, tools.Runtimes(t)[0], harness.NewOpaque)
 			f.Stub(t, `[ "$1" = `+row.hangsIn+` ] || exec "$REAL" "$@"
 trap '' INT TERM
 sleep 300 &

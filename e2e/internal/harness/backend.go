@@ -61,6 +61,13 @@ func NewHTTP(t *testing.T, f *Fixture) Backend {
 	return Serve(t, f, WithoutLook)
 }
 
+// NewOpaque keeps the state where only the runtime reaches it, so every step is a command of the
+// runtime. The test cannot look at it either.
+func NewOpaque(_ *testing.T, f *Fixture) Backend {
+	f.Env = append(f.Env, "CAPTF_BACKEND=local", "CAPTF_BACKEND_CONFIG=path="+f.Dir+"/kept.tfstate")
+	return nil
+}
+
 // Asked is a backend that the runner recognizes as a statesrv. The runner can ask it who holds the
 // lock, and have it release one.
 type Asked struct{ *Served }
