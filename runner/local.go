@@ -82,6 +82,7 @@ func (o *Options) localDefaults(log *slog.Logger) (home local.Home, err error) {
 		o.Workdir = home.Workdir()
 	}
 	if err == nil && !o.DryRun {
+		home.Create()
 		err = home.CheckOwner()
 	}
 	return home, err

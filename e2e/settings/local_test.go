@@ -130,6 +130,7 @@ func TestLocalModuleHasOneState(t *testing.T) {
 		t.Run("first in "+first, func(t *testing.T) {
 			on(t, newestTofu, counted, func(t *testing.T, p project) {
 				p.local(t, 0, first, "apply")
+				harness.WantFile(t, filepath.Join(p.Dir, first, ".captf/.gitignore"), "*\n")
 				for start, code := range codes {
 					has(t, p.local(t, code, start, "apply"), filepath.Join(p.Dir, first, ".captf/state"))
 				}

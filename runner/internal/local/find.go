@@ -106,7 +106,7 @@ func notedHome(module string) (h Home) {
 func (h Home) Note(module string) {
 	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(candidates(module, module), h) {
 		data, _ := json.Marshal(h)
-		_ = os.Mkdir(filepath.Dir(homeNote(module)), 0o700)
+		HomeIn(module, module).Create()
 		_ = os.WriteFile(homeNote(module), data, 0o600)
 	}
 }

@@ -79,6 +79,14 @@ func plainName(s string) string {
 	return strings.TrimLeft(s[:min(len(s), 64)], ".-")
 }
 
+// Create creates the folder, unless it exists, so that git ignores it: a state contains secrets.
+// Whoever writes there next reports a failure.
+func (h Home) Create() {
+	if os.Mkdir(h.Dir, 0o700) == nil {
+		_ = os.WriteFile(filepath.Join(h.Dir, ".gitignore"), []byte("*\n"), 0o600)
+	}
+}
+
 // CheckOwner returns an error if root would write into the folder of another user, who could not
 // read the files later.
 func (h Home) CheckOwner() error {

@@ -28,11 +28,12 @@ const (
 // runtime to a server that is gone.
 //
 // The tree repeats the module's whole path, so that names and every ../ mean the same. Each original
-// has a twin in it: in the module a directory, or a hard link or copy of a file; above it a symbolic
-// link.
+// has a twin in it: a directory, or a hard link or copy of a file, in the module and in what that names
+// above itself; a symbolic link for the rest.
 type mirror struct {
 	Module, Tree string
 	Root         stamp // of Tree: the record is not about a copy of it
+	Levels       int   // how far above itself the module reaches
 	Made         time.Time
 	Twins        map[string]stamp // by the path of the original
 }
@@ -69,9 +70,18 @@ func Mirror(module string, work *workdir.Dir) error {
 	if err := os.MkdirAll(work.Root, 0o700); err != nil {
 		return failure.Workdir(err)
 	}
-	if err := m.fill(); err != nil {
+	own, err := m.list("", module)
+	if err != nil {
+		return failure.Module(err)
+	}
+	uses := &reach{words: map[string]bool{}}
+	if err := m.fill(own, uses.read); err != nil {
 		return err
 	}
+	if err := m.fill(uses.above(m), func(string) {}); err != nil {
+		return err
+	}
+	m.Levels = uses.levels
 	info, err := os.Stat(m.Tree)
 	if err == nil {
 		err = m.link(upwards(module)[1:])
@@ -104,12 +114,8 @@ func (m mirror) list(tree, dir string) (paths []string, err error) {
 	return paths, err
 }
 
-// fill makes the twins in the module, level by level.
-func (m mirror) fill() error {
-	queue, err := m.list("", m.Module)
-	if err != nil {
-		return failure.Module(err)
-	}
+// fill makes the twins of what is in queue and below, level by level, and shows each file to visit.
+func (m mirror) fill(queue []string, visit func(path string)) error {
 	work, _ := os.Stat(filepath.Dir(m.Tree))
 	for i := 0; i < len(queue); i++ {
 		path, name := queue[i], filepath.Base(queue[i])
@@ -119,6 +125,9 @@ func (m mirror) fill() error {
 		info, err := os.Lstat(path)
 		if err != nil || os.SameFile(info, work) {
 			continue
+		}
+		if info.Mode().IsRegular() {
+			visit(path)
 		}
 		enter := info.IsDir() && len(queue) < maxMirrored && name != ".git" && name != ".terraform"
 		if enter {
@@ -148,7 +157,7 @@ func makeTwin(original, twin string, info fs.FileInfo, enter bool) error {
 	return os.Symlink(original, twin)
 }
 
-// link gives everything in these directories a symbolic link as its twin.
+// link makes a symbolic link the twin of everything in these directories that has none.
 func (m mirror) link(dirs []string) error {
 	for _, dir := range dirs {
 		paths, err := m.list("", dir)
@@ -156,6 +165,9 @@ func (m mirror) link(dirs []string) error {
 			return err
 		}
 		for _, path := range paths {
+			if _, has := m.Twins[path]; has {
+				continue
+			}
 			if err := m.record(path, nil, os.Symlink(path, m.twin(path))); err != nil {
 				return err
 			}
@@ -186,6 +198,6 @@ func (m mirror) collapse() {
 			_ = os.RemoveAll(m.twin(path))
 		}
 	}
-	levels, _ := root.Parents(m.Module)
-	_ = m.link(way[:levels+1])
+	clear(m.Twins)
+	_ = m.link(way[:max(1, min(m.Levels+1, len(way)-1))])
 }

@@ -16,24 +16,27 @@ import (
 // the module, and $R is where its removed files are kept.
 func TestMirror(t *testing.T) {
 	for name, row := range map[string]struct{ run, check string }{
-		"reads":                      {`cat .terraform.lock.hcl dir/file ../common ../../other/terraform.tfstate; test ${PWD##*/} = vpc`, `test "$(cat file)" = old`},
-		"sees nothing of others":     {`test ! -e terraform.tfstate -a ! -e .terraform -a ! -e ../.captf`, `test -e terraform.tfstate`},
-		"goes up from a folder":      {`echo new > made; (cd dir; cat ../made > ../file; cp ../made ../zip); test $(cat file)$(cat zip) = newnew`, `test $(cat file) = new`},
-		"copies a folder":            {`cp -r dir build; rm build/file`, `test -f dir/file -a -d build -a ! -e build/file`},
-		"replaces a file":            {`rm dir/file; echo new > dir/file`, `test $(cat dir/file) = new`},
-		"replaces by the other type": {`rm -r dir file; touch dir; mkdir file`, `test -f dir -a -d file`},
-		"clones":                     {`mkdir -p repo/.git; touch repo/.git/HEAD`, `test -f repo/.git/HEAD`},
-		"is killed":                  {`touch made; rm file ../common`, `test -f made -a -f file -a -f ../common`},
-		"writes":                     {`mkdir -p a/b ../c; touch a/b/f ../c/f dir/f; ln -s file link`, `test -f a/b/f -a -f ../c/f -a -f dir/f -a -L link -a ! -L a`},
-		"writes an older file":       {`rm file; echo new > file; touch -t 200001010000 file`, `test $(cat file) = new`},
-		"removes":                    {`rm file ../common`, `test ! -e file -a ! -e ../common -a -f $R/file -a -f $R/../common`},
-		"renames":                    {`mv file moved; mv ../common ../moved`, `test ! -e file; cat moved ../moved`},
-		"renames a folder":           {`mv dir moved; mkdir dir`, `cat moved/file; rmdir dir`},
-		"makes a folder anew":        {`rm -r dir; mkdir dir; touch dir/new`, `test -f dir/new -a ! -e dir/file -a -f $R/dir/file`},
-		"somebody edits":             {`rm file ../common; echo run > file; echo own > $M/file; touch -t 210001010000 $M/file $M/../common`, `test $(cat file) = own -a -f ../common`},
-		"somebody deletes":           {`rm $M/file`, `test ! -e file`},
-		"the mirror is deleted":      {`rm main.tf file`, `test -f main.tf -a -f file`},
-		"the runner's own files":     {`touch captf_backend_override.tf.json '~0001-v.auto.tfvars' errored.tfstate`, `! ls | grep -e captf -e tfvars -e errored`},
+		"reads":                          {`cat .terraform.lock.hcl dir/file ../common ../../other/terraform.tfstate; test ${PWD##*/} = vpc`, `test "$(cat file)" = old`},
+		"sees nothing of others":         {`test ! -e terraform.tfstate -a ! -e .terraform -a ! -e ../.captf`, `test -e terraform.tfstate`},
+		"goes up from a folder":          {`echo new > made; (cd dir; cat ../made > ../file; cp ../made ../zip); test $(cat file)$(cat zip) = newnew`, `test $(cat file) = new`},
+		"copies a folder":                {`cp -r dir build; rm build/file`, `test -f dir/file -a -d build -a ! -e build/file`},
+		"replaces a file":                {`rm dir/file; echo new > dir/file`, `test $(cat dir/file) = new`},
+		"replaces by the other type":     {`rm -r dir file; touch dir; mkdir file`, `test -f dir -a -d file`},
+		"prunes a copy of what it names": {`cp -r ../app pkg; rm pkg/file; test $(find ../app -type f)`, `test -f ../app/file -a ! -e pkg/file`},
+		"renames what it names":          {`mv ../app ../dist`, `test -f ../dist/file -a ! -L ../dist -a ! -e ../app`},
+		"renames a link over a file":     {`mv ../common file`, `test ! -L file -a -f ../common`},
+		"clones":                         {`mkdir -p repo/.git; touch repo/.git/HEAD`, `test -f repo/.git/HEAD`},
+		"is killed":                      {`touch made; rm file ../common`, `test -f made -a -f file -a -f ../common`},
+		"writes":                         {`mkdir -p a/b ../c; touch a/b/f ../c/f dir/f; ln -s file link`, `test -f a/b/f -a -f ../c/f -a -f dir/f -a -L link -a ! -L a`},
+		"writes an older file":           {`rm file; echo new > file; touch -t 200001010000 file`, `test $(cat file) = new`},
+		"removes":                        {`rm file ../common`, `test ! -e file -a ! -e ../common -a -f $R/file -a -f $R/../common`},
+		"renames":                        {`mv file moved; mv ../common ../moved`, `test ! -e file; cat moved ../moved`},
+		"renames a folder":               {`mv dir moved; mkdir dir`, `cat moved/file; rmdir dir`},
+		"makes a folder anew":            {`rm -r dir; mkdir dir; touch dir/new`, `test -f dir/new -a ! -e dir/file -a -f $R/dir/file`},
+		"somebody edits":                 {`rm file ../common; echo run > file; echo own > $M/file; touch -t 210001010000 $M/file $M/../common`, `test $(cat file) = own -a -f ../common`},
+		"somebody deletes":               {`rm $M/file`, `test ! -e file`},
+		"the mirror is deleted":          {`rm main.tf file`, `test -f main.tf -a -f file`},
+		"the runner's own files":         {`touch captf_backend_override.tf.json '~0001-v.auto.tfvars' errored.tfstate`, `! ls | grep -e captf -e tfvars -e errored`},
 	} {
 		for disk, parent := range map[string]string{"one disk": t.TempDir(), "two disks": "/dev/shm"} {
 			t.Run(name+"/"+disk, func(t *testing.T) {
@@ -43,9 +46,10 @@ func TestMirror(t *testing.T) {
 				}
 				defer os.RemoveAll(dir)
 				files := map[string]string{}
-				for _, name := range strings.Fields("main.tf .terraform.lock.hcl terraform.tfstate .terraform/x file dir/file ../common ../.captf/x ../../other/terraform.tfstate") {
+				for _, name := range strings.Fields("main.tf .terraform.lock.hcl terraform.tfstate .terraform/x file dir/file ../app/file ../common ../.captf/x ../../other/terraform.tfstate") {
 					files["live/vpc/"+name] = "old"
 				}
+				files["live/vpc/build.sh"] = "cp -r ../app pkg"
 				module, work := filepath.Join(filetest.Tree(t, files), "live/vpc"), workdir.At(dir)
 				sh := func(dir, script string) {
 					cmd := exec.CommandContext(t.Context(), "sh", "-exc", script)

@@ -46,7 +46,7 @@ func writeBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
 		err = os.Remove(mirrorNote(work))
 	}
 	if err != nil {
-		return failure.File(fmt.Errorf("the files that a run wrote are still in %s: %w", m.twin(m.Module), err),
+		return failure.File(fmt.Errorf("the files that a run wrote are still in %s: %w", m.Tree, err),
 			"move them, or clear the way for the next run to do so", "make room, and the next run moves them")
 	}
 	if len(kept) > 0 {
@@ -110,11 +110,9 @@ func (m mirror) changes() (changed, removed []string, err error) {
 
 // apply makes the changes, and tells done how each went.
 func (m mirror) apply(changed, removed []string, done func(path string, err error)) {
-	renamed := map[string]string{} // the originals of symbolic links that the run has moved, by their new path
 	for _, path := range changed {
-		target, _ := os.Readlink(m.twin(path))
-		if i := slices.Index(removed, target); i >= 0 {
-			renamed[path], removed = target, slices.Delete(removed, i, i+1)
+		if target, moved := m.movedLink(path); moved { // it needs its original
+			removed = slices.DeleteFunc(removed, func(gone string) bool { return gone == target })
 		}
 	}
 	if len(removed) > 0 {
@@ -124,7 +122,7 @@ func (m mirror) apply(changed, removed []string, done func(path string, err erro
 		done(path, m.discard(path))
 	}
 	for _, path := range changed {
-		done(path, m.bringBack(cmp.Or(renamed[path], m.twin(path)), path))
+		done(path, m.bringBack(path))
 	}
 }
 
@@ -147,21 +145,29 @@ func (m mirror) discard(original string) error {
 	return nil
 }
 
-// bringBack moves a changed twin, or what it stands for, to its original. As between any two writers,
-// the later one wins.
-func (m mirror) bringBack(from, original string) error {
-	info, err := os.Lstat(from)
+// movedLink reports whether the twin of path is one of the mirror's own symbolic links, which the run
+// has moved or copied there.
+func (m mirror) movedLink(path string) (target string, moved bool) {
+	target, _ = os.Readlink(m.twin(path))
+	_, moved = m.Twins[target]
+	return target, moved
+}
+
+// bringBack moves a changed twin to its original. As between any two writers, the later one wins, but
+// a link of the mirror never takes the place of real content.
+func (m mirror) bringBack(original string) error {
+	info, err := os.Lstat(m.twin(original))
 	if err != nil {
 		return err
 	}
-	if info.IsDir() && from == m.twin(original) {
+	if info.IsDir() {
 		return os.MkdirAll(original, info.Mode().Perm())
 	}
-	target, _ := os.Readlink(from)
-	if now, err := os.Lstat(original); target == original || err == nil && now.ModTime().After(m.Made) && now.ModTime().After(info.ModTime()) {
+	_, link := m.movedLink(original)
+	if now, err := os.Lstat(original); err == nil && (link || now.ModTime().After(m.Made) && now.ModTime().After(info.ModTime())) {
 		return nil
 	}
-	return move(from, original, info)
+	return move(m.twin(original), original, info)
 }
 
 // move moves a file or a link, also to another file system.
@@ -170,7 +176,7 @@ func move(from, to string, info fs.FileInfo) error {
 	if err == nil {
 		err = os.Rename(from, to)
 	}
-	if errors.Is(err, syscall.EXDEV) && !info.IsDir() {
+	if errors.Is(err, syscall.EXDEV) {
 		if err = copyOver(from, to, info); err == nil {
 			err = os.Remove(from)
 		}
