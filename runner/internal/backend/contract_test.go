@@ -113,7 +113,7 @@ func TestAnotherServer(t *testing.T) { testContract(t, served(t, false)) }
 
 func TestLocal(t *testing.T) {
 	server, err := local.Serve(t.Context(), local.Home{Dir: t.TempDir(), Name: "a/x"}, workdir.At(t.TempDir()), console.New(io.Discard, false, slog.DiscardHandler))
-	defer server.Close()
+	t.Cleanup(server.Close)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func (r *Root) collectVariables(environ []string) error {
 		return err
 	}
 	for _, file := range slices.Concat(own, given) {
-		if err := r.values.Add(file); err != nil {
+		if err := r.add(file); err != nil {
 			return fmt.Errorf("variables: %w: correct the file", err)
 		}
 	}
@@ -34,7 +34,7 @@ func (r *Root) collectVariables(environ []string) error {
 		if value := Getenv(environ, "TF_VAR_"+name); value != "" {
 			// A file may override an invalid value; if none does, the runtime reports it.
 			if file, err := variable.Assign(name, value); err == nil {
-				_ = r.values.Add(file)
+				_ = r.add(file)
 			}
 		}
 	}
@@ -49,13 +49,25 @@ func (r *Root) collectVariables(environ []string) error {
 	return nil
 }
 
-// secrets returns the values of the root's variables that are secret by name or by declaration.
+// add notes the values in a file. Secrets in JSON are also hidden as they are written: a runtime
+// normalises Unicode and numbers, but a program that has the same secret from elsewhere does not.
+func (r *Root) add(file root.VarFile) error {
+	r.console.Secrets.Add(redact.FromVariables(file.Content, r.sensitive)...)
+	return r.values.Add(file)
+}
+
+// sensitive reports whether a variable of the root is secret, by its name or its declaration.
+func (r *Root) sensitive(name string) bool {
+	return redact.SecretVariable(name) || r.Module.Variables[name].Sensitive
+}
+
+// secrets returns the values of those variables.
 func (r *Root) secrets() (found []string) {
 	names := slices.AppendSeq(r.values.Names(), maps.Keys(r.Module.Variables))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if v := r.Module.Variables[name]; v.Sensitive || redact.SecretVariable(name) {
-			found = slices.Concat(found, v.Default, r.values.Leaves(name))
+		if r.sensitive(name) {
+			found = slices.Concat(found, r.Module.Variables[name].Default, r.values.Leaves(name))
 		}
 	}
 	return found
