@@ -25,7 +25,6 @@ var intended = []difference{
 
 // knownFaults are the runner's to fix.
 var knownFaults = []difference{
-	{`files/terraform-1\.15`, `redrift: verdict`, "a second drift check fails if a deleted resource feeds an output"},
 	{`ephemeral-resource/tofu-1\.11`, `drift: verdict\.Succeeded`, "a drift check fails with the runtime's refresh-only apply"},
 }
 

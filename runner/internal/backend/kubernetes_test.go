@@ -4,6 +4,7 @@ package backend_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/internal/kubetest"
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -21,6 +22,6 @@ func TestKubernetes(t *testing.T) {
 		t.Fatal(err)
 	}
 	testContract(t, subject{Backend: b, sees: true, take: func(id string) bool {
-		return b.Acquire(t.Context(), lock.Info{ID: id, Who: "runner@pod", CreatedText: "2026-01-02T03:04:05Z"}, "") == nil
+		return b.Acquire(t.Context(), lock.Info{ID: id, Who: "runner@pod", Created: time.Now()}, "") == nil
 	}})
 }
