@@ -52,7 +52,7 @@ link() { # TOOL DIR
 		ln -sf "$file" "$root/.tools/bin/${file##*/}"
 	done
 	[[ $1 = tofu || $1 = terraform ]] || return 0
-	version=$(CHECKPOINT_DISABLE=1 "$2/$1" version | sed -n '1s/.* v//p')
+	version=$(CHECKPOINT_DISABLE=1 TF_CLI_CONFIG_FILE=/dev/null "$2/$1" version | sed -n '1s/.* v//p')
 	for place in image-runtimes "runtimes/$1-$version"; do
 		mkdir -p "$root/.tools/$place"
 		ln -sf "$2/$1" "$root/.tools/$place/"
