@@ -39,14 +39,8 @@ func (r *Runtime) Version(ctx context.Context) (*version.Version, error) {
 	return v, nil
 }
 
-// IsTofu reports whether the runtime is OpenTofu and not Terraform, which the name of its file does
-// not tell. The first call runs a command. It is not safe for concurrent use.
-func (r *Runtime) IsTofu(ctx context.Context) (bool, error) {
-	tofu, _, err := r.Identify(ctx)
-	return tofu, err
-}
-
-// Identify is like [Runtime.IsTofu], and also returns the version that the same command prints.
+// Identify returns the runtime's version, and whether it is OpenTofu and not Terraform, which the name
+// of its file does not tell. The first call runs a command. It is not safe for concurrent use.
 func (r *Runtime) Identify(ctx context.Context) (tofu bool, release string, err error) {
 	if r.banner == nil {
 		text, err := r.ask(ctx, []string{"version"}) // with -json, both call themselves terraform

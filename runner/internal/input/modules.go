@@ -81,7 +81,7 @@ func (r *Root) ignoresTofuFiles(ctx context.Context, what, dir string) (bool, er
 			return false, err
 		}
 	}
-	switch tofu, err := r.runtime.IsTofu(ctx); {
+	switch tofu, _, err := r.runtime.Identify(ctx); {
 	case err != nil:
 		return false, fmt.Errorf("`%s version`: %w", r.runtime.Command[0], err)
 	case tofu:
