@@ -104,9 +104,8 @@ func (c *cluster) copies() backup.Store {
 	return backup.Store{Secrets: c.client.CoreV1().Secrets(c.namespace)}
 }
 
-// withAdvice adds what to do to errors of the cluster, if anything helps. page is the documentation
-// of the permissions that the command needs.
-func withAdvice(err error, page string) error {
+// withAdvice adds what to do to errors of the cluster, if anything helps.
+func withAdvice(err error) error {
 	var refusal *statesrv.Refusal
 	switch {
 	case errors.As(err, &refusal) && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden):
@@ -118,7 +117,7 @@ func withAdvice(err error, page string) error {
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota"):
 		return fmt.Errorf("%w (kubectl describe quota, with the same -n, shows what is used)", err)
 	case apierrors.IsForbidden(err):
-		return fmt.Errorf("%w (the command needs the permissions listed in %s)", err, page)
+		return fmt.Errorf("%w (the command needs the permissions listed in docs/permissions.md)", err)
 	case apierrors.IsUnauthorized(err):
 		return fmt.Errorf("%w (the cluster rejected your credentials: check kubectl auth whoami, and log in again)", err)
 	case errors.As(err, new(*tls.CertificateVerificationError)):

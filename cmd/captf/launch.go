@@ -42,7 +42,7 @@ func (a *app) newLaunchCommand() *cobra.Command {
 // commands.
 func (a *app) exitLaunch(c *cobra.Command, e cli.Exit) int {
 	if e.Err != nil {
-		fmt.Fprintf(a.streams.ErrOut, "%s: %s\n", c.CommandPath(), table.Printable(withAdvice(e.Err, "docs/permissions.md").Error()))
+		fmt.Fprintf(a.streams.ErrOut, "%s: %s\n", c.CommandPath(), table.Printable(withAdvice(e.Err).Error()))
 	}
 	if e.Code == result.ExitUsage {
 		fmt.Fprintf(a.streams.ErrOut, "usage: %s\n", c.UseLine())

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -111,11 +110,7 @@ func viewJournal(j journal.Journal) []entryView {
 			views = append(views, entryView{Status: "rescued", Since: run.Started, Next: "the next run pushes the state in " + run.Rescue})
 		}
 		for _, e := range run.Entries {
-			v := entryView{Address: e.Address, Status: string(e.Status), ID: cmp.Or(e.ImportID, e.ID), Since: run.Started, Next: nextFor(e)}
-			if e.StateOnly() {
-				v.ID = ""
-			}
-			views = append(views, v)
+			views = append(views, entryView{Address: e.Address, Status: string(e.Status), ID: e.PublicID(), Since: run.Started, Next: nextFor(e)})
 		}
 	}
 	return views

@@ -112,7 +112,7 @@ func (a *app) exit(c *cobra.Command, err error) int {
 		fmt.Fprintf(a.streams.ErrOut, "%s: %s\nusage: %s\n", c.CommandPath(), table.Printable(err.Error()), c.UseLine())
 		return exitUsage
 	}
-	fmt.Fprintf(a.streams.ErrOut, "%s: %s\n", c.CommandPath(), table.Printable(withAdvice(err, "docs/permissions.md").Error()))
+	fmt.Fprintf(a.streams.ErrOut, "%s: %s\n", c.CommandPath(), table.Printable(withAdvice(err).Error()))
 	return exitFailed
 }
 

@@ -37,7 +37,7 @@ type WorkspaceSpec struct {
 	Paused       bool                       `json:"paused,omitempty"`
 }
 
-// WorkspaceStatus is only for people: no decision reads it.
+// WorkspaceStatus is for people: decisions read only Applied.
 type WorkspaceStatus struct {
 	Conditions []metav1.Condition         `json:"conditions,omitempty"`
 	Outputs    map[string]json.RawMessage `json:"outputs,omitempty"`

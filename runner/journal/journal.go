@@ -8,6 +8,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -84,6 +85,14 @@ var stateOnly = []string{"terraform_data.", "null_", "random_", "tls_", "time_",
 func (e Entry) StateOnly() bool {
 	resource := address.InModule(e.Address)
 	return slices.ContainsFunc(stateOnly, func(prefix string) bool { return strings.HasPrefix(resource, prefix) })
+}
+
+// PublicID returns the ID that may be shown, which is empty for a StateOnly object.
+func (e Entry) PublicID() string {
+	if e.StateOnly() {
+		return ""
+	}
+	return cmp.Or(e.ImportID, e.ID)
 }
 
 // Empty reports whether the run has nothing to tell.

@@ -94,11 +94,11 @@ func (s Schedule) apply(o Observed) Next {
 
 // blocked reports whether the guard has stopped what is desired since that last succeeded.
 func (o Observed) blocked() bool {
-	for _, r := range slices.Backward(o.Runs) {
-		switch {
-		case r.same(o.Desired) && r.verdict() == Succeeded:
+	for _, r := range slices.Backward(o.ofDesired()) {
+		switch r.verdict() {
+		case Succeeded:
 			return false
-		case r.same(o.Desired) && r.verdict() == Blocked:
+		case Blocked:
 			return true
 		}
 	}

@@ -7,9 +7,7 @@ const tailBite = 64
 
 // bites returns the functions that shrink a result, those for its least useful parts first.
 // Each removes a little from a copy made by normal, never writes to a list that the original
-// shares, and reports whether there was anything to remove. The last two are not in the spec:
-// before falling back to the minimal document, drop the names of removed variables and, at the very
-// end, the unsaved resources.
+// shares, and reports whether there was anything to remove. The unsaved resources go last.
 func bites() []func(*Result) bool {
 	return []func(*Result) bool{
 		halveRecovered, dropChanges, halveErrorResources, cutTail, halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, halveUnsaved,

@@ -28,7 +28,7 @@ func (r *Recovery) tellResult(found []finding, changes bool) map[result.Fate][]s
 		if f.fate == result.FateRemade && !changes {
 			f.fate = result.FatePending
 		}
-		doc.Resources = append(doc.Resources, result.RecoveredResource{Address: f.Address, ID: f.publicID(), Fate: f.fate})
+		doc.Resources = append(doc.Resources, result.RecoveredResource{Address: f.Address, ID: f.PublicID(), Fate: f.fate})
 		names[f.fate] = append(names[f.fate], f.String())
 	}
 	slices.SortStableFunc(doc.Resources, func(a, b result.RecoveredResource) int {
@@ -63,15 +63,8 @@ func (r *Recovery) tell(found []finding, changes bool) {
 	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and an apply creates them again; look for them, then import or dismiss them with `"+r.command+"`")
 }
 
-func (f finding) publicID() string {
-	if f.StateOnly() {
-		return ""
-	}
-	return cmp.Or(f.ImportID, f.ID)
-}
-
 func (f finding) String() string {
-	if id := f.publicID(); id != "" {
+	if id := f.PublicID(); id != "" {
 		return f.Address + " (ID " + id + ")"
 	}
 	return f.Address
