@@ -96,7 +96,7 @@ func (r *Runtime) RunInput(ctx context.Context, args []string, input io.Reader, 
 		reader.event(Event{Type: versionLine})
 	}
 	p := r.process(args)
-	p.Stdin, p.Stdout, p.Stderr = input, stdout.lines, stderr.lines
+	p.Stdin, p.Stdout, p.Stderr = input, paced{stdout.lines, reader.begun}, stderr.lines
 	exit, err := p.Run(ctx, r.Stop)
 	stdout.flush()
 	stderr.flush()
@@ -196,6 +196,12 @@ func (r *reader) event(e Event) {
 	defer r.mu.Unlock()
 	r.output.event(e)
 	r.sink.Event(e, r.output)
+}
+
+func (r *reader) begun() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.output.Changes)
 }
 
 func (r *reader) text(line []byte) {

@@ -22,6 +22,7 @@ type Report struct {
 
 	mu      sync.Mutex // guards the rest
 	doc     result.Result
+	begun   [maxBegun]result.UnsavedResource // backs doc.Unsaved, which every change renews
 	earlier Earlier
 	listed  string // location of the list of the step's changes
 	outputs map[string]runtime.Value
@@ -137,7 +138,7 @@ func (r *Report) Checkpoint(c result.Checkpoint) { r.locked(func() { r.doc.Check
 func (r *Report) Journaled(where string) {
 	var before string
 	if r.locked(func() { before, r.doc.Journal = r.doc.Journal, where }); before != where {
-		r.saver.soon(r.Save)
+		r.saver.soon(savePause, r.Save)
 	}
 }
 

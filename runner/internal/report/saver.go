@@ -5,13 +5,16 @@ import (
 	"time"
 )
 
-// savePause is the minimum time between two saves that events of a step trigger. A burst of changes
-// must not keep a core busy that the runtime could use; a save takes a tenth of a millisecond. The
-// pause is short because a resource created during it is recorded nowhere if everything is killed
-// then.
-const savePause = 2 * time.Millisecond
+// The minimum time between two saves that events of a step trigger. A burst of changes must not keep
+// a core busy that the runtime could use.
+const (
+	// savePause is short, because the result may be the only record of what a killed run has created.
+	savePause = 2 * time.Millisecond
+	// crowdedPause is for a step with more changes than a result names, so that it is no such record.
+	crowdedPause = 100 * time.Millisecond
+)
 
-// saver saves at once, unless the last save was less than savePause ago. Then it saves once when
+// saver saves at once, unless the last save was less than a pause ago. Then it saves once when
 // the pause is over.
 type saver struct {
 	mu   sync.Mutex
@@ -19,15 +22,15 @@ type saver struct {
 	due  bool // a save is scheduled
 }
 
-func (s *saver) soon(save func()) {
+func (s *saver) soon(pause time.Duration, save func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.due {
 		return
 	}
-	if pause := savePause - time.Since(s.last); pause > 0 {
+	if left := pause - time.Since(s.last); left > 0 {
 		s.due = true
-		time.AfterFunc(pause, func() { s.now(save) })
+		time.AfterFunc(left, func() { s.now(save) })
 		return
 	}
 	save()

@@ -19,7 +19,7 @@ func TestSaver(t *testing.T) {
 		}
 		ask := func(times int) {
 			for range times {
-				s.soon(func() { saves.Add(1) })
+				s.soon(savePause, func() { saves.Add(1) })
 			}
 		}
 		ask(1)

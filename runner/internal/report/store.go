@@ -95,7 +95,7 @@ func (r *Report) ListChanges(ctx context.Context, step string, planned []runtime
 	defer cancel()
 	if where := r.keep(ctx, r.stores, ChangeList, list.Encode(maxDocument)); where != "" {
 		r.locked(func() { r.listed = where })
-		r.saver.soon(r.Save)
+		r.saver.soon(savePause, r.Save)
 	}
 }
 

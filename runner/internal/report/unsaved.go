@@ -18,36 +18,36 @@ const maxBegun = 64
 
 // Begun records the changes that a running step has begun, for the partial result of a killed run.
 func (r *Report) Begun(changes []runtime.Started) {
-	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, maxBegun) })
-	r.saver.soon(r.Save)
+	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, r.begun[:]) })
+	pause := savePause
+	if len(changes) > maxBegun {
+		pause = crowdedPause
+	}
+	r.saver.soon(pause, r.Save)
 }
 
 // Unsaved records the changes of an ended step that may be in no saved state.
 func (r *Report) Unsaved(changes []runtime.Started) {
-	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, len(changes)) })
+	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, make([]result.UnsavedResource, len(changes))) })
 }
 
 func (r *Report) nameList(u *result.Unsaved) { u.Planned = r.listed }
 
 // listUnsaved lists the changes in flight and then those that ended, each newest first. It counts
-// all of them, but names at most limit.
-func listUnsaved(changes []runtime.Started, limit int) *result.Unsaved {
-	var list result.Unsaved
+// all of them, and names as many as fit into room.
+func listUnsaved(changes []runtime.Started, room []result.UnsavedResource) *result.Unsaved {
+	if len(changes) == 0 {
+		return nil
+	}
+	named := room[:0]
 	for _, ended := range []bool{false, true} {
-		for _, c := range slices.Backward(changes) {
-			if c.Ended != ended {
-				continue
-			}
-			list.Count++
-			if len(list.Resources) < limit {
-				list.Resources = append(list.Resources, result.UnsavedResource{Address: c.Address, Action: c.Action, ID: c.ID})
+		for i := len(changes) - 1; i >= 0 && len(named) < len(room); i-- {
+			if c := &changes[i]; c.Ended == ended {
+				named = append(named, result.UnsavedResource{Address: c.Address, Action: c.Action, ID: c.ID})
 			}
 		}
 	}
-	if list.Count == 0 {
-		return nil
-	}
-	return &list
+	return &result.Unsaved{Count: len(changes), Resources: named}
 }
 
 func (e Earlier) unsaved(found *result.Recovery) *result.Unsaved {

@@ -1,8 +1,13 @@
 package report
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -11,9 +16,10 @@ import (
 )
 
 func TestListUnsaved(t *testing.T) {
-	got := listUnsaved([]runtime.Started{{Address: "a", Ended: true}, {Address: "b", Action: "update", ID: "i-b"}, {Address: "c", Ended: true}, {Address: "d"}}, 3)
+	room := make([]result.UnsavedResource, 3)
+	got := listUnsaved([]runtime.Started{{Address: "a", Ended: true}, {Address: "b", Action: "update", ID: "i-b"}, {Address: "c", Ended: true}, {Address: "d"}}, room)
 	want := &result.Unsaved{Count: 4, Resources: []result.UnsavedResource{{Address: "d"}, {Address: "b", Action: "update", ID: "i-b"}, {Address: "c"}}}
-	if diff := cmp.Diff(want, got); diff != "" || listUnsaved(nil, 3) != nil {
+	if diff := cmp.Diff(want, got); diff != "" || listUnsaved(nil, room) != nil {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }
@@ -67,5 +73,25 @@ func TestWithEarlier(t *testing.T) {
 	}
 	if len(own.Resources) != 1 {
 		t.Error("the run's own list was changed")
+	}
+}
+
+func TestBegunReachesTheFile(t *testing.T) {
+	for n, pause := range map[int]time.Duration{maxBegun: savePause, maxBegun + 1: crowdedPause} {
+		synctest.Test(t, func(t *testing.T) {
+			r, path := newReport(result.Result{Op: "apply"}), filepath.Join(t.TempDir(), "result.json")
+			if err := r.Open(result.Open, path); err != nil {
+				t.Fatal(err)
+			}
+			defer r.Close()
+			r.Begun(make([]runtime.Started, n-1))
+			r.Begun(make([]runtime.Started, n))
+			for _, want := range []int{n - 1, n} {
+				sleep(pause / 2)
+				if doc, err := os.ReadFile(path); !strings.Contains(string(doc), fmt.Sprintf(`"count":%d`, want)) {
+					t.Errorf("of %d changes, it does not count %d: %.300s %v", n, want, doc, err)
+				}
+			}
+		})
 	}
 }
