@@ -158,6 +158,19 @@ func TestRestoreAdoptsTheHashOfTheBackup(t *testing.T) {
 	}
 }
 
+func TestDestroyAfterARestoredStateWasCollected(t *testing.T) {
+	f, restored := restores(t)
+	f.runOnce(Desired{Op: naming.Apply, InputsHash: "h2:2"}, 2)
+	f.runOnce(Desired{Op: naming.Restore, Restore: Restore{Set: restored}}, 1)
+	f.deleteJobs()
+	f.must(f.launcher.Clients.Secrets.Delete(t.Context(), f.secrets("tfstate=true")[0], metav1.DeleteOptions{}))
+	f.object.desired = Desired{Op: naming.Destroy, Applied: true}
+	f.start()
+	if r := f.jobs()[0]; r.Op != naming.Restore || r.Tick != restored {
+		t.Errorf("started %s of %s, want a restore of %s", r.Op, r.Tick, restored)
+	}
+}
+
 func TestTickOutlivesItsJob(t *testing.T) {
 	f := setUp(t)
 	for i, op := range []naming.Op{naming.Apply, naming.Apply, naming.Drift} {

@@ -79,15 +79,21 @@ func (p *pass) atStake() *state.Summary {
 	return p.seen.State.Summary
 }
 
-// acceptRestored records that the lineage which a restore has brought back is wanted. Its backup
+// acceptRestored records that the state which a restore has brought back is wanted. Its backup
 // may be an old one, and the newest that of the state which it has overwritten.
 func (p *pass) acceptRestored(ctx context.Context, r *Run) error {
 	if r.Op != naming.Restore || r.Outcome.Verdict != Succeeded {
 		return nil
 	}
-	sum, _ := p.set.Read(false)
-	if sum == nil {
+	set, _, err := p.backups().Take(ctx, p.set)
+	if errors.As(err, new(state.Reason)) {
 		return nil // the next pass reports why
 	}
-	return p.backups().Accept(ctx, p.id, sum.Lineage)
+	if err != nil {
+		return err
+	}
+	if err := p.backups().Accept(ctx, p.id, set.Lineage); err != nil {
+		return err
+	}
+	return p.backups().Renew(ctx, set)
 }

@@ -82,6 +82,12 @@ func (s Store) MarkEmpty(ctx context.Context, set Set) error {
 	return s.annotate(ctx, set, naming.AnnotationEmpty, "true")
 }
 
+// Renew dates a backup to now. Call it when the state has returned to that backup's content: the newest
+// one is taken for what a lost state had.
+func (s Store) Renew(ctx context.Context, set Set) error {
+	return s.annotate(ctx, set, naming.AnnotationBackedUpAt, s.now().UTC().Format(time.RFC3339Nano))
+}
+
 func (s Store) annotate(ctx context.Context, set Set, key, value string) error {
 	mark := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, key, value)
 	if _, err := s.Secrets.Patch(ctx, set.Name, types.MergePatchType, []byte(mark), metav1.PatchOptions{}); err != nil {
