@@ -22,7 +22,7 @@ func (a *app) newDebugCommand() *cobra.Command {
 		Use: "debug OBJECT", Short: "Print the docker command that repeats the last run as a plan",
 		Long: `Write the root and settings of the object's last run to a private folder in TMPDIR, and print the docker command
 that repeats it as a plan on the real state. The folder holds the Job's credentials: remove it afterwards.
-The run must be under way, or have failed: the root of a successful one is not kept.`,
+A launch with -f, --var, --var-file or --cli-config needs --keep-root to be debugged after a success.`,
 		Args: flags.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error { return a.debug(c.Context(), flags, args) },
 	}

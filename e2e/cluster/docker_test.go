@@ -155,6 +155,10 @@ resource "terraform_data" "fails" {
 	if captf("state", "pull") != before {
 		t.Error("the plan changed the state")
 	}
+	l.must(t, 0, "plan", "--var", "flag=kept", "--var", "env=", "--keep-root")
+	if out := result.Plain(withDocker(t, "env", "PATH=/usr/bin:/bin", "sh", "-c", captf("debug"))); !strings.Contains(out, `fails["kept 0"]`) {
+		t.Errorf("after a success:\n%s", out)
+	}
 	l.must(t, 0, "plan", "--var", "flag=", "--var", "env=")
 	if left := kubectl(t, "-n", l.object.Namespace, "get", "secrets", "-o", "name", "-l", launch.LabelConfig); left != "" {
 		t.Errorf("the root outlived the next run: %s", left)

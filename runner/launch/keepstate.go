@@ -131,7 +131,7 @@ func (p *pass) repair(ctx context.Context) error {
 	return p.send(ctx, Run{}, p.set.Found[0].ResourceVersion, *e)
 }
 
-// cleanup deletes the state of a destroyed object, and its leases. Backups and rescue sets stay.
+// cleanup deletes the state of a destroyed object, its leases and its roots. Backups and rescue sets stay.
 func (p *pass) cleanup(ctx context.Context) error {
 	live, dead, err := p.holders(ctx)
 	if err != nil {
@@ -154,7 +154,7 @@ func (p *pass) cleanup(ctx context.Context) error {
 	if err := p.chunks().Delete(ctx, deletion); err != nil {
 		return err
 	}
-	if err := p.removeApplied(ctx); err != nil {
+	if err := errors.Join(p.removeApplied(ctx), p.removeConfig(ctx, nil)); err != nil {
 		return err
 	}
 	p.report.Gone = true

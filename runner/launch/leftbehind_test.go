@@ -56,3 +56,14 @@ func (f *fixture) leaveConfig(written time.Time) string {
 	}
 	return left.Name
 }
+
+func TestOnlyTheLastRootIsKept(t *testing.T) {
+	m := applied(t)
+	m.inputs("other")
+	job := m.starts(naming.Apply)
+	m.end(job, jobtest.Succeeded)
+	m.comesTo(ReasonDone)
+	if got, want := m.secrets(LabelConfig), []string{configName(job.Name)}; !slices.Equal(got, want) {
+		t.Errorf("roots %v, want %v", got, want)
+	}
+}

@@ -49,6 +49,9 @@ func (p *pass) config(ctx context.Context, o Order) (*corev1.Secret, error) {
 	if o.Template.KeepApplied && o.Desired.Op == naming.Apply {
 		config.Annotations[annotationModule] = o.Template.moduleMark()
 	}
+	if o.Template.KeepRoot {
+		config.Annotations[annotationKeep] = "true"
+	}
 	return config, nil
 }
 

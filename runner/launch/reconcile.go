@@ -72,7 +72,7 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 		return Status{}, fmt.Errorf("launch %s: the owner has no UID", id)
 	}
 	hash := s.inputsHash()
-	s.Template.KeepApplied = true
+	s.Template.KeepApplied, s.Template.KeepRoot = true, true
 	newPass := func() *pass {
 		p := l.newPass(id, s.Owner, s.Template, fixedFiles(s.Files))
 		p.schedule = func(o Observed) Next { return s.Schedule.Next(o, hash) }

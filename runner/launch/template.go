@@ -81,6 +81,9 @@ type Template struct {
 	// KeepApplied keeps the root of each successful apply, with Image, Runtime, VarFiles, Vars and
 	// CLIConfig, in the Secret naming.AppliedSecret until the state is deleted. See [Desired.UseApplied].
 	KeepApplied bool
+	// KeepRoot keeps the root of a successful Job for captf debug, like that of a failed one: until the
+	// next run ends, or the Job or the state is deleted.
+	KeepRoot bool
 	// NoCheckpoint turns off the runner's --checkpoint, which saves the state after every resource.
 	NoCheckpoint bool
 	// Adjust may change the finished Job in ways that have no field here, such as tolerations, a

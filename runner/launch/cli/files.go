@@ -48,6 +48,11 @@ func (o *options) files() (files map[string][]byte, varFiles []string, err error
 	return files, varFiles, err
 }
 
+// mayHoldSecrets reports whether the files of the root have any of the user's content.
+func (o *options) mayHoldSecrets() bool {
+	return o.dir != "" || len(o.variables) > 0 || o.cliConfig != ""
+}
+
 // unread returns the error for a file that a flag names. It is a usage error, unless too many files
 // are open.
 func unread(flag string, err error) error {

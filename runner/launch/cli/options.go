@@ -59,6 +59,7 @@ type options struct {
 	approve      string
 	guardDeletes bool
 	checkpoint   bool
+	keepRoot     bool
 	backup       string
 	lineage      string
 
@@ -71,7 +72,8 @@ func (o *options) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.image, "image", "", "the module `image` (required)")
 	f.StringVar(&o.runnerImage, "runner-image", "", "the `image` whose entrypoint is captf-runner (default: the module image)")
-	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of the rendered root: its files go into a Secret that lives as long as the Job runs")
+	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of the rendered root: its files go into a Secret, which is deleted once the Job has succeeded")
+	f.BoolVar(&o.keepRoot, "keep-root", false, "keep the root and its variables after a success too, for captf debug, until the next run ends")
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f)")
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")
 	o.runtimeFlags(c)
@@ -165,7 +167,7 @@ func (o *options) template() (launch.Template, error) {
 	t := launch.Template{
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
-		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint,
+		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, KeepRoot: o.keepRoot || !o.mayHoldSecrets(),
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = cliConfigName
