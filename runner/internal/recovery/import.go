@@ -42,9 +42,8 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, wanted []f
 		refusal, err = r.importPlanned(ctx, state, wanted, run)
 	}
 	maps.DeleteFunc(aside, func(address string, _ tfstate.Keys) bool { return r.imported[address] })
-	halfDone := addresses(wanted, func(f finding) bool { return f.Provisioning && r.imported[f.Address] })
-	if err == nil && len(aside)+len(halfDone) > 0 {
-		err = r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside); doc.Taint(halfDone) })
+	if err == nil && len(aside) > 0 {
+		err = r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) })
 	}
 	return refusal, err
 }
@@ -120,10 +119,16 @@ func withImports(stored tfstate.File, inPlan []byte, wanted []finding) (next tfs
 		}
 	}
 	doc.Remove(unwanted)
+	doc.Taint(unprovisioned(wanted, imported))
 	if next = doc.After(stored); next.Objects() != stored.Objects()+len(imported) {
 		return next, nil, errors.New("the plan changes the state in other ways too: run again with the root of the killed run")
 	}
 	return next, imported, nil
+}
+
+// unprovisioned returns the addresses of the imported objects whose provisioners had not ended.
+func unprovisioned(wanted []finding, imported map[string]bool) map[string]bool {
+	return addresses(wanted, func(f finding) bool { return f.Provisioning && imported[f.Address] })
 }
 
 // added returns the addresses of the objects in a later state that have not just moved there.
@@ -160,8 +165,9 @@ func (r *Recovery) importEach(ctx context.Context, wanted []finding, run RunFunc
 	}
 	state, err := r.pull(ctx)
 	r.imported = addresses(wanted, func(f finding) bool { return f.yieldedIn(state) })
-	if wrong := addresses(wanted, func(f finding) bool { return !f.yieldedIn(state) && state.Has(f.Address, "") }); len(wrong) > 0 {
-		err = r.edit(ctx, func(doc *tfstate.Document) { doc.Remove(wrong) })
+	wrong := addresses(wanted, func(f finding) bool { return !f.yieldedIn(state) && state.Has(f.Address, "") })
+	if tainted := unprovisioned(wanted, r.imported); len(wrong)+len(tainted) > 0 {
+		err = r.edit(ctx, func(doc *tfstate.Document) { doc.Remove(wrong); doc.Taint(tainted) })
 	}
 	return refusal, err
 }

@@ -90,7 +90,7 @@ func saved(e journal.Entry, state tfstate.File) bool {
 func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
 	switch id, occupied := state.Current(e.Address); {
 	case occupied && (!e.Replaces || id != e.OldID):
-		return "the state has another object (ID " + id + ") at this address, so it cannot be imported"
+		return "the state has another object, " + finding{Entry: journal.Entry{Address: e.Address, ID: id}}.String() + ", so it cannot be imported"
 	case e.ImportID != "":
 	case e.ID == "":
 		return "its provider reported no ID"

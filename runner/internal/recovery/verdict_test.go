@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/runner/internal/tfstate"
@@ -51,6 +52,24 @@ func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 	stored := tfstate.File{Instances: map[string][]tfstate.Instance{"vm.lost": {{ID: "x"}}}}
 	if _, _, err := withImports(stored, []byte(inPlan), wanted); err == nil {
 		t.Error("it would push a state that lacks an object")
+	}
+}
+
+// A kill between two pushes would leave it healthy.
+func TestImportAndTaintAreOneWrite(t *testing.T) {
+	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [{"attributes": {"id": "1"}}]}]}`
+	for _, provisioning := range []bool{false, true} {
+		next, _, err := withImports(tfstate.File{}, []byte(inPlan), []finding{{Entry: journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning}}})
+		if err != nil || strings.Contains(string(next.Bytes), "tainted") != provisioning {
+			t.Errorf("provisioning %t: %s, %v", provisioning, next.Bytes, err)
+		}
+	}
+}
+
+func TestObstacleShowsNoGeneratedValue(t *testing.T) {
+	state := tfstate.File{Instances: map[string][]tfstate.Instance{"random_string.a": {{ID: "hunter2"}}}}
+	if text := obstacle(journal.Run{}, journal.Entry{Address: "random_string.a", ImportID: "x"}, state); text == "" || strings.Contains(text, "hunter2") {
+		t.Errorf("obstacle %q", text)
 	}
 }
 
