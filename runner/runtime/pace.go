@@ -7,9 +7,10 @@ import (
 
 const (
 	// burstPause is how long the lines of a burst gather in the pipe. Waking up for each costs more
-	// than parsing it, on the cores that the runtime needs.
+	// than parsing it, on the cores that the runtime needs. It must be far shorter than the time for
+	// which the journal says after a change that it may be behind.
 	burstPause = 10 * time.Millisecond
-	// burstAfter is how many changes of a step are never delayed: as many as a result can name.
+	// burstAfter is how many changes of a step are never delayed. So few cost nothing.
 	burstAfter = 64
 	// backlog is the size of a read in bytes from which a pause might let the pipe fill.
 	backlog = 32 << 10

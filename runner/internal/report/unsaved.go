@@ -18,11 +18,13 @@ const maxBegun = 64
 
 // Begun records the changes that a running step has begun, for the partial result of a killed run.
 func (r *Report) Begun(changes []runtime.Started) {
-	r.locked(func() { r.doc.Unsaved = listUnsaved(changes, r.begun[:]) })
 	pause := savePause
-	if len(changes) > maxBegun {
-		pause = crowdedPause
-	}
+	r.locked(func() {
+		r.doc.Unsaved = listUnsaved(changes, r.begun[:])
+		if len(changes) > maxBegun && r.doc.Journal != "" {
+			pause = crowdedPause
+		}
+	})
 	r.saver.soon(pause, r.Save)
 }
 

@@ -77,9 +77,14 @@ func TestWithEarlier(t *testing.T) {
 }
 
 func TestBegunReachesTheFile(t *testing.T) {
-	for n, pause := range map[int]time.Duration{maxBegun: savePause, maxBegun + 1: crowdedPause} {
+	for _, tt := range []struct {
+		changes int
+		journal string
+		pause   time.Duration
+	}{{maxBegun, "j", savePause}, {maxBegun + 1, "", savePause}, {maxBegun + 1, "j", crowdedPause}} {
+		n := tt.changes
 		synctest.Test(t, func(t *testing.T) {
-			r, path := newReport(result.Result{Op: "apply"}), filepath.Join(t.TempDir(), "result.json")
+			r, path := newReport(result.Result{Op: "apply", Journal: tt.journal}), filepath.Join(t.TempDir(), "result.json")
 			if err := r.Open(result.Open, path); err != nil {
 				t.Fatal(err)
 			}
@@ -87,7 +92,7 @@ func TestBegunReachesTheFile(t *testing.T) {
 			r.Begun(make([]runtime.Started, n-1))
 			r.Begun(make([]runtime.Started, n))
 			for _, want := range []int{n - 1, n} {
-				sleep(pause / 2)
+				sleep(tt.pause / 2)
 				if doc, err := os.ReadFile(path); !strings.Contains(string(doc), fmt.Sprintf(`"count":%d`, want)) {
 					t.Errorf("of %d changes, it does not count %d: %.300s %v", n, want, doc, err)
 				}
