@@ -41,7 +41,7 @@ func (p *pass) removeConfig(ctx context.Context, booking *Run) error {
 			if err := p.keepApplied(ctx, booking, s); err != nil {
 				return err
 			}
-			if booking.verdict() != Succeeded || s.Annotations[annotationKeep] != "" {
+			if keepsConfig(booking, s) {
 				continue
 			}
 		case p.leftBehind(s, job):
@@ -55,6 +55,12 @@ func (p *pass) removeConfig(ctx context.Context, booking *Run) error {
 		}
 	}
 	return nil
+}
+
+// keepsConfig reports whether the config Secret of a run stays when it is booked. It never outlives the Job.
+func keepsConfig(r *Run, s *corev1.Secret) bool {
+	owned := slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == r.UID })
+	return owned && (r.verdict() != Succeeded || s.Annotations[annotationKeep] != "")
 }
 
 // leftBehind reports whether no pod will read a config Secret any more.

@@ -17,10 +17,10 @@ func cleaning(o Observed) *Decision {
 	if !o.Desired.ends() {
 		return nil
 	}
-	never := errors.Is(o.State.Err, state.NotFound) && !o.Desired.Applied && o.lastWriter() == nil && !o.State.Recovering
+	never := errors.Is(o.State.Err, state.NotFound) && !o.Desired.Applied && o.lastWriter() == nil && !o.State.Recovering && !o.State.Strays
 	n := o.destroys()
 	switch strays := o.destroyed() && o.State.Strays && !o.Ownerless; {
-	case strays && o.State.Recovering && n < maxDestroys:
+	case strays && o.State.Recovering && (n < maxDestroys || o.lastWriter().imported()):
 		return nil // another destroy imports them
 	case strays:
 		return refuse(ReasonStateUnsaved, "the state is destroyed, but a killed run has created more: import or dismiss it with captf state recover")
@@ -38,6 +38,12 @@ func cleaning(o Observed) *Decision {
 		return &Decision{Action: Idle, Reason: ReasonDone, Message: "destroy has run"}
 	}
 	return nil
+}
+
+// imported reports whether the run has taken an object from the journal. An older runner never does.
+func (r Run) imported() bool {
+	res := r.result()
+	return res != nil && res.Recovery != nil && res.Recovery.Imported > 0
 }
 
 // destroyed reports whether a destroy succeeded, no other run changed anything since, and the state

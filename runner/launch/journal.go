@@ -76,12 +76,12 @@ func (p *pass) gatherJournal(ctx context.Context) error {
 	}
 	j, err := p.Clients.Journal(naming.Suffix(p.id)).Read(ctx)
 	p.seen.State.Journaled = err != nil || len(j.Runs) > 0
-	p.seen.State.Strays = slices.ContainsFunc(j.Runs, func(r journal.Run) bool {
+	p.seen.State.Strays = err != nil || slices.ContainsFunc(j.Runs, func(r journal.Run) bool {
 		return slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.ID+e.ImportID != "" })
 	})
 	p.seen.State.Recovering = j.Pending()
 	if p.seen.State.Mendable = Mendable(j, *p.seen.Lock); errors.Is(err, journal.ErrUnreadable) {
-		return nil // the damage is reported
+		return nil // the Job reports it
 	}
 	return err
 }

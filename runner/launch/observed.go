@@ -45,7 +45,8 @@ type StateView struct {
 	Mendable bool
 	// Journaled is true if the journal was read, and may name resources that the state lacks.
 	Journaled bool
-	// Strays is true if some of those are known to exist, and Recovering if the next run deals with any.
+	// Strays is true if some of those are known to exist or it cannot be read, and Recovering if
+	// the next run deals with any.
 	Strays, Recovering bool
 	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one.
 	Orphaned bool

@@ -23,7 +23,7 @@ type Spec struct {
 	// Files is the root module, for example from [Root.Files]. An apply is due when it changes, or
 	// the Image, Vars or VarFiles of Template.
 	Files    map[string][]byte
-	Template Template
+	Template Template // KeepApplied and KeepRoot are always on
 	Schedule Schedule
 }
 

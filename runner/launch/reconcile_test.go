@@ -342,10 +342,14 @@ func (m *managed) journals(e journal.Entry) {
 
 // State and Jobs of a killed first apply were collected.
 func TestDeleteWithOnlyAJournal(t *testing.T) {
-	m := manage(t)
-	m.journals(journal.Entry{Address: "a.b", Status: journal.Created, ID: "1"})
-	m.spec.Schedule.Deleting = true
-	m.starts(naming.Destroy)
+	for _, status := range []journal.Status{journal.Created, journal.Unknown} {
+		t.Run(string(status), func(t *testing.T) {
+			m := manage(t)
+			m.journals(journal.Entry{Address: "a.b", Status: status, ID: "1"})
+			m.spec.Schedule.Deleting = true
+			m.starts(naming.Destroy)
+		})
+	}
 }
 
 func TestDeleteWaitsForWhatIsKnownToExist(t *testing.T) {
@@ -355,16 +359,28 @@ func TestDeleteWaitsForWhatIsKnownToExist(t *testing.T) {
 	m.run(naming.Destroy, jobtest.Succeeded)
 	m.comesTo(ReasonStateUnsaved)
 	m.must(m.launcher.Clients.Journal(naming.Suffix(m.object.id)).Update(t.Context(), func(j *journal.Journal) error { j.SetImportID("a.b", "1"); return nil }))
-	m.starts(naming.Destroy)
+	for range maxDestroys { // a person answers one at a time
+		m.run(naming.Destroy, reports(`"recovery":{"imported":1}`))
+	}
+	m.run(naming.Destroy, jobtest.Succeeded)
+	m.comesTo(ReasonStateUnsaved)
 }
 
 func TestDestroyImportsWithTheRootOfTheKilledApply(t *testing.T) {
-	m := applied(t)
-	m.inputs("b")
-	m.spec.Schedule.Deleting, m.ahead = true, time.Hour
-	m.run(naming.Destroy, stopsAs(`step","reason":"recovery`))
-	if image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image; image != "b" {
-		t.Errorf("the destroy has image %q", image)
+	for today, want := range map[string]string{"killed": "killed", "never-applied": "a"} {
+		t.Run(today, func(t *testing.T) {
+			m := applied(t)
+			m.inputs("killed")
+			killed := reports(`"partial":true,"journal":"Secret j"`)
+			killed.Code, killed.Condition = 137, batchv1.JobReasonBackoffLimitExceeded
+			m.run(naming.Apply, killed)
+			m.inputs(today)
+			m.spec.Schedule.Deleting, m.ahead = true, time.Hour
+			m.run(naming.Destroy, stopsAs(`step","reason":"recovery`))
+			if image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image; image != want {
+				t.Errorf("the destroy has image %q, want %q", image, want)
+			}
+		})
 	}
 }
 

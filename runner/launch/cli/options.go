@@ -72,7 +72,7 @@ func (o *options) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.image, "image", "", "the module `image` (required)")
 	f.StringVar(&o.runnerImage, "runner-image", "", "the `image` whose entrypoint is captf-runner (default: the module image)")
-	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of the rendered root: its files go into a Secret, which is deleted once the Job has succeeded")
+	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of the rendered root: its files go into a Secret, which is deleted when launch or attach sees the Job succeed")
 	f.BoolVar(&o.keepRoot, "keep-root", false, "keep the root and its variables after a success too, for captf debug, until the next run ends")
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f)")
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")

@@ -53,7 +53,7 @@ type Set struct {
 	InputsHash string
 	// Owners has the UIDs of the objects that owned the state.
 	Owners []string
-	// Time is when the copy was made, by the clock of whoever made it.
+	// Time is when the copy was made or last renewed, by the clock of whoever did that.
 	Time time.Time
 	// Parts is the number of Secrets that the complete set has.
 	Parts int
