@@ -24,7 +24,7 @@ import (
 )
 
 // ErrNoRoot means that the Secret with the Job's root is gone.
-var ErrNoRoot = errors.New("its root is deleted, since it may hold credentials: launch a plan with the same inputs and --keep-root, and debug that")
+var ErrNoRoot = errors.New("its root was deleted, with the state or because it may hold credentials: launch a plan with the same inputs and --keep-root, and debug that")
 
 // Names in the folder, beside one for each volume. A volume's name has no dot.
 const (

@@ -32,6 +32,7 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 	}
 	for _, p := range v.Projected.Sources {
 		switch {
+		case p.Secret != nil && slices.ContainsFunc(p.Secret.Items, isBackup): // a plan needs none, and it may be pruned
 		case p.Secret != nil:
 			all = append(all, source{true, p.Secret.Name, p.Secret.Optional, p.Secret.Items})
 		case p.ConfigMap != nil:
@@ -41,6 +42,10 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 		}
 	}
 	return all, true
+}
+
+func isBackup(item corev1.KeyToPath) bool {
+	return item.Key == "tfstate" && path.Dir(item.Path) == "restore"
 }
 
 func (r *Replay) gatherVolume(ctx context.Context, name string) error {
