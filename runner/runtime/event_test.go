@@ -147,3 +147,10 @@ func TestLongTextKeepsWholeLines(t *testing.T) {
 		}
 	}
 }
+
+func TestTailSaysARepeatedErrorOnce(t *testing.T) {
+	o := Output{Errors: []Diagnostic{{Summary: "execution halted"}, {Summary: "execution halted"}, {Summary: "other"}}}
+	if got := o.Tail(); got != "execution halted\nother" {
+		t.Errorf("tail %q", got)
+	}
+}

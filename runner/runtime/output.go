@@ -253,7 +253,7 @@ func (o *Output) Tail() string {
 	for i, d := range errors {
 		parts[i] = d.Text()
 	}
-	return strings.Join(parts, "\n")
+	return strings.Join(slices.Compact(parts), "\n") // an interrupt gives every resource the same error
 }
 
 // everything returns the text of the selected errors and all plain output, to search for known
