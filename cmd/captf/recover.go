@@ -109,23 +109,25 @@ func viewJournal(j journal.Journal) []entryView {
 		if run.Rescue != "" {
 			views = append(views, entryView{Status: "rescued", Since: run.Started, Next: "the next run pushes the state in " + run.Rescue})
 		}
-		for _, e := range run.Entries {
-			views = append(views, entryView{Address: e.Address, Status: string(e.Status), ID: e.PublicID(), Since: run.Started, Next: nextFor(e)})
+		for _, e := range run.BegunFirst() {
+			views = append(views, entryView{Address: e.Address, Status: string(e.Status), ID: e.PublicID(), Since: run.Started, Next: nextFor(run, e)})
 		}
 	}
 	return views
 }
 
-func nextFor(e journal.Entry) string {
+func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.StateOnly() && e.ImportID == "":
 		return "made again, unless it was saved"
+	case !e.Begun() && run.InDoubt(e):
+		return "less likely, but it may have begun unseen: look for it too"
 	case e.Status == journal.Planned:
 		return "not seen to begin"
 	case e.Status != journal.Created && e.Provisioning:
 		return "its provisioner was cut off: --import has it replaced; if the state has it, apply with --replace"
 	case e.Status != journal.Created:
-		return "if it exists, --import it before the next apply, or delete it; else --dismiss"
+		return "if one exists that the state lacks, --import it, or delete it if an apply has made another; else --dismiss"
 	case e.ID == "" && e.ImportID == "":
 		return "needs --import, unless it was saved"
 	}

@@ -143,8 +143,11 @@ func (s Observed) ofReading() []Finding {
 	}
 	switch reason := state.ReasonOf(v.Err); {
 	case v.Err == nil:
-		return []Finding{{Level: Fine, Text: fmt.Sprintf("readable: serial %d, %d %s, lineage %s",
-			v.Summary.Serial, v.Summary.Resources, plural.Of("resource", v.Summary.Resources), v.Summary.Lineage)}}
+		text := fmt.Sprintf("readable: serial %d, %d %s, lineage %s", v.Summary.Serial, v.Summary.Resources, plural.Of("resource", v.Summary.Resources), v.Summary.Lineage)
+		if v.Summary.Resources > 0 {
+			text += "; a resource with count or for_each counts once"
+		}
+		return []Finding{{Level: Fine, Text: text}}
 	case reason == state.Encrypted:
 		return []Finding{{Level: Fine, Text: fmt.Sprintf("encrypted by OpenTofu: serial %d, lineage %s; the rest needs the encryption key", v.Summary.Serial, v.Summary.Lineage)}}
 	case reason == state.NotFound:

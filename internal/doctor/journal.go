@@ -20,8 +20,8 @@ func (s Observed) ofJournal() (all []Finding) {
 		return s.Lock.Verdict == lock.Alive && r.Lock == s.Lock.Lock.ID()
 	})}
 	for _, run := range dead.Runs {
-		for _, e := range run.Entries {
-			if (e.Status == journal.Unknown || e.Status == journal.Started) && !e.StateOnly() {
+		for _, e := range run.BegunFirst() {
+			if run.InDoubt(e) && !e.StateOnly() {
 				unknown = append(unknown, e.Address)
 			}
 		}

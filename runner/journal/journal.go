@@ -56,6 +56,8 @@ type Entry struct {
 	ID      string `json:"id,omitempty"` // as the provider reported it
 	// ImportID is given by a person, and is trusted whatever object it yields.
 	ImportID string `json:"importID,omitempty"`
+	// Unseen is true for an Unknown entry that was only Planned. Most of those never began.
+	Unseen bool `json:"unseen,omitempty"`
 	// Provisioning is true while its provisioners run. Terraform may save it as complete meanwhile.
 	Provisioning bool `json:"provisioning,omitempty"`
 	// Replaces is true if the address had an object before. OldID is its ID, if that was seen.
@@ -95,6 +97,25 @@ func (e Entry) PublicID() string {
 	return cmp.Or(e.ImportID, e.ID)
 }
 
+// Begun reports whether the creation was seen to begin.
+func (e Entry) Begun() bool { return e.Status != Planned && !e.Unseen }
+
+// InDoubt reports whether only a person can tell if the object of an entry exists, once the run is dead.
+func (r Run) InDoubt(e Entry) bool { return e.Status != Created && (e.Status != Planned || r.Busy) }
+
+// BegunFirst returns the entries in the order in which to look for their objects.
+func (r Run) BegunFirst() []Entry {
+	var begun, rest []Entry
+	for _, e := range r.Entries {
+		if e.Begun() {
+			begun = append(begun, e)
+		} else {
+			rest = append(rest, e)
+		}
+	}
+	return append(begun, rest...)
+}
+
 // Empty reports whether the run has nothing to tell.
 func (r Run) Empty() bool { return r.Rescue == "" && r.Copy == Copy{} && len(r.Entries) == 0 }
 
@@ -130,7 +151,8 @@ func (j *Journal) Put(run Run) {
 func (j *Journal) SetImportID(address, id string) bool {
 	for _, r := range slices.Backward(j.Runs) {
 		if i := slices.IndexFunc(r.Entries, func(e Entry) bool { return e.Address == address }); i >= 0 {
-			r.Entries[i].Status, r.Entries[i].ImportID = Created, id
+			e := &r.Entries[i]
+			e.Status, e.ImportID, e.Unseen = Created, id, false
 			return true
 		}
 	}

@@ -23,15 +23,19 @@ type finding struct {
 // triage returns the entries that the state does not account for. imported has the addresses that
 // were imported since the state was read.
 func triage(j journal.Journal, state tfstate.File, imported map[string]bool) (found []finding) {
-	claimed, named := map[string]bool{}, map[[2]string]bool{}
+	claimed, named := map[string]bool{}, map[[2]string]int{}
 	for _, run := range j.Runs {
-		for _, e := range run.Entries {
+		for _, e := range run.BegunFirst() {
 			f := judge(run, e, state)
-			switch object := [2]string{e.Address, e.ID}; {
-			case f.fate == "", f.fate == result.FateUnknown && named[object]:
+			object := [2]string{e.Address, e.ID}
+			switch first, again := named[object]; {
+			case f.fate == "":
+				continue
+			case f.fate == result.FateUnknown && again:
+				found[first].Unseen = found[first].Unseen && f.Unseen
 				continue
 			case f.fate == result.FateUnknown:
-				named[object] = true
+				named[object] = len(found)
 			case f.fate != result.FatePending || f.obstacle != "":
 			case claimed[e.Address]:
 				f.obstacle = "another run has created an object for the same address"
@@ -59,10 +63,10 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 	case saved(e, state), remake && e.Status != journal.Created:
 	case remake:
 		f.fate = result.FateRemade
-	case e.Status == journal.Planned && !run.Busy:
+	case run.InDoubt(e):
+		f.fate, f.Unseen = result.FateUnknown, !e.Begun()
+	case e.Status == journal.Planned:
 		f.fate = result.FateNotBegun
-	case e.Status != journal.Created:
-		f.fate = result.FateUnknown
 	default:
 		f.occupied = state.Has(e.Address, "")
 		f.fate, f.obstacle = result.FatePending, obstacle(run, e, state)

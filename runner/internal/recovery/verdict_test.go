@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -86,5 +87,21 @@ func TestAgainstCheckpoints(t *testing.T) {
 		if why := againstCheckpoints(tt.tofu, tt.release, tt.size); (why == "") != tt.allowed {
 			t.Errorf("%+v: %q", tt, why)
 		}
+	}
+}
+
+func TestWhatWasInFlightStaysFirst(t *testing.T) {
+	j := journal.Journal{Runs: []journal.Run{
+		{ID: "1", Busy: true, Entries: []journal.Entry{
+			{Address: "vm.never", Status: journal.Planned}, {Address: "vm.later", Status: journal.Planned}, {Address: "vm.begun", Status: journal.Started},
+		}},
+		{ID: "2", Entries: []journal.Entry{{Address: "vm.later", Status: journal.Started}}},
+	}}
+	got := settled(j.Runs[0], triage(j, tfstate.File{}, nil), func(f finding) journal.Status { return f.remains(true) }).BegunFirst()
+	want := []journal.Entry{
+		{Address: "vm.begun", Status: journal.Unknown}, {Address: "vm.later", Status: journal.Unknown}, {Address: "vm.never", Status: journal.Unknown, Unseen: true},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -166,7 +166,7 @@ func (f *follower) printResult(run launch.Run, r *result.Result) {
 	if u := r.Unsaved; u != nil && u.Count > 0 {
 		next := "find them, and import or delete them"
 		if r.Journal != "" {
-			next = "the next apply or destroy recovers them"
+			next = fmt.Sprintf("the next apply or destroy recovers those that were finished; for the rest, first see %s state recover %s", f.Name(), target(f.object))
 		}
 		f.say("%d %s may exist but be missing from the state: %s", u.Count, plural.Of("resource", u.Count), next)
 		for _, resource := range u.Resources {
