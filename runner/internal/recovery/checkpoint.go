@@ -25,7 +25,7 @@ const persistAlways = "TF_STATE_PERSIST_INTERVAL=9223372037"
 
 const (
 	provenTerraform = ">= 1.10.3, <= 1.15.5"
-	provenTofu      = ">= 1.9.1, <= 1.11.5"
+	provenTofu      = ">= 1.9.1, <= 1.12.6"
 )
 
 // saveTime is how long after a change the state has to be saved. Without checkpoints that takes 20 s.
