@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // source is a Secret or a ConfigMap that a pod reads.
@@ -45,7 +46,7 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 }
 
 func isBackup(item corev1.KeyToPath) bool {
-	return item.Key == "tfstate" && path.Dir(item.Path) == "restore"
+	return item.Key == state.DataKey && path.Dir(item.Path) == "restore"
 }
 
 func (r *Replay) gatherVolume(ctx context.Context, name string) error {

@@ -59,8 +59,7 @@ func (p *pass) removeConfig(ctx context.Context, booking *Run) error {
 
 // keepsConfig reports whether the config Secret of a run stays when it is booked. It never outlives the Job.
 func keepsConfig(r *Run, s *corev1.Secret) bool {
-	owned := slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == r.UID })
-	return owned && (r.verdict() != Succeeded || s.Annotations[annotationKeep] != "")
+	return ownedBy(s, r.UID) && (r.verdict() != Succeeded || s.Annotations[annotationKeep] != "")
 }
 
 // leftBehind reports whether no pod will read a config Secret any more.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -168,16 +169,16 @@ func (p *pass) checkLineage(ctx context.Context) error {
 // orphaned reports whether a chunk of the state lacks an owner reference to the object.
 func (p *pass) orphaned() bool {
 	for i := range p.set.Found {
-		if _, ok := naming.StatePart(naming.Suffix(p.id), p.set.Found[i].Name); ok && !p.owned(&p.set.Found[i]) {
+		if _, ok := naming.StatePart(naming.Suffix(p.id), p.set.Found[i].Name); ok && !ownedBy(&p.set.Found[i], p.ref.UID) {
 			return true
 		}
 	}
 	return false
 }
 
-func (p *pass) owned(secret *corev1.Secret) bool {
+func ownedBy(secret *corev1.Secret, owner types.UID) bool {
 	for _, ref := range secret.OwnerReferences {
-		if ref.UID == p.ref.UID {
+		if ref.UID == owner {
 			return true
 		}
 	}
