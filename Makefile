@@ -10,8 +10,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 # -s -w leaves out the symbol table and DWARF, which are a third of the size. With -trimpath and an empty
 # build ID, the same sources give the same bytes anywhere. CGO_ENABLED=0 makes the binaries static.
-# -funcalign saves 200 KB of padding between functions.
-LDFLAGS := -s -w -funcalign=8 -buildid= -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+LDFLAGS := -s -w -buildid= -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 GOBUILD := CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)'
 BINARIES := captf-runner captf statesrv
 # Where the commands are built.
@@ -40,7 +39,7 @@ integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 	scripts/test.sh integration
 
 matrix: ## the tests on every supported runtime version, with real providers (needs micromamba)
-	scripts/tools/conda.sh tofu terraform k8s providers
+	scripts/tools/conda.sh tofu terraform k8s providers aws
 	scripts/tools/build.sh probe
 	scripts/test.sh matrix
 
@@ -53,7 +52,7 @@ e2e: tools ## the tests in a browser and in a temporary cluster (as root; instal
 	scripts/e2e.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)
-	scripts/tools/conda.sh providers
+	scripts/tools/conda.sh providers aws
 	scripts/torture.sh
 
 lint: ## gofmt, go vet and staticcheck

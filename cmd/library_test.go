@@ -59,8 +59,8 @@ func TestArrows(t *testing.T) {
 // layers has the parts of a run, lowest first. Each may link only those before it, so no part knows
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
-	"passenv", "failure", "timeout", "tfstate", "console", "report", "workdir", "input", "backend",
-	"step", "locking", "rescue", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "local",
+	"passenv", "failure", "timeout", "jsonwalk", "graph", "tfstate", "object", "console", "report", "workdir", "input", "backend",
+	"step", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "local",
 }
 
 func TestLayers(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -46,7 +47,10 @@ type Options struct {
 	Scope       naming.Scope // --target, --replace and --refresh
 	Parallelism int          // maximum number of concurrent changes; 0 leaves it to the runtime
 
-	Checkpoint bool // the runtime saves its state after every resource
+	// An apply saves its state after every resource if the root has a provider that creates something
+	// outside the state. Checkpoint makes it do so for every root, and NoCheckpoint for none.
+	Checkpoint, NoCheckpoint bool
+	StopOnUnknown            bool // --on-unknown stop: change nothing while an object of a killed run may exist outside the state
 
 	LockTimeout time.Duration // maximum time that the run waits for the lock in total; 0 means not to wait
 	Deadline    time.Duration // maximum duration of the run; 0 means none
@@ -84,6 +88,9 @@ func (o Options) Validate() error {
 	if _, err := naming.ParseOp(string(o.Op)); err != nil {
 		return failure.Usagef("--op: %w", err)
 	}
+	if o.Checkpoint && o.NoCheckpoint {
+		return failure.Usagef("Checkpoint and NoCheckpoint are both set: choose one")
+	}
 	if err := passenv.Check(o.PassEnv); err != nil {
 		return failure.Usagef("--pass-env: %w", err)
 	}
@@ -109,6 +116,16 @@ func (o Options) validateTimes() error {
 		return failure.Usagef("--init-retries %d is negative: use 0 for no retries", o.InitRetries)
 	}
 	return nil
+}
+
+func (o Options) checkpoints() recovery.Checkpoints {
+	switch {
+	case o.Checkpoint:
+		return recovery.CheckpointsAlways
+	case o.NoCheckpoint:
+		return recovery.CheckpointsNever
+	}
+	return recovery.CheckpointsByProvider
 }
 
 // needsPlanKey reports whether the run computes or compares a plan hash.

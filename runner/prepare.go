@@ -40,9 +40,9 @@ func readOptions(s *setup, o *Options) (err error) {
 	if err := o.checkOutputs(); err != nil {
 		return err
 	}
-	s.workdir, s.rescueDir = o.Workdir, o.RescueDir
+	s.workdir, s.rescueDir, s.recovery.StopOnUnknown = o.Workdir, o.RescueDir, o.StopOnUnknown
 	s.request = operation.Request{
-		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoint: o.Checkpoint, PrintDiff: s.host.Terminal,
+		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: o.checkpoints(), PrintDiff: s.host.Terminal,
 		Approval: operation.Approval{GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash},
 	}
 	if o.PlanKeyFile != "" {

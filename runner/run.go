@@ -56,7 +56,7 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	locks := locking.New(s.backend, s.steps, s.staleLock)
 	locks.AdoptEarlier(ctx, o.JobName)
 	saver := rescue.New(s.steps, locks, s.dir, s.places)
-	s.recovery.Parts = recovery.Parts{Dir: s.dir, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver}
+	s.recovery.Parts = recovery.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver}
 	op := &operation.Operation{Request: s.request, Parts: s.recovery.Parts, Recovery: &s.recovery, Reviews: s.reviews}
 	err := inOrder(ctx,
 		op.Init,

@@ -8,7 +8,7 @@ if [ -n "$unformatted" ]; then
 	printf 'lint: run gofmt -w on:\n%s\n' "$unformatted" >&2
 	exit 1
 fi
-tags=integration,matrix,privileged,e2e
+tags=integration,matrix,privileged,e2e,torture
 go vet -tags $tags ./...
 go vet -C e2e/webpage -tags $tags ./... # a module of its own
 go vet -C examples/controller -tags $tags ./...

@@ -10,6 +10,6 @@ root=$2/$1 ca=${CA_BUNDLE:-/etc/ssl/certs/ca-certificates.crt}
 mkdir -p "$root/etc/ssl/certs" "$2/empty"
 install -m 644 "$ca" "$root/etc/ssl/certs/ca-certificates.crt"
 CGO_ENABLED=0 GOOS=linux go build -trimpath -buildvcs=false \
-	-ldflags "-s -w -funcalign=8 -buildid= -X main.version=$VERSION -X main.commit=$COMMIT" -o "$root/$1" "./cmd/$1"
+	-ldflags "-s -w -buildid= -X main.version=$VERSION -X main.commit=$COMMIT" -o "$root/$1" "./cmd/$1"
 # CAPTF's controller calls the runner by this name.
 [ "$1" != captf-runner ] || ln -sf captf-runner "$root/runner"

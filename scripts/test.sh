@@ -39,7 +39,7 @@ dirs=$(tagged_files "${packages[@]}" | sed 's,/[^/]*$,,' | sort -u)
 
 PREBUILT_COMMANDS=$(mktemp -d) # for tools.Build
 trap 'rm -rf "$PREBUILT_COMMANDS"' EXIT
-go build -ldflags '-s -w -funcalign=8' -o "$PREBUILT_COMMANDS" ./cmd/...
+go build -ldflags '-s -w' -o "$PREBUILT_COMMANDS" ./cmd/...
 
 export tier PREBUILT_COMMANDS
 export -f test_files tagged_files test_package

@@ -59,7 +59,15 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.StringVar(&o.Image, "image", "", "the image's `reference`, for the result")
 	f.StringVar(&o.Result, "result", runner.DefaultResult, "the `file` for the result document")
 	f.StringVar(&o.RescueDir, "rescue-dir", "", "a `directory` that outlives the pod, for a state that cannot be saved and, unless the backend is kubernetes, for the journal")
-	f.BoolVar(&o.Checkpoint, "checkpoint", false, "make the runtime save its state after every resource of an apply")
+	f.BoolFunc("checkpoint", "save the state after every resource of an apply; by default only if a provider creates something outside the state, and with --checkpoint=false never", func(text string) error {
+		on, err := strconv.ParseBool(text)
+		o.Checkpoint, o.NoCheckpoint = on, !on
+		return err
+	})
+	f.Func("on-unknown", "what an apply or destroy does if the object of a killed create cannot be searched for; the `choice` is continue, the default, or stop", func(text string) (err error) {
+		o.StopOnUnknown, err = naming.ParseOnUnknown(text)
+		return err
+	})
 	f.Var((*dialectFlag)(&o.Dialect), "dialect", "the `name` of the contract with the controller: native or captf, the default if this program is called runner")
 	f.StringVar(&o.DebugLog, "debug-log", "", "the `file` for the runtime's debug log, which may contain credentials")
 	f.BoolVar(&o.Local, "local", false, "run without a cluster: the state is kept under ./.captf, --module is any root module")

@@ -120,6 +120,8 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.StateOnly() && e.ImportID == "":
 		return "made again, unless it was saved"
+	case run.Searchable(e):
+		return "the next apply or destroy searches for it, unless it was saved; --import or --dismiss answers instead"
 	case !e.Begun() && run.InDoubt(e):
 		return "less likely, but it may have begun unseen: look for it too"
 	case e.Status == journal.Planned:

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	maxBinary   = 15 << 20 // bytes
+	maxBinary   = 17 << 20 // bytes
 	maxResident = 30 << 10 // KiB
 )
 

@@ -31,7 +31,13 @@ type files struct {
 
 func held(t *testing.T, f *harness.Fixture, flags ...string) files {
 	t.Helper()
-	f.Env = append(f.Env, "PROBE_LEDGER="+filepath.Join(f.Dir, "ledger"))
+	return heldAt(t, f, second, flags...)
+}
+
+// heldAt is held for a root in which the second file has this address.
+func heldAt(t *testing.T, f *harness.Fixture, second string, flags ...string) files {
+	t.Helper()
+	f.Env = append(f.Env, "PROBE_LEDGER="+filepath.Join(f.Dir, "ledger"), noCheckpoints)
 	_, open := f.Hold(t, "before-create-second")
 	l := f.Start(t, "apply", flags...)
 	l.Await(t, "the journal has the second file", func() bool {
@@ -120,10 +126,12 @@ func TestChangedRoot(t *testing.T) {
 		harness.CheckText(t, f.Must(t, result.ExitPerson, op).Result.Error.Tail, []string{"probe_file.first", f.Files + "/first"})
 	}
 	f.Write(t, "main.tf", strings.ReplaceAll(harness.RootModule, "/first", "/other"))
-	for _, guard := range [][]string{{"--guard-deletes"}, {"--expect-plan", "p2:00", "--plan-key-file", f.PlanKey(t)}} {
-		f.Must(t, result.ExitPerson, "apply", guard...)
-		f.wantLedger(t, "create first")
-	}
+	harness.CheckText(t, f.Must(t, result.ExitPerson, "apply").Result.Error.Tail, []string{"would replace, because of path"})
+	f.Write(t, "main.tf", harness.RootModule)
+	f.Must(t, result.ExitPerson, "apply", "--expect-plan", "p2:00", "--plan-key-file", f.PlanKey(t))
+	f.Write(t, "main.tf", strings.ReplaceAll(harness.RootModule, "/first", "/other"))
+	f.Must(t, result.ExitPerson, "apply", "--guard-deletes")
+	f.wantLedger(t, "create first")
 	f.Must(t, 0, "apply")
 	f.wantLedger(t, "create first", "delete first", "create other", "create second")
 }

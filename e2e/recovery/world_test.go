@@ -23,6 +23,9 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m) }
 
+// noCheckpoints makes a kill lose what most of these tests recover. A flag overrides it.
+const noCheckpoints = "CAPTF_CHECKPOINT=false"
+
 // site is a state in a namespace of its own, where its ConfigMaps are too.
 type site struct {
 	*harness.Fixture
@@ -32,7 +35,7 @@ type site struct {
 func newSite(t *testing.T, runtime tools.Runtime, root string) *site {
 	t.Helper()
 	f, k := harness.ClusterFixture(t, runtime)
-	f.Mirror = tools.Providers(t)
+	f.Mirror, f.Env = tools.Providers(t), append(f.Env, noCheckpoints)
 	access := k.Server.Kubeconfig(t, k.Object.Namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}})
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "site.tf", fmt.Sprintf("provider \"kubernetes\" { config_path = %q }\nlocals { namespace = %q }\n", access, k.Object.Namespace))

@@ -1,7 +1,11 @@
 // Package address parses the addresses that tofu and terraform give resources.
 package address
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+	"unicode"
+)
 
 // WithoutKeys removes the instance keys, which leaves the address in the configuration. A key may
 // itself contain brackets and escaped quotes: module.a["x]\"["].module.b[0] becomes
@@ -42,4 +46,33 @@ func InModule(address string) string {
 		}
 		_, address, _ = strings.Cut(path, ".")
 	}
+}
+
+// Type returns the type of a managed resource.
+func Type(address string) string {
+	kind, _, _ := strings.Cut(InModule(address), ".")
+	return kind
+}
+
+var templateMarks = strings.NewReplacer("${", "$${", "%{", "%%{")
+
+// Literal escapes what would start an expression in a string of a configuration.
+func Literal(text string) string { return templateMarks.Replace(text) }
+
+// Key returns a string key as the runtimes write it. They know fewer escapes than Go does.
+func Key(key string) string {
+	var b strings.Builder
+	for _, r := range Literal(key) {
+		switch i := strings.IndexRune("\n\r\t\"\\", r); {
+		case i >= 0:
+			b.WriteString(`\` + `nrt"\`[i:i+1])
+		case unicode.IsPrint(r):
+			b.WriteRune(r)
+		case r <= 0xffff:
+			fmt.Fprintf(&b, `\u%04x`, r)
+		default:
+			fmt.Fprintf(&b, `\U%08x`, r)
+		}
+	}
+	return `["` + b.String() + `"]`
 }

@@ -31,3 +31,9 @@ func TestInModule(t *testing.T) {
 		}
 	}
 }
+
+func TestKey(t *testing.T) {
+	if got, want := Key("a\x01\a\u00a0\t\"\\${é\U000e0001"), `["a\u0001\u0007\u00a0\t\"\\$${é\U000e0001"]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

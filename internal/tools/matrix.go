@@ -68,7 +68,7 @@ func Providers(tb testing.TB) string {
 	return realMirror(tb, "providers")
 }
 
-// AWS is [Providers] for the aws provider, which "make bench" installs.
+// AWS is [Providers] for the aws and random providers.
 func AWS(tb testing.TB) string {
 	tb.Helper()
 	return realMirror(tb, "aws")

@@ -41,6 +41,12 @@ type Run struct {
 	// Torn is true if damage to the state is this run's, whoever holds the lock.
 	Torn    bool    `json:"torn,omitempty"`
 	Entries []Entry `json:"entries,omitempty"`
+	// Inputs is a hash of ID and of the root's files and variables. If those have changed, a plan no
+	// longer shows what the run was creating.
+	Inputs string `json:"inputs,omitempty"`
+	// Made has the IDs of objects that the run has created and that have left Entries, by address. It is
+	// kept while an entry is to be searched for: an object inside one of these is new.
+	Made map[string]string `json:"made,omitempty"`
 }
 
 // Copy identifies the content of the Secrets that naming.PreRunSecret names.
@@ -54,7 +60,7 @@ type Entry struct {
 	Address string `json:"address"`
 	Status  Status `json:"status"`
 	ID      string `json:"id,omitempty"` // as the provider reported it
-	// ImportID is given by a person, and is trusted whatever object it yields.
+	// ImportID is given by a person. It may yield an object with any ID.
 	ImportID string `json:"importID,omitempty"`
 	// Unseen is true for an Unknown entry that was only Planned. Most of those never began.
 	Unseen bool `json:"unseen,omitempty"`
@@ -65,6 +71,13 @@ type Entry struct {
 	OldID    string `json:"oldID,omitempty"`
 	// DeletesFirst is true if the old object is gone by the time that the new one is begun.
 	DeletesFirst bool `json:"deletesFirst,omitempty"`
+	// Began is when a creation that has not ended was begun. Lasted is true once it has run for three
+	// seconds without an error, and Failed if it had one.
+	Began  time.Time `json:"began,omitzero"`
+	Lasted bool      `json:"lasted,omitempty"`
+	Failed bool      `json:"failed,omitempty"`
+	// Search is true for an Unknown entry whose object the next apply or destroy still looks for.
+	Search bool `json:"search,omitempty"`
 }
 
 // Status is how far a creation got.
@@ -75,7 +88,7 @@ const (
 	Planned Status = "planned" // it was not seen to begin
 	Started Status = "started" // it has begun
 	Created Status = "created" // the object exists
-	Unknown Status = "unknown" // the object may exist outside the state: only a person can tell
+	Unknown Status = "unknown" // the object may exist outside the state
 )
 
 // stateOnly has the prefixes of the types that manage no infrastructure, or only files that are
@@ -100,7 +113,7 @@ func (e Entry) PublicID() string {
 // Begun reports whether the creation was seen to begin.
 func (e Entry) Begun() bool { return e.Status != Planned && !e.Unseen }
 
-// InDoubt reports whether only a person can tell if the object of an entry exists, once the run is dead.
+// InDoubt reports whether the journal cannot tell if the object of an entry exists, once the run is dead.
 func (r Run) InDoubt(e Entry) bool { return e.Status != Created && (e.Status != Planned || r.Busy) }
 
 // BegunFirst returns the entries in the order in which to look for their objects.
@@ -122,8 +135,18 @@ func (r Run) Empty() bool { return r.Rescue == "" && r.Copy == Copy{} && len(r.E
 // Pending reports whether the next run has work to do, and not just Unknown entries to name.
 func (j Journal) Pending() bool {
 	return slices.ContainsFunc(j.Runs, func(r Run) bool {
-		return r.Rescue != "" || r.Copy != Copy{} || slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Status != Unknown })
+		return r.Rescue != "" || r.Copy != Copy{} || slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Status != Unknown || e.Search })
 	})
+}
+
+// Searchable reports whether the next apply or destroy looks for an object that was being created.
+func (j Journal) Searchable() bool {
+	return slices.ContainsFunc(j.Runs, func(r Run) bool { return slices.ContainsFunc(r.Entries, r.Searchable) })
+}
+
+// Searchable reports whether a run looks for the object of an entry, if the state has room for it.
+func (r Run) Searchable(e Entry) bool {
+	return r.InDoubt(e) && !e.StateOnly() && (e.Status != Unknown || e.Search)
 }
 
 // Mender returns the run whose Copy may replace a damaged state, or nil. staleLock is the lock that a
@@ -152,7 +175,7 @@ func (j *Journal) SetImportID(address, id string) bool {
 	for _, r := range slices.Backward(j.Runs) {
 		if i := slices.IndexFunc(r.Entries, func(e Entry) bool { return e.Address == address }); i >= 0 {
 			e := &r.Entries[i]
-			e.Status, e.ImportID, e.Unseen = Created, id, false
+			e.Status, e.ImportID, e.Unseen, e.Search = Created, id, false, false
 			return true
 		}
 	}

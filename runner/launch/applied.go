@@ -85,13 +85,13 @@ func (p *pass) removeApplied(ctx context.Context) error {
 
 func (p *pass) appliedName() string { return naming.AppliedSecret(naming.Suffix(p.id)) }
 
-// unrecovered reports whether what is desired has failed to import what a killed apply of today's
-// inputs created. Only their root may declare it, not the one before.
+// unrecovered reports whether what is desired has to search for what a killed apply of today's inputs
+// was creating, or has failed to import what that created. Only their root may declare it, not the one before.
 func (o Observed) unrecovered() bool {
 	failed := func(r Run) bool { return r.Outcome != nil && r.Outcome.Reason == string(result.ReasonRecovery) }
 	killed := func(r Run) bool {
 		res := r.result()
 		return r.Op == naming.Apply && r.InputsHash == o.Desired.InputsHash && r.Outcome != nil && !r.Outcome.Untouched && (res == nil || res.Journal != "")
 	}
-	return slices.ContainsFunc(o.ofDesired(), failed) && slices.ContainsFunc(o.Runs, killed)
+	return (o.State.Searchable || slices.ContainsFunc(o.ofDesired(), failed)) && slices.ContainsFunc(o.Runs, killed)
 }

@@ -43,7 +43,7 @@ func cleaning(o Observed) *Decision {
 // imported reports whether the run has taken an object from the journal. An older runner never does.
 func (r Run) imported() bool {
 	res := r.result()
-	return res != nil && res.Recovery != nil && res.Recovery.Imported > 0
+	return res != nil && res.Recovery != nil && res.Recovery.Imported+res.Recovery.Found > 0
 }
 
 // destroyed reports whether a destroy succeeded, no other run changed anything since, and the state

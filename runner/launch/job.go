@@ -205,6 +205,9 @@ func (o Order) args() ([]string, error) {
 	if t.Parallelism > 0 {
 		add("parallelism", strconv.Itoa(t.Parallelism))
 	}
+	if t.StopOnUnknown && (d.Op == naming.Apply || d.Op == naming.Destroy) {
+		add("on-unknown", naming.OnUnknownStop)
+	}
 	if s := d.Scope; s != nil {
 		add("target", s.Targets...)
 		add("replace", s.Replace...)

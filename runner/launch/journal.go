@@ -79,7 +79,7 @@ func (p *pass) gatherJournal(ctx context.Context) error {
 	p.seen.State.Strays = err != nil || slices.ContainsFunc(j.Runs, func(r journal.Run) bool {
 		return slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.ID+e.ImportID != "" })
 	})
-	p.seen.State.Recovering = j.Pending()
+	p.seen.State.Recovering, p.seen.State.Searchable = j.Pending(), j.Searchable()
 	if p.seen.State.Mendable = Mendable(j, *p.seen.Lock); errors.Is(err, journal.ErrUnreadable) {
 		return nil // the Job reports it
 	}

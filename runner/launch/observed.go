@@ -48,6 +48,8 @@ type StateView struct {
 	// Strays is true if some of those are known to exist or it cannot be read, and Recovering if
 	// the next run deals with any.
 	Strays, Recovering bool
+	// Searchable is true if the next apply or destroy looks for an object that was being created.
+	Searchable bool
 	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one.
 	Orphaned bool
 }

@@ -75,10 +75,10 @@ func (o Order) container(args []string) corev1.Container {
 
 // checkpoint sets --checkpoint by its variable, which an older runner ignores.
 func (o Order) checkpoint() []corev1.EnvVar {
-	if o.Desired.Op != naming.Apply || o.Template.NoCheckpoint {
+	if o.Desired.Op != naming.Apply {
 		return nil
 	}
-	return []corev1.EnvVar{{Name: "CAPTF_CHECKPOINT", Value: "true"}}
+	return []corev1.EnvVar{{Name: "CAPTF_CHECKPOINT", Value: strconv.FormatBool(!o.Template.NoCheckpoint)}}
 }
 
 // restricted returns the settings that the restricted Pod Security Standard requires of a

@@ -86,6 +86,9 @@ type Template struct {
 	KeepRoot bool
 	// NoCheckpoint turns off the runner's --checkpoint, which saves the state after every resource.
 	NoCheckpoint bool
+	// StopOnUnknown is the runner's --on-unknown stop: an apply or destroy changes nothing while an object
+	// that a killed run was creating may exist, and cannot be searched for.
+	StopOnUnknown bool
 	// Adjust may change the finished Job in ways that have no field here, such as tolerations, a
 	// node selector, a sidecar, volumes or more labels.
 	//

@@ -89,7 +89,7 @@ func (m *Metrics) JobEnded(o naming.Object, op naming.Op, r *result.Result, took
 	}
 	if d := r.Recovery; d != nil {
 		for fate, n := range map[result.Fate]int{
-			result.FateImported: d.Imported, result.FateRemade: d.Remade, result.FatePending: d.Pending, result.FateUnknown: d.Unknown,
+			result.FateImported: d.Imported, result.FateFound: d.Found, result.FateRemade: d.Remade, result.FatePending: d.Pending, result.FateUnknown: d.Unknown,
 		} {
 			m.recovered.WithLabelValues(kind, string(fate)).Add(float64(max(n, 0)))
 		}

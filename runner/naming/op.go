@@ -29,3 +29,17 @@ func ParseOp(s string) (Op, error) {
 	}
 	return "", fmt.Errorf("operation %q is unknown: use one of %v", s, Ops())
 }
+
+// The values of --on-unknown.
+const (
+	OnUnknownContinue = "continue"
+	OnUnknownStop     = "stop"
+)
+
+// ParseOnUnknown reports whether a value of --on-unknown asks to stop.
+func ParseOnUnknown(value string) (stop bool, err error) {
+	if value != OnUnknownContinue && value != OnUnknownStop {
+		return false, fmt.Errorf("use %s or %s", OnUnknownContinue, OnUnknownStop)
+	}
+	return value == OnUnknownStop, nil
+}

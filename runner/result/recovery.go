@@ -8,6 +8,7 @@ type Recovery struct {
 
 	// The number of resources with each [Fate].
 	Imported int `json:"imported,omitempty"`
+	Found    int `json:"found,omitempty"`
 	Remade   int `json:"remade,omitempty"`
 	Pending  int `json:"pending,omitempty"`
 	Unknown  int `json:"unknown,omitempty"`
@@ -39,6 +40,8 @@ const (
 	FateNotBegun Fate = "not-begun"
 	// FateImported: this run has added it to the state.
 	FateImported Fate = "imported"
+	// FateFound: this run has searched for it, because it had no ID to import by, and has added it to the state.
+	FateFound Fate = "found"
 )
 
 // Checkpoint says what became of --checkpoint.
@@ -46,7 +49,7 @@ type Checkpoint string
 
 // The values of Checkpoint.
 const (
-	// CheckpointOn: the runtime was told to save its state after every resource.
+	// CheckpointOn: the runtime was told to save its state after every resource, or every few seconds for a large plan.
 	CheckpointOn Checkpoint = "on"
 	// CheckpointOff: it was not, because of its version or the size of the state.
 	CheckpointOff Checkpoint = "off"

@@ -9,7 +9,7 @@ import (
 // Summary returns the counts in one line for people.
 func (r Recovery) Summary() string {
 	return cmp.Or(listCounts([]count{
-		{r.Imported, "imported"}, {r.Remade, "remade"}, {r.Pending, "pending"}, {r.Unknown, "unknown"}, {r.NotBegun, "not begun"},
+		{r.Imported, "imported"}, {r.Found, "found"}, {r.Remade, "remade"}, {r.Pending, "pending"}, {r.Unknown, "unknown"}, {r.NotBegun, "not begun"},
 	}), "its state is saved")
 }
 

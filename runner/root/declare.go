@@ -1,6 +1,7 @@
 package root
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -16,6 +17,7 @@ type declarations struct {
 	settings  hcl.Body // of backend
 	cloud     *Location
 	variables map[string]Variable
+	providers []string
 }
 
 var (
@@ -26,6 +28,7 @@ var (
 	terraformSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 		{Type: "backend", LabelNames: []string{"type"}},
 		{Type: "cloud"},
+		{Type: "required_providers"},
 	}}
 	variableSchema = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{
 		{Name: "sensitive"},
@@ -85,6 +88,9 @@ func (d *declarations) addSettings(body hcl.Body, file string) hcl.Diagnostics {
 			d.backend = &Backend{Type: block.Labels[0], Path: literal(block.Body, "path"), Location: where}
 		case block.Type == "cloud" && d.cloud == nil:
 			d.cloud = &where
+		case block.Type == "required_providers":
+			required, _ := block.Body.JustAttributes() // the runtime reports what else is in it
+			d.providers = append(d.providers, slices.Sorted(maps.Keys(required))...)
 		}
 	}
 	return diags

@@ -30,6 +30,8 @@ type Module struct {
 	Cloud *Location
 	// Variables has the declared input variables by name.
 	Variables map[string]Variable
+	// Providers has the local names in required_providers.
+	Providers []string
 }
 
 // Backend is a declared backend.
@@ -104,6 +106,7 @@ func (m *Module) add(d declarations) {
 		m.Cloud = d.cloud
 	}
 	m.addVariables(d.variables)
+	m.Providers = append(m.Providers, d.providers...)
 }
 
 // override adds what an override file declares. A backend block replaces a cloud block and the
@@ -116,6 +119,7 @@ func (m *Module) override(d declarations) {
 		m.Backend, m.Cloud = nil, d.cloud
 	}
 	m.addVariables(d.variables)
+	m.Providers = append(m.Providers, d.providers...)
 }
 
 // addVariables merges declarations of the same variable. It stays sensitive if any declaration says

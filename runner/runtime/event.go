@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -118,6 +119,11 @@ func (e Event) ChangesResource() bool {
 	return false
 }
 
+// PlansChange reports whether the step has announced that it will create, update or delete an object.
+func (e Event) PlansChange() bool {
+	return e.Type == plannedChange && e.Change != nil && slices.Contains([]string{"create", "update", "replace", "delete"}, e.Change.Action)
+}
+
 // EndsPlan reports whether the step has announced all of its changes and now starts with them. When
 // a saved plan is applied, there is no such line.
 func (e Event) EndsPlan() bool {
@@ -129,6 +135,9 @@ func (e Event) Starts() bool { return e.Type == applyStart }
 
 // Completes reports whether a change to a resource succeeded.
 func (e Event) Completes() bool { return e.Type == applyComplete && e.ChangesResource() }
+
+// Fails reports whether a change to a resource ended with an error.
+func (e Event) Fails() bool { return e.Type == applyErrored && e.ChangesResource() }
 
 // Provisions reports whether a provisioner began.
 func (e Event) Provisions() bool { return e.Type == "provision_start" && e.Hook != nil }

@@ -5,7 +5,7 @@
 #   tofu,       every version below, to .tools/runtimes/NAME-VERSION/NAME; the newest also to .tools/bin, and the
 #   terraform   oldest to .tools/image-runtimes
 #   providers   a filesystem mirror of real providers that both runtimes can use, to .tools/providers
-#   aws         the same with the aws provider (1.3 GB), for benchmarks, to .tools/aws
+#   aws         the same with the aws provider (1.3 GB), to .tools/aws, and the AWS simulator moto, to .tools/bin
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #   goreleaser  to .tools/bin
 #
@@ -61,7 +61,11 @@ for group in "$@"; do
 	terraform) runtime terraform terraform "${terraform_versions[@]}" ;;
 	tofu) runtime opentofu tofu "${tofu_versions[@]}" ;;
 	providers) mirror providers "${providers[@]}" ;;
-	aws) mirror aws aws=6.46.0 ;;
+	aws)
+		mirror aws aws=6.46.0 random=3.9.0
+		install moto=5.1.22 python=3.13
+		ln -sf "$prefix/bin/moto_server" "$tools/bin/"
+		;;
 	k8s)
 		install "${k8s[@]}"
 		ln -sf "$prefix"/bin/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl} "$tools/bin/"

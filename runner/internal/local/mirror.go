@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -107,7 +106,7 @@ func (m mirror) list(tree, dir string) (paths []string, err error) {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
 		switch {
 		case name == Folder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
-		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || name == recovery.ImportsFile || strings.HasPrefix(strings.TrimPrefix(name, "."), localState)):
+		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || workdir.IsGenerated(name) || strings.HasPrefix(strings.TrimPrefix(name, "."), localState)):
 		default:
 			paths = append(paths, path)
 		}

@@ -29,7 +29,7 @@ type Request struct {
 	PlanKey          []byte // nil if there is none
 	RestoreResources int
 	PrintDiff        bool // a person reads the output, and no log keeps it
-	Checkpoint       bool
+	Checkpoints      recovery.Checkpoints
 }
 
 var initCommand = step.Command{Name: step.Init, Args: runtime.Args.Init}
@@ -100,6 +100,8 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 		switch c.Planned = o.approved.Resources; {
 		case c.Name == step.Show:
 			o.approved, err = o.review(ctx, done[step.Plan])
+		case c.Name == step.Apply:
+			_, err = o.Recovery.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
 		case c.Name != step.StatePush || !o.noPush:
 			done[c.Name], err = o.run(ctx, c)
 		}
@@ -110,6 +112,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 	if o.Op == naming.Restore {
 		return cmp.Or(checkRestored(done[step.StateList].Output.Text(), o.RestoreResources), o.Recovery.Restored(ctx, o.run))
 	}
+	o.Recovery.Converged(ctx)
 	return nil
 }
 
@@ -117,13 +120,10 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	if c.Planned != nil {
 		debug.FreeOSMemory() // reading a plan of 20 MiB took 100 MiB, which the runtime and its providers now need
 	}
-	if o.Checkpoint && c.Name == step.Apply {
-		defer o.Recovery.Checkpoint(ctx, &c)()
-	}
 	recorded := o.Recovery.Record(ctx, &c)
 	out, err := o.Locks.Run(ctx, c)
 	recorded(out, o.cleanUp(ctx, out))
-	if err != nil {
+	if err != nil || out.TooLarge() {
 		return out, err
 	}
 	if c.Changes {

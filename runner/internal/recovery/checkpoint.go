@@ -3,6 +3,8 @@ package recovery
 import (
 	"context"
 	"fmt"
+	"path"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,20 +14,29 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// persistAlways makes a runtime save its state after every resource. It multiplies these seconds
-// into an int64 of nanoseconds, which wraps to a negative interval. That is not documented, so it is
-// used only within the versions that `make matrix` tests.
-const persistAlways = "TF_STATE_PERSIST_INTERVAL=9223372037"
-
+// A runtime multiplies the seconds in TF_STATE_PERSIST_INTERVAL into an int64 of nanoseconds, after it
+// has refused fewer than 20. These values wrap around. That is not documented, so a run checks that it works.
 const (
-	provenTerraform = ">= 1.10.3, <= 1.15.5"
-	provenTofu      = ">= 1.9.1, <= 1.12.6"
+	persistAlways = "TF_STATE_PERSIST_INTERVAL=9223372037"        // to a negative interval
+	persistOften  = "TF_STATE_PERSIST_INTERVAL=36028797018963971" // 2^55 + 3, to oftenTime
+	oftenTime     = 3 * time.Second
+)
+
+// maxCheckpoints is the number of changes up to which the state is saved after each. One save takes
+// 0.2 to 0.4 s on the kubernetes backend.
+const maxCheckpoints = 200
+
+// The oldest versions that `make matrix` shows to have that setting.
+const (
+	firstTerraform = "1.10.3"
+	firstTofu      = "1.9.1"
 )
 
 // saveTime is how long after a change the state has to be saved. Without checkpoints that takes 20 s.
@@ -34,22 +45,45 @@ const saveTime = 5 * time.Second
 // againstCheckpoints says why this runtime should not save a state of this compressed size after
 // every resource, or nothing.
 func againstCheckpoints(tofu bool, release string, size int64) string {
-	proven := provenTerraform
+	first := firstTerraform
 	if tofu {
-		proven = provenTofu
+		first = firstTofu
 	}
 	switch v, err := version.NewVersion(release); {
-	case err != nil || !version.MustConstraints(version.NewConstraint(proven)).Check(v):
-		return fmt.Sprintf("it is tested with versions %s of this runtime, not with %q", proven, release)
+	case err != nil || v.LessThan(version.Must(version.NewVersion(first))):
+		return fmt.Sprintf("they need version %s of this runtime, and this is %q", first, release)
 	case size > state.ChunkSize*80/100:
 		return "the state is near or past the size of one Secret, where each write can tear it"
 	}
 	return ""
 }
 
-// Checkpoint makes the runtime of c save after every resource, and checks that it does. Call end
-// once c has run.
-func (r *Recovery) Checkpoint(ctx context.Context, c *step.Command) (end func()) {
+// createsOutside reports whether one of the providers has resources that are more than their state.
+func createsOutside(sources []string) bool {
+	return slices.ContainsFunc(sources, func(source string) bool {
+		name := path.Base(source)
+		return name != "external" && name != "http" && !journal.Entry{Address: name + "_"}.StateOnly() // these two only read
+	})
+}
+
+// Checkpoints says when an apply saves its state more often than the runtime would.
+type Checkpoints int
+
+// The choices.
+const (
+	CheckpointsByProvider Checkpoints = iota // if the root has a provider that creates something outside the state
+	CheckpointsAlways
+	CheckpointsNever
+)
+
+// RunCheckpointed runs an apply so that the runtime saves after every resource, or every few seconds if
+// the plan is large. The interval cannot be changed once the runtime has started, and the size is only
+// known then. So an apply that announces a large plan is stopped before its first change, and started
+// again. An ordinary plan pays nothing for that.
+func (r *Recovery) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run RunFunc) (step.Outcome, error) {
+	if when == CheckpointsNever || when == CheckpointsByProvider && !createsOutside(r.Dir.Providers()) {
+		return run(ctx, c)
+	}
 	tofu, release, _ := r.Steps.Runtime.Identify(ctx)
 	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
@@ -58,21 +92,41 @@ func (r *Recovery) Checkpoint(ctx context.Context, c *step.Command) (end func())
 		size = secrets.SecretSize(looking)
 	}
 	if why := againstCheckpoints(tofu, release, size); why != "" {
-		r.withoutCheckpoints(result.CheckpointOff, why)
-		return func() {}
+		r.withoutCheckpoints(result.CheckpointOff, why, when == CheckpointsAlways)
+		return run(ctx, c)
 	}
-	c.Env = append(c.Env, persistAlways)
 	r.Steps.Report.Checkpoint(result.CheckpointOn)
+	if len(c.Planned) <= maxCheckpoints {
+		small := c
+		small.MaxPlanned = maxCheckpoints
+		if out, err := r.runSaving(ctx, small, persistAlways, 0, run); err != nil || !out.TooLarge() {
+			return out, err
+		}
+		r.Steps.Console.Info(fmt.Sprintf("the plan has more than %d changes: starting it again, to save the state every %s and not after each", maxCheckpoints, oftenTime))
+		c.Retries++
+	}
+	return r.runSaving(ctx, c, persistOften, oftenTime, run)
+}
+
+// runSaving runs a command with a setting that stands for this interval, and checks that it takes
+// effect. A runtime has no timer: it saves when a resource ends and the interval has passed.
+func (r *Recovery) runSaving(ctx context.Context, c step.Command, setting string, interval time.Duration, run RunFunc) (step.Outcome, error) {
+	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
 	before, unseen := r.Backend.Peek(looking)
-	ctx, stop := context.WithCancel(ctx)
 	var checking sync.WaitGroup
-	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(ctx, before) }) })
-	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
-		if unseen == nil && e.Completes() && e.Hook.Action == plan.Create {
+	defer checking.Wait()
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(running, before) }) })
+	first := sync.OnceValue(time.Now)
+	c.Env = append(slices.Clip(c.Env), setting)
+	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
+		if unseen == nil && e.Completes() && e.Hook.Action == plan.Create && time.Since(first()) >= interval {
 			check()
 		}
 	})
-	return func() { stop(); checking.Wait() }
+	return run(ctx, c)
 }
 
 func (r *Recovery) checkSaved(ctx context.Context, before tfstate.Header) {
@@ -80,11 +134,15 @@ func (r *Recovery) checkSaved(ctx context.Context, before tfstate.Header) {
 		return
 	}
 	if now, err := r.Backend.Peek(ctx); err == nil && now == before {
-		r.withoutCheckpoints(result.CheckpointIgnored, fmt.Sprintf("the runtime has not saved its state %s after it created a resource", saveTime))
+		r.withoutCheckpoints(result.CheckpointIgnored, fmt.Sprintf("the runtime has not saved its state %s after it created a resource", saveTime), true)
 	}
 }
 
-func (r *Recovery) withoutCheckpoints(outcome result.Checkpoint, why string) {
-	r.Steps.Console.Warn("--checkpoint has no effect, so recovery relies on the journal: " + why)
+func (r *Recovery) withoutCheckpoints(outcome result.Checkpoint, why string, warn bool) {
+	if warn {
+		r.Steps.Console.Warn("--checkpoint has no effect, so recovery relies on the journal: " + why)
+	} else {
+		r.Steps.Console.Info("there are no checkpoints, so recovery relies on the journal: " + why)
+	}
 	r.Steps.Report.Checkpoint(outcome)
 }

@@ -1,134 +1,167 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
-	"path/filepath"
-	"runtime/debug"
 	"slices"
-	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// ImportsFile is in the root while the imports are planned.
-const ImportsFile = "captf_recovery_imports.tf.json"
-
-// importAll adds the wanted objects to the state, as far as the runtime can import them, and returns
-// what it said about the others. A runtime ignores an import to an address in use, so the objects that
-// they replace give way first, and come back if that was in vain.
-func (r *Recovery) importAll(ctx context.Context, state tfstate.File, wanted []finding, run RunFunc) (refusal string, err error) {
-	defer debug.FreeOSMemory() // the runtime needs the memory more
+// importOffers plans the offers of the docket, and adds those that pass the check to the state. It
+// returns what the plan has shown, and the resources with an offer that has failed.
+//
+// A runtime ignores an import to an address in use, so the objects that the offers replace give way
+// first, and come back if that was in vain.
+func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run RunFunc) (t trial, failed map[string]bool, err error) {
+	defer os.Remove(r.Dir.Plan())
+	offers := r.docket.offers()
 	var aside tfstate.Aside
-	if occupied := addresses(wanted, func(f finding) bool { return f.occupied }); len(occupied) > 0 {
+	if occupied := claimed(offers, func(c *claim) bool { return c.occupied }); len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
-			doc.Remove(addresses(wanted, func(f finding) bool { return f.DeletesFirst }))
+			doc.Remove(claimed(offers, func(c *claim) bool { return c.DeletesFirst }))
 			aside = doc.SetAside(occupied)
 		})
 		if err == nil {
 			state, err = r.pull(ctx) // a push picks its own serial
 		}
 	}
+	var moves bool
 	if err == nil {
-		refusal, err = r.importPlanned(ctx, state, wanted, run)
+		t, moves, err = r.planImports(ctx, offers, run)
 	}
-	maps.DeleteFunc(aside, func(address string, _ tfstate.Keys) bool { return r.imported[address] })
+	if err != nil {
+		return t, nil, err
+	}
+	failed = r.docket.judge(offers, t, stored)
+	if passed := slices.DeleteFunc(slices.Clone(offers), func(c *claim) bool { return c.stage != taken }); len(passed) > 0 {
+		err = r.take(ctx, state, r.docket.intake(passed, t), moves, run)
+	}
+	for at := range claimed(offers, func(c *claim) bool { return c.stage == taken }) {
+		delete(aside, at)
+	}
 	if err == nil && len(aside) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) })
 	}
-	return refusal, err
+	return t, failed, err
 }
 
-// importPlanned plans the imports, and pushes the state that the saved plan holds. The plan is never
-// applied, since that would change infrastructure too.
-func (r *Recovery) importPlanned(ctx context.Context, state tfstate.File, wanted []finding, run RunFunc) (refusal string, err error) {
-	defer os.Remove(r.Dir.Plan())
-	out, err := r.planImports(ctx, wanted, run)
-	if refusal, err = refusalOf(out, err); err != nil {
-		return "", err
+func claimed(claims []*claim, match func(*claim) bool) map[string]bool {
+	all := map[string]bool{}
+	for _, c := range claims {
+		if match(c) {
+			all[c.Address] = true
+		}
 	}
-	inPlan, _, err := runtime.PlannedStates(r.Dir.Plan()) // a plan that has failed is saved too
-	switch {
-	case errors.Is(err, runtime.ErrOpaquePlan) && !slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves):
-		return r.importEach(ctx, wanted, run)
-	case err != nil:
-		return cmp.Or(refusal, err.Error()), nil
+	return all
+}
+
+// planImports saves a plan that imports the offers. The plan is never applied, since that would change
+// infrastructure too. moves is true if it also moves an object.
+func (r *Recovery) planImports(ctx context.Context, offers []*claim, run RunFunc) (t trial, moves bool, err error) {
+	if err := os.RemoveAll(r.Dir.Plan()); err != nil { // a killed run leaves its plan
+		return t, false, failure.Workdir(err)
 	}
-	next, imported, err := withImports(state, inPlan, wanted)
+	for name, content := range importFiles(offers, r.Root.Module.Providers, r.Dir.Providers()) {
+		remove, err := r.Dir.Generate(name, content)
+		if err != nil {
+			return t, false, err
+		}
+		defer remove()
+	}
+	t.read = map[string]bool{}
+	out, err := run(ctx, step.Command{
+		Name: step.ImportPlan, Locks: true, Quiet: true, Excused: r.refused,
+		Args: func(a runtime.Args) []string {
+			a.Targets, a.Replace = nil, nil
+			return a.Plan(r.Dir.Plan(), false)
+		},
+		Watch: []func(runtime.Event, *runtime.Output){func(e runtime.Event, _ *runtime.Output) {
+			if e.Refreshes() {
+				t.read[e.Hook.Resource.Addr] = true
+			}
+		}},
+	})
 	if err != nil {
-		return err.Error(), nil
+		return t, false, err
 	}
-	if len(imported) > 0 {
-		err = r.push(ctx, next)
+	if t.errors = out.Output.Errors; out.Exit.Code == 1 {
+		r.refusals = append(r.refusals, out.Output.Tail())
 	}
-	r.imported = imported
-	return refusal, err
+	if saved, _ := workdir.Exists(r.Dir.Plan()); saved { // most runtimes save a plan that has failed too
+		wanted := claimed(r.docket.claims, (*claim).open)
+		err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
+			t.changes, err = object.ReadChanges(plan, wanted)
+			return err
+		})
+	}
+	return t, slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves), err
 }
 
-// refusalOf tells an error about the root or an object from one that ends the run as it is.
-func refusalOf(out step.Outcome, err error) (string, error) {
-	if out.Class == runtime.FailureConfig || out.Class == runtime.FailureProvider {
-		return out.Output.Tail(), nil
+// refused tells an error about the root or an object from one that ends the run as it is. A provider's
+// error about an import names no resource, so it can read like one of the backend. But a runtime saves
+// a plan only if the backend has worked.
+func (r *Recovery) refused(out *runtime.Output) bool {
+	switch runtime.Classify(runtime.Exit{Code: 1}, out, false) {
+	case runtime.FailureConfig, runtime.FailureProvider:
+		return true
+	case runtime.FailureRBAC, runtime.FailureQuota:
+		saved, _ := workdir.Exists(r.Dir.Plan())
+		return saved && !out.LeftLock()
 	}
-	return "", err
+	return false
 }
 
-func (r *Recovery) planImports(ctx context.Context, wanted []finding, run RunFunc) (step.Outcome, error) {
-	var blocks []map[string]string
-	literal := strings.NewReplacer("${", "$${", "%{", "%%{")
-	for _, f := range wanted {
-		blocks = append(blocks, map[string]string{"to": f.Address, "id": literal.Replace(cmp.Or(f.ImportID, f.ID))})
+// take pushes the state that the saved plan holds, with the imports that have passed the check.
+func (r *Recovery) take(ctx context.Context, state tfstate.File, in intake, moves bool, run RunFunc) error {
+	inPlan, _, err := runtime.PlannedStates(r.Dir.Plan())
+	if errors.Is(err, runtime.ErrOpaquePlan) && !moves {
+		return r.importEach(ctx, in, run)
 	}
-	text, _ := json.Marshal(map[string][]map[string]string{"import": blocks}) // cannot fail for strings
-	path := filepath.Join(r.Dir.Root, ImportsFile)
-	defer os.Remove(path)
-	if err := errors.Join(os.RemoveAll(r.Dir.Plan()), os.WriteFile(path, text, 0o600)); err != nil { // a killed run leaves its plan
-		return step.Outcome{}, failure.Workdir(err)
+	var next tfstate.File
+	if err == nil {
+		next, err = withImports(state, inPlan, in)
 	}
-	return run(ctx, step.Command{Name: step.ImportPlan, Locks: true, Quiet: true, Args: func(a runtime.Args) []string {
-		a.Targets, a.Replace = nil, nil
-		return a.Plan(r.Dir.Plan(), false)
-	}})
+	if err == nil {
+		return r.push(ctx, next)
+	}
+	for _, c := range in.claims {
+		c.refuse(err.Error())
+	}
+	return nil
 }
 
-// withImports returns the stored state with the wanted objects that a plan has imported. It takes the
-// state in the plan, and removes what the root's own import blocks have added, and any object with
-// another ID than the one that was created: many types import by something else.
+// withImports returns the stored state with the objects that a plan has imported and that have passed
+// the check. It takes the state in the plan, and removes all other imports, also the root's own.
 //
 // The root's moved blocks have taken effect there. They have to: an object at the new address would
 // block the move, and the next apply would delete what was to be moved.
-func withImports(stored tfstate.File, inPlan []byte, wanted []finding) (next tfstate.File, imported map[string]bool, err error) {
+func withImports(stored tfstate.File, inPlan []byte, in intake) (next tfstate.File, err error) {
 	doc, err := tfstate.Edit(inPlan)
 	if err != nil {
-		return next, nil, fmt.Errorf("the state in the saved plan: %w", err)
+		return next, fmt.Errorf("the state in the saved plan: %w", err)
 	}
 	planned, _ := tfstate.Parse(inPlan)
-	imported, unwanted := map[string]bool{}, added(stored, planned)
-	for _, f := range wanted {
-		if unwanted[f.Address] && f.yieldedIn(planned) {
-			imported[f.Address], unwanted[f.Address] = true, false
-		}
+	unwanted := added(stored, planned)
+	for _, c := range in.claims {
+		delete(unwanted, c.Address)
 	}
 	doc.Remove(unwanted)
-	doc.Taint(unprovisioned(wanted, imported))
-	if next = doc.After(stored); next.Objects() != stored.Objects()+len(imported) {
-		return next, nil, errors.New("the plan changes the state in other ways too: run again with the root of the killed run")
+	in.mark(doc)
+	if next = doc.After(stored); next.Objects() != stored.Objects()+len(in.claims) {
+		return next, errors.New("the plan changes the state in other ways too: run again with the root of the killed run")
 	}
-	return next, imported, nil
-}
-
-// unprovisioned returns the addresses of the imported objects whose provisioners had not ended.
-func unprovisioned(wanted []finding, imported map[string]bool) map[string]bool {
-	return addresses(wanted, func(f finding) bool { return f.Provisioning && imported[f.Address] })
+	return next, nil
 }
 
 // added returns the addresses of the objects in a later state that have not just moved there.
@@ -138,8 +171,7 @@ func added(earlier, later tfstate.File) map[string]bool {
 		for at := range one.Instances {
 			id, here := one.Current(at)
 			if _, there := other.Current(at); here && !there {
-				kind, _, _ := strings.Cut(address.InModule(at), ".")
-				objects[at] = kind + " " + id
+				objects[at] = address.Type(at) + " " + id
 			}
 		}
 		return objects
@@ -151,29 +183,18 @@ func added(earlier, later tfstate.File) map[string]bool {
 	return isNew
 }
 
-// importEach is for a runtime that encrypts its plans. It starts every provider again for each object,
-// and stops at the first refusal.
-func (r *Recovery) importEach(ctx context.Context, wanted []finding, run RunFunc) (refusal string, err error) {
-	for _, f := range wanted {
-		args := func(a runtime.Args) []string { return a.Import(f.Address, cmp.Or(f.ImportID, f.ID)) }
-		if refusal, err = refusalOf(run(ctx, step.Command{Name: step.Import, Args: args, Locks: true, Quiet: true})); err != nil {
-			return "", err
+// importEach is for a runtime that encrypts its plans. It starts every provider again for each object.
+func (r *Recovery) importEach(ctx context.Context, in intake, run RunFunc) error {
+	for _, c := range in.claims {
+		args := func(a runtime.Args) []string { return a.Import(c.Address, c.offer.ImportID) }
+		out, err := run(ctx, step.Command{Name: step.Import, Args: args, Locks: true, Quiet: true, Excused: r.refused})
+		if err != nil {
+			return err
 		}
-		if refusal != "" {
-			break
+		if out.Exit.Code != 0 {
+			r.refusals = append(r.refusals, out.Output.Tail())
+			c.refuse(c.unimported(false).why)
 		}
 	}
-	state, err := r.pull(ctx)
-	r.imported = addresses(wanted, func(f finding) bool { return f.yieldedIn(state) })
-	wrong := addresses(wanted, func(f finding) bool { return !f.yieldedIn(state) && state.Has(f.Address, "") })
-	if tainted := unprovisioned(wanted, r.imported); len(wrong)+len(tainted) > 0 {
-		err = r.edit(ctx, func(doc *tfstate.Document) { doc.Remove(wrong); doc.Taint(tainted) })
-	}
-	return refusal, err
-}
-
-// yieldedIn reports whether an import has put the right object into the state.
-func (f finding) yieldedIn(state tfstate.File) bool {
-	id, there := state.Current(f.Address)
-	return there && (id == f.ID || f.ImportID != "")
+	return r.edit(ctx, in.mark)
 }

@@ -25,6 +25,8 @@ const (
 	batchTime = 150 * time.Millisecond
 	// retryTime is the pause after a write has failed.
 	retryTime = time.Second
+	// ageTime is how often the creates in flight are looked at, to see whether they have lasted.
+	ageTime = 250 * time.Millisecond
 )
 
 // recorder keeps the journal up to date while a step runs, and never delays the step.
@@ -66,7 +68,7 @@ func (r *Recovery) Record(ctx context.Context, c *step.Command) (end func(step.O
 	rec := &recorder{Recovery: r, wake: make(chan struct{}, 1), tally: tally{index: map[string]int{}, ids: r.ids}}
 	rec.run = journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()}
 	if c.Name == step.Apply {
-		rec.run.Lineage = r.lineage(ctx)
+		rec.run.Lineage, rec.run.Inputs = r.lineage(ctx), r.Root.Digest(rec.run.ID)
 	}
 	for _, planned := range c.Planned {
 		rec.plan(planned.Address, planned.Action)
@@ -140,10 +142,19 @@ func (r *recorder) writeSoon() {
 
 // keepWriting writes until running ends. It pauses only while the journal says that it is busy.
 func (r *recorder) keepWriting(running, requests context.Context) {
+	clock := time.NewTicker(ageTime)
+	defer clock.Stop()
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
 			return
+		case <-clock.C:
+			r.mu.Lock()
+			if r.age(time.Now()) {
+				r.writeSoon()
+			}
+			r.mu.Unlock()
+			continue
 		case <-r.wake:
 		}
 		r.mu.Lock()
@@ -183,7 +194,10 @@ func (r *recorder) finish(ctx context.Context, o step.Outcome, ending Ending) {
 	run, saved := r.run, cmp.Or(ending.State.Saved, result.SavedNormally)
 	stored := !ending.Torn && (saved == result.SavedNormally || saved == result.SavedPushed)
 	if run.Busy, run.Torn = false, ending.Torn; o.Output != nil {
-		run.Entries = leftOver(r.entries, o, stored)
+		made := madeBy(journal.Run{Entries: r.entries})
+		if run.Entries = leftOver(r.entries, o, stored); slices.ContainsFunc(run.Entries, run.Searchable) {
+			run.Made = made
+		}
 	}
 	if saved != result.SavedLost && r.Saver.CanLoad(ending.State.Where) {
 		run.Rescue = ending.State.Where

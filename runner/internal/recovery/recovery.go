@@ -1,7 +1,7 @@
 // Package recovery keeps the journal while a step runs, and brings into the state what the journal
 // says that killed runs have left. It never creates, changes or deletes infrastructure.
 //
-// [Recovery] gathers and acts; the decisions are in verdict.go.
+// [Recovery] gathers and acts; the decisions are in verdict.go, claim.go and docket.go.
 package recovery
 
 import (
@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/locking"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -27,6 +28,7 @@ import (
 // Parts are what the commands of a run go through.
 type Parts struct {
 	Dir     *workdir.Dir
+	Root    *input.Root
 	Backend backend.Backend
 	Steps   *step.Runner
 	Locks   *locking.Tracker
@@ -37,11 +39,14 @@ type Parts struct {
 type Recovery struct {
 	Parts
 	Journal *journal.Handle // nil if no place for it outlives the pod
+	// StopOnUnknown keeps a run from changing resources while an object may exist outside the state.
+	StopOnUnknown bool
 
-	command  string            // with which a person edits the journal
-	done     result.Recovery   // without the resources
-	dead     map[string]bool   // the runs that were in the journal while the lock was free
-	imported map[string]bool   // by address
+	command  string          // with which a person edits the journal
+	done     result.Recovery // without the resources
+	dead     map[string]bool // the runs that were in the journal while the lock was free
+	docket   docket
+	refusals []string          // what the runtime said about imports that failed
 	ids      map[string]string // of the objects that this run has refreshed, by address
 	warned   bool
 }
@@ -61,11 +66,15 @@ func (r *Recovery) UseFile(path string) { r.Use(journal.File(path), "--file", pa
 type RunFunc func(context.Context, step.Command) (step.Outcome, error)
 
 // Recover comes before the first command that builds on the state. It pushes rescued states and, if
-// the operation changes resources, imports what they lack. It returns an error unless that is safe now.
+// the operation changes resources, finds and imports what they lack. It returns an error unless that is
+// safe now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
-		r.tell(triage(j, tfstate.File{}, nil), changes)
+		found := triage(j, tfstate.File{})
+		if r.tell(found, changes); err == nil && changes {
+			err = r.blocked(stuck(found, r.StopOnUnknown))
+		}
 		return err
 	}
 	if err := r.pushRescued(ctx, j); err != nil {
@@ -75,16 +84,18 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run RunFunc) error
 	if err != nil {
 		return err
 	}
-	found := triage(j, state, nil)
-	var refusal string
-	if wanted := importable(found); changes && len(wanted) > 0 {
-		r.tellResult(found, changes) // in case this run is killed too
-		if refusal, err = r.importAll(ctx, state, wanted, run); err != nil {
-			return err
+	if found := triage(j, state); changes {
+		r.docket = newDocket(j, found, state, r.Root.Digest)
+		if len(r.docket.claims) > 0 {
+			r.tellResult(found, changes) // in case this run is killed too
+			if err := r.reclaim(ctx, state, run); err != nil {
+				return r.cutShort(err)
+			}
 		}
-		found = triage(j, state, r.imported)
 	}
-	stuck := stuck(found)
+	findings := func(j journal.Journal) []finding { return r.docket.applyAll(triage(j, state)) }
+	found := findings(j)
+	stuck := stuck(found, r.StopOnUnknown)
 	changesNow := changes && len(stuck) == 0
 	r.tell(found, changesNow)
 	if changesNow {
@@ -92,10 +103,28 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run RunFunc) error
 			return err
 		}
 	}
-	if err := r.settle(ctx, state, func(f finding) journal.Status { return f.remains(changesNow) }); err != nil || changes == changesNow {
+	if err := r.settle(ctx, findings, changesNow); err != nil || !changes || r.docket.onlyRemakesSettings(r.Steps.Args.Targets) {
 		return err
 	}
-	return r.blocked(stuck, refusal)
+	return r.blocked(stuck)
+}
+
+// Converged ends the search for what is still unknown, once an apply or destroy has succeeded. Until
+// then each run looks again, since whatever made it fail may have made the search fail too.
+func (r *Recovery) Converged(ctx context.Context) {
+	if len(r.Steps.Args.Targets) > 0 || !slices.ContainsFunc(r.docket.claims, func(c *claim) bool { return c.stage != taken && c.stage != absent }) {
+		return
+	}
+	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run looks once more
+		for i, run := range j.Runs {
+			if r.dead[run.ID] {
+				j.Runs[i].Made = nil
+				for k := range run.Entries {
+					run.Entries[k].Search = false
+				}
+			}
+		}
+	})
 }
 
 // Restored ends the journal's claim on a state that a person has replaced: nothing is pushed or
@@ -109,12 +138,15 @@ func (r *Recovery) Restored(ctx context.Context, run RunFunc) error {
 	if err != nil {
 		return err
 	}
-	found := triage(j, state, nil)
-	for i, f := range found {
-		found[i] = f.abandoned()
+	findings := func(j journal.Journal) []finding {
+		found := triage(j, state)
+		for i, f := range found {
+			found[i] = f.abandoned()
+		}
+		return found
 	}
-	r.tell(found, true)
-	return r.settle(ctx, state, func(f finding) journal.Status { return f.abandoned().remains(true) })
+	r.tell(findings(j), true)
+	return r.settle(ctx, findings, true)
 }
 
 // readAtRest returns the journal. A runtime creates only while it holds the lock, so a run that was in
@@ -186,14 +218,14 @@ func (r *Recovery) warn(err error) {
 	}
 }
 
-// settle leaves of the dead runs the entries for which remains returns a status.
-func (r *Recovery) settle(ctx context.Context, state tfstate.File, remains func(finding) journal.Status) error {
+// settle leaves of the dead runs those findings that the next run has to know.
+func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []finding, changes bool) error {
 	r.dropCopy(ctx)
 	return r.update(ctx, func(j *journal.Journal) {
-		found := triage(*j, state, r.imported)
+		found := findings(*j)
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
-				j.Runs[i] = settled(run, found, remains)
+				j.Runs[i] = settled(run, found, changes)
 			}
 		}
 	})

@@ -3,12 +3,15 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/result"
@@ -18,7 +21,7 @@ import (
 const maxNamed = 5
 
 // byUrgency orders the resources of a result, which loses its last ones first.
-var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateImported}
+var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateFound, result.FateImported}
 
 // tellResult records the findings, and returns their names by fate. Nothing is made again unless the
 // run goes on to change resources.
@@ -35,7 +38,7 @@ func (r *Recovery) tellResult(found []finding, changes bool) map[result.Fate][]s
 		return slices.Index(byUrgency, a.Fate) - slices.Index(byUrgency, b.Fate)
 	})
 	doc.Pending, doc.Unknown, doc.Remade = len(names[result.FatePending]), len(names[result.FateUnknown]), len(names[result.FateRemade])
-	doc.NotBegun, doc.Imported = len(names[result.FateNotBegun]), len(names[result.FateImported])
+	doc.NotBegun, doc.Found, doc.Imported = len(names[result.FateNotBegun]), len(names[result.FateFound]), len(names[result.FateImported])
 	if len(found) > 0 || doc.Mended || doc.Pushed {
 		r.Steps.Report.Recovery(doc)
 	}
@@ -57,10 +60,18 @@ func (r *Recovery) tell(found []finding, changes bool) {
 		send(reason, text+": "+some(all))
 	}
 	say(result.FateImported, slog.LevelInfo, "Recovered", "imported what an earlier run had created")
+	say(result.FateFound, slog.LevelInfo, "Recovered", "searched for what an earlier run was creating, and imported it")
+	if absent := claimed(r.docket.claims, func(c *claim) bool { return c.stage == absent }); len(absent) > 0 {
+		con.Info("an earlier run may have begun to create these, and the search shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
+	}
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")
 	say(result.FateNotBegun, slog.LevelInfo, "Recovered", "an earlier run had planned to create these, and was not seen to begin")
 	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and no state has them until an apply or destroy recovers them; until then no plan shows what an apply would do")
-	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and an apply creates them again; look for them, then import or dismiss them with `"+r.command+"`")
+	next := "an apply creates them again"
+	if !changes && slices.ContainsFunc(found, func(f finding) bool { return f.Search }) {
+		next = "an apply creates them again unless its search finds them"
+	}
+	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and "+next+"; look for them, then import or dismiss them with `"+r.command+"`")
 }
 
 func (f finding) String() string {
@@ -77,17 +88,53 @@ func some(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// blocked returns the failure for objects that exist and could not be imported. refusal is what the
-// runtime said.
-func (r *Recovery) blocked(stuck []finding, refusal string) error {
-	f := failure.New(result.ReasonRecovery, step.Recover, nil)
-	for _, s := range stuck {
-		why := cmp.Or(s.obstacle, "an import does not yield it")
-		f.Resources = append(f.Resources, result.ErrorResource{Address: s.Address, Summary: why})
+// blocked returns the failure for objects that only a person can account for, or nil if there are none.
+func (r *Recovery) blocked(stuck []finding) error {
+	if len(stuck) == 0 {
+		return nil
 	}
-	f.Err = fmt.Errorf("no resource was changed, because an earlier run has created %d %s that no state has: %s: %s; "+
-		"answer with `%s`: --import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it",
-		len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command)
-	f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + refusal)
+	f := failure.New(result.ReasonRecovery, step.Recover, nil)
+	var answers []string
+	for _, s := range stuck {
+		why := cmp.Or(s.obstacle, "it may exist, and --on-unknown is stop")
+		if len(s.candidates) > 0 {
+			why = "it may be " + strings.Join(s.candidates, " or ") + ", but " + why
+		}
+		f.Resources = append(f.Resources, result.ErrorResource{Address: s.Address, Summary: why})
+		answers = append(answers, r.answersFor(s)...)
+	}
+	created, next := "has created", "--import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it"
+	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate == result.FateUnknown }) {
+		created, next = "may have created", "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that there is none"
+	}
+	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that no state has: %s: %s; answer with `%s`: %s",
+		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
+	for i, s := range stuck[1:] {
+		r.Steps.Console.Print(s.String() + ": " + f.Resources[i+1].Summary)
+	}
+	details := strings.Join(slices.Concat(answers, slices.Compact(r.refusals)), "\n")
+	if details != "" {
+		r.Steps.Console.Print(details)
+	}
+	f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + details)
 	return f
+}
+
+// answersFor returns the commands that accept each candidate, and the one that rejects them all.
+func (r *Recovery) answersFor(f finding) (lines []string) {
+	for _, id := range f.candidates {
+		lines = append(lines, "to accept "+id+": "+r.command+" --import "+shell.Quote(f.Address+"="+id))
+	}
+	if len(lines) > 0 {
+		lines = append(lines, "to reject "+strings.Join(f.candidates, " and ")+": "+r.command+" --dismiss "+shell.Quote(f.Address))
+	}
+	return lines
+}
+
+// cutShort says that a command has failed during a recovery, which its own message does not show.
+func (r *Recovery) cutShort(err error) error {
+	if f, ok := errors.AsType[*failure.Error](err); ok {
+		f.Err = fmt.Errorf("%w; this happened while recovering what an earlier run had created, which `%s` shows", f.Err, r.command)
+	}
+	return err
 }

@@ -14,33 +14,39 @@ import (
 // finding is an entry of the journal, compared with the state.
 type finding struct {
 	journal.Entry
-	run      string
-	fate     result.Fate
-	obstacle string // why a pending object must not be imported
-	occupied bool   // the state has an object at the address that has to give way
+	run        string
+	fate       result.Fate
+	obstacle   string   // why a pending object, or any of the candidates, must not be imported
+	candidates []string // the import IDs of objects that may be the unknown one
+	occupied   bool     // the state has an object at the address that has to give way
 }
 
-// triage returns the entries that the state does not account for. imported has the addresses that
-// were imported since the state was read.
-func triage(j journal.Journal, state tfstate.File, imported map[string]bool) (found []finding) {
-	claimed, named := map[string]bool{}, map[[2]string]int{}
+// triage returns the entries that the state does not account for.
+func triage(j journal.Journal, state tfstate.File) (found []finding) {
+	claimed, named, newest := map[string]bool{}, map[[2]string]int{}, map[string]string{}
+	for _, run := range j.Runs {
+		for _, e := range run.Entries {
+			if e.Status == journal.Created || run.InDoubt(e) && (e.Begun() || newest[e.Address] == "") {
+				newest[e.Address] = run.ID
+			}
+		}
+	}
 	for _, run := range j.Runs {
 		for _, e := range run.BegunFirst() {
 			f := judge(run, e, state)
+			f.Search = f.Search && newest[e.Address] == run.ID && !claimed[e.Address] // an address has room for one object
 			object := [2]string{e.Address, e.ID}
 			switch first, again := named[object]; {
 			case f.fate == "":
 				continue
-			case f.fate == result.FateUnknown && again:
+			case f.fate == result.FateUnknown && again && !f.Search:
 				found[first].Unseen = found[first].Unseen && f.Unseen
 				continue
 			case f.fate == result.FateUnknown:
 				named[object] = len(found)
-			case f.fate != result.FatePending || f.obstacle != "":
+			case !f.importable():
 			case claimed[e.Address]:
 				f.obstacle = "another run has created an object for the same address"
-			case imported[e.Address]:
-				claimed[e.Address], f.fate = true, result.FateImported
 			default:
 				claimed[e.Address] = true
 			}
@@ -53,6 +59,7 @@ func triage(j journal.Journal, state tfstate.File, imported map[string]bool) (fo
 // judge leaves the fate empty if the entry needs no more care.
 func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 	f := finding{Entry: e, run: run.ID}
+	f.Search = false
 	remake := e.StateOnly() && e.ImportID == ""
 	halfDone := e.Status == journal.Started && e.Provisioning && saved(e, state)
 	switch {
@@ -65,6 +72,7 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 		f.fate = result.FateRemade
 	case run.InDoubt(e):
 		f.fate, f.Unseen = result.FateUnknown, !e.Begun()
+		f.Search, f.occupied = run.Searchable(e) && vacant(run, e, state), state.Has(e.Address, "")
 	case e.Status == journal.Planned:
 		f.fate = result.FateNotBegun
 	default:
@@ -91,6 +99,12 @@ func saved(e journal.Entry, state tfstate.File) bool {
 	}
 }
 
+// vacant reports whether the state has room for the object of a create that was in flight.
+func vacant(run journal.Run, e journal.Entry, state tfstate.File) bool {
+	id, occupied := state.Current(e.Address)
+	return (run.Lineage == "" || run.Lineage == state.Lineage) && (!occupied || e.Begun() && e.Replaces && id == e.OldID)
+}
+
 func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
 	switch id, occupied := state.Current(e.Address); {
 	case occupied && (!e.Replaces || id != e.OldID):
@@ -114,13 +128,14 @@ func addresses(found []finding, match func(finding) bool) map[string]bool {
 	return all
 }
 
-func importable(found []finding) []finding {
-	return slices.DeleteFunc(stuck(found), func(f finding) bool { return f.obstacle != "" })
-}
+func (f finding) importable() bool { return f.fate == result.FatePending && f.obstacle == "" }
 
-// stuck returns the objects that an apply would create twice, and a destroy would miss.
-func stuck(found []finding) []finding {
-	return slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.fate != result.FatePending })
+// stuck returns the objects that an apply would create twice, and a destroy would miss. With
+// stopOnUnknown, that includes those that only may exist.
+func stuck(found []finding, stopOnUnknown bool) []finding {
+	return slices.DeleteFunc(slices.Clone(found), func(f finding) bool {
+		return f.fate != result.FatePending && (f.fate != result.FateUnknown || f.obstacle == "" && !stopOnUnknown)
+	})
 }
 
 // abandoned returns the finding if nothing is to be imported any more.
@@ -128,6 +143,7 @@ func (f finding) abandoned() finding {
 	if f.fate == result.FatePending {
 		f.fate = result.FateUnknown
 	}
+	f.Search = false
 	return f
 }
 
@@ -137,19 +153,23 @@ func (f finding) remains(changes bool) journal.Status {
 	switch {
 	case f.fate == result.FateUnknown:
 		return journal.Unknown
-	case f.fate == result.FateImported, changes:
+	case f.fate == result.FateImported, f.fate == result.FateFound, changes:
 		return ""
 	}
 	return f.Status
 }
 
-// settled returns what is left of a dead run once the state is known to be intact.
-func settled(run journal.Run, found []finding, remains func(finding) journal.Status) journal.Run {
-	left := journal.Run{ID: run.ID, Started: run.Started, Lineage: run.Lineage, Lock: run.Lock}
+// settled returns what is left of a dead run once the state is known to be intact. changes is true if
+// this run goes on to change resources.
+func settled(run journal.Run, found []finding, changes bool) journal.Run {
+	left := journal.Run{ID: run.ID, Started: run.Started, Lineage: run.Lineage, Lock: run.Lock, Inputs: run.Inputs}
 	for _, f := range found {
-		if f.Status = remains(f); f.run == run.ID && f.Status != "" {
+		if f.Status = f.remains(changes); f.run == run.ID && f.Status != "" {
 			left.Entries = append(left.Entries, f.Entry)
 		}
+	}
+	if slices.ContainsFunc(left.Entries, left.Searchable) {
+		left.Made = madeBy(run)
 	}
 	return left
 }
@@ -161,5 +181,9 @@ func leftOver(entries []journal.Entry, o step.Outcome, stored bool) []journal.En
 	for _, c := range o.Unsaved() {
 		unsaved[c.Address] = unsaved[c.Address] || c.Action == plan.Create
 	}
-	return slices.DeleteFunc(entries, func(e journal.Entry) bool { return !unsaved[e.Address] && (stored || e.Status != journal.Created) })
+	left := slices.DeleteFunc(entries, func(e journal.Entry) bool { return !unsaved[e.Address] && (stored || e.Status != journal.Created) })
+	for i := range left {
+		left[i].Failed = left[i].Failed && !o.Concluded() // then it was the provider that died, and not the cloud that refused
+	}
+	return left
 }

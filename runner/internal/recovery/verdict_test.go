@@ -45,13 +45,13 @@ func TestJudge(t *testing.T) {
 func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [
 		{"index_key": 0, "attributes": {"id": "right"}}, {"index_key": 1, "attributes": {"id": "somebody else's"}}]}]}`
-	wanted := []finding{{Entry: journal.Entry{Address: "vm.a[0]", ID: "right"}}, {Entry: journal.Entry{Address: "vm.a[1]", ID: "ours"}}}
-	next, _, err := withImports(tfstate.File{Lineage: "l", Serial: 3}, []byte(inPlan), wanted)
+	wanted := intake{claims: []*claim{{finding: finding{Entry: journal.Entry{Address: "vm.a[0]"}}}}}
+	next, err := withImports(tfstate.File{Lineage: "l", Serial: 3}, []byte(inPlan), wanted)
 	if err != nil || next.Objects() != 1 || !next.Has("vm.a[0]", "right") || next.Serial != 4 || next.Lineage != "l" {
 		t.Errorf("%s, %v", next.Bytes, err)
 	}
 	stored := tfstate.File{Instances: map[string][]tfstate.Instance{"vm.lost": {{ID: "x"}}}}
-	if _, _, err := withImports(stored, []byte(inPlan), wanted); err == nil {
+	if _, err := withImports(stored, []byte(inPlan), wanted); err == nil {
 		t.Error("it would push a state that lacks an object")
 	}
 }
@@ -60,7 +60,8 @@ func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 func TestImportAndTaintAreOneWrite(t *testing.T) {
 	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [{"attributes": {"id": "1"}}]}]}`
 	for _, provisioning := range []bool{false, true} {
-		next, _, err := withImports(tfstate.File{}, []byte(inPlan), []finding{{Entry: journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning}}})
+		passed := []*claim{{finding: finding{Entry: journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning}}}}
+		next, err := withImports(tfstate.File{}, []byte(inPlan), new(docket).intake(passed, trial{}))
 		if err != nil || strings.Contains(string(next.Bytes), "tainted") != provisioning {
 			t.Errorf("provisioning %t: %s, %v", provisioning, next.Bytes, err)
 		}
@@ -81,8 +82,8 @@ func TestAgainstCheckpoints(t *testing.T) {
 		size    int64
 		allowed bool
 	}{
-		{false, "1.12.0", 0, true}, {true, "1.12.6", 0, true}, {true, "1.13.0", 0, false}, {false, "1.9.1", 0, false}, {true, "1.9.1", 0, true},
-		{false, "1.15.6", 0, false}, {false, "", 0, false}, {false, "1.15.5", 900 << 10, false},
+		{false, "1.12.0", 0, true}, {true, "1.12.6", 0, true}, {true, "1.13.0", 0, true}, {false, "1.9.1", 0, false}, {true, "1.9.1", 0, true},
+		{false, "1.16.0", 0, true}, {false, "", 0, false}, {false, "1.15.5", 900 << 10, false},
 	} {
 		if why := againstCheckpoints(tt.tofu, tt.release, tt.size); (why == "") != tt.allowed {
 			t.Errorf("%+v: %q", tt, why)
@@ -97,7 +98,14 @@ func TestWhatWasInFlightStaysFirst(t *testing.T) {
 		}},
 		{ID: "2", Entries: []journal.Entry{{Address: "vm.later", Status: journal.Started}}},
 	}}
-	got := settled(j.Runs[0], triage(j, tfstate.File{}, nil), func(f finding) journal.Status { return f.remains(true) }).BegunFirst()
+	madeAgain := tfstate.File{Instances: map[string][]tfstate.Instance{"vm.never": {{ID: "1"}}, "vm.later": {{ID: "2"}}, "vm.begun": {{ID: "3"}}}}
+	for _, state := range []tfstate.File{{}, madeAgain} {
+		found := triage(j, state)
+		for i, run := range j.Runs {
+			j.Runs[i] = settled(run, found, true)
+		}
+	}
+	got := j.Runs[0].BegunFirst()
 	want := []journal.Entry{
 		{Address: "vm.begun", Status: journal.Unknown}, {Address: "vm.later", Status: journal.Unknown}, {Address: "vm.never", Status: journal.Unknown, Unseen: true},
 	}

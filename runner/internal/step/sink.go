@@ -24,7 +24,10 @@ type sink struct {
 
 	watch []func(runtime.Event, *runtime.Output)
 
-	quiet bool // show only diagnostics
+	maxPlanned, changes int // 0 means any number
+	giveUp              func(error)
+
+	quiet bool // show nothing unless the step fails
 	hold  bool // show text only if the step fails
 
 	mu          sync.Mutex
@@ -52,6 +55,7 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 		s.locked = nil
 	}
 	s.progress.see(e, sofar)
+	s.limit(e)
 	if s.planned != nil && (e.EndsPlan() || e.ChangesResource()) {
 		s.planned(sofar.Planned)
 		s.planned = nil
@@ -59,8 +63,24 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	if e.ChangesResource() {
 		s.begun(sofar.Changes)
 	}
-	if text := e.Text(); text != "" && (!s.quiet || e.Diagnostic != nil) {
+	if text := e.Text(); text != "" && !s.quiet {
 		s.console.Print(text)
+	}
+}
+
+// stopPause lets the signal for a plan that is too large overtake the runtime, which cannot print more
+// than its pipe holds meanwhile.
+const stopPause = 200 * time.Millisecond
+
+// limit stops a step that announces too many changes. It announces all before it begins one.
+func (s *sink) limit(e runtime.Event) {
+	if s.maxPlanned == 0 || !e.PlansChange() {
+		return
+	}
+	if s.changes++; s.changes == s.maxPlanned+1 {
+		s.quiet, s.planned = true, nil
+		s.giveUp(errTooLarge)
+		time.Sleep(stopPause)
 	}
 }
 
@@ -98,6 +118,9 @@ func (s *sink) Text(line string) {
 func (s *sink) show(output *runtime.Output) {
 	if text := strings.TrimSuffix(output.Text(), "\n"); s.hold && text != "" {
 		s.console.Print(text)
+	}
+	if s.quiet && len(output.Errors) > 0 {
+		s.console.Print(output.Tail())
 	}
 }
 

@@ -4,6 +4,7 @@ package step
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/captf/captf-runner/runner/internal/console"
@@ -31,6 +32,10 @@ const (
 	LockProbe    = "lock-probe"
 	ImportPlan   = "import-plan"
 	Import       = "import"
+	Graph        = "graph"
+	Schema       = "providers-schema"
+	Query        = "query"
+	Lookup       = "lookup-plan"
 )
 
 // Command is a command of the runtime.
@@ -42,8 +47,11 @@ type Command struct {
 	Planned  []plan.Change // all of its changes, if they are known before it runs
 	Retries  int           // how often it has run before
 	Readable bool          // it prints a plan for people
-	Quiet    bool          // it is the runner's own business, so only its diagnostics are shown
+	Quiet    bool          // it is the runner's own business, so only its errors are shown, if it fails
 	Env      []string      // NAME=value pairs, for those that the user has not set
+
+	// MaxPlanned, unless it is 0, stops the command before it begins a plan of more changes than this.
+	MaxPlanned int
 
 	// Excused, if not nil, reports whether the errors of the command are no failure.
 	Excused func(*runtime.Output) bool
@@ -89,7 +97,14 @@ type Outcome struct {
 func (o Outcome) succeeded() bool {
 	hasChanges := (o.Name == Plan || o.Name == ImportPlan) && o.Exit.Code == 2
 	excused := o.Exit.Code == 1 && o.Excused != nil && o.Excused(o.Output)
-	return (o.Exit.Code == 0 || hasChanges || excused) && !o.Output.Broke()
+	return (o.Exit.Code == 0 || hasChanges || excused || o.TooLarge()) && !o.Output.Broke()
+}
+
+var errTooLarge = errors.New("the plan has more changes than allowed")
+
+// TooLarge reports whether the command was stopped for its MaxPlanned, and has done nothing.
+func (o Outcome) TooLarge() bool {
+	return errors.Is(o.GaveUp, errTooLarge) && o.Exit.Code == 1 && len(o.Output.Changes) == 0 && causedByStop(o.Output)
 }
 
 // Concluded reports whether the command reached its own end: nobody killed it or pressed it to stop,
@@ -153,7 +168,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	out = &sink{
 		console: r.Console, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit,
-		quiet: c.Quiet, watch: c.Watch,
+		quiet: c.Quiet, watch: c.Watch, maxPlanned: c.MaxPlanned, giveUp: giveUp,
 	}
 	if c.Changes {
 		out.planned = func(all []runtime.Change) { background.Go(func() { r.Report.ListChanges(running, c.Name, all) }) }

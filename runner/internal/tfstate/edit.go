@@ -28,7 +28,7 @@ func (o object) text(key string) (s string) {
 	return s
 }
 
-func encode[T bool | string | uint64 | object | []object](v T) json.RawMessage {
+func encode[T bool | string | []string | uint64 | object | []object](v T) json.RawMessage {
 	data, _ := json.Marshal(v) // cannot fail for what was read as JSON
 	return data
 }
@@ -74,6 +74,18 @@ func (d *Document) Taint(addresses map[string]bool) {
 		for _, i := range r.instances {
 			if addresses[r.addressOf(i)] {
 				i["status"] = encode("tainted")
+			}
+		}
+	}
+}
+
+// Depend records on which resources the objects at these addresses depend. A destroy goes by that if
+// the root no longer declares them.
+func (d *Document) Depend(on map[string][]string) {
+	for _, r := range d.resources {
+		for _, i := range r.instances {
+			if resources := on[r.addressOf(i)]; len(resources) > 0 {
+				i["dependencies"] = encode(resources)
 			}
 		}
 	}

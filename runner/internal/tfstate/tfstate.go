@@ -13,8 +13,9 @@ import (
 	"io"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
 )
 
 // File is a state.
@@ -90,7 +91,7 @@ func indexKey(key json.RawMessage) string {
 	}
 	var text string
 	if json.Unmarshal(key, &text) == nil {
-		return "[" + strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(text)) + "]"
+		return address.Key(text)
 	}
 	return "[" + string(key) + "]"
 }

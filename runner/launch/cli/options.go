@@ -56,12 +56,13 @@ type options struct {
 	grace       time.Duration
 	waitForLock bool
 
-	approve      string
-	guardDeletes bool
-	checkpoint   bool
-	keepRoot     bool
-	backup       string
-	lineage      string
+	approve       string
+	guardDeletes  bool
+	checkpoint    bool
+	stopOnUnknown bool
+	keepRoot      bool
+	backup        string
+	lineage       string
 
 	detach bool
 	dryRun bool
@@ -92,6 +93,12 @@ func (o *options) flags(c *cobra.Command) {
 	f.BoolVar(&o.detach, "detach", false, "return when the Job exists: attach follows it later")
 	f.BoolVar(&o.dryRun, "dry-run", false, "print the Job as YAML (JSON with -o json), and change nothing")
 	f.StringVarP(&o.output, "output", "o", "", "json prints the outcome, or with --dry-run the Job, as JSON (default: text)")
+	if o.op == naming.Apply || o.op == naming.Destroy {
+		f.Func("on-unknown", "what to do if the object of a killed create cannot be searched for; the `choice` is continue (default) or stop", func(text string) (err error) {
+			o.stopOnUnknown, err = naming.ParseOnUnknown(text)
+			return err
+		})
+	}
 	switch o.op {
 	case naming.Apply:
 		f.StringVar(&o.approve, "approve", "", "apply only the plan with this `hash`, which launch plan printed")
@@ -168,6 +175,7 @@ func (o *options) template() (launch.Template, error) {
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, KeepRoot: o.keepRoot || !o.mayHoldSecrets(),
+		StopOnUnknown: o.stopOnUnknown,
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = cliConfigName

@@ -1,0 +1,207 @@
+//go:build matrix
+
+package cloud
+
+import (
+	"crypto/rand"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/mototest"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }
+
+//go:embed testdata/main.tf
+var stack string
+
+// provider is the stack's, for roots of their own.
+const provider = `
+provider "aws" {
+  skip_credentials_validation = true
+  skip_metadata_api_check     = true
+}
+`
+
+// slots limits the sites at one time. Each command of this provider takes a core for seconds.
+var slots = make(chan struct{}, runtime.NumCPU()*2)
+
+// site is a state on the kubernetes backend, and a cloud of its own.
+type site struct {
+	*harness.Fixture
+	kube    *harness.Kubernetes
+	cloud   *mototest.Cloud
+	foreign []string // the objects that the runs have not made
+}
+
+func newSite(t *testing.T, name, root string) *site {
+	t.Helper()
+	t.Parallel()
+	slots <- struct{}{}
+	t.Cleanup(func() { <-slots })
+	f, k := harness.ClusterFixture(t, tools.Default(t, name).Runtime)
+	s := &site{Fixture: f, kube: k, cloud: mototest.Start(t)}
+	f.Mirror, f.Timeout, f.Env = tools.AWS(t), 15*time.Minute, append(f.Env, s.cloud.Env()...)
+	f.Write(t, "terraform.tfvars.json", "{}")
+	f.Write(t, "main.tf", root)
+	s.foreign = s.world(t)
+	return s
+}
+
+// nextJob returns the flags of a new pod that is handed the stale lock.
+func (s *site) nextJob(t *testing.T, flags ...string) []string {
+	return append(flags, "--workdir", filepath.Join(s.Dir, rand.Text()[:6]), "--force-unlock", s.kube.Holder(t))
+}
+
+// await is more patient than the harness, since the provider starts slowly on a busy machine.
+func await(t *testing.T, l *harness.Live, what string, condition func() bool) {
+	t.Helper()
+	for !condition() {
+		select {
+		case <-l.Ended:
+			t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// killDuring starts an apply, and kills its pod once creates of all these types have run for three
+// seconds, and nothing else has happened for a moment.
+func (s *site) killDuring(t *testing.T, types []string, flags ...string) {
+	t.Helper()
+	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
+	await(t, l, fmt.Sprint("creates have lasted: ", types), func() bool {
+		return slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool {
+			return !r.Busy && !slices.ContainsFunc(types, func(kind string) bool {
+				return !slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.Lasted && address.Type(e.Address) == kind })
+			})
+		})
+	})
+	l.KillPod(t)
+}
+
+// inventory says how to list each type of the stack that has an ID of its own. A route or a rule cannot
+// exist twice, and goes with its table or group.
+var inventory = []struct{ kind, service, form, id string }{
+	{"aws_vpc", "ec2", "Action=DescribeVpcs", `<vpcId>(.*?)<`},
+	{"aws_subnet", "ec2", "Action=DescribeSubnets", `<subnetId>(.*?)<`},
+	{"aws_internet_gateway", "ec2", "Action=DescribeInternetGateways", `<internetGatewayId>(.*?)<`},
+	{"aws_route_table", "ec2", "Action=DescribeRouteTables", `<routeTableId>(.*?)<`},
+	{"aws_route_table_association", "ec2", "Action=DescribeRouteTables", `<routeTableAssociationId>(.*?)<`},
+	{"aws_security_group", "ec2", "Action=DescribeSecurityGroups&Filter.1.Name=group-name&Filter.1.Value.1=shop-node", `<groupId>(.*?)<`},
+	{"aws_instance", "ec2", "Action=DescribeInstances&Filter.1.Name=instance-state-name&Filter.1.Value.1=running&Filter.1.Value.2=pending", `<instanceId>(.*?)<`},
+	{"aws_iam_role", "iam", "Action=ListRoles&Version=2010-05-08", `<RoleName>(.*?)<`},
+	{"aws_iam_instance_profile", "iam", "Action=ListInstanceProfiles&Version=2010-05-08", `<InstanceProfileName>(.*?)<`},
+	{"aws_lb", "elasticloadbalancing", "Action=DescribeLoadBalancers&Version=2015-12-01", `<LoadBalancerArn>(.*?)<`},
+	{"aws_ssm_parameter", "ssm", "", `"Name": "(.*?)"`},
+}
+
+// stackObjects is how many of those the stack declares, without its balancer.
+const stackObjects = 13
+
+// world returns the objects that exist, each as its type and ID.
+func (s *site) world(t *testing.T) (all []string) {
+	t.Helper()
+	withVPC := s.cloud.Query(t, "ec2", "Action=DescribeRouteTables&Filter.1.Name=association.main&Filter.1.Value.1=true")
+	for _, list := range inventory {
+		var answer string
+		if list.form == "" {
+			answer = s.cloud.JSON(t, mototest.Region, list.service, "AmazonSSM.DescribeParameters", "{}")
+		} else {
+			answer = s.cloud.Query(t, list.service, list.form)
+		}
+		for _, m := range regexp.MustCompile(list.id).FindAllStringSubmatch(answer, -1) {
+			if !strings.HasPrefix(list.kind, "aws_route_table") || !strings.Contains(withVPC, m[1]) {
+				all = append(all, list.kind+" "+m[1])
+			}
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// stored returns the same according to the state.
+func (s *site) stored(t *testing.T) (all []string) {
+	t.Helper()
+	for _, r := range harness.ParseState(t, s.kube.State(t)).Resources {
+		for _, raw := range r.Instances {
+			var instance struct{ Attributes struct{ ID string } }
+			if err := json.Unmarshal(raw, &instance); err != nil {
+				t.Fatal(err)
+			}
+			for _, list := range inventory {
+				if list.kind == r.Type {
+					all = append(all, r.Type+" "+instance.Attributes.ID)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func without(all []string, others ...[]string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(one string) bool { return slices.Contains(slices.Concat(others...), one) })
+}
+
+// strays returns the objects that runs have made and that no state has. It also checks what must hold
+// after every run: no lock is left, and no foreign object is gone or in the state.
+func (s *site) strays(t *testing.T) []string {
+	t.Helper()
+	world, stored := s.world(t), s.stored(t)
+	if touched := without(s.foreign, without(world, stored)); len(touched) > 0 {
+		t.Errorf("foreign objects are gone or in the state: %v", touched)
+	}
+	if id := s.kube.Holder(t); id != "" {
+		t.Errorf("lock %s is left", id)
+	}
+	return without(world, stored, s.foreign)
+}
+
+// wantConverged checks that the cloud and the state have the same n objects, and that the journal is gone.
+func (s *site) wantConverged(t *testing.T, o harness.Outcome, n int) {
+	t.Helper()
+	strays, own, stored := s.strays(t), without(s.world(t), s.foreign), s.stored(t)
+	if j := s.kube.Journal(t); len(strays) > 0 || len(own) != n || len(stored) != n || len(j.Runs) > 0 {
+		t.Errorf("want %d objects\nstrays: %v\ncloud: %v\nstate: %v\njournal: %s\n%s", n, strays, own, stored, journal.Encode(j), o)
+	}
+}
+
+// fates returns the addresses that have a fate in the result.
+func fates(o harness.Outcome, fate result.Fate) (addresses []string) {
+	if o.Result.Recovery != nil {
+		for _, r := range o.Result.Recovery.Resources {
+			if r.Fate == fate {
+				addresses = append(addresses, r.Address)
+			}
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// answer runs the command that the output of a run gives after these words, as a person would.
+func (s *site) answer(t *testing.T, o harness.Outcome, words string) {
+	t.Helper()
+	_, rest, given := strings.Cut(o.Stdout, words+": captf ")
+	if !given {
+		t.Fatalf("the run does not say how %s\n%s", words, o)
+	}
+	command, _, _ := strings.Cut(rest, "\n")
+	if out, err := exec.Command("sh", "-c", `"$0" `+command+` --kubeconfig "$1"`, tools.Build(t, "./cmd/captf"), s.kube.Kubeconfig).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+}

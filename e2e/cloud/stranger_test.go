@@ -1,0 +1,68 @@
+//go:build matrix
+
+package cloud
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const machine = provider + `
+resource "aws_instance" "node" {
+  ami           = "ami-12c6146b"
+  instance_type = "t3.micro"
+  tags          = { Name = "shop" }
+}`
+
+// stranger starts an instance with all the arguments of machine, and returns its ID.
+func (s *site) stranger(t *testing.T) string {
+	t.Helper()
+	id := regexp.MustCompile(`<instanceId>(.*?)<`).FindStringSubmatch(s.cloud.Query(t, "ec2", "Action=RunInstances&MinCount=1&MaxCount=1&ImageId=ami-12c6146b&InstanceType=t3.micro"+
+		"&TagSpecification.1.ResourceType=instance&TagSpecification.1.Tag.1.Key=Name&TagSpecification.1.Tag.1.Value=shop"))[1]
+	s.foreign = append(s.foreign, "aws_instance "+id)
+	return id
+}
+
+// killMachine kills an apply whose request for the instance gets no answer.
+func (s *site) killMachine(t *testing.T, arrives bool) {
+	t.Helper()
+	defer s.cloud.Hold("RunInstances", arrives)()
+	s.killDuring(t, slow[:1])
+}
+
+func TestStrangerBesideOurs(t *testing.T) {
+	s := newSite(t, "terraform", machine)
+	s.killMachine(t, true)
+	ours := strings.TrimPrefix(without(s.world(t), s.foreign)[0], "aws_instance ")
+	theirs := s.stranger(t)
+	o := s.Must(t, result.ExitPerson, "destroy", s.nextJob(t)...)
+	harness.CheckText(t, o.Result.Error.Resources[0].Summary, []string{ours, theirs})
+	s.answer(t, o, "to accept "+ours)
+	s.wantConverged(t, s.Must(t, 0, "destroy", s.nextJob(t)...), 0)
+}
+
+// It is the only match, has our tags, and our create had run for three seconds. But it is older.
+func TestStrangerInsteadOfOurs(t *testing.T) {
+	s := newSite(t, "tofu", machine)
+	theirs := s.stranger(t)
+	time.Sleep(3 * time.Second) // more than the clocks may differ
+	s.killMachine(t, false)
+	o := s.Must(t, result.ExitPerson, "destroy", s.nextJob(t)...)
+	s.answer(t, o, "to reject "+theirs)
+	s.wantConverged(t, s.Must(t, 0, "destroy", s.nextJob(t)...), 0)
+}
+
+// An empty listing proves nothing about a create that had other arguments.
+func TestNothingWasCreated(t *testing.T) {
+	s := newSite(t, "tofu", machine)
+	s.killMachine(t, false)
+	s.Write(t, "main.tf", strings.Replace(machine, "shop", "store", 1))
+	s.Must(t, result.ExitPerson, "destroy", s.nextJob(t, "--on-unknown", "stop")...)
+	s.Write(t, "main.tf", machine)
+	s.wantConverged(t, s.Must(t, 0, "destroy", s.nextJob(t, "--on-unknown", "stop")...), 0)
+}

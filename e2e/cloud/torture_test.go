@@ -1,0 +1,124 @@
+//go:build matrix && torture
+
+package cloud
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+var runtimes = []string{"terraform", "tofu"}
+
+// score counts the trials that have converged with no person.
+type score struct {
+	mu                sync.Mutex
+	trials, converged int
+}
+
+// want fails the test, once its trials have ended, unless this share of them has converged.
+func (s *score) want(t *testing.T, share float64) {
+	t.Cleanup(func() {
+		t.Logf("%d of %d converged with no person", s.converged, s.trials)
+		if float64(s.converged) < share*float64(s.trials) {
+			t.Errorf("want at least %.0f %%", 100*share)
+		}
+	})
+}
+
+// next runs the operation after a kill. It must converge, or else name each stray object.
+func (s *site) next(t *testing.T, tally *score, op string, declared int, flags ...string) {
+	o := s.Run(t, op, s.nextJob(t, flags...)...)
+	strays := s.strays(t)
+	converged := o.Code == 0 && len(strays) == 0 && len(s.stored(t)) == map[string]int{"apply": declared}[op]
+	tally.mu.Lock()
+	defer tally.mu.Unlock()
+	if tally.trials++; converged {
+		tally.converged++
+		t.Logf("%s converged: %s", op, recovered(o))
+		return
+	}
+	t.Logf("%s: exit %d, strays %v: %s\n%s", op, o.Code, strays, recovered(o), o.LastLine())
+	if len(strays) == 0 {
+		t.Errorf("no stray object, but no convergence\n%s", o)
+	}
+	named := slices.Concat(fates(o, result.FateUnknown), fates(o, result.FatePending))
+	for _, stray := range strays {
+		if !slices.ContainsFunc(named, func(at string) bool { return strings.HasPrefix(stray, address.Type(at)+" ") }) {
+			t.Errorf("%s is in no state, and is not named\n%s", stray, o)
+		}
+	}
+}
+
+func recovered(o harness.Outcome) string {
+	if o.Result.Recovery == nil {
+		return "nothing to recover"
+	}
+	return o.Result.Recovery.Summary()
+}
+
+// applyTime is the time from the stack's first create to its last: the provider waits a minute for the balancer.
+const applyTime = 64 * time.Second
+
+// TestTortureMoments kills once in each 24th of the apply.
+func TestTortureMoments(t *testing.T) {
+	const kills = 24
+	tally, random := &score{}, rand.New(rand.NewPCG(24, 24))
+	tally.want(t, 22.0/kills)
+	for i := range kills {
+		moment := time.Duration((float64(i) + random.Float64()) / kills * float64(applyTime)).Round(time.Millisecond)
+		runtime, next := runtimes[i%2], []string{"apply", "apply", "destroy"}[i%3]
+		t.Run(fmt.Sprint(moment, "/", runtime), func(t *testing.T) {
+			s := newSite(t, runtime, stack)
+			s.stranger(t)
+			l := s.Start(t, "apply", s.nextJob(t)...)
+			await(t, l, "the first create", func() bool { return strings.Contains(l.Stdout.String(), "Creating...") })
+			time.Sleep(moment)
+			l.KillPod(t)
+			s.next(t, tally, next, stackObjects+1)
+		})
+	}
+}
+
+// creates has the request that makes the object, for each type of the stack that has one.
+var creates = map[string]string{
+	"aws_ssm_parameter": "PutParameter", "aws_vpc": "CreateVpc", "aws_subnet": "CreateSubnet", "aws_internet_gateway": "CreateInternetGateway",
+	"aws_route_table": "CreateRouteTable", "aws_security_group": "CreateSecurityGroup", "aws_route": "CreateRoute",
+	"aws_route_table_association": "AssociateRouteTable", "aws_security_group_rule": "AuthorizeSecurityGroupIngress", "aws_iam_role": "CreateRole",
+	"aws_iam_instance_profile": "CreateInstanceProfile", "aws_instance": "RunInstances", "aws_lb": "CreateLoadBalancer",
+}
+
+// TestTortureTypes kills inside the create of each type, three seconds after the cloud has carried it out.
+func TestTortureTypes(t *testing.T) {
+	for _, runtime := range runtimes {
+		t.Run(runtime, func(t *testing.T) {
+			t.Parallel()
+			tally := &score{}
+			tally.want(t, 0.8)
+			for _, kind := range slices.Sorted(maps.Keys(creates)) {
+				t.Run(kind, func(t *testing.T) {
+					s, declared, flags := newSite(t, runtime, stack), stackObjects, []string{"--var", "balancer=false"}
+					if kind == "aws_lb" {
+						declared, flags = declared+1, nil
+					}
+					s.stranger(t)
+					release := s.cloud.Hold(creates[kind], true)
+					s.killDuring(t, []string{kind}, flags...)
+					if release(); s.cloud.Held() == 0 {
+						t.Fatalf("the provider has not sent %s", creates[kind])
+					}
+					s.next(t, tally, "apply", declared, flags...)
+				})
+			}
+		})
+	}
+}

@@ -1,0 +1,72 @@
+//go:build matrix
+
+package recovery
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func TestCheckpointsByDefault(t *testing.T) {
+	for name, tt := range map[string]struct {
+		root  string
+		flags []string
+		want  result.Checkpoint
+	}{
+		"a provider that creates objects": {root: configMaps("named", 1, "name", "a", ""), want: result.CheckpointOn},
+		"turned off":                      {root: configMaps("named", 1, "name", "a", ""), flags: []string{"--checkpoint=false"}},
+		"only the state":                  {root: `resource "random_password" "p" { length = 20 }`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, tools.Default(t, "terraform").Runtime, tt.root)
+			if s.Env = s.Env[:1]; !strings.Contains(tt.root, "kubernetes") {
+				s.Write(t, "site.tf", "")
+			}
+			if o := s.Must(t, 0, "apply", tt.flags...); o.Result.Checkpoint != tt.want {
+				t.Errorf("checkpoint = %q, want %q", o.Result.Checkpoint, tt.want)
+			}
+		})
+	}
+}
+
+// One change past the limit is the closest race between the runner's signal and the first create. The
+// slow resources at the end show that the state is still saved more often than every 20 s.
+func TestLargePlanSavesEveryFewSeconds(t *testing.T) {
+	for _, release := range tools.Releases(t) {
+		if release.String() == "terraform-1.5.7" {
+			continue
+		}
+		t.Run(release.String(), func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, release.Runtime, `
+resource "terraform_data" "many" { count = 199 }
+resource "time_sleep" "wait" {
+  create_duration = "4s"
+  depends_on      = [terraform_data.many]
+}`)
+			s.Write(t, "site.tf", "")
+			s.killAt(t, "time_sleep.wait", "--checkpoint")
+			if state := harness.ParseState(t, s.kube.State(t)); len(state.Addresses()) != 200 || state.Serial > 20 {
+				t.Errorf("%d resources are saved, in %d writes", len(state.Addresses()), state.Serial)
+			}
+		})
+	}
+}
+
+func TestLargePlanIsAppliedOnce(t *testing.T) {
+	harness.OnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+		for i, flags := range [][]string{{"--checkpoint"}, {"--checkpoint", "--guard-deletes"}} {
+			f.Write(t, "main.tf", fmt.Sprintf("variable \"files\" {}\nresource \"terraform_data\" \"many\" { count = %d }", 201*(i+1)))
+			o := f.Must(t, 0, "apply", flags...)
+			harness.WantChanges(t, o, result.Changes{Add: 201})
+			if serial := harness.ParseState(t, k.State(t)).Serial; serial > 20 || strings.Contains(o.Stdout, "Error") {
+				t.Errorf("%v: %d writes\n%s", flags, serial, o)
+			}
+		}
+	})
+}

@@ -1,0 +1,97 @@
+// Package object tells whether a real object is the one that a plan describes. An equal ID does not
+// prove that: a table of the same name can exist in every region.
+//
+// Its rules go by the names of arguments, because a schema does not say which of them identify an
+// object. It does no I/O.
+package object
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/jsonwalk"
+)
+
+// Attributes has the strings, numbers and booleans of an object as text, by their path, such as
+// tags.Name or metadata.0.name. It leaves out what is null or empty, since providers use both for
+// "not set".
+type Attributes map[string]string
+
+// UnmarshalJSON reads the attributes from a state, a plan or a listing.
+func (a *Attributes) UnmarshalJSON(data []byte) error {
+	*a = Attributes{}
+	return a.add("", bytes.TrimSpace(data))
+}
+
+func (a Attributes) add(path string, value json.RawMessage) error {
+	d := json.NewDecoder(bytes.NewReader(value))
+	below := func(step string) error {
+		var inner json.RawMessage
+		if err := d.Decode(&inner); err != nil {
+			return err
+		}
+		return a.add(strings.TrimPrefix(path+"."+step, "."), inner)
+	}
+	text := string(value)
+	switch value[0] {
+	case '{':
+		return jsonwalk.Members(d, below)
+	case '[':
+		i := -1
+		return jsonwalk.Elements(d, func() error { i++; return below(strconv.Itoa(i)) })
+	case 'n':
+		return nil
+	case '"':
+		if err := d.Decode(&text); err != nil || text == "" {
+			return err
+		}
+	}
+	a[path] = text
+	return nil
+}
+
+// ID returns what a runtime reports as the ID of the object.
+func (a Attributes) ID() string { return cmp.Or(a["id"], a["name"]) }
+
+// creationTimes are the attributes in which providers say when an object was made.
+var creationTimes = []string{
+	"launch_time", "create_date", "create_time", "created_at", "created_date", "created_time", "creation_date", "creation_time", "creation_timestamp",
+}
+
+// Created returns when the object was made, or zero if it does not say.
+func (a Attributes) Created() time.Time {
+	for _, name := range creationTimes {
+		if t, err := time.Parse(time.RFC3339, a[name]); err == nil {
+			return t
+		}
+	}
+	return time.Time{}
+}
+
+// places are the arguments within which an ID or a name is unique.
+var places = []string{"region", "zone", "location", "project", "account_id", "namespace", "metadata.0.namespace"}
+
+// IsPlace reports whether an argument says where an object is, such as its region.
+func IsPlace(path string) bool { return slices.Contains(places, path) }
+
+// Same reports whether two objects of one type are one: they have the same ID, and nothing shows that
+// they are in different places.
+func Same(a, b Attributes) bool {
+	differs := func(path string) bool { return a[path] != "" && b[path] != "" && a[path] != b[path] }
+	return a.ID() != "" && a.ID() == b.ID() &&
+		!slices.ContainsFunc(places, differs) && !slices.ContainsFunc([]string{"arn", "self_link", "metadata.0.uid"}, differs)
+}
+
+// within reports whether path is outer, or a part of it.
+func within(path, outer string) bool { return path == outer || strings.HasPrefix(path, outer+".") }
+
+// argument returns the first step of a path.
+func argument(path string) string {
+	name, _, _ := strings.Cut(path, ".")
+	return name
+}

@@ -1,0 +1,59 @@
+package recovery
+
+import (
+	"encoding/json"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
+)
+
+// importFiles returns the files that make a plan import the offers, by name. declared has the local
+// names in the root's required_providers, and installed the sources of all providers.
+func importFiles(offers []*claim, declared, installed []string) map[string][]byte {
+	type block struct {
+		To       string          `json:"to"`
+		ID       string          `json:"id,omitempty"`
+		Identity json.RawMessage `json:"identity,omitempty"`
+	}
+	type requirement struct {
+		Source string `json:"source"`
+	}
+	var blocks []block
+	required := map[string]requirement{}
+	for _, c := range offers {
+		b := block{To: c.Address, Identity: json.RawMessage(address.Literal(string(c.offer.Identity)))}
+		if len(b.Identity) == 0 {
+			b.ID = address.Literal(c.offer.ImportID)
+		}
+		blocks = append(blocks, b)
+		if name, _, _ := strings.Cut(address.Type(c.Address), "_"); !slices.Contains(declared, name) && sourceFor(name, installed) != "" {
+			required[name] = requirement{sourceFor(name, installed)}
+		}
+	}
+	files := map[string][]byte{}
+	if len(blocks) > 0 {
+		files["imports.tf.json"], _ = json.Marshal(map[string][]block{"import": blocks}) // cannot fail for what was read as JSON
+	}
+	if len(required) > 0 { // a module may have only one such block, apart from overrides
+		files["providers_override.tf.json"], _ = json.Marshal(map[string]map[string]map[string]requirement{"terraform": {"required_providers": required}})
+	}
+	return files
+}
+
+// sourceFor returns the source to declare for the provider name that an import block implies, or "" if
+// none is needed. Some runtimes take an undeclared name for hashicorp/NAME, even if the resource is in a
+// module that requires another provider, and then miss that in the lock file. Any installed provider
+// satisfies them, since the import uses that of the resource.
+func sourceFor(name string, installed []string) (source string) {
+	for _, candidate := range installed {
+		switch {
+		case strings.HasSuffix(candidate, "/hashicorp/"+name) || name == "terraform":
+			return ""
+		case source == "" || path.Base(candidate) == name:
+			source = candidate
+		}
+	}
+	return source
+}

@@ -1,0 +1,157 @@
+package recovery
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/graph"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+type attributes = object.Attributes
+
+var began = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+
+// inFlight returns the claim of a create with these arguments, in a run that has made vpc-new.
+func inFlight(planned attributes) *claim {
+	c := &claim{
+		finding: finding{Entry: journal.Entry{Address: "aws_vm.a", Search: true}}, stage: unsearched, sameInputs: true, earliest: began,
+		made:    map[string]string{"aws_vpc.main": "vpc-new", "aws_iam_role.node": "node"},
+		planned: object.Change{Address: "aws_vm.a", Type: "aws_vm", After: planned, Configured: map[string]bool{}},
+	}
+	for path := range planned {
+		c.planned.Configured[strings.Split(path, ".")[0]] = true
+	}
+	return c
+}
+
+func with(a attributes, pairs ...string) attributes {
+	a = maps.Clone(a)
+	for i := 0; i < len(pairs); i += 2 {
+		a[pairs[i]] = pairs[i+1]
+	}
+	return a
+}
+
+func TestAdoption(t *testing.T) {
+	named, tagged := attributes{"name": "node"}, attributes{"tags.Name": "shop", "subnet_id": "old"}
+	bare, inside := attributes{"vpc_id": "vpc-new"}, attributes{"vpc_id": "vpc-new", "cidr_block": "10.0.0.0/24"}
+	at := func(d time.Duration) attributes { return with(named, "created_at", began.Add(d).Format(time.RFC3339)) }
+	lasted := func(c *claim) { c.Lasted = true }
+	for name, tt := range map[string]struct {
+		planned attributes
+		listed  []attributes
+		prepare func(*claim)
+		want    stage
+	}{
+		"a name, and the create has lasted":      {named, []attributes{named}, lasted, taken},
+		"a name alone":                           {named, []attributes{named}, nil, doubtful},
+		"it lasted with another root":            {named, []attributes{named}, func(c *claim) { c.Lasted, c.sameInputs = true, false }, doubtful},
+		"it lasted, and then failed":             {named, []attributes{named}, func(c *claim) { c.Lasted, c.Failed = true, true }, doubtful},
+		"made when the create began":             {named, []attributes{at(-time.Second)}, nil, taken},
+		"made before":                            {named, []attributes{at(-time.Minute)}, lasted, doubtful},
+		"made a day later":                       {named, []attributes{at(24 * time.Hour)}, lasted, doubtful},
+		"inside a new object":                    {inside, []attributes{inside}, nil, taken},
+		"inside, but the cloud may have made it": {bare, []attributes{bare}, nil, doubtful},
+		"inside, and the create has lasted":      {bare, []attributes{bare}, lasted, taken},
+		"nothing distinctive":                    {attributes{"vpc_id": "old"}, []attributes{{"vpc_id": "old"}}, lasted, doubtful},
+		"half made":                              {bare, []attributes{{}}, lasted, doubtful},
+		"two matches":                            {tagged, []attributes{tagged, tagged}, lasted, doubtful},
+		"one of two is in the state":             {tagged, []attributes{tagged, with(tagged, "id", "held")}, lasted, taken},
+		"one of two has no tags":                 {tagged, []attributes{tagged, {"subnet_id": "old"}}, lasted, taken},
+		"nothing":                                {named, nil, nil, absent},
+		"nothing, with another root":             {named, nil, func(c *claim) { c.sameInputs = false }, unanswered},
+		"nothing, and the name is not known":     {named, nil, func(c *claim) { c.planned.Unknown = []string{"name"} }, unanswered},
+		"never seen to begin, and a weak match":  {bare, []attributes{{}}, func(c *claim) { c.Unseen = true }, unanswered},
+	} {
+		c, answer := inFlight(tt.planned), search.Answer{Complete: true}
+		if tt.prepare != nil {
+			tt.prepare(c)
+		}
+		for _, o := range tt.listed {
+			answer.Candidates = append(answer.Candidates, search.Candidate{ImportID: "x", Attributes: o})
+		}
+		stored := []object.Stored{{Address: "aws_vm.b", Attributes: attributes{"id": "held"}}}
+		if c.weigh(answer, stored); c.stage == offered {
+			imported := c.planned
+			imported.Before = c.offer.Attributes
+			c.conclude(c.check(imported, stored))
+		}
+		if c.stage != tt.want {
+			t.Errorf("%s: stage %d (%s), want %d", name, c.stage, c.why, tt.want)
+		}
+	}
+}
+
+func TestCheckOfAFinishedObject(t *testing.T) {
+	east := attributes{"id": "orders", "region": "east", "key": "a"}
+	west := with(east, "region", "west")
+	for name, tt := range map[string]struct {
+		imported object.Change
+		stored   attributes
+		importID string
+		says     string
+	}{
+		"the same ID in another region":  {imported: object.Change{Before: west, After: west}, stored: east},
+		"the other region's":             {imported: object.Change{Before: east, After: west}, says: "another region"},
+		"in the state":                   {imported: object.Change{Before: east, After: east}, stored: east, says: "object of t.other"},
+		"in the state, from a person":    {imported: object.Change{Before: east, After: east}, stored: east, importID: "x", says: "object of t.other"},
+		"to be replaced":                 {imported: object.Change{Before: east, After: with(east, "key", "b"), Replacing: []string{"key"}}, says: "because of key"},
+		"to be replaced, from a person":  {imported: object.Change{Before: east, After: west, Replacing: []string{"region"}}, importID: "x", says: "because of region"},
+		"replaced for an unknown value":  {imported: object.Change{Before: east, After: attributes{}, Unknown: []string{"key"}, Replacing: []string{"key"}}},
+		"replaced for an unread value":   {imported: object.Change{Before: east, After: with(east, "secret", "s"), Replacing: []string{"secret"}}},
+		"another ID":                     {imported: object.Change{Before: with(east, "id", "x"), After: east}, says: "another ID"},
+		"another ID, which a person set": {imported: object.Change{Before: with(east, "id", "x"), After: east}, importID: "x"},
+	} {
+		c := &claim{finding: finding{Entry: journal.Entry{Address: "t.new", ID: "orders", ImportID: tt.importID}}}
+		if got := c.check(tt.imported, []object.Stored{{Address: "t.other", Attributes: tt.stored}}).why; !strings.Contains(got, tt.says) || (got == "") != (tt.says == "") {
+			t.Errorf("%s: %q, want %q", name, got, tt.says)
+		}
+	}
+}
+
+func TestJudgeARound(t *testing.T) {
+	g, _ := graph.Read(strings.NewReader(`
+"[root] t.parent (expand)" [label = "t.parent", shape = "box"]
+"[root] t.child (expand)" -> "[root] t.parent (expand)"`))
+	d := docket{graph: g, byAddress: map[string]*claim{}}
+	for _, at := range []string{"t.parent", "t.child", "t.twin[0]", "t.twin[1]", "t.fine"} {
+		d.byAddress[at] = &claim{finding: finding{Entry: journal.Entry{Address: at, ID: at[:6]}, fate: result.FatePending}}
+		d.claims = append(d.claims, d.byAddress[at])
+	}
+	imported := func(id string) object.Change { return object.Change{Imports: true, Before: attributes{"id": id}} }
+	d.judge(d.offers(), trial{changes: map[string]object.Change{"t.twin[0]": imported("t.twin"), "t.twin[1]": imported("t.twin"), "t.fine": imported("t.fine")}}, nil)
+	for at, says := range map[string]string{"t.parent": "does not yield", "t.child": "not tried", "t.twin[0]": "also fits t.twin[1]", "t.twin[1]": "also fits t.twin[0]"} {
+		if f := d.apply(d.byAddress[at].finding); f.fate != result.FatePending || !strings.Contains(f.obstacle, says) {
+			t.Errorf("%s is %s: %q, want %q", at, f.fate, f.obstacle, says)
+		}
+	}
+	if offers := d.offers(); len(offers) != 1 || offers[0].Address != "t.child" || d.byAddress["t.fine"].stage != taken {
+		t.Errorf("offers %v", offers)
+	}
+}
+
+func TestFoundObjectWithProvisionersIsTainted(t *testing.T) {
+	for _, provisioned := range []bool{false, true} {
+		c := inFlight(nil)
+		in := new(docket).intake([]*claim{c}, trial{changes: map[string]object.Change{c.Address: {Provisioned: provisioned}}})
+		if in.tainted[c.Address] != provisioned {
+			t.Errorf("provisioned %t: tainted %v", provisioned, in.tainted)
+		}
+	}
+}
+
+func TestOnlyAFailureFreeCreateLasts(t *testing.T) {
+	started := journal.Entry{Status: journal.Started, Began: began}
+	failed, young := started, started
+	failed.Failed, young.Began = true, began.Add(time.Second)
+	all := tally{entries: []journal.Entry{started, failed, young}}
+	if !all.age(began.Add(lastingTime)) || !all.entries[0].Lasted || all.entries[1].Lasted || all.entries[2].Lasted || all.age(began.Add(lastingTime)) {
+		t.Errorf("%+v", all.entries)
+	}
+}

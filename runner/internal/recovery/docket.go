@@ -1,0 +1,236 @@
+package recovery
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/graph"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// docket has the claims of a run, and decides in which order they are dealt with. It does no I/O.
+type docket struct {
+	claims    []*claim
+	byAddress map[string]*claim
+	graph     graph.Graph
+	lost      []finding // what killed runs have or may have created, and the state lacked at the start
+}
+
+// newDocket returns a claim for each object to import or to look for. inputs returns the
+// [journal.Run.Inputs] that a run would have had with today's root.
+func newDocket(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) docket {
+	d := docket{byAddress: map[string]*claim{}}
+	for _, run := range j.Runs {
+		made, same := madeBy(run), run.Inputs != "" && run.Inputs == inputs(run.ID)
+		for _, f := range found {
+			if f.run != run.ID {
+				continue
+			}
+			if _, there := state.Current(f.Address); f.Begun() && (!there || f.importable() || f.Search) {
+				d.lost = append(d.lost, f)
+			}
+			c := &claim{finding: f, stage: unsearched, made: made, sameInputs: same, earliest: cmp.Or(f.Began, run.Started)}
+			if f.importable() {
+				c.stage, c.offer.ImportID = offered, cmp.Or(f.ImportID, f.ID)
+			}
+			if f.importable() || f.Search {
+				d.claims, d.byAddress[f.Address] = append(d.claims, c), c
+			}
+		}
+	}
+	return d
+}
+
+// trial is what a plan with imports has shown.
+type trial struct {
+	changes map[string]object.Change // by address; nil if the runtime has saved no plan
+	read    map[string]bool          // the addresses whose object the runtime has read
+	errors  []runtime.Diagnostic
+}
+
+// missing reports whether the runtime has found no object for an import.
+func (t trial) missing(at string) bool {
+	return slices.ContainsFunc(t.errors, func(d runtime.Diagnostic) bool {
+		return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
+	})
+}
+
+func (d *docket) claimOf(f finding) *claim {
+	if c := d.byAddress[f.Address]; c != nil && c.run == f.run {
+		return c
+	}
+	return nil
+}
+
+// resources returns those that have a claim which matches, without instance keys.
+func (d *docket) resources(match func(*claim) bool) map[string]bool {
+	all := map[string]bool{}
+	for _, c := range d.claims {
+		if match(c) {
+			all[address.WithoutKeys(c.Address)] = true
+		}
+	}
+	return all
+}
+
+func (d *docket) dependsOn(at string, resources map[string]bool) bool {
+	return len(resources) > 0 && slices.ContainsFunc(d.graph.Dependencies(at), func(r string) bool { return resources[r] })
+}
+
+// lostSetting returns a resource that the state lacks, and from which the provider of a claim is
+// configured, or nil. Without its settings a provider may talk to another cluster or account.
+func (d *docket) lostSetting(c *claim) *finding {
+	for _, resource := range d.graph.ProviderDependencies(c.Address) {
+		for i, f := range d.lost {
+			if address.WithoutKeys(f.Address) != resource {
+				continue
+			}
+			if own := d.claimOf(f); own == nil || own.stage != taken {
+				return &d.lost[i]
+			}
+		}
+	}
+	return nil
+}
+
+// offers returns the claims whose offer the next plan imports.
+func (d *docket) offers() []*claim {
+	return slices.DeleteFunc(slices.Clone(d.claims), func(c *claim) bool { return c.stage != offered || d.lostSetting(c) != nil })
+}
+
+// ready returns the claims to search for now. A plan shows the arguments of a create only once the
+// state has all that it depends on, and a create cannot have begun before that existed.
+func (d *docket) ready() []*claim {
+	open, notTaken := d.resources((*claim).open), d.resources(func(c *claim) bool { return c.stage != taken })
+	return slices.DeleteFunc(slices.Clone(d.claims), func(c *claim) bool {
+		return c.stage != unsearched || d.lostSetting(c) != nil || d.dependsOn(c.Address, open) || c.Unseen && d.dependsOn(c.Address, notTaken)
+	})
+}
+
+// judge concludes the offers on which a trial has a verdict, and returns the resources with one that
+// was not taken. What depends on those stays offered: the runtime has not tried it, or has compared it
+// with the wrong object's values.
+func (d *docket) judge(offers []*claim, t trial, stored []object.Stored) (failed map[string]bool) {
+	verdicts := map[*claim]verdict{}
+	var passed []object.Stored
+	for _, c := range offers {
+		switch change := t.changes[c.Address]; {
+		case change.Imports:
+			if verdicts[c] = c.check(change, stored); verdicts[c].why == "" {
+				passed = append(passed, object.Stored{Address: c.Address, Attributes: change.Before})
+			}
+		case t.changes != nil || !t.read[c.Address] || t.missing(c.Address):
+			verdicts[c] = c.unimported(t.missing(c.Address))
+		}
+	}
+	if len(verdicts) == 0 { // there is no plan, and no single import is to blame
+		for _, c := range offers {
+			verdicts[c] = c.unimported(false)
+		}
+	}
+	byID := map[string][]object.Stored{}
+	for _, s := range passed {
+		byID[s.Attributes.ID()] = append(byID[s.Attributes.ID()], s)
+	}
+	failed = map[string]bool{}
+	for c, v := range verdicts {
+		o := t.changes[c.Address].Before
+		others := slices.DeleteFunc(slices.Clone(byID[o.ID()]), func(s object.Stored) bool { return s.Address == c.Address })
+		if rival := c.holder(o, others); v.why == "" && rival != "" {
+			verdicts[c] = verdict{why: "the same object also fits " + rival}
+		}
+		if verdicts[c].why != "" {
+			failed[address.WithoutKeys(c.Address)] = true
+		}
+	}
+	for c, v := range verdicts {
+		if !d.dependsOn(c.Address, failed) {
+			c.conclude(v)
+		}
+	}
+	return failed
+}
+
+// intake has the claims whose objects enter the state, with what an import does not record.
+type intake struct {
+	claims       []*claim
+	dependencies map[string][]string
+	tainted      map[string]bool // their provisioners have not run to the end
+}
+
+// intake notes that these claims have their objects.
+func (d *docket) intake(passed []*claim, t trial) intake {
+	in := intake{claims: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}}
+	for _, c := range passed {
+		imported := t.changes[c.Address]
+		in.dependencies[c.Address] = d.graph.Dependencies(c.Address)
+		in.tainted[c.Address] = c.Provisioning || c.inFlight() && imported.Provisioned
+		if id := imported.Before.ID(); c.inFlight() {
+			c.ID, c.made[c.Address] = id, id
+		}
+	}
+	return in
+}
+
+func (in intake) mark(doc *tfstate.Document) {
+	doc.Depend(in.dependencies)
+	doc.Taint(in.tainted)
+}
+
+// applyAll returns the findings as their claims have left them.
+func (d *docket) applyAll(found []finding) (left []finding) {
+	for _, f := range found {
+		if f = d.apply(f); f.fate != "" {
+			left = append(left, f)
+		}
+	}
+	return left
+}
+
+func (d *docket) apply(f finding) finding {
+	c := d.claimOf(f)
+	if c == nil || c.ImportID != f.ImportID { // a person has answered meanwhile
+		return f
+	}
+	switch setting := d.lostSetting(c); {
+	case c.stage == taken && c.searched():
+		f.fate, f.ID, f.Search = result.FateFound, c.ID, false
+	case c.stage == taken:
+		f.fate = result.FateImported
+	case c.stage == absent:
+		f.fate = ""
+	case c.stage == doubtful:
+		f.obstacle, f.candidates = c.why, c.candidates()
+	case c.inFlight():
+	case setting != nil && setting.StateOnly():
+		f.obstacle = "its provider is configured from " + setting.Address + ", which was lost with the state: make that again with an apply that has only it as --target"
+	case setting != nil:
+		f.obstacle = "its provider is configured from " + setting.Address + ", which has to be recovered first"
+	case c.why == "":
+		f.obstacle = "it was not tried, because it depends on a resource that is not recovered yet"
+	default:
+		f.obstacle = c.why
+	}
+	return f
+}
+
+// onlyRemakesSettings reports whether a run with these targets only makes again what providers are
+// configured from. It may go on although objects are pending, since nothing else lets them be imported.
+func (d *docket) onlyRemakesSettings(targets []string) bool {
+	settings, notTaken := map[string]bool{}, d.resources(func(c *claim) bool { return c.stage != taken })
+	for _, c := range d.claims {
+		if setting := d.lostSetting(c); setting != nil && setting.StateOnly() {
+			settings[address.WithoutKeys(setting.Address)] = true
+		}
+	}
+	return len(targets) > 0 && !slices.ContainsFunc(targets, func(target string) bool {
+		return !settings[address.WithoutKeys(target)] || d.dependsOn(target, notTaken)
+	})
+}
