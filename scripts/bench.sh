@@ -34,7 +34,9 @@ table Apply "shell-ms runner-ms ratio cpu-ratio"
 table Start start-ms
 table Footprint "binary-bytes resident-KiB"
 go test -tags integration -run '^$' -bench Journal -benchtime 10x -count 1 -timeout 2h ./e2e/bench
+go test -tags integration -run '^$' -bench Checkpoints -benchtime 3x -count 1 -timeout 2h ./e2e/bench
 scripts/tools/conda.sh aws
+go test -tags integration -run '^$' -bench Cloud -benchtime 3x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench AWS -benchtime 10x -count 1 -timeout 2h ./e2e/bench
 go test -run '^$' -bench Read -benchtime 15x -count 1 ./runner/state
 # The state server: durable writes compared with the plain disk, with the minimum number of threads of cmd/statesrv;

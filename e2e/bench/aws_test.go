@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/mototest"
 	"github.com/captf/captf-runner/internal/tools"
 )
 
@@ -67,5 +68,21 @@ func BenchmarkAWS(b *testing.B) {
 				comparePairs(b, func() *exec.Cmd { return fresh(j.shell(b, tt.typed...)) }, func() *exec.Cmd { return fresh(j.runner(b, "--op", tt.op)) })
 			})
 		}
+	}
+}
+
+// BenchmarkCloud applies a stack to a simulated cloud, with the runner's default flags.
+func BenchmarkCloud(b *testing.B) {
+	for _, runtime := range tools.Runtimes(b) {
+		b.Run(runtime.Name, func(b *testing.B) {
+			settings := onAPIServer(b)
+			next := func() job {
+				j, cloud := newJob(b, runtime.Path, "cloud", "kubernetes", settings()), mototest.Start(b)
+				cloud.Query(b, "ec2", "Action=DescribeVpcs") // the first request takes the simulator seconds
+				j.env = append(j.env, cloud.Env()...)
+				return j
+			}
+			comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().runner(b) })
+		})
 	}
 }

@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/kubetest"
 	"github.com/captf/captf-runner/internal/tools"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// BenchmarkApply compares an apply through the runner with `init && apply` typed in a shell. They
+// BenchmarkApply compares an apply through the runner, without checkpoints, with `init && apply` typed in a shell. They
 // run in pairs and take turns at going first, so that a machine that is slow for a while slows down
 // both. The metrics are medians; the ratio is the median of the pairs' ratios. Run it with
 // -benchtime 10x or more, on a quiet machine.
@@ -29,9 +30,23 @@ func BenchmarkApply(b *testing.B) {
 				b.Run(runtime.Name+"/"+backend+"/"+module, func(b *testing.B) {
 					settings := places[backend](b)
 					next := func() job { return newJob(b, runtime.Path, module, backend, settings()) }
-					comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().runner(b) })
+					comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().runner(b, "--checkpoint=false") })
 				})
 			}
+		}
+	}
+}
+
+// BenchmarkCheckpoints is BenchmarkApply with checkpoints, where they cost most: the resources take no
+// time, and the kubernetes backend allows five requests a second.
+func BenchmarkCheckpoints(b *testing.B) {
+	for _, runtime := range tools.Runtimes(b) {
+		for _, size := range [][2]string{{"20", "bare"}, {"200", "200"}, {"2000", "large"}} {
+			b.Run(runtime.Name+"/"+size[0], func(b *testing.B) {
+				settings := onAPIServer(b)
+				next := func() job { return newJob(b, runtime.Path, size[1], "kubernetes", settings()) }
+				comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().runner(b, "--checkpoint") })
+			})
 		}
 	}
 }
@@ -196,7 +211,7 @@ func peak(tb testing.TB, cmd *exec.Cmd) (int, error) {
 		case err := <-ended:
 			return most, err
 		case <-tick.C:
-			if kib, err := procMemory(cmd.Process.Pid, "VmHWM"); err == nil {
+			if kib, err := harness.Memory(cmd.Process.Pid, "VmHWM"); err == nil {
 				most = max(most, kib)
 			}
 		}

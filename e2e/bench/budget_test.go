@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,17 +57,6 @@ type moment struct {
 const pause = `pause() { touch "$1"; until [ -e "$1.seen" ]; do sleep 0.02; done; }
 `
 
-// procMemory reads a field of a process's status, in KiB.
-func procMemory(pid int, field string) (int, error) {
-	status, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
-	if err != nil {
-		return 0, err
-	}
-	_, after, _ := strings.Cut(string(status), field+":")
-	number, _, _ := strings.Cut(strings.TrimSpace(after), " ")
-	return strconv.Atoi(number)
-}
-
 // wantResident runs an operation that must succeed, and checks the runner's memory at these moments.
 func wantResident(t *testing.T, f *harness.Fixture, moments []moment, op string, flags ...string) {
 	t.Helper()
@@ -80,7 +68,7 @@ func wantResident(t *testing.T, f *harness.Fixture, moments []moment, op string,
 	go func() { ended <- cmd.Wait() }()
 	for _, m := range moments {
 		m.await(t, ended)
-		kib, err := procMemory(cmd.Process.Pid, m.field)
+		kib, err := harness.Memory(cmd.Process.Pid, m.field)
 		if err != nil {
 			t.Fatal(err)
 		}

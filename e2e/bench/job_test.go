@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/mototest"
 	"github.com/captf/captf-runner/internal/tools"
 )
 
@@ -34,6 +35,8 @@ resource "terraform_data" "it" {
 `,
 	"large": `resource "terraform_data" "it" { count = 2000 }`,
 	"aws":   awsModule,
+	"cloud": mototest.Stack,
+	"200":   `resource "terraform_data" "it" { count = 200 }`,
 	"provider": `
 terraform {
   required_providers {
@@ -53,7 +56,7 @@ resource "probe_file" "it" {
 func newJob(b *testing.B, runtime, module, backend string, settings []string) job {
 	b.Helper()
 	j := job{dir: b.TempDir(), runtime: runtime, settings: settings, mirror: tools.Mirror(b)}
-	if module == "aws" {
+	if module == "aws" || module == "cloud" {
 		j.mirror = tools.AWS(b)
 	}
 	j.env = []string{

@@ -4,7 +4,6 @@ package cloud
 
 import (
 	"crypto/rand"
-	_ "embed"
 	"encoding/json"
 	"fmt"
 	"os/exec"
@@ -26,8 +25,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m) }
 
-//go:embed testdata/main.tf
-var stack string
+var stack = mototest.Stack
 
 // provider is the stack's, for roots of their own.
 const provider = `

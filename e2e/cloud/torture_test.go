@@ -23,12 +23,13 @@ var runtimes = []string{"terraform", "tofu"}
 type score struct {
 	mu                sync.Mutex
 	trials, converged int
+	resident          int // the runner's peak in KiB
 }
 
 // want fails the test, once its trials have ended, unless this share of them has converged.
 func (s *score) want(t *testing.T, share float64) {
 	t.Cleanup(func() {
-		t.Logf("%d of %d converged with no person", s.converged, s.trials)
+		t.Logf("%d of %d converged with no person; the runner had at most %d MiB resident", s.converged, s.trials, s.resident>>10)
 		if float64(s.converged) < share*float64(s.trials) {
 			t.Errorf("want at least %.0f %%", 100*share)
 		}
@@ -37,11 +38,21 @@ func (s *score) want(t *testing.T, share float64) {
 
 // next runs the operation after a kill. It must converge, or else name each stray object.
 func (s *site) next(t *testing.T, tally *score, op string, declared int, flags ...string) {
-	o := s.Run(t, op, s.nextJob(t, flags...)...)
+	l, resident := s.Start(t, op, s.nextJob(t, flags...)...), 0
+	for {
+		kib, err := harness.Memory(l.Cmd.Process.Pid, "VmHWM")
+		if err != nil { // it has ended
+			break
+		}
+		resident = kib
+		time.Sleep(100 * time.Millisecond)
+	}
+	o := l.Finish(t)
 	strays := s.strays(t)
 	converged := o.Code == 0 && len(strays) == 0 && len(s.stored(t)) == map[string]int{"apply": declared}[op]
 	tally.mu.Lock()
 	defer tally.mu.Unlock()
+	tally.resident = max(tally.resident, resident)
 	if tally.trials++; converged {
 		tally.converged++
 		t.Logf("%s converged: %s", op, recovered(o))

@@ -4,6 +4,7 @@ package mototest
 import (
 	"bytes"
 	"context"
+	_ "embed"
 	"io"
 	"net"
 	"net/http"
@@ -23,6 +24,11 @@ import (
 	"github.com/captf/captf-runner/internal/kubetest"
 	"github.com/captf/captf-runner/internal/tools"
 )
+
+// Stack is a root with a network, two instances and a load balancer.
+//
+//go:embed stack.tf
+var Stack string
 
 // Region is the provider's default.
 const Region = "us-east-1"

@@ -4,6 +4,7 @@ package launch
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -379,6 +380,23 @@ func TestDestroyImportsWithTheRootOfTheKilledApply(t *testing.T) {
 			m.run(naming.Destroy, stopsAs(`step","reason":"recovery`))
 			if image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image; image != want {
 				t.Errorf("the destroy has image %q, want %q", image, want)
+			}
+		})
+	}
+}
+
+// The applied root would succeed, without ever looking for what it does not declare.
+func TestDestroySearchesWithTheRootOfTheKilledApply(t *testing.T) {
+	for name, inFlight := range map[string]journal.Entry{"just killed": {Status: journal.Started}, "after a drift check": {Status: journal.Unknown, Search: true}} {
+		t.Run(name, func(t *testing.T) {
+			m := applied(t)
+			m.inputs("killed")
+			m.run(naming.Apply, jobtest.End{Code: 137, Condition: batchv1.JobReasonBackoffLimitExceeded})
+			inFlight.Address = "vm.a"
+			m.journals(inFlight)
+			m.spec.Schedule.Deleting, m.spec.Template.StopOnUnknown, m.ahead = true, true, time.Hour
+			if c := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0]; c.Image != "killed" || !slices.Contains(c.Args, "--on-unknown=stop") {
+				t.Errorf("the destroy has image %q and arguments %q", c.Image, c.Args)
 			}
 		})
 	}

@@ -61,3 +61,14 @@ func (p Process) Kill(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// Memory reads a field of a process's status, in KiB.
+func Memory(pid int, field string) (int, error) {
+	status, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
+	if err != nil {
+		return 0, err
+	}
+	_, after, _ := strings.Cut(string(status), field+":")
+	number, _, _ := strings.Cut(strings.TrimSpace(after), " ")
+	return strconv.Atoi(number)
+}
