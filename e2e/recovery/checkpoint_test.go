@@ -51,8 +51,8 @@ resource "time_sleep" "wait" {
 }`)
 			s.Write(t, "site.tf", "")
 			s.killAt(t, "time_sleep.wait", "--checkpoint")
-			if state := harness.ParseState(t, s.kube.State(t)); len(state.Addresses()) != 200 || state.Serial > 20 {
-				t.Errorf("%d resources are saved, in %d writes", len(state.Addresses()), state.Serial)
+			if state := harness.ParseState(t, s.kube.State(t)); len(state.Addresses()) != 2 || state.Serial > 20 {
+				t.Errorf("%v are saved, in %d writes", state.Addresses(), state.Serial)
 			}
 		})
 	}
@@ -63,7 +63,7 @@ func TestLargePlanIsAppliedOnce(t *testing.T) {
 		for i, flags := range [][]string{{"--checkpoint"}, {"--checkpoint", "--guard-deletes"}} {
 			f.Write(t, "main.tf", fmt.Sprintf("variable \"files\" {}\nresource \"terraform_data\" \"many\" { count = %d }", 201*(i+1)))
 			o := f.Must(t, 0, "apply", flags...)
-			harness.WantChanges(t, o, result.Changes{Add: 201})
+			harness.CheckText(t, o.Stdout, []string{"201 added, 0 changed, 0 destroyed"})
 			if serial := harness.ParseState(t, k.State(t)).Serial; serial > 20 || strings.Contains(o.Stdout, "Error") {
 				t.Errorf("%v: %d writes\n%s", flags, serial, o)
 			}

@@ -227,7 +227,7 @@ func TestIgnoredCheckpointIsNoticed(t *testing.T) {
 	fixture := onCluster(t)
 	fixture.Env = append(fixture.Env, "TF_STATE_PERSIST_INTERVAL=3600")
 	f := held(t, fixture, "--checkpoint", "--pass-env", "TF_STATE_PERSIST_INTERVAL")
-	f.live.Says(t, "--checkpoint has no effect")
+	f.live.Says(t, "checkpoints have no effect")
 	f.open()
 	if o := f.live.Finish(t); o.Code != 0 || o.Result.Checkpoint != result.CheckpointIgnored {
 		t.Errorf("want a success, and that the setting was ignored\n%s", o)

@@ -58,9 +58,18 @@ type Match struct {
 }
 
 // Match compares an object with the one that c plans.
-func (c Change) Match(o Attributes) (m Match) {
+func (c Change) Match(o Attributes) Match { return c.Matcher()(o) }
+
+// Matcher returns [Change.Match] for many objects.
+func (c Change) Matcher() func(Attributes) Match {
 	identity := c.Identity()
-	for _, path := range slices.Sorted(maps.Keys(identity)) {
+	paths := slices.Sorted(maps.Keys(identity))
+	names := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !c.isName(path) })
+	return func(o Attributes) Match { return match(identity, paths, names, o) }
+}
+
+func match(identity Attributes, paths, names []string, o Attributes) (m Match) {
+	for _, path := range paths {
 		switch want, got := identity[path], o[path]; {
 		case got == "" && IsPlace(path): // many data sources do not repeat it
 		case got == "":
@@ -72,7 +81,7 @@ func (c Change) Match(o Attributes) (m Match) {
 		}
 	}
 	isTag := func(path string) bool { return within(path, "tags") }
-	m.Named = slices.ContainsFunc(m.Agrees, c.isName) ||
+	m.Named = slices.ContainsFunc(names, func(path string) bool { return slices.Contains(m.Agrees, path) }) ||
 		slices.ContainsFunc(m.Agrees, isTag) && !slices.ContainsFunc(slices.Concat(m.Differs, m.Lacks), isTag)
 	return m
 }
@@ -114,7 +123,11 @@ var versionSuffix = lazyregexp.New(`_v\d\w*$`)
 // address. The argument has to name the kind of the parent, as vpc_id does: IDs are often names, and
 // objects of different types share those.
 func (c Change) Parents(o Attributes, parents map[string]string) (arguments []string) {
+	values := slices.Collect(maps.Values(c.After))
 	for at, id := range parents {
+		if !slices.Contains(values, id) {
+			continue
+		}
 		kind := versionSuffix().ReplaceAllString(address.Type(at), "")
 		if strings.Contains(kind, "_default_") { // such a resource takes over an object that was there before
 			continue

@@ -140,7 +140,7 @@ func (r *Recovery) checkSaved(ctx context.Context, before tfstate.Header) {
 
 func (r *Recovery) withoutCheckpoints(outcome result.Checkpoint, why string, warn bool) {
 	if warn {
-		r.Steps.Console.Warn("--checkpoint has no effect, so recovery relies on the journal: " + why)
+		r.Steps.Console.Warn("checkpoints have no effect, so recovery relies on the journal: " + why)
 	} else {
 		r.Steps.Console.Info("there are no checkpoints, so recovery relies on the journal: " + why)
 	}

@@ -26,6 +26,7 @@ type claim struct {
 	planned object.Change // what the search has looked for; zero until then
 	answer  search.Answer // without the objects that are known not to be the one
 	offer   search.Candidate
+	crowded bool // beside the offer there is an object that lacks the planned tags, and may be half made
 }
 
 type stage int
@@ -63,7 +64,7 @@ func (c *claim) holder(o object.Attributes, stored []object.Stored) string {
 	for _, s := range stored {
 		// A replacement may have the ID of the old object, but only once that is gone.
 		replaced := s.Address == c.Address && (!c.inFlight() || c.DeletesFirst)
-		if !replaced && address.Type(s.Address) == address.Type(c.Address) && object.Same(s.Attributes, o) {
+		if !replaced && object.Same(s.Attributes, o) && address.Type(s.Address) == address.Type(c.Address) {
 			return s.Address
 		}
 	}
@@ -89,11 +90,16 @@ func (c *claim) weigh(answer search.Answer, stored []object.Stored) {
 	if answer.Candidates = whole; len(whole) == 0 {
 		answer.Candidates = partial
 	}
+	c.crowded = len(whole) > 0 && len(partial) > 0 && c.planned.Name() == ""
 	switch c.answer = answer; {
 	case len(answer.Candidates) == 1 && !answer.More:
 		c.stage, c.offer = offered, answer.Candidates[0]
 	case len(answer.Candidates) == 0 && !answer.More:
 		c.notThere()
+	case len(answer.Candidates) == 0 && c.Unseen:
+		c.stage = unanswered
+	case len(answer.Candidates) == 0:
+		c.refuse("several objects match, and the provider does not name them")
 	default:
 		c.refuse("several objects match")
 	}
@@ -136,7 +142,7 @@ func (c *claim) conclude(v verdict) {
 	switch {
 	case v.why == "":
 		c.stage = taken
-	case c.inFlight() && v.missing:
+	case c.inFlight() && v.missing && c.offer.Attributes == nil: // a listed object may only be slow to show
 		c.notThere()
 	case c.inFlight() && v.stranger:
 		c.stage = unanswered
@@ -186,7 +192,8 @@ const (
 // nothing if it is the killed run's.
 func (c *claim) unproven(o object.Attributes) string {
 	match, parents := c.planned.Match(o), c.planned.Parents(o, c.made)
-	lasted := c.Lasted && c.sameInputs // a create with other arguments says nothing about this object
+	// That a create has lasted shows that it has made an object with its arguments, but not which.
+	lasted := c.Lasted && c.sameInputs && !c.crowded
 	created := cmp.Or(o.Created(), c.offer.Attributes.Created())
 	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.
 	singledOut := c.derived() || lasted || slices.ContainsFunc(match.Agrees, func(path string) bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/graph"
 	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -49,25 +50,26 @@ func TestAdoption(t *testing.T) {
 		prepare func(*claim)
 		want    stage
 	}{
-		"a name, and the create has lasted":      {named, []attributes{named}, lasted, taken},
-		"a name alone":                           {named, []attributes{named}, nil, doubtful},
-		"it lasted with another root":            {named, []attributes{named}, func(c *claim) { c.Lasted, c.sameInputs = true, false }, doubtful},
-		"it lasted, and then failed":             {named, []attributes{named}, func(c *claim) { c.Lasted, c.Failed = true, true }, doubtful},
-		"made when the create began":             {named, []attributes{at(-time.Second)}, nil, taken},
-		"made before":                            {named, []attributes{at(-time.Minute)}, lasted, doubtful},
-		"made a day later":                       {named, []attributes{at(24 * time.Hour)}, lasted, doubtful},
-		"inside a new object":                    {inside, []attributes{inside}, nil, taken},
-		"inside, but the cloud may have made it": {bare, []attributes{bare}, nil, doubtful},
-		"inside, and the create has lasted":      {bare, []attributes{bare}, lasted, taken},
-		"nothing distinctive":                    {attributes{"vpc_id": "old"}, []attributes{{"vpc_id": "old"}}, lasted, doubtful},
-		"half made":                              {bare, []attributes{{}}, lasted, doubtful},
-		"two matches":                            {tagged, []attributes{tagged, tagged}, lasted, doubtful},
-		"one of two is in the state":             {tagged, []attributes{tagged, with(tagged, "id", "held")}, lasted, taken},
-		"one of two has no tags":                 {tagged, []attributes{tagged, {"subnet_id": "old"}}, lasted, taken},
-		"nothing":                                {named, nil, nil, absent},
-		"nothing, with another root":             {named, nil, func(c *claim) { c.sameInputs = false }, unanswered},
-		"nothing, and the name is not known":     {named, nil, func(c *claim) { c.planned.Unknown = []string{"name"} }, unanswered},
-		"never seen to begin, and a weak match":  {bare, []attributes{{}}, func(c *claim) { c.Unseen = true }, unanswered},
+		"a name, and the create has lasted":          {named, []attributes{named}, lasted, taken},
+		"a name alone":                               {named, []attributes{named}, nil, doubtful},
+		"it lasted with another root":                {named, []attributes{named}, func(c *claim) { c.Lasted, c.sameInputs = true, false }, doubtful},
+		"it lasted, and then failed":                 {named, []attributes{named}, func(c *claim) { c.Lasted, c.Failed = true, true }, doubtful},
+		"made when the create began":                 {named, []attributes{at(-time.Second)}, nil, taken},
+		"made before":                                {named, []attributes{at(-time.Minute)}, lasted, doubtful},
+		"made a day later":                           {named, []attributes{at(24 * time.Hour)}, lasted, doubtful},
+		"inside a new object":                        {inside, []attributes{inside}, nil, taken},
+		"inside, but the cloud may have made it":     {bare, []attributes{bare}, nil, doubtful},
+		"inside, and the create has lasted":          {bare, []attributes{bare}, lasted, taken},
+		"nothing distinctive":                        {attributes{"vpc_id": "old"}, []attributes{{"vpc_id": "old"}}, lasted, doubtful},
+		"half made":                                  {bare, []attributes{{}}, lasted, doubtful},
+		"two matches":                                {tagged, []attributes{tagged, tagged}, lasted, doubtful},
+		"one of two is in the state":                 {tagged, []attributes{tagged, with(tagged, "id", "held")}, lasted, taken},
+		"one of two has no tags":                     {tagged, []attributes{tagged, {"subnet_id": "old"}}, lasted, doubtful},
+		"the same, but the other is known to be new": {tagged, []attributes{with(tagged, "created_at", began.Format(time.RFC3339)), {"subnet_id": "old"}}, nil, taken},
+		"nothing":                               {named, nil, nil, absent},
+		"nothing, with another root":            {named, nil, func(c *claim) { c.sameInputs = false }, unanswered},
+		"nothing, and the name is not known":    {named, nil, func(c *claim) { c.planned.Unknown = []string{"name"} }, unanswered},
+		"never seen to begin, and a weak match": {bare, []attributes{{}}, func(c *claim) { c.Unseen = true }, unanswered},
 	} {
 		c, answer := inFlight(tt.planned), search.Answer{Complete: true}
 		if tt.prepare != nil {
@@ -85,6 +87,28 @@ func TestAdoption(t *testing.T) {
 		if c.stage != tt.want {
 			t.Errorf("%s: stage %d (%s), want %d", name, c.stage, c.why, tt.want)
 		}
+	}
+}
+
+func TestListedObjectThatDoesNotImportIsNotForgotten(t *testing.T) {
+	named := attributes{"name": "node"}
+	for want, offer := range map[stage]search.Candidate{doubtful: {Attributes: named}, absent: {ImportID: "composed"}} {
+		c := inFlight(named)
+		c.weigh(search.Answer{Candidates: []search.Candidate{offer}, Complete: true}, nil)
+		if c.conclude(c.unimported(true)); c.stage != want {
+			t.Errorf("%+v: stage %d, want %d", offer, c.stage, want)
+		}
+	}
+}
+
+// A kill may come between the push and the end of the recovery.
+func TestJournalKnowsAFoundObjectBeforeThePush(t *testing.T) {
+	c := inFlight(nil)
+	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: c.Address, Status: journal.Unknown, Search: true}}}}}
+	new(docket).intake([]*claim{c}, trial{changes: map[string]object.Change{c.Address: {Before: attributes{"id": "1"}}}}).note(&j)
+	pushed := tfstate.File{Instances: map[string][]tfstate.Instance{c.Address: {{ID: "1"}}}}
+	if before, after := triage(j, tfstate.File{}), triage(j, pushed); len(before) != 1 || !before[0].importable() || len(after) != 0 {
+		t.Errorf("before the push %+v, after it %+v", before, after)
 	}
 }
 

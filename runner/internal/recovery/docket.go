@@ -20,13 +20,15 @@ type docket struct {
 	claims    []*claim
 	byAddress map[string]*claim
 	graph     graph.Graph
-	lost      []finding // what killed runs have or may have created, and the state lacked at the start
+	// lost has what killed runs have or may have created and the state lacked, by resource.
+	lost       map[string][]finding
+	unfinished bool // the rounds were used up
 }
 
 // newDocket returns a claim for each object to import or to look for. inputs returns the
 // [journal.Run.Inputs] that a run would have had with today's root.
 func newDocket(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) docket {
-	d := docket{byAddress: map[string]*claim{}}
+	d := docket{byAddress: map[string]*claim{}, lost: map[string][]finding{}}
 	for _, run := range j.Runs {
 		made, same := madeBy(run), run.Inputs != "" && run.Inputs == inputs(run.ID)
 		for _, f := range found {
@@ -34,7 +36,8 @@ func newDocket(j journal.Journal, found []finding, state tfstate.File, inputs fu
 				continue
 			}
 			if _, there := state.Current(f.Address); f.Begun() && (!there || f.importable() || f.Search) {
-				d.lost = append(d.lost, f)
+				resource := address.WithoutKeys(f.Address)
+				d.lost[resource] = append(d.lost[resource], f)
 			}
 			c := &claim{finding: f, stage: unsearched, made: made, sameInputs: same, earliest: cmp.Or(f.Began, run.Started)}
 			if f.importable() {
@@ -88,12 +91,9 @@ func (d *docket) dependsOn(at string, resources map[string]bool) bool {
 // configured, or nil. Without its settings a provider may talk to another cluster or account.
 func (d *docket) lostSetting(c *claim) *finding {
 	for _, resource := range d.graph.ProviderDependencies(c.Address) {
-		for i, f := range d.lost {
-			if address.WithoutKeys(f.Address) != resource {
-				continue
-			}
+		for _, f := range d.lost[resource] {
 			if own := d.claimOf(f); own == nil || own.stage != taken {
-				return &d.lost[i]
+				return &f
 			}
 		}
 	}
@@ -158,32 +158,6 @@ func (d *docket) judge(offers []*claim, t trial, stored []object.Stored) (failed
 	return failed
 }
 
-// intake has the claims whose objects enter the state, with what an import does not record.
-type intake struct {
-	claims       []*claim
-	dependencies map[string][]string
-	tainted      map[string]bool // their provisioners have not run to the end
-}
-
-// intake notes that these claims have their objects.
-func (d *docket) intake(passed []*claim, t trial) intake {
-	in := intake{claims: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}}
-	for _, c := range passed {
-		imported := t.changes[c.Address]
-		in.dependencies[c.Address] = d.graph.Dependencies(c.Address)
-		in.tainted[c.Address] = c.Provisioning || c.inFlight() && imported.Provisioned
-		if id := imported.Before.ID(); c.inFlight() {
-			c.ID, c.made[c.Address] = id, id
-		}
-	}
-	return in
-}
-
-func (in intake) mark(doc *tfstate.Document) {
-	doc.Depend(in.dependencies)
-	doc.Taint(in.tainted)
-}
-
 // applyAll returns the findings as their claims have left them.
 func (d *docket) applyAll(found []finding) (left []finding) {
 	for _, f := range found {
@@ -201,13 +175,15 @@ func (d *docket) apply(f finding) finding {
 	}
 	switch setting := d.lostSetting(c); {
 	case c.stage == taken && c.searched():
-		f.fate, f.ID, f.Search = result.FateFound, c.ID, false
+		f.fate = result.FateFound
 	case c.stage == taken:
 		f.fate = result.FateImported
 	case c.stage == absent:
 		f.fate = ""
 	case c.stage == doubtful:
 		f.obstacle, f.candidates = c.why, c.candidates()
+	case d.unfinished && c.open():
+		f.obstacle = "this run has not reached it: run again"
 	case c.inFlight():
 	case setting != nil && setting.StateOnly():
 		f.obstacle = "its provider is configured from " + setting.Address + ", which was lost with the state: make that again with an apply that has only it as --target"

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,18 +41,17 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 	if err == nil {
 		t, moves, err = r.planImports(ctx, offers, run)
 	}
-	if err != nil {
-		return t, nil, err
+	if err == nil {
+		failed = r.docket.judge(offers, t, stored)
 	}
-	failed = r.docket.judge(offers, t, stored)
 	if passed := slices.DeleteFunc(slices.Clone(offers), func(c *claim) bool { return c.stage != taken }); len(passed) > 0 {
 		err = r.take(ctx, state, r.docket.intake(passed, t), moves, run)
 	}
 	for at := range claimed(offers, func(c *claim) bool { return c.stage == taken }) {
 		delete(aside, at)
 	}
-	if err == nil && len(aside) > 0 {
-		err = r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) })
+	if len(aside) > 0 {
+		err = cmp.Or(err, r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) }))
 	}
 	return t, failed, err
 }
@@ -124,6 +124,11 @@ func (r *Recovery) refused(out *runtime.Output) bool {
 
 // take pushes the state that the saved plan holds, with the imports that have passed the check.
 func (r *Recovery) take(ctx context.Context, state tfstate.File, in intake, moves bool, run RunFunc) error {
+	if len(in.renamed) > 0 {
+		if err := r.update(ctx, in.note); err != nil {
+			return err
+		}
+	}
 	inPlan, _, err := runtime.PlannedStates(r.Dir.Plan())
 	if errors.Is(err, runtime.ErrOpaquePlan) && !moves {
 		return r.importEach(ctx, in, run)

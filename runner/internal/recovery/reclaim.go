@@ -16,7 +16,8 @@ import (
 )
 
 // maxRounds limits the plans of one recovery. Each deals with all resources at once; another is needed
-// only for what depends on an object that had to be searched for. The next run goes on from there.
+// only for what depends on an object that had to be searched for. A run that needs more stops, and
+// the next one goes on from there.
 const maxRounds = 8
 
 // listingDelay is how long after the end of a run a cloud is trusted to show what it was creating.
@@ -49,6 +50,7 @@ func (r *Recovery) reclaim(ctx context.Context, state tfstate.File, run RunFunc)
 			err = r.search(ctx, finder, t, failed, stored)
 		}
 	}
+	d.unfinished = len(d.offers())+len(d.ready()) > 0
 	return err
 }
 

@@ -125,8 +125,8 @@ func (r *Recovery) answersFor(f finding) (lines []string) {
 	for _, id := range f.candidates {
 		lines = append(lines, "to accept "+id+": "+r.command+" --import "+shell.Quote(f.Address+"="+id))
 	}
-	if len(lines) > 0 {
-		lines = append(lines, "to reject "+strings.Join(f.candidates, " and ")+": "+r.command+" --dismiss "+shell.Quote(f.Address))
+	if f.fate == result.FateUnknown && f.obstacle != "" {
+		lines = append(lines, "to reject "+cmp.Or(strings.Join(f.candidates, " and "), "all candidates")+": "+r.command+" --dismiss "+shell.Quote(f.Address))
 	}
 	return lines
 }

@@ -168,6 +168,9 @@ func settled(run journal.Run, found []finding, changes bool) journal.Run {
 			left.Entries = append(left.Entries, f.Entry)
 		}
 	}
+	if changes { // the values that a later plan shows may follow from what this run makes or replaces
+		left.Inputs = ""
+	}
 	if slices.ContainsFunc(left.Entries, left.Searchable) {
 		left.Made = madeBy(run)
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"path"
 	"strconv"
 	"strings"
 
@@ -39,7 +40,7 @@ var listings = map[string]listing{
 		source: "aws_instances", key: "instance_id", tags: "instance_tags",
 		fixed: body{"instance_state_names": encode([]string{"pending", "running", "stopping", "stopped"})},
 	},
-	"aws_route_table": {source: "aws_route_tables", key: "route_table_id", builtIn: "main"},
+	"aws_route_table": {source: "aws_route_tables", key: "route_table_id", builtIn: "associations.*.main"},
 	"aws_vpc":         {source: "aws_vpcs", key: "id", builtIn: "default"},
 }
 
@@ -113,18 +114,18 @@ func answerOf(c Create, objects, listed []object.Attributes) (a Answer, answered
 	if isListed && (len(listed) == 0 || listed[0]["ids."+strconv.Itoa(len(objects))] != "") {
 		return a, false // some object could not be read
 	}
-	a.Complete = isListed
+	found := newSieve(c, isListed)
 	for _, o := range objects {
 		if !l.isBuiltIn(o) {
-			a.consider(c, Candidate{ImportID: c.inRegion(o.ID()), Attributes: o})
+			found.consider(o, nil)
 		}
 	}
-	return a, isListed || len(a.Candidates) > 0
+	return found.Answer, isListed || len(found.Candidates) > 0
 }
 
 func (l listing) isBuiltIn(o object.Attributes) bool {
-	for path, value := range o {
-		if l.builtIn != "" && strings.HasSuffix("."+path, "."+l.builtIn) && value == "true" {
+	for at, value := range o {
+		if builtIn, _ := path.Match(l.builtIn, at); builtIn && value == "true" {
 			return true
 		}
 	}

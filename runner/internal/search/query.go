@@ -64,10 +64,10 @@ func (query) find(ctx context.Context, s *Search, creates []Create) (map[string]
 
 // readLists returns an answer for the creates whose list has ended.
 func readLists(out io.Reader, askers map[string][]Create) (map[string]Answer, error) {
-	sofar, answers := map[string]*Answer{}, map[string]Answer{}
+	sofar, answers := map[string]*sieve{}, map[string]Answer{}
 	for _, creates := range askers {
 		for _, c := range creates {
-			sofar[c.Address] = &Answer{Complete: true}
+			sofar[c.Address] = newSieve(c, true)
 		}
 	}
 	for d := json.NewDecoder(out); ; {
@@ -91,12 +91,12 @@ func readLists(out io.Reader, askers map[string][]Create) (map[string]Answer, er
 			if found := line.Found; found.Object.ID() == "" {
 				sofar[c.Address].Complete = false // the provider could not read it
 			} else {
-				sofar[c.Address].consider(c, Candidate{ImportID: c.inRegion(found.Object.ID()), Identity: found.Identity, Attributes: found.Object})
+				sofar[c.Address].consider(found.Object, found.Identity)
 			}
 		}
 		for _, c := range askers[line.Ended.Address] {
 			if line.Ended.Total < listLimit {
-				answers[c.Address] = *sofar[c.Address]
+				answers[c.Address] = sofar[c.Address].Answer
 			}
 		}
 	}

@@ -43,17 +43,28 @@ type Answer struct {
 // maxCandidates bounds the memory for a create that any object of its type may match.
 const maxCandidates = 100
 
+// sieve collects the answer for one create from the objects that a provider returns.
+type sieve struct {
+	Answer
+	create Create
+	match  func(object.Attributes) object.Match
+}
+
+func newSieve(c Create, complete bool) *sieve {
+	return &sieve{Answer: Answer{Complete: complete}, create: c, match: c.Matcher()}
+}
+
 // consider adds an object to the candidates unless it contradicts the plan.
-func (a *Answer) consider(c Create, found Candidate) {
-	switch match := c.Match(found.Attributes); {
-	case c.ID != "" && found.Attributes.ID() != c.ID:
+func (a *sieve) consider(o object.Attributes, identity json.RawMessage) {
+	switch match := a.match(o); {
+	case a.create.ID != "" && o.ID() != a.create.ID:
 	case len(match.Differs) > 0:
 		// The name or the tags fit. A data source may have changed the other argument since the kill.
 		a.Complete = a.Complete && !match.Named
 	case len(a.Candidates) == maxCandidates:
 		a.More = true
 	default:
-		a.Candidates = append(a.Candidates, found)
+		a.Candidates = append(a.Candidates, Candidate{ImportID: a.create.inRegion(o.ID()), Identity: identity, Attributes: o})
 	}
 }
 

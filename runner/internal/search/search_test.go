@@ -50,6 +50,13 @@ func TestListingThatWasNotReadToItsEnd(t *testing.T) {
 	}
 }
 
+func TestATagMakesNoObjectBuiltIn(t *testing.T) {
+	ours := object.Attributes{"id": "1", "tags.default": "true"}
+	if a, _ := answerOf(create("aws_vpc", ours), []object.Attributes{ours}, []object.Attributes{{"ids.0": "1"}}); len(a.Candidates) != 1 {
+		t.Errorf("%+v", a)
+	}
+}
+
 func TestPlannedTextStaysText(t *testing.T) {
 	source := block{Attributes: map[string]struct{ Required, Optional bool }{"name": {Required: true}, "tags": {Optional: true}}}
 	c := create("aws_vm", object.Attributes{"name": `${file("x")}`, "tags.%{a}": "${b}"})
