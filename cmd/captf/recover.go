@@ -121,7 +121,7 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	case e.StateOnly() && e.ImportID == "":
 		return "made again, unless it was saved"
 	case run.Searchable(e):
-		return "the next apply or destroy searches for it, unless it was saved; --import or --dismiss answers instead"
+		return "unless the state has it, the next apply or destroy searches for it; if that stops with candidates, --import one or --dismiss"
 	case !e.Begun() && run.InDoubt(e):
 		return "less likely, but it may have begun unseen: look for it too"
 	case e.Status == journal.Planned:

@@ -66,3 +66,39 @@ func TestNothingWasCreated(t *testing.T) {
 	s.Write(t, "main.tf", machine)
 	s.wantConverged(t, s.Must(t, 0, "destroy", s.nextJob(t, "--on-unknown", "stop")...), 0)
 }
+
+// The data source of a volume accepts tags and ignores them, so it would also return the stranger's
+// disk. Neither the key pair nor the attachment imports by its ID.
+func TestTypesBeyondTheStack(t *testing.T) {
+	s := newSite(t, "tofu", provider+`
+resource "aws_key_pair" "key" {
+  key_name   = "shop"
+  public_key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl"
+}
+resource "aws_iam_role" "node" {
+  name               = "shop-node"
+  assume_role_policy = jsonencode({ Version = "2012-10-17", Statement = [{ Effect = "Allow", Action = "sts:AssumeRole", Principal = { Service = "ec2.amazonaws.com" } }] })
+}
+resource "aws_iam_policy" "read" {
+  policy = jsonencode({ Version = "2012-10-17", Statement = [{ Effect = "Allow", Action = "ec2:DescribeVpcs", Resource = "*" }] })
+}
+resource "aws_iam_role_policy_attachment" "read" {
+  role       = aws_iam_role.node.name
+  policy_arn = aws_iam_policy.read.arn
+}
+resource "aws_ebs_volume" "data" {
+  availability_zone = "us-east-1a"
+  size              = 1
+  tags              = { Name = "data" }
+  depends_on        = [aws_iam_role_policy_attachment.read, aws_key_pair.key]
+}`)
+	s.stranger(t)
+	release := s.cloud.Hold("CreateVolume", true)
+	s.killDuring(t, []string{"aws_ebs_volume"}, "--checkpoint=false")
+	release()
+	s.wantConverged(t, s.Must(t, 0, "destroy", s.nextJob(t)...), 0)
+	volumes, keys := s.cloud.Query(t, "ec2", "Action=DescribeVolumes"), s.cloud.Query(t, "ec2", "Action=DescribeKeyPairs")
+	if strings.Count(volumes, "<availabilityZone>") != 1 || strings.Contains(volumes, ">data<") || strings.Contains(keys, "shop") {
+		t.Errorf("want only the stranger's disk\n%s\n%s", volumes, keys)
+	}
+}

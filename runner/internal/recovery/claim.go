@@ -132,9 +132,11 @@ type verdict struct {
 	stranger bool   // the object is known not to be the one
 }
 
+const notImported = "an import does not yield it"
+
 // unimported is the verdict on an import that has failed. missing is true if there is no such object.
 func (c *claim) unimported(missing bool) verdict {
-	return verdict{why: "an import does not yield it", missing: missing, stranger: c.offer.Attributes == nil}
+	return verdict{why: notImported, missing: missing, stranger: c.offer.Attributes == nil}
 }
 
 // conclude moves a claim on after the verdict on its offer.
@@ -212,10 +214,25 @@ func (c *claim) unproven(o object.Attributes) string {
 	return ""
 }
 
-// candidates returns the import IDs among which a person has to choose.
-func (c *claim) candidates() (ids []string) {
+// candidate is an object that a person may accept.
+type candidate struct {
+	importID string
+	remark   string // on its age, if that is known
+	failed   bool   // an import by this ID has failed
+}
+
+// candidates returns the objects among which a person has to choose.
+func (c *claim) candidates() (all []candidate) {
 	for _, found := range c.answer.Candidates {
-		ids = append(ids, found.ImportID)
+		one := candidate{importID: found.ImportID, failed: c.why == notImported}
+		switch created := found.Attributes.Created(); {
+		case created.IsZero():
+		case created.Before(c.earliest.Add(-clockSkew)):
+			one.remark = " (older than the create, so probably somebody else's)"
+		default:
+			one.remark = " (made at " + created.UTC().Format(time.RFC3339) + ")"
+		}
+		all = append(all, one)
 	}
-	return ids
+	return all
 }

@@ -124,6 +124,10 @@ func (r *Recovery) refused(out *runtime.Output) bool {
 
 // take pushes the state that the saved plan holds, with the imports that have passed the check.
 func (r *Recovery) take(ctx context.Context, state tfstate.File, in intake, moves bool, run RunFunc) error {
+	for _, at := range slices.Sorted(maps.Keys(in.replaced)) {
+		r.Steps.Console.Warn("an apply replaces this recovered resource, because the import could not read an argument or its value was made again",
+			"resource", at, "argument", in.replaced[at])
+	}
 	if len(in.renamed) > 0 {
 		if err := r.update(ctx, in.note); err != nil {
 			return err
@@ -198,7 +202,7 @@ func (r *Recovery) importEach(ctx context.Context, in intake, run RunFunc) error
 		}
 		if out.Exit.Code != 0 {
 			r.refusals = append(r.refusals, out.Output.Tail())
-			c.refuse(c.unimported(false).why)
+			c.refuse(notImported)
 		}
 	}
 	return r.edit(ctx, in.mark)

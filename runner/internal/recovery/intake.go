@@ -9,17 +9,21 @@ import (
 type intake struct {
 	claims       []*claim
 	dependencies map[string][]string
-	tainted      map[string]bool // their provisioners have not run to the end
-	renamed      []*claim        // the journal has no ID for their objects, or another
+	tainted      map[string]bool   // their provisioners have not run to the end
+	replaced     map[string]string // the argument for which an apply will replace the object, if any
+	renamed      []*claim          // the journal has no ID for their objects, or another
 }
 
 // intake notes that these claims have their objects.
 func (d *docket) intake(passed []*claim, t trial) intake {
-	in := intake{claims: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}}
+	in := intake{claims: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}, replaced: map[string]string{}}
 	for _, c := range passed {
 		imported, cutOff := t.changes[c.Address], c.inFlight() || !c.Began.IsZero()
 		c.Provisioning = c.Provisioning || cutOff && imported.Provisioned
 		in.dependencies[c.Address], in.tainted[c.Address] = d.graph.Dependencies(c.Address), c.Provisioning
+		if len(imported.Replacing) > 0 {
+			in.replaced[c.Address] = imported.Replacing[0]
+		}
 		id := imported.Before.ID()
 		if c.inFlight() {
 			c.made[c.Address] = id

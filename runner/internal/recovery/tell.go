@@ -68,8 +68,11 @@ func (r *Recovery) tell(found []finding, changes bool) {
 	say(result.FateNotBegun, slog.LevelInfo, "Recovered", "an earlier run had planned to create these, and was not seen to begin")
 	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and no state has them until an apply or destroy recovers them; until then no plan shows what an apply would do")
 	next := "an apply creates them again"
-	if !changes && slices.ContainsFunc(found, func(f finding) bool { return f.Search }) {
+	if len(r.docket.claims) == 0 && slices.ContainsFunc(found, func(f finding) bool { return f.Search }) {
 		next = "an apply creates them again unless its search finds them"
+	}
+	if !changes && len(r.docket.claims) > 0 {
+		next = "the search could not settle it"
 	}
 	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and "+next+"; look for them, then import or dismiss them with `"+r.command+"`")
 }
@@ -97,11 +100,15 @@ func (r *Recovery) blocked(stuck []finding) error {
 	var answers []string
 	for _, s := range stuck {
 		why := cmp.Or(s.obstacle, "it may exist, and --on-unknown is stop")
-		if len(s.candidates) > 0 {
-			why = "it may be " + strings.Join(s.candidates, " or ") + ", but " + why
+		for i, c := range s.candidates {
+			why += []string{"; the search has found ", ", "}[min(i, 1)] + c.importID + c.remark
 		}
 		f.Resources = append(f.Resources, result.ErrorResource{Address: s.Address, Summary: why})
-		answers = append(answers, r.answersFor(s)...)
+		r.Steps.Console.Print(s.String() + ": " + why)
+		for _, line := range r.answersFor(s) {
+			r.Steps.Console.Print("  " + line)
+			answers = append(answers, line)
+		}
 	}
 	created, next := "has created", "--import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it"
 	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate == result.FateUnknown }) {
@@ -109,24 +116,26 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that no state has: %s: %s; answer with `%s`: %s",
 		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
-	for i, s := range stuck[1:] {
-		r.Steps.Console.Print(s.String() + ": " + f.Resources[i+1].Summary)
+	refusals := slices.Compact(r.refusals)
+	for _, text := range refusals {
+		r.Steps.Console.Print(text)
 	}
-	details := strings.Join(slices.Concat(answers, slices.Compact(r.refusals)), "\n")
-	if details != "" {
-		r.Steps.Console.Print(details)
-	}
-	f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + details)
+	f.Tail = strings.Join(slices.Concat([]string{f.Err.Error()}, answers, refusals), "\n")
 	return f
 }
 
 // answersFor returns the commands that accept each candidate, and the one that rejects them all.
 func (r *Recovery) answersFor(f finding) (lines []string) {
-	for _, id := range f.candidates {
-		lines = append(lines, "to accept "+id+": "+r.command+" --import "+shell.Quote(f.Address+"="+id))
+	var ids []string
+	for _, c := range f.candidates {
+		how, id := "", c.importID
+		if ids = append(ids, id); c.failed {
+			how, id = ", with the import ID that its provider documents", "ID"
+		}
+		lines = append(lines, "to accept "+c.importID+how+": "+r.command+" --import "+shell.Quote(f.Address+"="+id))
 	}
 	if f.fate == result.FateUnknown && f.obstacle != "" {
-		lines = append(lines, "to reject "+cmp.Or(strings.Join(f.candidates, " and "), "all candidates")+": "+r.command+" --dismiss "+shell.Quote(f.Address))
+		lines = append(lines, "to reject "+cmp.Or(strings.Join(ids, " and "), "all candidates")+": "+r.command+" --dismiss "+shell.Quote(f.Address))
 	}
 	return lines
 }

@@ -16,9 +16,9 @@ type finding struct {
 	journal.Entry
 	run        string
 	fate       result.Fate
-	obstacle   string   // why a pending object, or any of the candidates, must not be imported
-	candidates []string // the import IDs of objects that may be the unknown one
-	occupied   bool     // the state has an object at the address that has to give way
+	obstacle   string      // why a pending object, or any of the candidates, must not be imported
+	candidates []candidate // the objects that may be the unknown one
+	occupied   bool        // the state has an object at the address that has to give way
 }
 
 // triage returns the entries that the state does not account for.

@@ -27,6 +27,7 @@ type dataSource struct{}
 type listing struct {
 	source string
 	key    string // the argument of the type's own data source that takes an ID
+	filter string // or else the name of its filter that does
 	tags   string // the listing's argument for tags, unless that is "tags"
 	fixed  body
 	// builtIn matches the attribute that is true for an object that the cloud makes by itself.
@@ -40,6 +41,7 @@ var listings = map[string]listing{
 		source: "aws_instances", key: "instance_id", tags: "instance_tags",
 		fixed: body{"instance_state_names": encode([]string{"pending", "running", "stopping", "stopped"})},
 	},
+	"aws_ebs_volume":  {source: "aws_ebs_volumes", filter: "volume-id"},
 	"aws_route_table": {source: "aws_route_tables", key: "route_table_id", builtIn: "associations.*.main"},
 	"aws_vpc":         {source: "aws_vpcs", key: "id", builtIn: "default"},
 }
@@ -101,7 +103,12 @@ func lookup(schema schema, c Create, name string) map[string]body {
 		return map[string]body{c.Type: first}
 	}
 	maps.Copy(first, l.fixed)
-	each := body{"provider": provider, "for_each": encode("${toset(data." + l.source + "." + name + `["0"].ids)}`), l.key: encode("${each.key}")}
+	each := body{"provider": provider, "for_each": encode("${toset(data." + l.source + "." + name + `["0"].ids)}`)}
+	if l.key != "" {
+		each[l.key] = encode("${each.key}")
+	} else {
+		each["filter"] = encode(body{"name": encode(l.filter), "values": encode([]string{"${each.key}"})})
+	}
 	if region, set := args["region"]; set {
 		each["region"] = region
 	}
