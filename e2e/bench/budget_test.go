@@ -227,7 +227,7 @@ func TestNoProcessForTheVersion(t *testing.T) {
 		harness.Overwrite(t, filepath.Join(f.Dir, "plan.key"), strings.Repeat("k", 32))
 		calls := f.Record(t)
 		for _, op := range []string{"plan", "apply", "drift", "refresh", "destroy"} {
-			o := f.Must(t, 0, op, "--plan-key-file", filepath.Join(f.Dir, "plan.key"))
+			o := f.Must(t, 0, op, "--plan-key-file", filepath.Join(f.Dir, "plan.key"), "--checkpoint=false") // those depend on the version
 			for _, c := range calls.Calls(t) {
 				if c.Step() == "version" {
 					t.Errorf("%s: `version` was called", op)

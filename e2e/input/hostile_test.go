@@ -248,7 +248,7 @@ func (tr *trap) check(t *testing.T, o harness.Outcome, calls []harness.Call, wan
 }
 
 // own are the names that the runner sets for a child itself. Others with the same prefixes are dropped.
-var own = []string{"TF_IN_AUTOMATION", "TF_DATA_DIR", "TF_CLI_CONFIG_FILE", "TF_HTTP_PASSWORD"}
+var own = []string{"TF_IN_AUTOMATION", "TF_DATA_DIR", "TF_CLI_CONFIG_FILE", "TF_HTTP_PASSWORD", "TF_STATE_PERSIST_INTERVAL"}
 
 // localOwn are those that only --local sets.
 var localOwn = []string{"TF_HTTP_ADDRESS", "TF_HTTP_LOCK_ADDRESS", "TF_HTTP_UNLOCK_ADDRESS", "TF_HTTP_USERNAME"}

@@ -20,7 +20,7 @@ resource "probe_file" "many" {
   content = ""
 }`, f.Files))
 	made := func() []string { paths, _ := filepath.Glob(filepath.Join(f.Files, "[0-9]*")); return paths }
-	l := f.Start(t, "apply", "--checkpoint=false")
+	l := f.Start(t, "apply")
 	l.Await(t, "half of the files exist", func() bool { return len(made()) >= 300 })
 	l.KillPod(t)
 	exist := made()

@@ -4,6 +4,7 @@ package recovery
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,7 +25,8 @@ func TestCheckpointsByDefault(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, tools.Default(t, "terraform").Runtime, tt.root)
-			if s.Env = s.Env[:1]; !strings.Contains(tt.root, "kubernetes") {
+			s.Env = slices.DeleteFunc(s.Env, func(pair string) bool { return pair == harness.NoCheckpoints })
+			if !strings.Contains(tt.root, "kubernetes") {
 				s.Write(t, "site.tf", "")
 			}
 			if o := s.Must(t, 0, "apply", tt.flags...); o.Result.Checkpoint != tt.want {

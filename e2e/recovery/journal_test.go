@@ -37,7 +37,7 @@ func held(t *testing.T, f *harness.Fixture, flags ...string) files {
 // heldAt is held for a root in which the second file has this address.
 func heldAt(t *testing.T, f *harness.Fixture, second string, flags ...string) files {
 	t.Helper()
-	f.Env = append(f.Env, "PROBE_LEDGER="+filepath.Join(f.Dir, "ledger"), noCheckpoints)
+	f.Env = append(f.Env, "PROBE_LEDGER="+filepath.Join(f.Dir, "ledger"))
 	_, open := f.Hold(t, "before-create-second")
 	l := f.Start(t, "apply", flags...)
 	l.Await(t, "the journal has the second file", func() bool {

@@ -21,10 +21,10 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
-
-// noCheckpoints makes a kill lose what most of these tests recover. A flag overrides it.
-const noCheckpoints = "CAPTF_CHECKPOINT=false"
+func TestMain(m *testing.M) {
+	harness.Env = []string{harness.NoCheckpoints}
+	harness.Main(m)
+}
 
 // site is a state in a namespace of its own, where its ConfigMaps are too.
 type site struct {
@@ -35,7 +35,7 @@ type site struct {
 func newSite(t *testing.T, runtime tools.Runtime, root string) *site {
 	t.Helper()
 	f, k := harness.ClusterFixture(t, runtime)
-	f.Mirror, f.Env = tools.Providers(t), append(f.Env, noCheckpoints)
+	f.Mirror = tools.Providers(t)
 	access := k.Server.Kubeconfig(t, k.Object.Namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}})
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "site.tf", fmt.Sprintf("provider \"kubernetes\" { config_path = %q }\nlocals { namespace = %q }\n", access, k.Object.Namespace))

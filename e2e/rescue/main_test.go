@@ -7,4 +7,7 @@ import (
 	"github.com/captf/captf-runner/e2e/internal/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
+func TestMain(m *testing.M) {
+	harness.Env = []string{harness.NoCheckpoints}
+	harness.Main(m)
+}

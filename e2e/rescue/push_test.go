@@ -105,3 +105,29 @@ func TestStateInConfig(t *testing.T) {
 		f.WantState(t, "probe_file.first", "probe_file.second")
 	})
 }
+
+// TestFailedCheckpoint has a backend refuse one write in the middle of an apply. That is no fault of a
+// provider, and nothing is lost, so the run may be repeated.
+func TestFailedCheckpoint(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		served, serverFaults := harness.Faulty(t, runtime)
+		clustered, k, clusterFaults := harness.FaultyCluster(t, runtime)
+		for _, place := range []struct {
+			f      *harness.Fixture
+			faults *harness.Faults
+			writes func(*http.Request) bool
+			flags  []string
+		}{{served, serverFaults, harness.WritesState, harness.NoRetry}, {clustered, clusterFaults, k.WritesSecret, nil}} {
+			place.f.Must(t, 0, "refresh") // which writes the first state
+			place.faults.Harms(harness.Nth(1, place.writes, harness.Fails))
+			o := place.f.Must(t, result.ExitRetry, "apply", append(place.flags, "--checkpoint")...)
+			if place.f.WantState(t, "probe_file.first"); o.Result.Error.Reason != result.ReasonBackend {
+				t.Errorf("want that the backend is blamed\n%s", o)
+			}
+			if again := place.f.Must(t, 0, "apply"); again.Result.Changes.Add != 1 {
+				t.Errorf("want only the second file\n%s", again)
+			}
+		}
+	})
+}

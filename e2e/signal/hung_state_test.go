@@ -39,7 +39,7 @@ func TestHungStateServer(t *testing.T) {
 				if row.moment == "" {
 					row.hang(h)
 				}
-				l := f.Start(t, "apply", "--lock-timeout", "0", "--stop-timeout", harness.StopBudget.String())
+				l := f.Start(t, "apply", "--lock-timeout", "0", "--stop-timeout", harness.StopBudget.String(), "--checkpoint=false")
 				if row.moment != "" {
 					l.Says(t, row.moment)
 					row.hang(h)

@@ -58,6 +58,8 @@ var texts = []struct {
 		`leases\.coordination\.k8s\.io "[^"]*" already exists|Operation cannot be fulfilled on leases`)},
 	{FailureBackend, printed(`(?s)(Error (refreshing|loading) state|Failed to (get|load|refresh|unlock) ((existing|destination|source) )?(state|workspaces)|Error inspecting states|Error reading state).*` + unreachable)},
 	{FailureBackend, printed(`(Error (refreshing|loading) state|Failed to (get|load|refresh|unlock) ((destination|source) )?state|Error inspecting states).*(HTTP (response code|error):? ?5\d\d|giving up after)`)},
+	// A checkpoint that fails ends the apply with the backend's bare error, even if the last save works.
+	{FailureBackend, printed(`Failed to upload state|HTTP error: 5\d\d|/secrets/tfstate-.*` + unreachable + `|` + apiServerTrouble)},
 }
 
 // nameless matches a network failure of a backend whose text does not say what it was about. After
@@ -68,8 +70,10 @@ var nameless = printed(`(?s)dial tcp.*` + unreachable)
 // those of a backend.
 var aboutRegistry = printed(`Failed to (query available provider packages|resolve provider packages|install provider|download module)|failed to request discovery document|module registry`)
 
-const unreachable = `(connection refused|connection reset|no such host|i/o timeout|TLS handshake timeout|network is unreachable|no route to host|Client\.Timeout|context deadline exceeded|giving up after \d+ attempt|EOF|etcdserver: |the server is currently unable|Service Unavailable|server was unable to return a response|` +
-	`an error on the server .* has prevented the request from|server has received too many requests|Too many requests, please try again)`
+const unreachable = `(connection refused|connection reset|no such host|i/o timeout|TLS handshake timeout|network is unreachable|no route to host|Client\.Timeout|context deadline exceeded|giving up after \d+ attempt|EOF|Service Unavailable|` + apiServerTrouble + `)`
+
+const apiServerTrouble = `etcdserver: |the server is currently unable|server was unable to return a response|` +
+	`an error on the server .* has prevented the request from|server has received too many requests|Too many requests, please try again`
 
 const diskFull = `no space left on device`
 

@@ -28,13 +28,20 @@ type Fixture struct {
 	Timeout time.Duration
 }
 
+// Env is added to that of every fixture. A TestMain may set it.
+var Env []string
+
+// NoCheckpoints in the environment makes a runtime save only at its end, so that a fault can lose a
+// state. A flag overrides it.
+const NoCheckpoints = "CAPTF_CHECKPOINT=false"
+
 func New(t *testing.T, runtime tools.Runtime, newBackend func(*testing.T, *Fixture) Backend) *Fixture {
 	t.Helper()
 	base := t.TempDir()
 	f := &Fixture{
 		Dir: base, Config: filepath.Join(base, "config"), Files: filepath.Join(base, "files"),
 		Runtime: runtime, Binary: tools.Build(t, "./cmd/captf-runner"), Mirror: tools.Mirror(t),
-		Env: []string{"PATH=" + os.Getenv("PATH")}, Timeout: 3 * time.Minute,
+		Env: append([]string{"PATH=" + os.Getenv("PATH")}, Env...), Timeout: 3 * time.Minute,
 	}
 	for _, dir := range []string{f.Config, f.Files} {
 		if err := os.Mkdir(dir, 0o700); err != nil {
