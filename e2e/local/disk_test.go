@@ -39,6 +39,7 @@ func TestFullDiskUnderLocalState(t *testing.T) {
 	t.Parallel()
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f, d := onSmallDisk(t, runtime)
+		f.Env = append(f.Env, harness.NoCheckpoints)
 		f.Slow(t, "1s", true)
 		// What the first child has removed could leave enough room for the push, so the stub fills
 		// the disk again.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -110,6 +111,9 @@ func (tr *trial) command(op, workdir, result string, flags ...string) *exec.Cmd 
 	cmd := exec.Command(tr.binary, args...)
 	cmd.Dir = tr.dir
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "PROBE_LEDGER=" + tr.ledger, "PROBE_GATES=" + tr.gates}
+	if tr.moment == atStateWrite { // it is the last write, after the providers have ended
+		cmd.Env = append(cmd.Env, harness.NoCheckpoints)
+	}
 	return cmd
 }
 
