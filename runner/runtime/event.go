@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -117,11 +116,6 @@ func (e Event) ChangesResource() bool {
 		return e.Hook != nil && e.Hook.Action != "read"
 	}
 	return false
-}
-
-// PlansChange reports whether the step has announced that it will create, update or delete an object.
-func (e Event) PlansChange() bool {
-	return e.Type == plannedChange && e.Change != nil && slices.Contains([]string{"create", "update", "replace", "delete"}, e.Change.Action)
 }
 
 // EndsPlan reports whether the step has announced all of its changes and now starts with them. When

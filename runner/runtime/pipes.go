@@ -13,6 +13,9 @@ import (
 // a descendant that has left the group can still hold the pipes.
 const drainTimeout = 2 * time.Second
 
+// readSize is what a narrow pipe holds, so that a shorter read has emptied it.
+const readSize = 64 << 10
+
 // pipes carries the output of a child. It replaces the pipes of os/exec, whose Wait does not return
 // while a descendant holds them open. If the runner is killed, each pipe still has a reader (see
 // unbreakable), so the child does not die of SIGPIPE before it has saved its state.
@@ -31,6 +34,9 @@ func newPipes(cmd *exec.Cmd, sinks ...io.Writer) (*pipes, error) {
 			return nil, err
 		}
 		p.readers, p.writers = append(p.readers, r), append(p.writers, unbreakable(w))
+	}
+	if limit, ok := sinks[0].(*planLimit); ok {
+		limit.widen = narrow(p.readers[0])
 	}
 	cmd.Stdout, cmd.Stderr = p.writers[0], p.writers[1]
 	return p, nil
@@ -56,7 +62,7 @@ func (p *pipes) copy() {
 // drainInto copies r to sink, and continues reading if the sink fails: a child must never block on
 // its output.
 func drainInto(sink io.Writer, r io.Reader) {
-	if _, err := io.Copy(sink, r); err != nil && !errors.Is(err, os.ErrClosed) {
+	if _, err := io.CopyBuffer(sink, struct{ io.Reader }{r}, make([]byte, readSize)); err != nil && !errors.Is(err, os.ErrClosed) {
 		_, _ = io.Copy(io.Discard, r)
 	}
 }

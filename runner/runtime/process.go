@@ -3,6 +3,7 @@ package runtime
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -103,11 +104,27 @@ func waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 	case <-ended:
 		return exitOf(cmd.ProcessState, exit)
 	case <-ctx.Done():
-		press(cmd, ended, localLadder, &exit)
+		if errors.Is(context.Cause(ctx), errTooLarge) {
+			ask(cmd, ended, stop, &exit)
+		} else {
+			press(cmd, ended, localLadder, &exit)
+		}
 	case <-stop.Done():
 		press(cmd, ended, stop.ladder(), &exit)
 	}
 	return exitOf(cmd.ProcessState, exit)
+}
+
+// ask sends one SIGINT, and lets the process take its time unless the run is stopped: a second one
+// could cost it its state.
+func ask(cmd *exec.Cmd, ended <-chan struct{}, stop *Stop, exit *Exit) {
+	exit.Asked = true
+	_ = cmd.Process.Signal(os.Interrupt)
+	select {
+	case <-ended:
+	case <-stop.Done():
+		escalate(cmd, ended, stop.ladder(), exit)
+	}
 }
 
 // press sends a SIGINT, later a second one, and finally SIGKILL to the group. A SIGINT goes only to
@@ -115,6 +132,10 @@ func waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 func press(cmd *exec.Cmd, ended <-chan struct{}, l ladder, exit *Exit) {
 	exit.Asked = true
 	_ = cmd.Process.Signal(os.Interrupt)
+	escalate(cmd, ended, l, exit)
+}
+
+func escalate(cmd *exec.Cmd, ended <-chan struct{}, l ladder, exit *Exit) {
 	again, kill := time.NewTimer(l.again), time.NewTimer(l.kill)
 	defer again.Stop()
 	defer kill.Stop()

@@ -33,6 +33,9 @@ type Runtime struct {
 
 	// Readable is for a command of [Args.ReadablePlan] or [Args.ShowText], and sets [Output.Diff].
 	Readable bool
+	// MaxPlanned, unless it is 0, stops an apply before its first change if it announces more changes
+	// than this, and sets [Output.TooLarge]. A plan of up to 200 more may get through.
+	MaxPlanned int
 	// Inherited is an open file that every process of the runtime inherits, except those started by
 	// terraform-exec, or nil. A flock on it is held until the last of them has ended.
 	Inherited *os.File
@@ -97,6 +100,12 @@ func (r *Runtime) RunInput(ctx context.Context, args []string, input io.Reader, 
 	}
 	p := r.process(args)
 	p.Stdin, p.Stdout, p.Stderr = input, paced{stdout.lines, reader.begun}, stderr.lines
+	if r.MaxPlanned > 0 {
+		var halt context.CancelCauseFunc
+		ctx, halt = context.WithCancelCause(ctx)
+		defer halt(nil)
+		p.Stdout = &planLimit{to: p.Stdout, left: r.MaxPlanned, exceeded: func() { halt(errTooLarge); reader.tooLarge() }}
+	}
 	exit, err := p.Run(ctx, r.Stop)
 	stdout.flush()
 	stderr.flush()
@@ -196,6 +205,12 @@ func (r *reader) event(e Event) {
 	defer r.mu.Unlock()
 	r.output.event(e)
 	r.sink.Event(e, r.output)
+}
+
+func (r *reader) tooLarge() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.output.TooLarge = true
 }
 
 func (r *reader) begun() int {

@@ -71,6 +71,17 @@ func unbreakable(w *os.File) *os.File {
 	return os.NewFile(uintptr(fd), "|1")
 }
 
+// narrow makes a pipe hold no more than one read takes, until widen is called.
+func narrow(pipe *os.File) (widen func()) {
+	resize := func(size int) {
+		if raw, err := pipe.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETPIPE_SZ, size) })
+		}
+	}
+	resize(readSize)
+	return func() { resize(keptOutput) }
+}
+
 // kill kills the process, unless its PID belongs to another one by now.
 func (h Holder) kill(file string) bool {
 	fd, err := unix.PidfdOpen(h.PID, 0)

@@ -18,3 +18,6 @@ func (Holder) kill(string) bool { return false }
 
 // unbreakable has nothing to do: the lifeline keeps a reader.
 func unbreakable(w *os.File) *os.File { return w }
+
+// narrow leaves a pipe as it is, since it was never made wider.
+func narrow(*os.File) (widen func()) { return func() {} }

@@ -34,7 +34,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 		f.Tail = f.Err.Error() + "\n" + out.Tail() // which may be only a banner
 		return f, ""
 	}
-	if errors.Is(o.GaveUp, errTooLarge) && len(out.Changes) > 0 && causedByStop(out) {
+	if o.Output.TooLarge && len(out.Changes) > 0 && causedByStop(out) {
 		return &failure.Error{Kind: result.KindInterrupted, Step: o.Name, Tail: out.Tail(),
 			Err: errors.New("the runner meant to restart it before its first change, and was too late: run it again")}, ""
 	}
@@ -58,7 +58,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 
 // classOf returns the class of a failed command. stopped is true after a request to stop the run.
 func classOf(o Outcome, stopped bool) runtime.Failure {
-	overdue := o.Exit.Asked && !stopped && !errors.Is(o.GaveUp, errTooLarge) && len(o.Output.Changes) == 0
+	overdue := o.Exit.Asked && !stopped && !o.Output.TooLarge && len(o.Output.Changes) == 0
 	switch class := runtime.Classify(o.Exit, o.Output, o.Name == Init); {
 	case overdue && errors.Is(o.GaveUp, backend.ErrUnanswered):
 		return runtime.FailureBackend

@@ -24,9 +24,6 @@ type sink struct {
 
 	watch []func(runtime.Event, *runtime.Output)
 
-	maxPlanned, changes int // 0 means any number
-	giveUp              func(error)
-
 	quiet bool // show nothing unless the step fails
 	hold  bool // show text only if the step fails
 
@@ -55,7 +52,9 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 		s.locked = nil
 	}
 	s.progress.see(e, sofar)
-	s.limit(e)
+	if sofar.TooLarge && len(sofar.Changes) == 0 { // it is started again, and says it all then
+		return
+	}
 	if s.planned != nil && (e.EndsPlan() || e.ChangesResource()) {
 		s.planned(sofar.Planned)
 		s.planned = nil
@@ -65,22 +64,6 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	}
 	if text := e.Text(); text != "" && !s.quiet {
 		s.console.Print(text)
-	}
-}
-
-// stopPause lets the signal for a plan that is too large overtake the runtime, which cannot print more
-// than its pipe holds meanwhile.
-const stopPause = 200 * time.Millisecond
-
-// limit stops a step that announces too many changes. It announces all before it begins one.
-func (s *sink) limit(e runtime.Event) {
-	if s.maxPlanned == 0 || !e.PlansChange() {
-		return
-	}
-	if s.changes++; s.changes == s.maxPlanned+1 {
-		s.quiet, s.planned = true, nil
-		s.giveUp(errTooLarge)
-		time.Sleep(stopPause)
 	}
 }
 

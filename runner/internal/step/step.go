@@ -4,7 +4,6 @@ package step
 
 import (
 	"context"
-	"errors"
 	"sync"
 
 	"github.com/captf/captf-runner/runner/internal/console"
@@ -50,7 +49,7 @@ type Command struct {
 	Quiet    bool          // it is the runner's own business, so only its errors are shown, if it fails
 	Env      []string      // NAME=value pairs, for those that the user has not set
 
-	// MaxPlanned, unless it is 0, stops the command before it begins a plan of more changes than this.
+	// MaxPlanned is [runtime.Runtime.MaxPlanned].
 	MaxPlanned int
 
 	// Excused, if not nil, reports whether the errors of the command are no failure.
@@ -100,11 +99,9 @@ func (o Outcome) succeeded() bool {
 	return (o.Exit.Code == 0 || hasChanges || excused || o.TooLarge()) && !o.Output.Broke()
 }
 
-var errTooLarge = errors.New("the plan has more changes than allowed")
-
 // TooLarge reports whether the command was stopped for its MaxPlanned, and has done nothing.
 func (o Outcome) TooLarge() bool {
-	return errors.Is(o.GaveUp, errTooLarge) && o.Exit.Code == 1 && len(o.Output.Changes) == 0 && causedByStop(o.Output)
+	return o.Output.TooLarge && o.Exit.Code == 1 && len(o.Output.Changes) == 0 && causedByStop(o.Output)
 }
 
 // Concluded reports whether the command reached its own end: nobody killed it or pressed it to stop,
@@ -135,7 +132,7 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	rt := r.Runtime.WithDefaults(c.Env...)
-	if rt.Readable = c.Readable; c.Name == Init {
+	if rt.Readable, rt.MaxPlanned = c.Readable, c.MaxPlanned; c.Name == Init {
 		rt = rt.ForInit()
 	}
 	out, end := r.watch(ctx, c, observer, giveUp)
@@ -168,7 +165,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	out = &sink{
 		console: r.Console, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit,
-		quiet: c.Quiet, watch: c.Watch, maxPlanned: c.MaxPlanned, giveUp: giveUp,
+		quiet: c.Quiet, watch: c.Watch,
 	}
 	if c.Changes {
 		out.planned = func(all []runtime.Change) { background.Go(func() { r.Report.ListChanges(running, c.Name, all) }) }
