@@ -35,7 +35,7 @@ kill -KILL -- $! "-$(cat files/group)"
 wait $! || true
 rm files/hold files/group
 
-say "the next apply releases the lock, imports that file, and makes only the second"
+say "the next apply releases the lock, keeps that file, and makes only the second"
 run --op apply
 ls files
 
