@@ -3,11 +3,16 @@
 package child
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"runtime"
 	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // Process is a started program.
@@ -46,6 +51,18 @@ func Start(cmd *exec.Cmd, log string) (*Process, error) {
 		return nil, fmt.Errorf("start %s: %w", cmd.Path, err)
 	}
 	return &Process{Cmd: cmd, Gone: gone, log: log}, nil
+}
+
+// AwaitListening returns once a TCP address accepts connections. The error says that the process has
+// ended before, or that the time is up.
+func (p *Process) AwaitListening(ctx context.Context, address string, limit time.Duration) error {
+	return wait.PollUntilContextTimeout(ctx, 10*time.Millisecond, limit, true, func(context.Context) (bool, error) {
+		conn, err := net.DialTimeout("tcp", address, time.Second)
+		if err != nil {
+			return false, p.Died()
+		}
+		return true, conn.Close()
+	})
 }
 
 // Kill kills the process and waits until it is gone.

@@ -3,7 +3,6 @@ package mototest
 
 import (
 	"bytes"
-	"context"
 	_ "embed"
 	"io"
 	"net"
@@ -17,8 +16,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/captf/captf-runner/internal/child"
 	"github.com/captf/captf-runner/internal/kubetest"
@@ -57,14 +54,7 @@ func Start(tb testing.TB) *Cloud {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(server.Kill)
-	err = wait.PollUntilContextTimeout(tb.Context(), 50*time.Millisecond, 2*time.Minute, true, func(context.Context) (bool, error) {
-		conn, err := net.DialTimeout("tcp", address, time.Second)
-		if err != nil {
-			return false, server.Died()
-		}
-		return true, conn.Close()
-	})
-	if err != nil {
+	if err := server.AwaitListening(tb.Context(), address, 2*time.Minute); err != nil {
 		tb.Fatalf("wait for moto: %v\n%s", err, server.Tail())
 	}
 	c := &Cloud{direct: "http://" + address}

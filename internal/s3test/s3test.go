@@ -2,14 +2,10 @@
 package s3test
 
 import (
-	"context"
-	"net"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
-
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/captf/captf-runner/internal/child"
 	"github.com/captf/captf-runner/internal/kubetest"
@@ -23,10 +19,7 @@ const (
 )
 
 // The limit allows for a machine that is busy with builds.
-const (
-	startTimeout = time.Minute
-	poll         = 10 * time.Millisecond
-)
+const startTimeout = time.Minute
 
 // Start starts a gateway whose buckets are the subdirectories of dir, waits until it responds, and
 // returns its URL. Several gateways may serve the same directory. The gateway ends with the test.
@@ -40,14 +33,7 @@ func Start(tb testing.TB, dir string) (url string) {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(gateway.Kill)
-	err = wait.PollUntilContextTimeout(tb.Context(), poll, startTimeout, true, func(context.Context) (bool, error) {
-		conn, err := net.DialTimeout("tcp", address, time.Second)
-		if err != nil {
-			return false, gateway.Died()
-		}
-		return true, conn.Close()
-	})
-	if err != nil {
+	if err := gateway.AwaitListening(tb.Context(), address, startTimeout); err != nil {
 		tb.Fatalf("wait for the gateway: %v\n%s", err, gateway.Tail())
 	}
 	return "http://" + address
