@@ -17,13 +17,16 @@ const asRunner = "TEST_AS_RUNNER"
 func TestChildOfAKilledRunner(t *testing.T) {
 	if dir := os.Getenv(asRunner); dir != "" {
 		// The script never sleeps, so that two signals in a row cannot merge into one. It is ready
-		// once the runner reads its output, which comes after the lifeline: 2 MiB fit into no pipe.
+		// once the runner has copied its PID: the lifeline is then tied, and the pipe is empty.
 		const child = `trap 'echo interrupted >>log; head -c 200000 /dev/zero; echo one line too many; echo and one >&2' INT
-			head -c 2097152 /dev/zero
-			echo $$ >ready; until [ -s log ]; do :; done; i=0; while [ $i -lt 50000 ]; do i=$((i+1)); done; echo saved >>log`
+			echo $$; until [ -s log ]; do :; done; i=0; while [ $i -lt 50000 ]; do i=$((i+1)); done; echo saved >>log`
+		ready, err := os.Create(filepath.Join(dir, "ready"))
+		if err != nil {
+			t.Fatal(err)
+		}
 		p := shell(child)
-		p.Dir = dir
-		_, err := p.Run(t.Context(), NewStop(time.Minute))
+		p.Dir, p.Stdout = dir, ready
+		_, err = p.Run(t.Context(), NewStop(time.Minute))
 		t.Fatalf("the runner outlived its child: %v", err)
 	}
 	for range 5 { // the outcome may depend on the order in which a dying process ends its threads
