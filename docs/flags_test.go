@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 	launchcli "github.com/captf/captf-runner/runner/launch/cli"
 	statesrvcli "github.com/captf/captf-runner/runner/statesrv/cli"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // reported is a failure that users of similar tools have reported in public, with the tests that

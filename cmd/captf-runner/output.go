@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/captf/captf-runner/internal/outlet"
+	"github.com/captf/captf-runner/cmd/captf-runner/internal/outlet"
 )
 
 // outlets keep a run going when nobody reads its output: it must still record what its child did,

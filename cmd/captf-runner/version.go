@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/captf/captf-runner/internal/buildinfo"
+	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/doctor"
-	"github.com/captf/captf-runner/internal/kubetest"
-	"github.com/captf/captf-runner/internal/statetest"
+	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

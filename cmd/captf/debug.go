@@ -11,7 +11,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/replay"
+	"github.com/captf/captf-runner/cmd/captf/internal/replay"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/naming"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/jobtest"
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -16,9 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/captf/captf-runner/internal/kubetest"
-	"github.com/captf/captf-runner/internal/statetest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/statetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
-	"github.com/captf/captf-runner/internal/statetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/statetest"
 )
 
 // If the output could not be written, the command fails.

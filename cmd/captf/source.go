@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/buildinfo"
+	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"

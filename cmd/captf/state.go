@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/internal/doctor"
+	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/internal/buildinfo"
+	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 )
 
 // The linker sets these for a release. A plain go build takes them from the module and the

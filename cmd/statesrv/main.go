@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/captf/captf-runner/internal/buildinfo"
+	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 	"github.com/captf/captf-runner/runner/statesrv/cli"
 )
 

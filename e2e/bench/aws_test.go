@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/mototest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/mototest"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // awsModule uses a large provider, which makes no request with these settings. The file stands for the

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/mototest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/mototest"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // job is a first apply, to a new state.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/internal/mototest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/mototest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )

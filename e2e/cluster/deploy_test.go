@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/pki"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/pki"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestKustomization follows docs/install.md.

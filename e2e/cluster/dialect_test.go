@@ -16,9 +16,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/captf/captf-runner/internal/captftest"
-	"github.com/captf/captf-runner/internal/jobtest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/captftest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -17,7 +17,7 @@ import (
 	typedbatchv1 "k8s.io/client-go/kubernetes/typed/batch/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )

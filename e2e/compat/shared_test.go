@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/child"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/child"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/state"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // bare is the oracle: a person who runs the runtime in a checkout of the root. It shares no code with

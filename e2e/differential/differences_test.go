@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // difference is one between the runner and the bare runtime. The test fails if it does not occur.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 func TestMain(m *testing.M) { os.Exit(kubetest.Run(m)) }

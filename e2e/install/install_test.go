@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // sh runs a script in dir and returns its standard output. Go builds there share the cache of all others.

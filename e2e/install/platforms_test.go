@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestOtherPlatforms type-checks the commands. That takes seconds, where go build and go vet would

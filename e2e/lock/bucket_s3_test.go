@@ -19,8 +19,8 @@ import (
 	awss3 "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/s3test"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/s3test"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // s3 is a bucket with a state in a real S3 gateway, which stores objects as files. The lock is

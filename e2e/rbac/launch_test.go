@@ -5,7 +5,7 @@ package rbac
 import (
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 // passProofs have, for each permission of captf-launch, something that a controller cannot do without it.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestHungCluster has the API server stop answering in the middle of an apply. A run that is then

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // unread returns a pipe that is full, and that nobody reads.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestApplyThroughTwoServers applies several times with real clients that take the lock through one

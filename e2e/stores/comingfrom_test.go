@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // These tests follow docs/coming-from.md with real clients. There is no GitLab to run them on, so a

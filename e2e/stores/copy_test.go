@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestCopy copies a real client's state from a directory to every store, and from there to another

@@ -8,7 +8,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 // place is an empty store for processes of statesrv.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/child"
+	"github.com/captf/captf-runner/internal/test/child"
 )
 
 // process is a child process that ends with the test.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestRobbedApply breaks the lock of a real apply while it is working, like an administrator. It

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/pki"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/pki"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // secureServer is a server with TLS, users and client certificates.

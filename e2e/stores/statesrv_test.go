@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/s3test"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/s3test"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 )
 

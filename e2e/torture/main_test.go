@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 // whole says that all tests run, not only the selection that runs for every change.

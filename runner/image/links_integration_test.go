@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // TestLinkedRuntime has the runtime where a package manager installs it.

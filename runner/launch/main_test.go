@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 func TestMain(m *testing.M) { os.Exit(kubetest.Run(m)) }

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/jobtest"
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 const (

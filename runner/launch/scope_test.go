@@ -5,7 +5,7 @@ package launch
 import (
 	"testing"
 
-	"github.com/captf/captf-runner/internal/jobtest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

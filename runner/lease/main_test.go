@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 // torture enables tests that take minutes, see scripts/torture.sh.

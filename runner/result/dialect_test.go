@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/captftest"
+	"github.com/captf/captf-runner/internal/test/captftest"
 )
 
 // CAPTF reads exactly the finished documents, and Decode gets back what they list.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/transcript"
+	"github.com/captf/captf-runner/internal/test/transcript"
 	"github.com/captf/captf-runner/runner/result"
 )
 

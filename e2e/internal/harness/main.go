@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 // Main is the TestMain of a package that uses the harness. It stops the shared API server at the end.

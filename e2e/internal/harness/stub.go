@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // Stub replaces the runtime with a shell script. In the script, $REAL is the runtime that it

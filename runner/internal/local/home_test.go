@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 )
 

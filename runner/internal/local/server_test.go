@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/result"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/filetest"
+	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
 func TestUnreadFolder(t *testing.T) {

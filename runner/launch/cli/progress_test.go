@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/jobtest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
 )
 
 // warn creates a warning event like those of the Job controller.

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/jobtest"
+	"github.com/captf/captf-runner/internal/test/jobtest"
 )
 
 // launched starts a Job, and returns its arguments and its files.

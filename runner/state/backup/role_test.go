@@ -7,7 +7,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
 // TestRole does everything with exactly the permissions listed in docs/library.md.

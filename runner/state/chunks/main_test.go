@@ -4,9 +4,9 @@ import (
 	"os"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
-	"github.com/captf/captf-runner/internal/statetest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/statetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 

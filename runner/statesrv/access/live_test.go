@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/pki"
+	"github.com/captf/captf-runner/internal/test/pki"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/captf/captf-runner/internal/pki"
+	"github.com/captf/captf-runner/internal/test/pki"
 )
 
 // These script commands need no process of their own.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

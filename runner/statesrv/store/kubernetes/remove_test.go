@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/kubetest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/kube"
 )
 

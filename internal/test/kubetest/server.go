@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/captf/captf-runner/internal/child"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/child"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // A start takes seconds on an idle machine. The limit allows for one that is busy with builds.

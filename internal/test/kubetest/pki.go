@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	testpki "github.com/captf/captf-runner/internal/pki"
+	testpki "github.com/captf/captf-runner/internal/test/pki"
 )
 
 // pki has the keys and certificates of one server, as PEM.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/outlet"
+	"github.com/captf/captf-runner/cmd/captf-runner/internal/outlet"
 )
 
 const forever = time.Hour

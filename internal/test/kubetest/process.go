@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/captf/captf-runner/internal/child"
+	"github.com/captf/captf-runner/internal/test/child"
 )
 
 // spawn starts a program in a directory and writes its output to NAME.log there. The program does

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/child"
-	"github.com/captf/captf-runner/internal/kubetest"
-	"github.com/captf/captf-runner/internal/tools"
+	"github.com/captf/captf-runner/internal/test/child"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 )
 
 // Stack is a root with a network, two instances and a load balancer.
