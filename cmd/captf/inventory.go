@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -101,7 +100,7 @@ func addSecret(found map[string]*entry, s metav1.PartialObjectMetadata) {
 		if s.Labels[naming.LabelCluster] == "" { // it may date from a time when nothing named the cluster
 			delete(s.Labels, naming.LabelCluster)
 		}
-		name, _, _ := strings.Cut(s.Name, "-part-")
+		name, _ := naming.CutPart(s.Name)
 		entryOf(found, s.Namespace, suffix, s.Labels).copies[name] = true
 		return
 	}

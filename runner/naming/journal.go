@@ -7,4 +7,4 @@ const LabelJournal = "captf.io/journal"
 func JournalSecret(suffix string) string { return "captf-journal-" + suffix }
 
 // PreRunSecret returns the name under which a run keeps a chunk of the state as it found it.
-func PreRunSecret(suffix string, part int) string { return withPart("captf-prerun-"+suffix, part) }
+func PreRunSecret(suffix string, part int) string { return Part("captf-prerun-"+suffix, part) }

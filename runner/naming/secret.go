@@ -28,7 +28,7 @@ func Suffix(o Object) string {
 // StateSecret returns the name of the Secret that holds a chunk of the state. Part 0 is the base
 // Secret.
 func StateSecret(suffix string, part int) string {
-	return withPart(statePrefix+suffix, part)
+	return Part(statePrefix+suffix, part)
 }
 
 // StatePart is the inverse of [StateSecret]: it returns the index of the chunk that name stands
@@ -44,14 +44,14 @@ func StatePart(suffix, name string) (part int, ok bool) {
 // BackupSecret returns the name of a Secret of the backup of the state with this serial. Part 0 is
 // the first Secret.
 func BackupSecret(suffix string, serial uint64, part int) string {
-	return withPart(backupPrefix+suffix+"-"+strconv.FormatUint(serial, 10), part)
+	return Part(backupPrefix+suffix+"-"+strconv.FormatUint(serial, 10), part)
 }
 
 // OtherBackupSecret is [BackupSecret] for the case that the name is taken by the backup of a
 // different state with the same serial, which happens because a restore can set the serial back.
 // The digest is the hex SHA-256 of the state; the name contains its first eight characters.
 func OtherBackupSecret(suffix string, serial uint64, digest string, part int) string {
-	return withPart(backupPrefix+suffix+"-"+strconv.FormatUint(serial, 10)+digestInfix+digest[:digestLen], part)
+	return Part(backupPrefix+suffix+"-"+strconv.FormatUint(serial, 10)+digestInfix+digest[:digestLen], part)
 }
 
 // BackupPart is the inverse of [BackupSecret] and [OtherBackupSecret]. It returns false if name is
@@ -63,7 +63,7 @@ func BackupPart(suffix, name string) (serial uint64, part int, ok bool) {
 // RescueSecret returns the name of a Secret of the rescue set of the state with this serial. Part 0
 // is the first Secret.
 func RescueSecret(suffix string, serial uint64, part int) string {
-	return withPart(rescuePrefix+suffix+"-"+strconv.FormatUint(serial, 10), part)
+	return Part(rescuePrefix+suffix+"-"+strconv.FormatUint(serial, 10), part)
 }
 
 // OtherRescueSecret is [RescueSecret] for the case that the name is taken by the rescue set of a
@@ -71,7 +71,7 @@ func RescueSecret(suffix string, serial uint64, part int) string {
 // neither can save its own. The digest is the hex SHA-256 of the state; the name contains its first
 // eight characters.
 func OtherRescueSecret(suffix string, serial uint64, digest string, part int) string {
-	return withPart(rescuePrefix+suffix+"-"+strconv.FormatUint(serial, 10)+digestInfix+digest[:digestLen], part)
+	return Part(rescuePrefix+suffix+"-"+strconv.FormatUint(serial, 10)+digestInfix+digest[:digestLen], part)
 }
 
 const (
@@ -88,20 +88,31 @@ func RescuePart(suffix, name string) (serial uint64, part int, ok bool) {
 // DamagedSecret returns the name under which a restore keeps a chunk of a damaged state. The version
 // is a hex SHA-256 that tells such states apart; the name contains its first eight characters.
 func DamagedSecret(suffix, version string, part int) string {
-	return withPart(damagedPrefix+suffix+digestInfix+version[:digestLen], part)
+	return Part(damagedPrefix+suffix+digestInfix+version[:digestLen], part)
 }
 
 // AppliedSecret returns the name of the Secret with the root that was applied last.
 func AppliedSecret(suffix string) string { return "captf-applied-" + suffix }
 
-func withPart(base string, part int) string {
+// Part returns the name of a Secret of the state or copy whose first Secret is named base.
+func Part(base string, part int) string {
 	if part == 0 {
 		return base
 	}
 	return base + partInfix + strconv.Itoa(part)
 }
 
-// parsePart parses what withPart appended to a base name.
+// CutPart is the inverse of [Part]. A name that does not end like a later part is a base.
+func CutPart(name string) (base string, part int) {
+	if i := strings.LastIndex(name, partInfix); i >= 0 {
+		if part, ok := parsePart(name[i:]); ok {
+			return name[:i], part
+		}
+	}
+	return name, 0
+}
+
+// parsePart parses what Part appended to a base name.
 func parsePart(rest string) (int, bool) {
 	if rest == "" {
 		return 0, true

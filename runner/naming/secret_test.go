@@ -148,3 +148,13 @@ func mustBeMade(t *testing.T, name, plain string, other func(digest string) stri
 		t.Errorf("%q was read as one of %q", name, made)
 	}
 }
+
+func TestCutPart(t *testing.T) {
+	for _, base := range []string{"tfstate-default-app", "spare-part-list", "a-part-0", "a-part-01", "a-part-1-c", "a-part-"} {
+		for _, part := range []int{0, 1, 12} {
+			if gotBase, gotPart := CutPart(Part(base, part)); gotBase != base || gotPart != part {
+				t.Errorf("CutPart(%q) = %q, %d", Part(base, part), gotBase, gotPart)
+			}
+		}
+	}
+}

@@ -84,16 +84,9 @@ func (s Set) Secrets() []string { return s.names(s.there) }
 func (s Set) names(parts []int) []string {
 	names := make([]string, len(parts))
 	for i, part := range parts {
-		names[i] = s.secret(part)
+		names[i] = naming.Part(s.Name, part)
 	}
 	return names
-}
-
-func (s Set) secret(part int) string {
-	if part == 0 {
-		return s.Name
-	}
-	return s.Name + "-part-" + strconv.Itoa(part)
 }
 
 // ErrLineage means that a copy has another lineage than the state that it would replace.
@@ -174,7 +167,7 @@ func parse(suffix string, secret *corev1.Secret) (p piece, ok bool) {
 	}
 	a := secret.Annotations
 	s.Empty, s.Cluster = a[naming.AnnotationEmpty] == "true", secret.Labels[naming.LabelCluster]
-	s.Name = strings.TrimSuffix(secret.Name, "-part-"+strconv.Itoa(p.part))
+	s.Name, _ = naming.CutPart(secret.Name)
 	s.Lineage, s.Digest = a[naming.AnnotationLineage], a[naming.AnnotationDigest]
 	s.supersededBy, s.InputsHash = a[naming.AnnotationSupersededBy], a[state.AnnotationInputsHash]
 	s.Owners = slices.Collect(strings.FieldsSeq(a[naming.AnnotationOwners]))

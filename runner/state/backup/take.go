@@ -156,7 +156,7 @@ func (c copied) secret(part int) *corev1.Secret {
 	immutable := true
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
-			Name: c.set.secret(part), Labels: c.labels,
+			Name: naming.Part(c.set.Name, part), Labels: c.labels,
 			Annotations: map[string]string{
 				naming.AnnotationSerial: strconv.FormatUint(c.set.Serial, 10), naming.AnnotationLineage: c.set.Lineage,
 				naming.AnnotationDigest: c.set.Digest, naming.AnnotationParts: strconv.Itoa(c.set.Parts),

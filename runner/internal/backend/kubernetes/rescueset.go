@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
+	"math"
 	"path"
 	"strconv"
 	"time"
@@ -29,40 +29,24 @@ const maxPart = 1000 << 10
 // like those of the backend, so that they can be restored like a backup.
 func (b *Backend) Rescue(ctx context.Context, state tfstate.File) (where string, err error) {
 	compressed := tfstate.Compress(state.Bytes)
-	name := func(part int) string { return naming.RescueSecret(b.suffix, state.Serial, part) }
-	err = b.storeSet(ctx, state, compressed, name)
+	first := naming.RescueSecret(b.suffix, state.Serial, 0)
+	err = b.storeSet(ctx, state, compressed, first)
 	if errors.Is(err, errOtherSet) {
-		name = func(part int) string {
-			return naming.OtherRescueSecret(b.suffix, state.Serial, state.Digest(), part)
-		}
-		err = b.storeSet(ctx, state, compressed, name)
+		first = naming.OtherRescueSecret(b.suffix, state.Serial, state.Digest(), 0)
+		err = b.storeSet(ctx, state, compressed, first)
 	}
-	return b.where(name(0)), err
+	return b.where(first), err
 }
 
 // LoadRescued reads what [Backend.Rescue] has stored. The error matches fs.ErrNotExist if it is gone.
 func (b *Backend) LoadRescued(ctx context.Context, where string) (state []byte, remove func(), err error) {
-	var (
-		compressed bytes.Buffer
-		names      []string
-	)
-	for name := path.Base(where); ; name = fmt.Sprintf("%s-part-%d", names[0], len(names)) {
-		data, err := b.chunk(ctx, name)
-		if errors.Is(err, fs.ErrNotExist) && len(names) > 0 {
-			break
-		}
-		if err != nil {
-			return nil, nil, err
-		}
-		compressed.Write(data)
-		names = append(names, name)
+	first := path.Base(where)
+	compressed, _, err := b.loadSet(ctx, first, math.MaxInt)
+	if err != nil {
+		return nil, nil, err
 	}
-	state, err = tfstate.Decompress(&compressed)
-	return state, func() {
-		for _, name := range names {
-			_ = b.secrets.Delete(ctx, name, metav1.DeleteOptions{}) // the doctor names what is left
-		}
-	}, err
+	state, err = tfstate.Decompress(bytes.NewReader(compressed))
+	return state, func() { _ = b.dropSet(ctx, first) }, err // the doctor names what is left
 }
 
 // errOtherSet means that an earlier run rescued another state with the same serial, which must
@@ -70,10 +54,10 @@ func (b *Backend) LoadRescued(ctx context.Context, where string) (state []byte, 
 var errOtherSet = errors.New("has a different rescued state")
 
 // storeSet creates the Secrets in order.
-func (b *Backend) storeSet(ctx context.Context, state tfstate.File, data []byte, name func(part int) string) error {
+func (b *Backend) storeSet(ctx context.Context, state tfstate.File, data []byte, first string) error {
 	parts := (len(data) + maxPart - 1) / maxPart
 	for part := range parts {
-		secret := b.rescueSecret(state, name(part), parts)
+		secret := b.rescueSecret(state, naming.Part(first, part), parts)
 		secret.Data = map[string][]byte{"tfstate": data[part*maxPart : min(len(data), (part+1)*maxPart)]}
 		if err := b.createSecret(ctx, secret); err != nil {
 			return fmt.Errorf("rescue Secret %s: %w", secret.Name, err)

@@ -6,12 +6,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"io/fs"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/naming"
@@ -44,35 +42,20 @@ func (b *Backend) overwrite(ctx context.Context, secret *kube.Secret) error {
 	return err
 }
 
-// chunk returns the data of a Secret. The error matches fs.ErrNotExist if there is none.
-func (b *Backend) chunk(ctx context.Context, name string) ([]byte, error) {
-	secret, err := b.state.Get(ctx, name)
-	if secret == nil {
-		return nil, cmp.Or(err, fmt.Errorf("%s: %w", b.where(name), fs.ErrNotExist))
-	}
-	return secret.Data[state.DataKey], nil
-}
-
 func (b *Backend) LoadCopy(ctx context.Context, taken journal.Copy) (compressed []byte, err error) {
-	for part := range taken.Parts {
-		data, err := b.chunk(ctx, naming.PreRunSecret(b.suffix, part))
-		if err != nil {
-			return nil, err
-		}
-		compressed = append(compressed, data...)
-	}
-	if fmt.Sprintf("%x", sha256.Sum256(compressed)) != taken.Digest {
-		return nil, fmt.Errorf("%s has been overwritten", b.where(naming.PreRunSecret(b.suffix, 0)))
+	first := naming.PreRunSecret(b.suffix, 0)
+	compressed, parts, err := b.loadSet(ctx, first, taken.Parts) // an earlier copy may have had more
+	switch {
+	case err != nil:
+		return nil, err
+	case parts < taken.Parts:
+		return nil, b.missing(naming.Part(first, parts))
+	case fmt.Sprintf("%x", sha256.Sum256(compressed)) != taken.Digest:
+		return nil, fmt.Errorf("%s has been overwritten", b.where(first))
 	}
 	return compressed, nil
 }
 
 func (b *Backend) DropCopy(ctx context.Context) error {
-	for part := 0; ; part++ {
-		if err := b.secrets.Delete(ctx, naming.PreRunSecret(b.suffix, part), metav1.DeleteOptions{}); absent.Is(err) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-	}
+	return b.dropSet(ctx, naming.PreRunSecret(b.suffix, 0))
 }
