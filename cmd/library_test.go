@@ -16,7 +16,7 @@ var arrows = map[string][]string{
 	"naming":       nil,
 	"result":       nil,
 	"event":        {"result"},
-	"journal":      {"internal/address", "internal/fsync"},
+	"journal":      {"internal/address", "internal/atomicfile"},
 	"review":       {"result"},
 	"lease":        {"internal/absent", "naming"},
 	"lock":         {"internal/absent", "internal/lazyregexp", "result"},
@@ -24,7 +24,7 @@ var arrows = map[string][]string{
 	"metrics":      {"internal/absent", "lease", "naming", "result", "state"},
 	"state/chunks": {"event", "internal/absent", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
 	"state/backup": {"event", "internal/absent", "internal/lazyregexp", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
-	"launch": {"event", "internal/absent", "internal/address", "internal/fsync", "internal/lazyregexp", "internal/passenv", "internal/plural", "journal",
+	"launch": {"event", "internal/absent", "internal/address", "internal/atomicfile", "internal/lazyregexp", "internal/passenv", "internal/plural", "journal",
 		"lease", "lock", "naming", "result", "state", "state/backup", "state/chunks", "state/internal/page"},
 	"kube":    nil,
 	"explain": {"internal/address", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
@@ -60,7 +60,7 @@ func TestArrows(t *testing.T) {
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
 	"passenv", "failure", "timeout", "jsonwalk", "graph", "tfstate", "object", "console", "report", "workdir", "input", "backend",
-	"step", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "local",
+	"step", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "mirror", "local",
 }
 
 func TestLayers(t *testing.T) {

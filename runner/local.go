@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/local"
+	"github.com/captf/captf-runner/runner/internal/mirror"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/workdir"
@@ -110,7 +111,7 @@ func (p *project) prepareRoot(ctx context.Context, o Options) error {
 		if o.Config != "" {
 			return p.dir.CopyConfig(o.Config)
 		}
-		return local.Mirror(o.Module, p.dir)
+		return mirror.Make(o.Module, p.dir)
 	})
 	if err != nil {
 		return err

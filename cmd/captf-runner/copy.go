@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/fsync"
+	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -36,7 +36,7 @@ func copySelf(args []string, stdout, stderr io.Writer) int {
 
 // installFile copies an executable atomically: at any moment, dest is either the old file or the
 // whole new one. If dest is a directory, the copy goes into it under its own name.
-func installFile(from, dest string) (err error) {
+func installFile(from, dest string) error {
 	if info, err := os.Stat(dest); err == nil && info.IsDir() {
 		dest = filepath.Join(dest, filepath.Base(from))
 	}
@@ -48,22 +48,5 @@ func installFile(from, dest string) (err error) {
 		return err
 	}
 	defer in.Close()
-	out, err := os.CreateTemp(filepath.Dir(dest), ".captf-runner-*")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			os.Remove(out.Name())
-		}
-	}()
-	_, err = io.Copy(out, in)
-	// CreateTemp sets mode 0600, and Chmod ignores the umask.
-	if err = errors.Join(err, out.Chmod(0o755), out.Sync(), out.Close()); err != nil {
-		return err
-	}
-	if err = os.Rename(out.Name(), dest); err != nil {
-		return err
-	}
-	return fsync.Dir(filepath.Dir(dest))
+	return atomicfile.Write(dest, in, 0o755)
 }

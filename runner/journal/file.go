@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -8,9 +9,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 
-	"github.com/captf/captf-runner/internal/fsync"
+	"github.com/captf/captf-runner/internal/atomicfile"
 )
 
 // File is a [Store] at this path. Only the holder of the state's lock adds to it, so a swap checks
@@ -32,7 +32,7 @@ func digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) 
 
 // Swap implements [Store].
 func (f File) Swap(ctx context.Context, version string, data []byte) (string, error) {
-	path, dir := string(f), filepath.Dir(string(f))
+	path := string(f)
 	ifUnchanged := func(do func() error) error {
 		if _, now, err := f.Load(ctx); err != nil || now != version {
 			return cmp.Or(err, ErrConflict)
@@ -42,18 +42,11 @@ func (f File) Swap(ctx context.Context, version string, data []byte) (string, er
 	if data == nil {
 		return "", ifUnchanged(func() error { return os.Remove(path) })
 	}
-	next, err := os.CreateTemp(dir, ".journal-*")
+	err := atomicfile.WriteVia(path, bytes.NewReader(data), 0o600, func(next, path string) error {
+		return ifUnchanged(func() error { return os.Rename(next, path) })
+	})
 	if err != nil {
 		return "", err
 	}
-	defer os.Remove(next.Name())
-	_, err = next.Write(data)
-	if err = errors.Join(err, next.Sync(), next.Close()); err != nil {
-		return "", err
-	}
-	if err := ifUnchanged(func() error { return os.Rename(next.Name(), path) }); err != nil {
-		return "", err
-	}
-	_ = fsync.Dir(dir) // not every system can
 	return digest(data), nil
 }

@@ -42,7 +42,7 @@ func FindHome(start, module string, log *slog.Logger) (Home, error) {
 	}
 	home := slices.Concat(claims, found, []Home{own})[0]
 	// A directory beside the module may be meant as another environment, with other variables.
-	beside := !slices.Contains(upwards(module), start) && !slices.Contains(upwards(start), module)
+	beside := !slices.Contains(workdir.Upwards(module), start) && !slices.Contains(workdir.Upwards(start), module)
 	switch {
 	case len(claims) > 1:
 		return own, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
@@ -66,19 +66,11 @@ func elsewhere(module string, h Home) error {
 func candidates(start, module string) (all []Home) {
 	real, _ := filepath.EvalSymlinks(module)
 	for _, module := range slices.Compact([]string{module, cmp.Or(real, module)}) {
-		for _, dir := range append(upwards(start), upwards(module)...) {
+		for _, dir := range append(workdir.Upwards(start), workdir.Upwards(module)...) {
 			all = append(all, HomeIn(dir, module))
 		}
 	}
 	return all
-}
-
-// upwards returns dir and every directory above it.
-func upwards(dir string) []string {
-	if parent := filepath.Dir(dir); parent != dir {
-		return append([]string{dir}, upwards(parent)...)
-	}
-	return []string{dir}
 }
 
 func (h Home) is(other Home) bool {
@@ -93,7 +85,9 @@ func (h Home) holds() bool {
 	return h.Dir != "" && (holds || err != nil)
 }
 
-func homeNote(module string) string { return filepath.Join(module, Folder, "elsewhere.json") }
+func homeNote(module string) string {
+	return filepath.Join(module, workdir.LocalFolder, "elsewhere.json")
+}
 
 func notedHome(module string) (h Home) {
 	data, _ := os.ReadFile(homeNote(module))
@@ -143,20 +137,17 @@ func (s *Server) CheckForeignState(ctx context.Context, module string) error {
 // module, one for each workspace.
 func foreignStates(module string) ([]string, error) {
 	folders, err := workdir.List(filepath.Join(module, "terraform.tfstate.d"), "", "")
-	files := []string{filepath.Join(module, localState)}
+	files := []string{filepath.Join(module, workdir.LocalState)}
 	for _, folder := range folders {
-		files = append(files, filepath.Join(folder, localState))
+		files = append(files, filepath.Join(folder, workdir.LocalState))
 	}
 	return files, err
 }
 
-// localState is the file name that a runtime uses for a local state.
-const localState = "terraform.tfstate"
-
 // shortDir returns Dir as a person would type it.
 func (h Home) shortDir() string {
-	if own, _ := filepath.Abs(Folder); own == h.Dir {
-		return Folder
+	if own, _ := filepath.Abs(workdir.LocalFolder); own == h.Dir {
+		return workdir.LocalFolder
 	}
 	return h.Dir
 }

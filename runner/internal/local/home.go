@@ -13,15 +13,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
-
-// Folder is the name of the directory in which local runs keep everything.
-const Folder = ".captf"
 
 // Subdirectories of localDir for states, and for results and related documents.
 const (
@@ -31,7 +29,7 @@ const (
 
 // Home is where the state of a module is.
 type Home struct {
-	Dir  string // the Folder, absolute
+	Dir  string // the workdir.LocalFolder, absolute
 	Name string // of the state in it
 }
 
@@ -53,7 +51,7 @@ func flat(name string) string { return strings.ReplaceAll(name, "/", "%2F") }
 // same name have different states. For any other it is the last part of the path and a hash.
 func HomeIn(start, module string) Home {
 	relative, _ := filepath.Rel(start, module)
-	h := Home{Dir: filepath.Join(start, Folder), Name: filepath.ToSlash(relative)}
+	h := Home{Dir: filepath.Join(start, workdir.LocalFolder), Name: filepath.ToSlash(relative)}
 	if relative != "." && filepath.IsLocal(relative) && isPlain(h.Name) {
 		return h
 	}
@@ -118,19 +116,12 @@ func (h Home) makePlanKey(path string) error {
 	if err := os.MkdirAll(h.Dir, 0o700); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(h.Dir, ".plan.key-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name())
-	_, err = file.WriteString(rand.Text() + rand.Text())
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := os.Link(file.Name(), path); err != nil && !errors.Is(err, os.ErrExist) {
-		return os.Rename(file.Name(), path) // the file system does not support links
-	}
-	return nil
+	return atomicfile.WriteVia(path, strings.NewReader(rand.Text()+rand.Text()), 0o600, func(key, path string) error {
+		if err := os.Link(key, path); err != nil && !errors.Is(err, os.ErrExist) {
+			return os.Rename(key, path) // the file system does not support links
+		}
+		return nil
+	})
 }
 
 // stateError returns the error for a problem with the directory of the states.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
@@ -93,7 +94,7 @@ func TestHoldsResources(t *testing.T) {
 // If a module was applied by hand and its states cannot be read, that is an error.
 func TestUnreadForeignState(t *testing.T) {
 	module := filetest.PublicDir(t)
-	filetest.Put(t, filepath.Join(module, "terraform.tfstate.d", "prod", localState), "{}")
+	filetest.Put(t, filepath.Join(module, "terraform.tfstate.d", "prod", workdir.LocalState), "{}")
 	filetest.Shut(t, filepath.Join(module, "terraform.tfstate.d"))
 	if _, err := holdsResources(module); !errors.Is(err, syscall.EISDIR) {
 		t.Errorf("a state that cannot be read: %v", err)

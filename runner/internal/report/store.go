@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/internal/timeout"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -45,6 +47,10 @@ func Folder(dir, prefix string, latest bool) Store {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return "", err
 		}
+		if latest && kind == FullResult {
+			path := filepath.Join(dir, prefix+string(kind)+".json")
+			return path, atomicfile.Write(path, bytes.NewReader(document), 0o600)
+		}
 		file, err := os.CreateTemp(dir, prefix+string(kind)+"-*.json")
 		if err != nil {
 			return "", err
@@ -53,10 +59,6 @@ func Folder(dir, prefix string, latest bool) Store {
 		if err = errors.Join(err, file.Close()); err != nil {
 			_ = os.Remove(file.Name())
 			return "", err
-		}
-		if latest && kind == FullResult {
-			path := filepath.Join(dir, prefix+string(kind)+".json")
-			return path, os.Rename(file.Name(), path)
 		}
 		return file.Name(), nil
 	}}

@@ -11,6 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+const (
+	// LocalFolder is the name of the directory in which local runs keep everything.
+	LocalFolder = ".captf"
+	// LocalState is the file name that a runtime uses for a local state.
+	LocalState = "terraform.tfstate"
+)
+
 // Exists reports whether the path exists. After an error it is not known: do not take the path for
 // missing then, or its content may be overwritten or orphaned.
 func Exists(path string) (bool, error) {
@@ -70,4 +77,12 @@ func CheckWritable(dir, pattern string) error {
 		return err
 	}
 	return errors.Join(file.Close(), os.Remove(file.Name()))
+}
+
+// Upwards returns dir and every directory above it.
+func Upwards(dir string) []string {
+	if parent := filepath.Dir(dir); parent != dir {
+		return append([]string{dir}, Upwards(parent)...)
+	}
+	return []string{dir}
 }

@@ -1,7 +1,7 @@
 package workdir
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/fsync"
+	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 )
@@ -126,17 +126,8 @@ func (d *Dir) noteBackends() error {
 // same name has the same state.
 func WriteState(dir string, s tfstate.File) (path string, err error) {
 	path = filepath.Join(dir, fmt.Sprintf(rescuedPrefix+"%s-%d-%s"+keptSuffix, s.Lineage, s.Serial, s.Digest()[:8]))
-	file, err := os.CreateTemp(dir, ".rescue-*")
-	if err != nil {
+	if err := atomicfile.Write(path, bytes.NewReader(s.Bytes), 0o600); err != nil {
 		return "", err
 	}
-	_, err = file.Write(s.Bytes)
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(file.Name())
-		return "", err
-	}
-	return path, fsync.Dir(dir)
+	return path, nil
 }

@@ -7,13 +7,12 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/access"
 	"github.com/captf/captf-runner/runner/statesrv/metrics"
@@ -192,16 +191,8 @@ func writePort(file string, addr net.Addr) error {
 	if err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(filepath.Dir(file), ".port-*")
-	if err != nil {
+	if err := atomicfile.Write(file, strings.NewReader(port+"\n"), 0o600); err != nil {
 		return fmt.Errorf("port file: %w", err)
 	}
-	defer os.Remove(temp.Name())
-	if _, err := fmt.Fprintln(temp, port); err != nil {
-		return fmt.Errorf("port file: %w", err)
-	}
-	if err := temp.Close(); err != nil {
-		return fmt.Errorf("port file: %w", err)
-	}
-	return os.Rename(temp.Name(), file)
+	return nil
 }

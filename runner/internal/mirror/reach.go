@@ -1,4 +1,4 @@
-package local
+package mirror
 
 import (
 	"os"
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
 )
 
@@ -41,7 +42,7 @@ func (r *reach) read(path string) {
 // above returns what the module names in the directories above it. The root directory is left out:
 // dev and var are common words.
 func (r *reach) above(m mirror) (named []string) {
-	way := upwards(m.Module)
+	way := workdir.Upwards(m.Module)
 	for level := 1; level <= r.levels && level < len(way)-1; level++ {
 		paths, _ := m.list("", way[level])
 		for _, path := range paths {

@@ -1,4 +1,6 @@
-package local
+// Package mirror gives a local run a tree to work in instead of the module, and writes back what the
+// run has changed there.
+package mirror
 
 import (
 	"cmp"
@@ -55,12 +57,12 @@ func stampOf(info fs.FileInfo) stamp {
 
 // mirrorNote returns the file of the record. It exists from when the tree is complete until its
 // changes are written back, by this run or, after a kill, by the next.
-func mirrorNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), Folder) }
+func mirrorNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), workdir.LocalFolder) }
 
 func (m mirror) twin(original string) string { return filepath.Join(m.Tree, original) }
 
-// Mirror makes the root of work a mirror of the module.
-func Mirror(module string, work *workdir.Dir) error {
+// Make makes the root of work a mirror of the module.
+func Make(module string, work *workdir.Dir) error {
 	module, err := filepath.EvalSymlinks(module) // as the kernel does before it follows a ..
 	if err != nil {
 		return failure.Module(err)
@@ -84,7 +86,7 @@ func Mirror(module string, work *workdir.Dir) error {
 	m.Levels = uses.levels
 	info, err := os.Stat(m.Tree)
 	if err == nil {
-		err = m.link(upwards(module)[1:])
+		err = m.link(workdir.Upwards(module)[1:])
 	}
 	if err == nil {
 		m.Root = identity(info)
@@ -101,12 +103,12 @@ func Mirror(module string, work *workdir.Dir) error {
 // belongs to a runtime or to this runner. Git would take the links above the module for changes.
 func (m mirror) list(tree, dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(filepath.Join(tree, dir))
-	way := upwards(m.Module)
+	way := workdir.Upwards(m.Module)
 	for _, entry := range entries {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
 		switch {
-		case name == Folder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
-		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || workdir.IsGenerated(name) || strings.HasPrefix(strings.TrimPrefix(name, "."), localState)):
+		case name == workdir.LocalFolder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
+		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || workdir.IsGenerated(name) || strings.HasPrefix(strings.TrimPrefix(name, "."), workdir.LocalState)):
 		default:
 			paths = append(paths, path)
 		}
@@ -150,11 +152,24 @@ func makeTwin(original, twin string, info fs.FileInfo, enter bool) error {
 	case regular && os.Link(original, twin) == nil:
 		return nil
 	case regular && info.Size() <= maxCopied, info.Mode().Type() == fs.ModeSymlink:
-		if err := copyOver(original, twin, info); !errors.Is(err, fs.ErrPermission) {
+		if err := copyTwin(original, twin, info); !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
 	}
 	return os.Symlink(original, twin)
+}
+
+// copyTwin copies a file or a symbolic link.
+func copyTwin(original, twin string, info fs.FileInfo) error {
+	if target, err := os.Readlink(original); err == nil {
+		return os.Symlink(target, twin)
+	}
+	in, err := os.Open(original)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	return workdir.WriteCopy(twin, in, info)
 }
 
 // link makes a symbolic link the twin of everything in these directories that has none.
@@ -191,7 +206,7 @@ func (m mirror) record(path string, original fs.FileInfo, failed error) error {
 // collapse replaces the twins by symbolic links, since a state may hold their absolute paths. It
 // leaves none above what the module refers to: whoever follows links would walk the whole machine.
 func (m mirror) collapse() {
-	way := upwards(m.Module)
+	way := workdir.Upwards(m.Module)
 	for _, dir := range way {
 		paths, _ := m.list(m.Tree, dir)
 		for _, path := range paths {

@@ -1,8 +1,7 @@
-package local
+package mirror
 
 import (
 	"cmp"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,17 +12,19 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+	"time"
 
+	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// writeBack does to the module what the run in work did to its mirror. It can be killed and repeated.
+// WriteBack does to the module what the run in work did to its mirror. It can be killed and repeated.
 // After a killed run it removes nothing, since anybody may have deleted twins in the meantime. A module
 // that is read-only, as in an image, only gets a warning.
-func writeBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
+func WriteBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
 	m, err := readMirror(work)
 	if m == nil {
 		return err
@@ -83,7 +84,7 @@ func (m mirror) isConfig(path string) bool {
 // directory comes before what is in it.
 func (m mirror) changes() (changed, removed []string, err error) {
 	missing := maps.Clone(m.Twins)
-	for dirs := upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
+	for dirs := workdir.Upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
 		paths, err := m.list(m.Tree, dirs[0])
 		if err != nil && !workdir.Absent(err) {
 			return nil, nil, err
@@ -184,24 +185,23 @@ func move(from, to string, info fs.FileInfo) error {
 	return err
 }
 
-// copyOver replaces a file or a link atomically.
+// copyOver replaces to with a copy of a file or a link. A file is on the disk when it returns, so the
+// original may go.
 func copyOver(from, to string, info fs.FileInfo) error {
-	temporary := filepath.Join(filepath.Dir(to), ".captf-"+rand.Text())
-	defer os.Remove(temporary)
-	target, err := os.Readlink(from)
-	switch {
-	case err == nil:
-		err = os.Symlink(target, temporary)
-	case !info.Mode().IsRegular():
-		return nil
-	default:
-		var in *os.File
-		if in, err = os.Open(from); err == nil {
-			err = errors.Join(workdir.WriteCopy(temporary, in, info), in.Close())
-		}
+	if target, err := os.Readlink(from); err == nil {
+		_ = os.Remove(to) // Symlink fails if it is still there
+		return os.Symlink(target, to)
 	}
+	if !info.Mode().IsRegular() {
+		return nil
+	}
+	in, err := os.Open(from)
 	if err != nil {
 		return err
 	}
-	return os.Rename(temporary, to)
+	defer in.Close()
+	return atomicfile.WriteVia(to, in, info.Mode().Perm()|0o600, func(copied, to string) error {
+		_ = os.Chtimes(copied, time.Time{}, info.ModTime()) // only the content must arrive
+		return os.Rename(copied, to)
+	})
 }

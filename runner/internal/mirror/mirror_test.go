@@ -1,4 +1,4 @@
-package local
+package mirror
 
 import (
 	"log/slog"
@@ -58,11 +58,11 @@ func TestMirror(t *testing.T) {
 						t.Fatalf("%v\n%s", err, out)
 					}
 				}
-				if err := Mirror(module, work); err != nil {
+				if err := Make(module, work); err != nil {
 					t.Fatal(err)
 				}
 				sh(work.Root, row.run)
-				if err := writeBack(work, name == "is killed", slog.New(slog.DiscardHandler)); err != nil {
+				if err := WriteBack(work, name == "is killed", slog.New(slog.DiscardHandler)); err != nil {
 					t.Fatal(err)
 				}
 				sh(module, row.check)
@@ -74,12 +74,12 @@ func TestMirror(t *testing.T) {
 // A copy of a project still names the module of the original, whose files must stay as they are.
 func TestCopiedMirror(t *testing.T) {
 	work, other := workdir.At(t.TempDir()), workdir.At(t.TempDir())
-	if err := Mirror(filetest.Tree(t, map[string]string{"main.tf": ""}), work); err != nil {
+	if err := Make(filetest.Tree(t, map[string]string{"main.tf": ""}), work); err != nil {
 		t.Fatal(err)
 	}
 	note, _ := os.ReadFile(mirrorNote(work))
 	filetest.Put(t, mirrorNote(other), string(note))
-	if err := writeBack(other, true, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "remove "+mirrorNote(other)) {
+	if err := WriteBack(other, true, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "remove "+mirrorNote(other)) {
 		t.Errorf("error = %v", err)
 	}
 }

@@ -1,0 +1,53 @@
+// Package atomicfile writes files so that, after a kill or a power failure at any moment, a path has
+// either its old content or all of the new.
+package atomicfile
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// Write replaces the file at path. The mode is not reduced by the umask.
+func Write(path string, content io.Reader, mode fs.FileMode) error {
+	return WriteVia(path, content, mode, os.Rename)
+}
+
+// WriteVia is [Write] with a last step of the caller's: place gets a complete temporary file in the
+// directory of path, and moves or links it there, or refuses to.
+func WriteVia(path string, content io.Reader, mode fs.FileMode, place func(temporary, path string) error) error {
+	file, err := os.CreateTemp(filepath.Dir(path), ".captf-*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	_, err = io.Copy(file, content)
+	if err = errors.Join(err, ifPossible(file.Chmod(mode)), file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	if err := place(file.Name(), path); err != nil {
+		return err
+	}
+	return ifPossible(syncDir(filepath.Dir(path)))
+}
+
+// syncDir makes a new name in a directory survive a power failure.
+func syncDir(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// ifPossible drops the error of a file system that has no modes or cannot flush a directory, as some
+// network shares do, and that of a directory that may be written but not read.
+func ifPossible(err error) error {
+	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL) || errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return err
+}
