@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -40,7 +41,7 @@ changed. The exit code is 1 if a person is needed.`,
 			if err := a.print(out, v, func() error { return a.doctorText(v) }); err != nil || v.Healthy {
 				return err
 			}
-			return handled{errors.New("a person is needed")}
+			return cmdline.ErrReported
 		},
 	}
 	which.flags(c)

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/internal/abandon"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/explain"
 )
 
@@ -91,7 +92,7 @@ func twoSources(c *cobra.Command, args []string) error {
 		return err
 	}
 	if args[0] == "-" && args[1] == "-" {
-		return usagef("standard input can only be one of the two states: give - once")
+		return cmdline.Usagef("standard input can only be one of the two states: give - once")
 	}
 	return cmp.Or(checkSource(args[0]), checkSource(args[1]))
 }

@@ -1,12 +1,12 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/image"
 )
@@ -64,7 +64,7 @@ func (a *app) printFindings(out *output, findings []image.Finding) error {
 	})
 	if err == nil && image.Failed(findings) {
 		fmt.Fprintln(a.streams.ErrOut, "Jobs would fail with this image.")
-		err = handled{errors.New("the image is not good")}
+		err = cmdline.ErrReported
 	}
 	return err
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+
+	"github.com/captf/captf-runner/internal/cmdline"
 )
 
 // TestImageCheck checks an empty image. Package image tests the findings in others.
@@ -26,16 +28,16 @@ func TestImageCheck(t *testing.T) {
 	}
 	p := program{}
 	e := p.run(t, "image", "check", dir)
-	if e.code != exitFailed || !strings.Contains(e.out, "/captf/runtime is missing") || !strings.Contains(e.err, "Jobs would fail with this image") {
+	if e.code != cmdline.ExitFailed || !strings.Contains(e.out, "/captf/runtime is missing") || !strings.Contains(e.err, "Jobs would fail with this image") {
 		t.Errorf("an empty image: exit %d\n%s%s", e.code, e.out, e.err)
 	}
-	if e := p.run(t, "image", "check", dir, "-o", "json"); e.code != exitFailed || !strings.Contains(e.out, `"level": "error"`) {
+	if e := p.run(t, "image", "check", dir, "-o", "json"); e.code != cmdline.ExitFailed || !strings.Contains(e.out, `"level": "error"`) {
 		t.Errorf("as JSON: exit %d\n%s%s", e.code, e.out, e.err)
 	}
-	if e := p.run(t, "image", "check", t.TempDir()); e.code != exitFailed || !strings.Contains(e.err, "is not an OCI layout") {
+	if e := p.run(t, "image", "check", t.TempDir()); e.code != cmdline.ExitFailed || !strings.Contains(e.err, "is not an OCI layout") {
 		t.Errorf("a folder: exit %d\n%s", e.code, e.err)
 	}
-	if e := p.run(t, "image", "check"); e.code != exitUsage {
+	if e := p.run(t, "image", "check"); e.code != cmdline.ExitUsage {
 		t.Errorf("no image: exit %d\n%s", e.code, e.err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -59,18 +60,18 @@ func parseTarget(arg string) (target, error) {
 	kind, name, found := strings.Cut(arg, "/")
 	switch {
 	case arg == "":
-		return target{}, usagef("the name of the object is empty")
+		return target{}, cmdline.Usagef("the name of the object is empty")
 	case !found:
 		if suffix, ok := suffixOf(arg); ok {
 			return target{suffix: suffix}, nil
 		}
 		return target{name: arg}, nil
 	case name == "" || strings.Contains(name, "/"):
-		return target{}, usagef("%q is not KIND/NAME", arg)
+		return target{}, cmdline.Usagef("%q is not KIND/NAME", arg)
 	}
 	k, ok := parseKind(kind)
 	if !ok {
-		return target{}, usagef("kind %q is unknown: use TerraformCluster (tc), TerraformMachine (tm) or TerraformMachinePool (tmp), or Kind.group", kind)
+		return target{}, cmdline.Usagef("kind %q is unknown: use TerraformCluster (tc), TerraformMachine (tm) or TerraformMachinePool (tmp), or Kind.group", kind)
 	}
 	return target{kind: k, name: name}, nil
 }
@@ -101,11 +102,11 @@ func (f *objectFlags) flags(c *cobra.Command) {
 func (f *objectFlags) args(_ *cobra.Command, args []string) error {
 	switch {
 	case len(args) > 1:
-		return usagef("want one OBJECT, got %d arguments", len(args))
+		return cmdline.Usagef("want one OBJECT, got %d arguments", len(args))
 	case len(args) == 0 && f.suffix == "":
-		return usagef("want OBJECT, such as tc/NAME, or --suffix")
+		return cmdline.Usagef("want OBJECT, such as tc/NAME, or --suffix")
 	case len(args) == 1 && f.suffix != "":
-		return usagef("want OBJECT or --suffix, got both")
+		return cmdline.Usagef("want OBJECT or --suffix, got both")
 	}
 	return nil
 }
@@ -163,7 +164,7 @@ func (cl *cluster) find(ctx context.Context, t target) (naming.Object, error) {
 	}
 	o := naming.Object{Kind: t.kind, Namespace: cl.namespace, Name: t.name}
 	if err := o.Validate(); err != nil {
-		return naming.Object{}, usageError{err}
+		return naming.Object{}, cmdline.Usage(err)
 	}
 	return o, nil
 }
@@ -191,7 +192,7 @@ func (cl *cluster) findName(ctx context.Context, name string) (naming.Object, er
 	case 1:
 		return found[0], nil
 	}
-	return naming.Object{}, usagef("%q is ambiguous in namespace %s: write one of %s", name, cl.namespace, strings.Join(names, ", "))
+	return naming.Object{}, cmdline.Usagef("%q is ambiguous in namespace %s: write one of %s", name, cl.namespace, strings.Join(names, ", "))
 }
 
 // findSuffix finds the owner of a state by the labels of anything that has its suffix.

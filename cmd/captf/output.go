@@ -1,14 +1,13 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 )
 
@@ -30,12 +29,7 @@ func (o *output) flags(c *cobra.Command, more ...string) {
 	o.formats = append([]string{asJSON, asYAML}, more...)
 	c.Flags().StringVarP(&o.format, "output", "o", "", "output format: "+strings.Join(o.formats, ", ")+" (default: text)")
 	_ = c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(o.formats, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
-	c.PreRunE = func(*cobra.Command, []string) error {
-		if o.format != "" && !slices.Contains(o.formats, o.format) {
-			return usagef("-o %q: want one of %s", o.format, strings.Join(o.formats, ", "))
-		}
-		return nil
-	}
+	c.PreRunE = func(*cobra.Command, []string) error { return cmdline.CheckFormat(o.format, "", o.formats...) }
 }
 
 // listFlags adds -o, and --no-headers for a command that prints a list.
@@ -50,10 +44,7 @@ func (o *output) wide() bool { return o.format == asWide }
 func (a *app) print(o *output, v any, people func() error) error {
 	switch o.format {
 	case asJSON:
-		e := json.NewEncoder(a.streams.Out)
-		e.SetEscapeHTML(false)
-		e.SetIndent("", "    ")
-		return e.Encode(v)
+		return cmdline.JSON(a.streams.Out, v, "    ")
 	case asYAML:
 		text, err := yaml.Marshal(v)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/journal"
 )
@@ -72,12 +73,12 @@ func (a *app) journalOf(ctx context.Context, file string, which *objectFlags, ar
 func (e *recoverEdits) apply(j *journal.Journal) error {
 	for _, pair := range e.imports {
 		if !setImport(j, pair) {
-			return usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
+			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
 		}
 	}
 	for _, address := range e.dismiss {
 		if j.Dismiss(func(entry journal.Entry) bool { return entry.Address == address }) == 0 {
-			return usagef("--dismiss %q: the journal has no such address; nothing was changed", address)
+			return cmdline.Usagef("--dismiss %q: the journal has no such address; nothing was changed", address)
 		}
 	}
 	j.Dismiss(func(entry journal.Entry) bool { return e.dismissUnknown && entry.Status == journal.Unknown })

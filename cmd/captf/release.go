@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -49,7 +50,7 @@ type releaseView struct {
 
 func (a *app) release(ctx context.Context, cl *cluster, o naming.Object, may permission, out *output) error {
 	if may.foreign && may.id == "" {
-		return usagef("--foreign needs --id, the lock's ID as lock show prints it")
+		return cmdline.Usagef("--foreign needs --id, the lock's ID as lock show prints it")
 	}
 	found, err := cl.checkLock(ctx, o)
 	if err != nil {

@@ -2,22 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/internal/table"
-	"github.com/captf/captf-runner/runner/launch/cli"
-)
-
-// The exit codes.
-const (
-	exitOK     = 0
-	exitFailed = 1
-	exitUsage  = 2
+	"github.com/captf/captf-runner/internal/cmdline"
 )
 
 // app is what all commands share.
@@ -56,7 +46,7 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 	root.SetIn(a.streams.In)
 	root.SetOut(a.streams.Out)
 	root.SetErr(a.streams.ErrOut)
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return cmdline.Usage(err) })
 	a.flags.addTo(root.PersistentFlags())
 	a.completeNamespace(root)
 	a.completeContext(root)
@@ -86,7 +76,7 @@ func (a *app) unknown(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return c.Help()
 	}
-	return usagef("unknown command %q: %s -h lists the commands", c.CommandPath()+" "+args[0], c.CommandPath())
+	return cmdline.Usagef("unknown command %q: %s -h lists the commands", c.CommandPath()+" "+args[0], c.CommandPath())
 }
 
 // run runs one command line and returns the exit code.
@@ -94,44 +84,10 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRootCommand()
 	root.SetArgs(args)
 	c, err := root.ExecuteContextC(ctx)
-	return a.exit(c, err)
+	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)
 }
-
-// exit prints an error and returns its exit code.
-func (a *app) exit(c *cobra.Command, err error) int {
-	var usage usageError
-	var launched cli.Exit
-	switch {
-	case err == nil:
-		return exitOK
-	case errors.As(err, new(handled)):
-		return exitFailed
-	case errors.As(err, &launched):
-		return a.exitLaunch(c, launched)
-	case errors.As(err, &usage):
-		fmt.Fprintf(a.streams.ErrOut, "%s: %s\nusage: %s\n", c.CommandPath(), table.Printable(err.Error()), c.UseLine())
-		return exitUsage
-	}
-	fmt.Fprintf(a.streams.ErrOut, "%s: %s\n", c.CommandPath(), table.Printable(withAdvice(err).Error()))
-	return exitFailed
-}
-
-// usageError is an error in the command line.
-type usageError struct{ error }
-
-func (e usageError) Unwrap() error { return e.error }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
-
-// handled is an error that the user has already seen.
-type handled struct{ error }
 
 // exactArgs is for a command that takes exactly the arguments in its usage line.
 func exactArgs(n int, what string) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error {
-		if len(args) != n {
-			return usagef("want %s, got %d arguments", what, len(args))
-		}
-		return nil
-	}
+	return func(_ *cobra.Command, args []string) error { return cmdline.CheckArgs(args, n, what) }
 }

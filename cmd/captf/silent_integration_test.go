@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/statetest"
 )
@@ -31,7 +32,7 @@ func TestFullOutput(t *testing.T) {
 		cmd.Env = []string{asProgram + "=1", "HOME=" + t.TempDir(), "KUBECONFIG=" + operator(t, c).kubeconfig}
 		var said strings.Builder
 		cmd.Stdout, cmd.Stderr = full, &said
-		if err := cmd.Run(); err == nil || cmd.ProcessState.ExitCode() != exitFailed || !strings.Contains(said.String(), "no space left on device") {
+		if err := cmd.Run(); err == nil || cmd.ProcessState.ExitCode() != cmdline.ExitFailed || !strings.Contains(said.String(), "no space left on device") {
 			t.Errorf("%s: %v, and it says %q; want exit code 1 and the reason", command, err, said.String())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/cmd/internal/buildinfo"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -62,7 +63,7 @@ func isAddress(arg string) bool {
 // checkSource rejects OBJECT@ without the name of a copy, rather than reading the current state.
 func checkSource(arg string) error {
 	if isObject(arg) && strings.HasSuffix(arg, "@") {
-		return usagef("%q: want the serial or the name of a copy after the @", arg)
+		return cmdline.Usagef("%q: want the serial or the name of a copy after the @", arg)
 	}
 	return nil
 }
@@ -75,7 +76,7 @@ func (a *app) openAddress(ctx context.Context, address string) (io.ReadCloser, e
 		Agent:    "captf/" + buildinfo.Of(version, commit).Version,
 	})
 	if err != nil {
-		return nil, usageError{err}
+		return nil, cmdline.Usage(err)
 	}
 	doc, err := s.Pull(ctx, 0)
 	if err != nil {
@@ -185,5 +186,5 @@ func pick(all []backup.Set, name string) (backup.Set, error) {
 	case 1:
 		return found[0], nil
 	}
-	return backup.Set{}, usagef("serial %s is ambiguous: write one of %s after the @", name, strings.Join(names, ", "))
+	return backup.Set{}, cmdline.Usagef("serial %s is ambiguous: write one of %s after the @", name, strings.Join(names, ", "))
 }

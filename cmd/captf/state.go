@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -223,7 +224,7 @@ exist, and 0 if OpenTofu encrypted it.`,
 			if err := a.print(out, v, func() error { return a.fields(v.rows()) }); err != nil || v.usable() {
 				return err
 			}
-			return handled{errors.New(v.Reason)}
+			return cmdline.ErrReported
 		},
 	}
 	which.flags(c)

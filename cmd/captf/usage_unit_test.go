@@ -33,7 +33,7 @@ func TestUsage(t *testing.T) {
 		{"state diff tm/a tm/a@ --server http://127.0.0.1:1", 2, "after the @"},
 		{"lock show tm/A_b --server http://127.0.0.1:1", 2, "is not a DNS subdomain"},
 		{"lock show tm/a --frobnicate", 2, "unknown flag: --frobnicate"},
-		{"state ls -o csv", 2, `-o "csv": want one of json, yaml, wide`},
+		{"state ls -o csv", 2, `-o "csv": want json or yaml or wide`},
 		{"state ls tm/a", 2, "want no argument"},
 		{"state diff tm/a", 2, "want two SOURCEs, got 1 arguments"},
 		{"state diff - -", 2, "standard input can only be one of the two states"},

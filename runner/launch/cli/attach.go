@@ -10,6 +10,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -19,25 +20,20 @@ func (e Env) newAttach() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "attach JOB",
 		Short: "Follow an existing Job and record its outcome",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usagef("want the name of one Job, got %d arguments", len(args))
-			}
-			return nil
-		},
-		RunE: e.command(func(ctx context.Context, e Env, job string) error { return e.attach(ctx, job, output) }),
+		Args:  oneArg("the name of one Job"),
+		RunE:  e.command(func(ctx context.Context, e Env, job string) error { return e.attach(ctx, job, output) }),
 	}
 	c.Flags().StringVarP(&output, "output", "o", "", "json prints the outcome as JSON (default: text)")
 	return c
 }
 
 func (e Env) attach(ctx context.Context, name, output string) error {
-	if output != "" && output != outputJSON {
-		return usagef("-o %q: want json", output)
+	if err := cmdline.CheckFormat(output, "", outputJSON); err != nil {
+		return err
 	}
 	name = strings.TrimPrefix(strings.TrimPrefix(name, "job.batch/"), "job/") // the prefixes that kubectl prints
 	if strings.Contains(name, "/") {
-		return usagef("%q is not the name of a Job: %s doctor KIND/NAME lists the Jobs of an object", name, e.Name())
+		return cmdline.Usagef("%q is not the name of a Job: %s doctor KIND/NAME lists the Jobs of an object", name, e.Name())
 	}
 	client, namespace, err := e.Connect()
 	if err != nil {

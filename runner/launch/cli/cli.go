@@ -8,7 +8,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -42,24 +42,9 @@ type Env struct {
 
 const defaultPoll = 2 * time.Second
 
-// Exit is an error with the exit code for the program.
-type Exit struct {
-	Code int
-	Err  error // nil if everything has been printed already
-}
-
-func (e Exit) Error() string {
-	if e.Err == nil {
-		return fmt.Sprintf("exit code %d", e.Code)
-	}
-	return e.Err.Error()
-}
-
-func (e Exit) Unwrap() error { return e.Err }
-
-func usagef(format string, args ...any) error {
-	return Exit{Code: result.ExitUsage, Err: fmt.Errorf(format, args...)}
-}
+// Exit is an error with the exit code for the program, in its field Code. Its field Err is nil if
+// everything has been printed already.
+type Exit = cmdline.Exit
 
 // failed adds an exit code to an error that has none. Trying again helps if the API server does not
 // answer, but not if it says that something is forbidden or does not exist.
@@ -101,7 +86,7 @@ and no other.
 Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore or attach", args[0])
+				return cmdline.Usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore or attach", args[0])
 			}
 			return nil
 		},
@@ -119,16 +104,15 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   string(op) + " KIND/NAME",
 		Short: text,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usagef("want one object, such as tc/NAME, got %d arguments", len(args))
-			}
-			return nil
-		},
-		RunE: e.command(func(ctx context.Context, e Env, object string) error { return e.launch(ctx, o, object) }),
+		Args:  oneArg("one object, such as tc/NAME"),
+		RunE:  e.command(func(ctx context.Context, e Env, object string) error { return e.launch(ctx, o, object) }),
 	}
 	o.flags(c)
 	return c
+}
+
+func oneArg(what string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error { return cmdline.CheckArgs(args, 1, what) }
 }
 
 // launch runs one operation.

@@ -8,6 +8,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state/backup"
@@ -20,7 +21,7 @@ func clusterOf(ctx context.Context, client kubernetes.Interface, id naming.Objec
 		return flag, nil
 	}
 	if err := id.Validate(); err != nil {
-		return "", usagef("%w", err)
+		return "", cmdline.Usage(err)
 	}
 	if name, named, err := launch.NewClients(client, id.Namespace).Cluster(ctx, id); named || err != nil {
 		return name, err

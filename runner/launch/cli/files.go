@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -59,7 +60,7 @@ func unread(flag string, err error) error {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		return fmt.Errorf("%s: %w: raise the limit, ulimit -n", flag, err)
 	}
-	return usagef("%s: %w", flag, err)
+	return cmdline.Usagef("%s: %w", flag, err)
 }
 
 // addRoot adds the regular files of a directory, by the same rules as the runner.
@@ -79,10 +80,10 @@ func addRoot(files map[string][]byte, dir string) error {
 			continue
 		}
 		if len(validation.IsConfigMapKey(name)) > 0 {
-			return usagef("-f: a Secret cannot hold the file %q: use letters, digits, '-', '_' and '.' only", name)
+			return cmdline.Usagef("-f: a Secret cannot hold the file %q: use letters, digits, '-', '_' and '.' only", name)
 		}
 		if _, taken := files[name]; taken {
-			return usagef("-f: the name %s is needed for a --var or --var-file: rename the file", name)
+			return cmdline.Usagef("-f: the name %s is needed for a --var or --var-file: rename the file", name)
 		}
 		if files[name], err = readFile(filepath.Join(dir, name)); err != nil {
 			return unread("-f", err)
@@ -90,7 +91,7 @@ func addRoot(files map[string][]byte, dir string) error {
 		configured = configured || root.IsConfig(name)
 	}
 	if !configured {
-		return usagef("-f %s: it has no .tf, .tf.json, .tofu or .tofu.json file", dir)
+		return cmdline.Usagef("-f %s: it has no .tf, .tf.json, .tofu or .tofu.json file", dir)
 	}
 	return nil
 }

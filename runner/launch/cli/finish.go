@@ -12,6 +12,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
@@ -47,9 +48,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 		defer f.printOutputs(outputs)
 	}
 	if f.json {
-		e := json.NewEncoder(f.Out)
-		e.SetEscapeHTML(false)
-		_ = e.Encode(end) // e.Out records the error
+		_ = cmdline.JSON(f.Out, end, "") // f.Out records the error
 	} else {
 		f.printDiff(ctx, run.Outcome.Result)
 		f.printEnd(run)

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
@@ -301,9 +301,7 @@ func (e Env) preview(ctx context.Context, l *launch.Launcher, o launch.Object, o
 		return Exit{Code: code, Err: fmt.Errorf("no job would be created: %w", e.refused(d, o))}
 	}
 	if output == outputJSON {
-		doc := json.NewEncoder(e.Out)
-		doc.SetIndent("", "    ")
-		return doc.Encode(job)
+		return cmdline.JSON(e.Out, job, "    ")
 	}
 	text, err := yaml.Marshal(job)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -45,7 +46,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		return nil, err
 	}
 	if err := id.Validate(); err != nil {
-		return nil, usagef("%w", err)
+		return nil, cmdline.Usage(err)
 	}
 	found := &object{id: id, cluster: o.cluster}
 	if found.template, err = o.template(); err != nil {
@@ -84,11 +85,11 @@ func (o *options) checkSecrets(ctx context.Context, client kubernetes.Interface,
 func (e Env) identity(namespace, arg string) (naming.Object, error) {
 	kind, name, ok := strings.Cut(arg, "/")
 	if !ok {
-		return naming.Object{}, usagef("%q is not KIND/NAME, such as tc/%s", arg, arg)
+		return naming.Object{}, cmdline.Usagef("%q is not KIND/NAME, such as tc/%s", arg, arg)
 	}
 	k, ok := e.Kind(kind)
 	if !ok {
-		return naming.Object{}, usagef("kind %q is unknown: use TerraformCluster (tc), TerraformMachine (tm) or TerraformMachinePool (tmp), or Kind.group", kind)
+		return naming.Object{}, cmdline.Usagef("kind %q is unknown: use TerraformCluster (tc), TerraformMachine (tm) or TerraformMachinePool (tmp), or Kind.group", kind)
 	}
 	return naming.Object{Kind: k, Namespace: namespace, Name: name}, nil
 }

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -136,36 +137,34 @@ func (o *options) scope() *naming.Scope {
 func (o *options) validate() error {
 	switch {
 	case o.image == "":
-		return usagef("--image is missing: name the module image")
+		return cmdline.Usagef("--image is missing: name the module image")
 	case !imageName.MatchString(o.image):
-		return usagef("--image %q is not an image reference", o.image)
+		return cmdline.Usagef("--image %q is not an image reference", o.image)
 	case o.runnerImage != "" && !imageName.MatchString(o.runnerImage):
-		return usagef("--runner-image %q is not an image reference", o.runnerImage)
+		return cmdline.Usagef("--runner-image %q is not an image reference", o.runnerImage)
 	case o.dir != "" && o.module != "":
-		return usagef("-f and --module cannot be combined: a rendered root names its module itself")
+		return cmdline.Usagef("-f and --module cannot be combined: a rendered root names its module itself")
 	case len(o.outputs) > 0 && o.dir != "":
-		return usagef("--output-name is for --module: a rendered root declares its own outputs")
+		return cmdline.Usagef("--output-name is for --module: a rendered root declares its own outputs")
 	case o.op == naming.Restore && o.backup == "":
-		return usagef("--backup is missing: captf state backups KIND/NAME lists the backups and rescue sets")
+		return cmdline.Usagef("--backup is missing: captf state backups KIND/NAME lists the backups and rescue sets")
 	case o.approve != "" && !planHash.MatchString(o.approve):
-		return usagef("--approve %q: want the hash that launch plan printed, p2: and 64 hex digits", o.approve)
-	case o.output != "" && o.output != outputJSON:
-		return usagef("-o %q: want json", o.output)
+		return cmdline.Usagef("--approve %q: want the hash that launch plan printed, p2: and 64 hex digits", o.approve)
 	case o.module != "" && !path.IsAbs(o.module):
-		return usagef("--module %q: want a path in the image from its root, such as %s", o.module, naming.ModulePath)
+		return cmdline.Usagef("--module %q: want a path in the image from its root, such as %s", o.module, naming.ModulePath)
 	case o.deadline <= 0 || o.grace <= 0:
-		return usagef("--deadline %s, --grace %s: want more than 0", o.deadline, o.grace)
+		return cmdline.Usagef("--deadline %s, --grace %s: want more than 0", o.deadline, o.grace)
 	case o.lockTimeout >= o.deadline:
-		return usagef("--lock-timeout %s is not below --deadline %s: the Job could wait for the lock until it is killed", o.lockTimeout, o.deadline)
+		return cmdline.Usagef("--lock-timeout %s is not below --deadline %s: the Job could wait for the lock until it is killed", o.lockTimeout, o.deadline)
 	case !slices.Contains([]string{"", "Always", "IfNotPresent", "Never"}, o.pullPolicy):
-		return usagef("--image-pull-policy %q: want Always, IfNotPresent or Never", o.pullPolicy)
+		return cmdline.Usagef("--image-pull-policy %q: want Always, IfNotPresent or Never", o.pullPolicy)
 	}
 	template, err := o.template()
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(template.Validate(), o.scope().Validate(o.op)); err != nil {
-		return usagef("%w", err)
+	if err := cmp.Or(cmdline.CheckFormat(o.output, "", outputJSON), template.Validate(), o.scope().Validate(o.op)); err != nil {
+		return cmdline.Usage(err)
 	}
 	return nil
 }
@@ -200,7 +199,7 @@ func quantity(name corev1.ResourceName, flag, text string) (corev1.ResourceList,
 	}
 	q, err := resource.ParseQuantity(text)
 	if err != nil {
-		return nil, usagef("%s %q: %w", flag, text, err)
+		return nil, cmdline.Usagef("%s %q: %w", flag, text, err)
 	}
 	return corev1.ResourceList{name: q}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -65,7 +66,7 @@ func (o *options) passedVariables() (names []string, err error) {
 	for _, pattern := range o.passEnv {
 		name, isVariable := strings.CutPrefix(pattern, prefix)
 		if start, wild := strings.CutSuffix(pattern, "*"); wild && (isVariable || strings.HasPrefix(prefix, start)) {
-			return nil, usagef("--pass-env %s needs a root of your own (-f): otherwise name each variable, as in --pass-env TF_VAR_region", pattern)
+			return nil, cmdline.Usagef("--pass-env %s needs a root of your own (-f): otherwise name each variable, as in --pass-env TF_VAR_region", pattern)
 		}
 		if isVariable {
 			names = append(names, name)

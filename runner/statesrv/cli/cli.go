@@ -20,15 +20,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv"
-)
-
-// The exit codes.
-const (
-	exitOK     = 0
-	exitFailed = 1
-	exitUsage  = 2
 )
 
 // App is what the program gets from the operating system.
@@ -82,11 +75,11 @@ func commands() []command {
 // written.
 func (a *App) Run(ctx context.Context, args []string) int {
 	own := *a
-	own.Out = &output{Writer: a.Out}
+	own.Out = &cmdline.Output{To: a.Out}
 	code := own.dispatch(ctx, args)
-	if err := own.written(); err != nil && code == exitOK {
+	if err := own.written(); err != nil && code == cmdline.ExitOK {
 		fmt.Fprintf(a.Err, "statesrv: %s\n", err)
-		code = exitFailed
+		code = cmdline.ExitFailed
 	}
 	return code
 }
@@ -94,20 +87,24 @@ func (a *App) Run(ctx context.Context, args []string) int {
 func (a *App) dispatch(ctx context.Context, args []string) int {
 	if len(args) == 0 {
 		a.usage(a.Err)
-		return exitUsage
+		return cmdline.ExitUsage
 	}
 	switch args[0] {
 	case "help", "-h", "-help", "--help":
 		a.usage(a.Out)
-		return exitOK
+		return cmdline.ExitOK
 	}
 	for _, c := range commands() {
 		if c.name == args[0] {
-			return a.exit(c, c.run(a, ctx, args[1:]))
+			err := c.run(a, ctx, args[1:])
+			if errors.Is(err, flag.ErrHelp) {
+				return cmdline.ExitOK
+			}
+			return cmdline.Report(a.Err, "statesrv "+c.name, "statesrv "+c.line()+"; -h shows the options", err, wayOut)
 		}
 	}
 	fmt.Fprintf(a.Err, "statesrv: there is no command %q; statesrv help lists them\n", args[0])
-	return exitUsage
+	return cmdline.ExitUsage
 }
 
 func (a *App) usage(w io.Writer) {
@@ -120,41 +117,25 @@ func (a *App) usage(w io.Writer) {
 		"\nstatesrv COMMAND -h shows the options. Exit codes: 0 done, 1 refused or failed, 2 usage.")
 }
 
-// usageError means that the command line is invalid.
-type usageError struct{ error }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
-
-// handled is an error that the user has already been told about.
-type handled struct{ error }
-
-// exit prints an error and returns its exit code.
-func (a *App) exit(c command, err error) int {
-	var usage usageError
-	switch {
-	case err == nil, errors.Is(err, flag.ErrHelp):
-		return exitOK
-	case errors.As(err, new(handled)):
-		return exitFailed
-	case errors.As(err, &usage):
-		fmt.Fprintf(a.Err, "statesrv %s: %s\nusage: statesrv %s; -h shows the options\n", c.name, table.Printable(err.Error()), c.line())
-		return exitUsage
+// written returns the first error from writing the output.
+func (a *App) written() error {
+	if o, ok := a.Out.(*cmdline.Output); ok {
+		return o.Err
 	}
-	fmt.Fprintf(a.Err, "statesrv %s: %s%s\n", c.name, table.Printable(err.Error()), wayOut(err))
-	return exitFailed
+	return nil
 }
 
 // wayOut names the variables to set if the server has refused the caller, or the caller does not
 // trust the server.
-func wayOut(err error) string {
+func wayOut(err error) error {
 	var refusal *statesrv.Refusal
 	switch {
 	case errors.As(err, &refusal) && refusal.Status == http.StatusUnauthorized:
-		return "; set STATESRV_USERNAME and STATESRV_PASSWORD, or for a client certificate STATESRV_CERT_FILE and STATESRV_KEY_FILE"
+		return fmt.Errorf("%w; set STATESRV_USERNAME and STATESRV_PASSWORD, or for a client certificate STATESRV_CERT_FILE and STATESRV_KEY_FILE", err)
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "; STATESRV_CA_FILE names a file with the authority"
+		return fmt.Errorf("%w; STATESRV_CA_FILE names a file with the authority", err)
 	}
-	return ""
+	return err
 }
 
 func (a *App) version(_ context.Context, args []string) error {

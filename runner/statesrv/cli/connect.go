@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 )
@@ -22,7 +23,7 @@ func (a *App) connection() (client.Options, error) {
 	}
 	config, err := a.clientTLS()
 	if err != nil {
-		return opts, usageError{err}
+		return opts, cmdline.Usage(err)
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = config

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/captf/captf-runner/internal/abandon"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/statesrv"
@@ -70,7 +71,7 @@ func (a *App) pull(ctx context.Context, args []string) error {
 		if lost := a.written(); lost != nil {
 			return lost
 		}
-		return fmt.Errorf("the output is not complete: %w", err)
+		return fmt.Errorf("the output is incomplete: %w", err)
 	}
 	return nil
 }
@@ -84,7 +85,7 @@ func (a *App) restore(ctx context.Context, args []string) error {
 		return err
 	}
 	if *version == 0 {
-		return usagef("--version is needed; statesrv history lists the versions")
+		return cmdline.Usagef("--version is needed; statesrv history lists the versions")
 	}
 	s, err := o.state(ctx, rest[0])
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/store"
@@ -23,7 +24,7 @@ func (a *App) copy(ctx context.Context, args []string) error {
 		return err
 	}
 	if rest[0] == memoryStore || rest[1] == memoryStore {
-		return usagef("%s ends with the process: there is nothing to copy from it, and nothing would be left of a copy", memoryStore)
+		return cmdline.Usagef("%s ends with the process: there is nothing to copy from it, and nothing would be left of a copy", memoryStore)
 	}
 	if err := apart(rest[0], rest[1]); err != nil {
 		return err
@@ -68,7 +69,7 @@ func apart(from, to string) error {
 		return err
 	}
 	if strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/") {
-		return usagef("%s and %s are in one another: copy to a place of its own", from, to)
+		return cmdline.Usagef("%s and %s are in one another: copy to a place of its own", from, to)
 	}
 	return nil
 }

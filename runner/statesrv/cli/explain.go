@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/abandon"
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/explain"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
@@ -49,7 +50,7 @@ func (o *options) content(ctx context.Context, arg string, version int) (io.Read
 	isFile := !o.isState(arg)
 	switch {
 	case isFile && version != 0:
-		return nil, usagef("--version is for an address; %s is a file", arg)
+		return nil, cmdline.Usagef("--version is for an address; %s is a file", arg)
 	case isFile:
 		data, err := o.app.readFile(ctx, arg, maxExplained)
 		return io.NopCloser(bytes.NewReader(data)), err
@@ -111,7 +112,7 @@ func versionNumber(text string) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, usagef("version %q: want a number, or current; statesrv history lists them", text)
+		return 0, cmdline.Usagef("version %q: want a number, or current; statesrv history lists them", text)
 	}
 	return n, nil
 }

@@ -1,14 +1,14 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"io"
 	"strconv"
 
+	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
@@ -61,8 +61,8 @@ func (o *options) version(about string) *int {
 // returns a usage error if there are not exactly want of them.
 func (o *options) parse(args []string, want int) ([]string, error) {
 	rest, err := o.parseAny(args)
-	if err == nil && len(rest) != want {
-		err = usagef("takes %d arguments, not %d", want, len(rest))
+	if err == nil {
+		err = cmdline.CheckArgs(rest, want, strconv.Itoa(want)+" "+plural.Of("argument", want))
 	}
 	return rest, err
 }
@@ -75,17 +75,14 @@ func (o *options) parseAny(args []string) ([]string, error) {
 			o.Usage()
 			return nil, err
 		} else if err != nil {
-			return nil, usageError{err}
+			return nil, cmdline.Usage(err)
 		}
 		if args = o.Args(); len(args) == 0 {
 			break
 		}
 		rest, args = append(rest, args[0]), args[1:]
 	}
-	if o.output != tableOutput && o.output != "json" {
-		return nil, usagef("-o %q: want table or json", o.output)
-	}
-	return rest, nil
+	return rest, cmdline.CheckFormat(o.output, tableOutput, tableOutput, "json")
 }
 
 // print writes v as JSON for a program, or calls table for a person.
@@ -94,12 +91,7 @@ func (o *options) print(v any, table func()) error {
 		table()
 		return o.app.written()
 	}
-	e := json.NewEncoder(o.app.Out)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
-		return cmp.Or(o.app.written(), err)
-	}
-	return nil
+	return cmdline.JSON(o.app.Out, v, "")
 }
 
 // refused prints a refusal for a program. For a person, Run prints it.
@@ -112,7 +104,7 @@ func (o *options) refused(err error) error {
 	if r.Holder != nil {
 		out.Holder = &r.Holder.Info
 	}
-	return errors.Join(handled{err}, o.print(out, nil))
+	return errors.Join(cmdline.ErrReported, o.print(out, nil))
 }
 
 // state opens the state that an argument names. The caller closes it.
@@ -124,12 +116,12 @@ func (o *options) state(ctx context.Context, arg string) (state, error) {
 		}
 		s, err := client.NewState(arg, conn)
 		if err != nil {
-			return nil, usageError{err}
+			return nil, cmdline.Usage(err)
 		}
 		return remote{s}, nil
 	}
 	if err := statesrv.CheckName(arg); err != nil {
-		return nil, usageError{err}
+		return nil, cmdline.Usage(err)
 	}
 	store, states, err := o.app.openData(ctx, o.data)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv/access"
 )
 
@@ -20,7 +21,7 @@ func (a *App) hashPassword(ctx context.Context, args []string) error {
 	}
 	if *name != "" {
 		if err := access.CheckUserName(*name); err != nil {
-			return usageError{err}
+			return cmdline.Usage(err)
 		}
 	}
 	password, err := a.readPassword(ctx)

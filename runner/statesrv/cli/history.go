@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
@@ -20,7 +21,7 @@ func (a *App) history(ctx context.Context, args []string) error {
 		return err
 	}
 	if *limit < 0 {
-		return usagef("-n %d: want a positive number, or 0 for all", *limit)
+		return cmdline.Usagef("-n %d: want a positive number, or 0 for all", *limit)
 	}
 	s, err := o.state(ctx, rest[0])
 	if err != nil {

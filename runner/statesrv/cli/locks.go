@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
@@ -53,7 +54,7 @@ func (a *App) unlock(ctx context.Context, args []string) error {
 		return err
 	}
 	if *id == "" {
-		return usagef("--id is needed; for a lock whose ID is lost there is force-unlock --any")
+		return cmdline.Usagef("--id is needed; for a lock whose ID is lost there is force-unlock --any")
 	}
 	s, err := o.state(ctx, rest[0])
 	if err != nil {
@@ -89,7 +90,7 @@ func (a *App) forceUnlock(ctx context.Context, args []string) error {
 		return err
 	}
 	if (*id == "") == !*anyLock {
-		return usagef("either --id or --any is needed")
+		return cmdline.Usagef("either --id or --any is needed")
 	}
 	s, err := o.state(ctx, rest[0])
 	if err != nil {
@@ -121,7 +122,7 @@ func (a *App) confirm(ctx context.Context, s state) error {
 		return err
 	}
 	if !a.Terminal {
-		return usagef("--any without --yes needs a terminal to ask on")
+		return cmdline.Usagef("--any without --yes needs a terminal to ask on")
 	}
 	fmt.Fprintf(a.Err, "State %s is locked by %s.\nIf that is still running, its writes will be refused. Type yes to break the lock: ",
 		st.Name, table.Printable(heldBy(st.Lock)))

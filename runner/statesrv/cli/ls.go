@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/client"
@@ -50,7 +51,7 @@ func (a *App) tellUnreadable(all []statesrv.Status) error {
 	if bad == 0 {
 		return nil
 	}
-	return handled{fmt.Errorf("%d states cannot be read", bad)}
+	return cmdline.ErrReported
 }
 
 // pager lists the states of a server or a directory.
@@ -62,10 +63,10 @@ type pager struct {
 func (o *options) pages(ctx context.Context, args []string) (pager, error) {
 	if o.data == "" {
 		if len(args) != 1 {
-			return pager{}, usagef("takes one address, http://HOST:PORT, or --data DIR")
+			return pager{}, cmdline.Usagef("takes one address, http://HOST:PORT, or --data DIR")
 		}
 		if _, err := client.NewState(args[0], client.Options{}); err == nil {
-			return pager{}, usagef("%s is the address of a state: give that of the server, http://HOST:PORT; status shows one state", args[0])
+			return pager{}, cmdline.Usagef("%s is the address of a state: give that of the server, http://HOST:PORT; status shows one state", args[0])
 		}
 		conn, err := o.app.connection()
 		if err != nil {
@@ -73,7 +74,7 @@ func (o *options) pages(ctx context.Context, args []string) (pager, error) {
 		}
 		server, err := client.NewServer(args[0], conn)
 		if err != nil {
-			return pager{}, usageError{err}
+			return pager{}, cmdline.Usage(err)
 		}
 		return pager{
 			page: func(ctx context.Context, after string) (statesrv.StatusPage, error) {
@@ -83,7 +84,7 @@ func (o *options) pages(ctx context.Context, args []string) (pager, error) {
 		}, nil
 	}
 	if len(args) != 0 {
-		return pager{}, usagef("with --data takes no address")
+		return pager{}, cmdline.Usagef("with --data takes no address")
 	}
 	store, states, err := o.app.openData(ctx, o.data)
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/internal/cmdline"
 )
 
 // Every command must fail if its output cannot be written. After lock, the state is locked, so the
@@ -36,8 +38,8 @@ func TestOutputLost(t *testing.T) {
 		}
 		var said bytes.Buffer
 		a := &App{Out: lost, Err: &said, Getenv: func(string) string { return "" }}
-		if code := a.Run(t.Context(), args); code != exitFailed || strings.Count(said.String(), "the output is not complete") != 1 {
-			t.Errorf("%q: exit %d, want %d, and it says %q", args, code, exitFailed, said.String())
+		if code := a.Run(t.Context(), args); code != cmdline.ExitFailed || strings.Count(said.String(), "the output is incomplete") != 1 {
+			t.Errorf("%q: exit %d, want %d, and it says %q", args, code, cmdline.ExitFailed, said.String())
 		}
 		if args[0] == "lock" && !strings.Contains(said.String(), heldID(t, a, states)) {
 			t.Errorf("%q does not say the lock's ID: %q", args, said.String())
@@ -69,7 +71,7 @@ func TestPushForAProgram(t *testing.T) {
 	a := &App{Out: &out, Err: &said, Getenv: func(string) string { return "" }}
 	code := a.Run(t.Context(), []string{"push", "-o", "json", "--data", data, "s", file})
 	var keys map[string]json.RawMessage
-	if err := json.Unmarshal(out.Bytes(), &keys); err != nil || code != exitOK || keys["version"] == nil || string(keys["unchanged"]) != "false" {
+	if err := json.Unmarshal(out.Bytes(), &keys); err != nil || code != cmdline.ExitOK || keys["version"] == nil || string(keys["unchanged"]) != "false" {
 		t.Errorf("exit %d, %v: %s%s", code, err, out.String(), said.String())
 	}
 }

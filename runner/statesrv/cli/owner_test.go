@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/captf/captf-runner/internal/cmdline"
 )
 
 // In a directory of another user, root may read, but must not change anything.
@@ -24,7 +26,7 @@ func TestRootInTheDirectoryOfAnother(t *testing.T) {
 		a := &App{Out: &out, Err: &err, Getenv: func(string) string { return "" }, Who: "root@here"}
 		return a.Run(t.Context(), append(args, "--data", data)), out.String() + err.String()
 	}
-	if code, said := run("push", "s", state); code != exitOK {
+	if code, said := run("push", "s", state); code != cmdline.ExitOK {
 		t.Fatal(said)
 	}
 	from := t.TempDir()
@@ -39,12 +41,12 @@ func TestRootInTheDirectoryOfAnother(t *testing.T) {
 		{"lock", "s"}, {"unlock", "s", "--id", "x"}, {"force-unlock", "s", "--any", "--yes"},
 		{"push", "s", state, "--force"}, {"restore", "s", "--version", "1"}, {"lock", "new"},
 	} {
-		if code, said := run(args...); code != exitFailed || !strings.Contains(said, "sudo -u '#12345'") {
+		if code, said := run(args...); code != cmdline.ExitFailed || !strings.Contains(said, "sudo -u '#12345'") {
 			t.Errorf("%q: exit %d, %q, want that it is for the owner", args, code, said)
 		}
 	}
 	for _, args := range [][]string{{"status", "s"}, {"history", "s"}, {"events", "s"}, {"pull", "s"}, {"ls"}} {
-		if code, said := run(args...); code != exitOK {
+		if code, said := run(args...); code != cmdline.ExitOK {
 			t.Errorf("%q: exit %d, %q", args, code, said)
 		}
 	}
@@ -53,7 +55,7 @@ func TestRootInTheDirectoryOfAnother(t *testing.T) {
 		a := &App{Out: &out, Err: &err, Getenv: func(string) string { return "" }, Who: "root@here"}
 		// If a server starts by mistake, this stops it.
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-		if code := a.Run(ctx, args); code != exitFailed || !strings.Contains(err.String(), "sudo -u '#12345'") {
+		if code := a.Run(ctx, args); code != cmdline.ExitFailed || !strings.Contains(err.String(), "sudo -u '#12345'") {
 			t.Errorf("%q: exit %d, %q, want that it is for the owner", args, code, err.String())
 		}
 		cancel()

@@ -7,18 +7,18 @@ import (
 	"syscall"
 
 	"golang.org/x/term"
+
+	"github.com/captf/captf-runner/internal/cmdline"
 )
 
 // NewApp returns an App for this process.
 func NewApp(version string) *App {
 	return &App{
 		In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv, Version: version,
-		Terminal: isTerminal(os.Stdin) && isTerminal(os.Stderr), Who: whoami(),
+		Terminal: cmdline.Interactive(os.Stdin, os.Stderr), Who: whoami(),
 		ReadHidden: func() ([]byte, error) { return term.ReadPassword(int(os.Stdin.Fd())) },
 	}
 }
-
-func isTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 
 func whoami() string {
 	name := "unknown"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/access"
@@ -49,7 +50,7 @@ func (a *App) protect(s serveOptions) (*protection, error) {
 	case s.user != "":
 		password := textfile.TrimLine(a.Getenv(passwordVar))
 		if password == "" {
-			return nil, usagef("--user %s needs the password in %s", s.user, passwordVar)
+			return nil, cmdline.Usagef("--user %s needs the password in %s", s.user, passwordVar)
 		}
 		opts.Basic, p.how = statesrv.NewOneUser(s.user, password), "user "+s.user
 	case opts.Certificates:

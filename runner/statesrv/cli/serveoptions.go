@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
@@ -57,7 +58,7 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 	}
 	if o.data != "" {
 		if s.store != "" {
-			return s, usagef("--data and --store exclude each other")
+			return s, cmdline.Usagef("--data and --store exclude each other")
 		}
 		s.store = "dir:" + o.data
 	}
@@ -91,17 +92,17 @@ func (s *serveOptions) accessFlags(o *options) {
 func (s *serveOptions) validate() error {
 	switch {
 	case s.store == "":
-		return usagef("--data DIR is needed: where states are kept")
+		return cmdline.Usagef("--data DIR is needed: where states are kept")
 	case s.port < 0 || s.port > 65535:
-		return usagef("--port %d: want 0 to 65535", s.port)
+		return cmdline.Usagef("--port %d: want 0 to 65535", s.port)
 	case s.prune.MaxVersions < 0:
-		return usagef("--max-versions %d: want a positive number, or 0 for all", s.prune.MaxVersions)
+		return cmdline.Usagef("--max-versions %d: want a positive number, or 0 for all", s.prune.MaxVersions)
 	case s.maxBody <= 0:
-		return usagef("--max-body %d: want a positive number", s.maxBody)
+		return cmdline.Usagef("--max-body %d: want a positive number", s.maxBody)
 	case s.logFormat != "text" && s.logFormat != "json":
-		return usagef("--log-format %q: want text or json", s.logFormat)
+		return cmdline.Usagef("--log-format %q: want text or json", s.logFormat)
 	case s.logLevel.UnmarshalText([]byte(s.logLevelName)) != nil:
-		return usagef("--log-level %q: want debug, info, warn or error", s.logLevelName)
+		return cmdline.Usagef("--log-level %q: want debug, info, warn or error", s.logLevelName)
 	}
 	return s.validateAccess()
 }
@@ -109,15 +110,15 @@ func (s *serveOptions) validate() error {
 func (s *serveOptions) validateAccess() error {
 	switch {
 	case s.user != "" && s.users != "":
-		return usagef("--user and --users exclude each other: put %s into the file", s.user)
+		return cmdline.Usagef("--user and --users exclude each other: put %s into the file", s.user)
 	case (s.cert == "") != (s.key == ""):
-		return usagef("--tls-cert and --tls-key are needed together")
+		return cmdline.Usagef("--tls-cert and --tls-key are needed together")
 	case s.webAdmin && s.user == "" && s.users == "" && s.clientCA == "":
-		return usagef("--web-admin needs --user, --users or --client-ca: else whoever opens the page could release every lock")
+		return cmdline.Usagef("--web-admin needs --user, --users or --client-ca: else whoever opens the page could release every lock")
 	case s.clientCA != "" && s.cert == "":
-		return usagef("--client-ca needs --tls-cert and --tls-key: client certificates are a part of TLS")
+		return cmdline.Usagef("--client-ca needs --tls-cert and --tls-key: client certificates are a part of TLS")
 	case s.cert == "" && !s.insecure && !loopback(s.host):
-		return usagef("--listen %s is not loopback: passwords and states would travel in clear; give --tls-cert and --tls-key, or --insecure where something else encrypts", s.host)
+		return cmdline.Usagef("--listen %s is not loopback: passwords and states would travel in clear; give --tls-cert and --tls-key, or --insecure where something else encrypts", s.host)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv/store"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 	"github.com/captf/captf-runner/runner/statesrv/store/kubernetes"
@@ -44,7 +45,7 @@ func open(ctx context.Context, address string, getenv func(string) string, dirs 
 	case scheme == "s3":
 		opts, err := s3.Parse(address, getenv)
 		if err != nil {
-			return nil, nil, usagef("store: %w", err)
+			return nil, nil, cmdline.Usagef("store: %w", err)
 		}
 		st, err := s3.Open(ctx, opts)
 		if err != nil {
@@ -54,7 +55,7 @@ func open(ctx context.Context, address string, getenv func(string) string, dirs 
 	case scheme == "kubernetes":
 		opts, err := kubernetes.Parse(address, getenv)
 		if err != nil {
-			return nil, nil, usagef("store: %w", err)
+			return nil, nil, cmdline.Usagef("store: %w", err)
 		}
 		st, err := kubernetes.Open(opts)
 		if err != nil {
@@ -62,5 +63,5 @@ func open(ctx context.Context, address string, getenv func(string) string, dirs 
 		}
 		return st, nothing, nil
 	}
-	return nil, nil, usagef("store %q: want dir:PATH, s3://BUCKET/PREFIX, kubernetes://NAMESPACE/PREFIX or memory:", address)
+	return nil, nil, cmdline.Usagef("store %q: want dir:PATH, s3://BUCKET/PREFIX, kubernetes://NAMESPACE/PREFIX or memory:", address)
 }

@@ -1,0 +1,43 @@
+package cmdline
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+
+	"golang.org/x/term"
+)
+
+// Output remembers whether something could not be written, so that a command checks once, at its
+// end.
+type Output struct {
+	To  io.Writer
+	Err error // the first one
+}
+
+func (o *Output) Write(p []byte) (int, error) {
+	n, err := o.To.Write(p)
+	if err == nil {
+		return n, nil
+	}
+	if o.Err == nil {
+		o.Err = fmt.Errorf("the output is incomplete: %w", err)
+	}
+	return n, o.Err
+}
+
+// JSON writes v for -o json, on one line if indent is empty.
+func JSON(w io.Writer, v any, indent string) error {
+	e := json.NewEncoder(w)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", indent)
+	return e.Encode(v)
+}
+
+// Interactive reports whether a person can read a question on out and answer it on in.
+func Interactive(in io.Reader, out io.Writer) bool {
+	keyboard, _ := in.(*os.File)
+	screen, _ := out.(*os.File)
+	return keyboard != nil && screen != nil && term.IsTerminal(int(keyboard.Fd())) && term.IsTerminal(int(screen.Fd()))
+}
