@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/passenv"
@@ -131,13 +131,11 @@ func (o Options) checkpoints() recovery.Checkpoints {
 // needsPlanKey reports whether the run computes or compares a plan hash.
 func (o Options) needsPlanKey() bool { return o.Op == naming.Plan || o.ExpectPlan != "" }
 
-var planHash = lazyregexp.New(`^p2:[0-9a-f]+$`)
-
 func (o Options) validateApprovals() error {
 	switch {
 	case (o.GuardDeletes || o.ExpectPlan != "") && o.Op != naming.Apply:
 		return failure.Usagef("--guard-deletes and --expect-plan work with --op apply, not %s", o.Op)
-	case o.ExpectPlan != "" && !planHash().MatchString(o.ExpectPlan):
+	case o.ExpectPlan != "" && !runflag.IsPlanHash(o.ExpectPlan):
 		return failure.Usagef("--expect-plan %s is not a plan hash: give the one that --op plan prints, p2:…", o.ExpectPlan)
 	case o.needsPlanKey() && o.PlanKeyFile == "" && !o.Local:
 		return failure.Usagef("--plan-key-file is missing: --op plan and --expect-plan need the key of the plan hash")

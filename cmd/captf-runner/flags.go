@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -101,7 +102,8 @@ func parseFlags(f *flag.FlagSet, args, environ []string) error {
 // those without a value.
 func parseEnv(f *flag.FlagSet, environ []string) (err error) {
 	f.VisitAll(func(fl *flag.Flag) {
-		value := lookup(environ, envName(fl.Name))
+		variable := runflag.All[fl.Name].Env()
+		value := lookup(environ, variable)
 		if value == "" {
 			return
 		}
@@ -109,14 +111,10 @@ func parseEnv(f *flag.FlagSet, environ []string) (err error) {
 			if _, list := fl.Value.(*listFlag); list {
 				value = "…" // it may hold a password
 			}
-			err = fmt.Errorf("invalid value %q for %s: %w", value, envName(fl.Name), wrong)
+			err = fmt.Errorf("invalid value %q for %s: %w", value, variable, wrong)
 		}
 	})
 	return err
-}
-
-func envName(flag string) string {
-	return "CAPTF_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 func lookup(environ []string, name string) string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 	batchv1 "k8s.io/api/batch/v1"
@@ -58,6 +59,7 @@ func (a *app) debug(ctx context.Context, flags *objectFlags, args []string) erro
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	fmt.Fprintf(a.streams.ErrOut, "%s has the root and the credentials of job %s: remove it afterwards\n", dir, job.Name)
+	fmt.Fprintf(a.streams.ErrOut, "left out, because they belong to that run: %s\n", strings.Join(r.Omitted, " "))
 	for _, missing := range r.Missing {
 		fmt.Fprintf(a.streams.ErrOut, "warning: the command lacks %s\n", table.Printable(missing))
 	}

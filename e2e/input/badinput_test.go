@@ -91,9 +91,9 @@ func TestBadPlanKey(t *testing.T) {
 		with(file("key", strings.Repeat("k", 31)))
 	short.op = "plan"
 	testBad(t, short,
-		badUsage("missing", harness.MoreFlags("--plan-key-file", "DIR/key", "--expect-plan", "p2:00"), "--plan-key-file", "/key", "no such file"),
+		badUsage("missing", harness.MoreFlags("--plan-key-file", "DIR/key", "--expect-plan", harness.OtherPlan), "--plan-key-file", "/key", "no such file"),
 		badUsage("not a plan hash", harness.MoreFlags("--expect-plan", "sha256:00"), "--expect-plan sha256:00 is not a plan hash", "--op plan"),
-		badUsage("a folder", harness.MoreFlags("--plan-key-file", "DIR/config", "--expect-plan", "p2:00"), "--plan-key-file", "/config", "is a directory"),
+		badUsage("a folder", harness.MoreFlags("--plan-key-file", "DIR/config", "--expect-plan", harness.OtherPlan), "--plan-key-file", "/config", "is a directory"),
 	)
 }
 

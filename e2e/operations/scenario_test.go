@@ -105,7 +105,7 @@ var life = []row{
 		check: func(t *testing.T, o harness.Outcome) { harness.WantChanges(t, o, result.Changes{}) },
 	},
 	{
-		name: "an approved plan that is already done", op: "apply", flags: []string{"--plan-key-file", "plan.key", "--expect-plan", "p2:00"},
+		name: "an approved plan that is already done", op: "apply", flags: []string{"--plan-key-file", "plan.key", "--expect-plan", harness.OtherPlan},
 		code: 4, steps: "init plan", state: []string{"probe_file.first"},
 		check: func(t *testing.T, o harness.Outcome) {
 			if e := o.Result.Error; e == nil || e.Kind != result.KindPlanChanged {
@@ -115,7 +115,7 @@ var life = []row{
 		},
 	},
 	{
-		name: "another plan than the approved one", op: "apply", flags: []string{"--plan-key-file", "plan.key", "--expect-plan", "p2:00"},
+		name: "another plan than the approved one", op: "apply", flags: []string{"--plan-key-file", "plan.key", "--expect-plan", harness.OtherPlan},
 		prepare: func(t *testing.T, f *harness.Fixture) { f.Variables(t, nil) },
 		code:    4, steps: "init plan show-json", state: []string{"probe_file.first"},
 		check: func(t *testing.T, o harness.Outcome) {

@@ -128,7 +128,7 @@ func TestChangedRoot(t *testing.T) {
 	f.Write(t, "main.tf", strings.ReplaceAll(harness.RootModule, "/first", "/other"))
 	harness.CheckText(t, f.Must(t, result.ExitPerson, "apply").Result.Error.Tail, []string{"would replace, because of path"})
 	f.Write(t, "main.tf", harness.RootModule)
-	f.Must(t, result.ExitPerson, "apply", "--expect-plan", "p2:00", "--plan-key-file", f.PlanKey(t))
+	f.Must(t, result.ExitPerson, "apply", "--expect-plan", harness.OtherPlan, "--plan-key-file", f.PlanKey(t))
 	f.Write(t, "main.tf", strings.ReplaceAll(harness.RootModule, "/first", "/other"))
 	f.Must(t, result.ExitPerson, "apply", "--guard-deletes")
 	f.wantLedger(t, "create first")

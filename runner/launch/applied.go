@@ -17,8 +17,8 @@ import (
 // annotationModule has the moduleSettings of a root that is to be kept, as JSON.
 const annotationModule = "captf.io/module"
 
-// moduleSettings is the part of a [Template] that belongs to a root. The rest, such as the
-// credentials, is always today's.
+// moduleSettings is the part of a [Template] that belongs to a root: the runtime, and the flags
+// with the role runflag.Root. The rest, such as the credentials, is always today's.
 type moduleSettings struct {
 	Image     string   `json:"image"`
 	Runtime   string   `json:"runtime,omitempty"`
@@ -30,6 +30,14 @@ type moduleSettings struct {
 func (t Template) moduleMark() string {
 	text, _ := json.Marshal(moduleSettings{t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars}) // cannot fail for strings
 	return string(text)
+}
+
+// withModule returns t with the settings of a moduleMark.
+func (t Template) withModule(mark string) (Template, error) {
+	var m moduleSettings
+	err := json.Unmarshal([]byte(mark), &m)
+	t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars = m.Image, m.Runtime, m.CLIConfig, m.VarFiles, m.Vars
+	return t, err
 }
 
 // keepApplied copies the config Secret of a successful apply. The copy has no owner: a foreground
@@ -59,15 +67,12 @@ func (p *pass) gatherApplied(ctx context.Context) error {
 	if absent.Is(err) {
 		return nil
 	}
-	var m moduleSettings
 	if err == nil {
-		err = json.Unmarshal([]byte(kept.Annotations[annotationModule]), &m)
+		p.seen.Template, err = p.seen.Template.withModule(kept.Annotations[annotationModule])
 	}
 	if err != nil {
 		return fmt.Errorf("read the applied root in secret %s: %w", p.appliedName(), err)
 	}
-	t := &p.seen.Template
-	t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars = m.Image, m.Runtime, m.CLIConfig, m.VarFiles, m.Vars
 	p.files = fixedFiles(kept.Data)
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -178,41 +179,41 @@ func (o Order) args() ([]string, error) {
 		return nil, err
 	}
 	t, d := o.Template, o.Desired
-	args := []string{"run", "--op=" + string(d.Op)}
-	add := func(flag string, values ...string) {
+	args := []string{"run", runflag.Op.Arg(string(d.Op))}
+	add := func(flag runflag.Flag, values ...string) {
 		for _, value := range values {
 			if value != "" {
-				args = append(args, "--"+flag+"="+strings.ReplaceAll(value, "$", "$$"))
+				args = append(args, flag.Arg(strings.ReplaceAll(value, "$", "$$")))
 			}
 		}
 	}
-	add("backend-config", backend...)
-	add("lock-timeout", fmt.Sprintf("%ds", seconds(*t.LockTimeout)))
-	add("deadline", fmt.Sprintf("%ds", seconds(t.Deadline)))
-	add("stop-timeout", fmt.Sprintf("%ds", seconds(t.Grace-stopMargin)))
-	add("force-unlock", o.ForceUnlock)
-	add("inputs-hash", d.InputsHash)
-	add("image", t.Image)
-	add("job-name", o.Name)
+	add(runflag.BackendConfig, backend...)
+	add(runflag.LockTimeout, fmt.Sprintf("%ds", seconds(*t.LockTimeout)))
+	add(runflag.Deadline, fmt.Sprintf("%ds", seconds(t.Deadline)))
+	add(runflag.StopTimeout, fmt.Sprintf("%ds", seconds(t.Grace-stopMargin)))
+	add(runflag.ForceUnlock, o.ForceUnlock)
+	add(runflag.InputsHash, d.InputsHash)
+	add(runflag.Image, t.Image)
+	add(runflag.JobName, o.Name)
 	for _, file := range t.VarFiles {
-		add("var-file", naming.ConfigPath+"/"+file)
+		add(runflag.VarFile, naming.ConfigPath+"/"+file)
 	}
-	add("var", t.Vars...)
-	add("pass-env", t.PassEnv...)
+	add(runflag.Var, t.Vars...)
+	add(runflag.PassEnv, t.PassEnv...)
 	if t.CLIConfig != "" {
-		add("cli-config", naming.ConfigPath+"/"+t.CLIConfig)
+		add(runflag.CLIConfig, naming.ConfigPath+"/"+t.CLIConfig)
 	}
 	if t.Parallelism > 0 {
-		add("parallelism", strconv.Itoa(t.Parallelism))
+		add(runflag.Parallelism, strconv.Itoa(t.Parallelism))
 	}
 	if t.StopOnUnknown && (d.Op == naming.Apply || d.Op == naming.Destroy) {
-		add("on-unknown", naming.OnUnknownStop)
+		add(runflag.OnUnknown, naming.OnUnknownStop)
 	}
 	if s := d.Scope; s != nil {
-		add("target", s.Targets...)
-		add("replace", s.Replace...)
+		add(runflag.Target, s.Targets...)
+		add(runflag.Replace, s.Replace...)
 		if s.SkipRefresh {
-			add("refresh", "false")
+			add(runflag.Refresh, "false")
 		}
 	}
 	args = append(args, o.eventObject())
@@ -223,15 +224,15 @@ func (o Order) opArgs() []string {
 	var args []string
 	switch d := o.Desired; {
 	case d.Op == naming.Restore:
-		args = append(args, fmt.Sprintf("--restore-chunks=%d", len(o.Chunks)), fmt.Sprintf("--restore-resources=%d", o.Resources))
+		args = append(args, runflag.RestoreChunks.Arg(strconv.Itoa(len(o.Chunks))), runflag.RestoreResources.Arg(strconv.Itoa(o.Resources)))
 	case d.Op == naming.Apply && d.Approval.GuardDeletes:
-		args = append(args, "--guard-deletes", "--allow-deletes-hash="+d.Approval.AllowDeletesHash)
+		args = append(args, runflag.GuardDeletes.String(), runflag.AllowDeletesHash.Arg(d.Approval.AllowDeletesHash))
 	}
 	if o.Desired.Op == naming.Apply && o.Desired.Approval.ExpectPlan != "" {
-		args = append(args, "--expect-plan="+o.Desired.Approval.ExpectPlan)
+		args = append(args, runflag.ExpectPlan.Arg(o.Desired.Approval.ExpectPlan))
 	}
 	if o.needsPlanKey() {
-		args = append(args, "--plan-key-file="+naming.KeyPath+"/"+keyFile)
+		args = append(args, runflag.PlanKeyFile.Arg(naming.KeyPath+"/"+keyFile))
 	}
 	return args
 }
@@ -246,7 +247,7 @@ func (o Order) needsPlanKey() bool {
 func (o Order) eventObject() string {
 	ref := o.Reference
 	if ref.UID == "" {
-		return "--event-object=batch/v1/Job/" + o.Object.Namespace + "/" + o.Name + "/$(" + envJobUID + ")"
+		return runflag.EventObject.Arg("batch/v1/Job/" + o.Object.Namespace + "/" + o.Name + "/$(" + runflag.JobUID.Env() + ")")
 	}
-	return fmt.Sprintf("--event-object=%s/%s/%s/%s/%s", ref.APIVersion, ref.Kind, o.Object.Namespace, ref.Name, ref.UID)
+	return runflag.EventObject.Arg(fmt.Sprintf("%s/%s/%s/%s/%s", ref.APIVersion, ref.Kind, o.Object.Namespace, ref.Name, ref.UID))
 }

@@ -6,12 +6,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 // Environment variables of the runner's container that are set through the downward API.
 const (
-	envJobUID    = "CAPTF_JOB_UID" // the runner's --job-uid
 	envNamespace = "KUBE_NAMESPACE"
 	envPod       = "POD_NAME"
 )
@@ -63,7 +63,7 @@ func (o Order) container(args []string) corev1.Container {
 		Name: RunnerContainer, Image: t.Image, ImagePullPolicy: t.PullPolicy,
 		Command: []string{runnerPath}, Args: args,
 		Env: slices.Concat([]corev1.EnvVar{
-			fromField(envJobUID, "metadata.labels['batch.kubernetes.io/controller-uid']"),
+			fromField(runflag.JobUID.Env(), "metadata.labels['batch.kubernetes.io/controller-uid']"),
 			fromField(envNamespace, "metadata.namespace"),
 			fromField(envPod, "metadata.name"),
 		}, o.checkpoint(), t.Env),
@@ -78,7 +78,7 @@ func (o Order) checkpoint() []corev1.EnvVar {
 	if o.Desired.Op != naming.Apply {
 		return nil
 	}
-	return []corev1.EnvVar{{Name: "CAPTF_CHECKPOINT", Value: strconv.FormatBool(!o.Template.NoCheckpoint)}}
+	return []corev1.EnvVar{{Name: runflag.Checkpoint.Env(), Value: strconv.FormatBool(!o.Template.NoCheckpoint)}}
 }
 
 // restricted returns the settings that the restricted Pod Security Standard requires of a

@@ -212,3 +212,6 @@ func (f *Fixture) PlanKey(t *testing.T) string {
 	Overwrite(t, path, strings.Repeat("k", 32))
 	return path
 }
+
+// OtherPlan is a well-formed hash that no plan has.
+const OtherPlan = "p2:0000000000000000000000000000000000000000000000000000000000000000"

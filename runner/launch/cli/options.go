@@ -12,14 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 const outputJSON = "json"
-
-// planHash is the format of a plan hash, see package plan.
-var planHash = regexp.MustCompile(`^p2:[0-9a-f]{64}$`)
 
 // imageName matches an image reference. With an invalid one the pod would wait until the Job's
 // deadline.
@@ -148,7 +146,7 @@ func (o *options) validate() error {
 		return cmdline.Usagef("--output-name is for --module: a rendered root declares its own outputs")
 	case o.op == naming.Restore && o.backup == "":
 		return cmdline.Usagef("--backup is missing: captf state backups KIND/NAME lists the backups and rescue sets")
-	case o.approve != "" && !planHash.MatchString(o.approve):
+	case o.approve != "" && !runflag.IsPlanHash(o.approve):
 		return cmdline.Usagef("--approve %q: want the hash that launch plan printed, p2: and 64 hex digits", o.approve)
 	case o.module != "" && !path.IsAbs(o.module):
 		return cmdline.Usagef("--module %q: want a path in the image from its root, such as %s", o.module, naming.ModulePath)

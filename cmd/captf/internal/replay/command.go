@@ -7,24 +7,31 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// inputFlags are the runner's flags that decide what a plan says. All others are left out: they
-// release a lock, approve a change or report in the name of the Job.
-var inputFlags = []string{
-	"backend", "backend-config", "bin", "cli-config", "config", "module", "parallelism", "pass-env",
-	"providers", "refresh", "replace", "target", "var", "var-file", "workdir",
+// repeats reports whether the replay gets a flag of the Job, and notes the others. spelling is the
+// flag or its variable as the Job has it.
+func (r *Replay) repeats(name, spelling string) bool {
+	switch flag, known := runflag.All[name]; {
+	case !known: // it may change something, so it is not passed on
+		r.Missing = append(r.Missing, spelling+", which this version of captf does not know")
+	case flag.Role != runflag.Duty:
+		return true
+	case !slices.Contains(r.Omitted, spelling):
+		r.Omitted = append(r.Omitted, spelling)
+	}
+	return false
 }
 
-// planFlags returns the flags of a plan outside the cluster, with the inputs that args has.
-func planFlags(args []string) []string {
-	flags := []string{"--op=plan", "--plan-key-file=" + accessPath + "/plan-key", "--result=" + naming.WorkPath + "/result.json"}
+// inputs returns those of the Job's arguments that a plan outside the cluster gets.
+func (r *Replay) inputs(args []string) (flags []string) {
 	keep := false // also decides about a value that follows its flag
 	for _, arg := range args {
 		if name, _, _ := strings.Cut(arg, "="); strings.HasPrefix(name, "-") {
-			keep = slices.Contains(inputFlags, strings.TrimLeft(name, "-"))
+			keep = r.repeats(strings.TrimLeft(name, "-"), name)
 		}
 		if keep {
 			flags = append(flags, strings.Replace(arg, "in_cluster_config=true", "config_path="+accessPath+"/kubeconfig", 1))
@@ -43,8 +50,8 @@ func (r *Replay) Command(dir string) string {
 			commands = append(commands, r.dockerRun(dir, &c, []string{"--network=none"}, argv[i:]))
 		}
 	}
-	args := []string{"run"}
-	for _, flag := range planFlags(slices.Concat(r.runner().Command, r.runner().Args)) {
+	args := []string{"run", runflag.Op.Arg(string(naming.Plan)), runflag.PlanKeyFile.Arg(accessPath + "/plan-key"), runflag.Result.Arg(naming.WorkPath + "/result.json")}
+	for _, flag := range r.flags {
 		args = append(args, expand(flag, r.public))
 	}
 	// Only a terminal gets the values of a plan.

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/captf/captf-runner/internal/runflag"
 )
 
 // gatherEnv resolves the runner's environment as a kubelet does.
@@ -43,7 +45,7 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 			env[v.Name], r.public[v.Name] = r.job.Namespace, r.job.Namespace
 		}
 	}
-	for _, arg := range planFlags(r.runner().Args) {
+	for _, arg := range r.flags {
 		if expand(arg, env) != expand(arg, r.public) {
 			r.Missing = append(r.Missing, "the value in "+arg+", which may be secret")
 		}
@@ -56,7 +58,7 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 func (r *Replay) addEnvFile(env map[string]string) {
 	var file []byte
 	for _, name := range slices.Sorted(maps.Keys(env)) {
-		if flag, ok := strings.CutPrefix(name, "CAPTF_"); ok && !slices.Contains(inputFlags, strings.ToLower(strings.ReplaceAll(flag, "_", "-"))) {
+		if flag, ok := runflag.NameOfEnv(name); ok && !r.repeats(flag, name) {
 			continue
 		}
 		value := env[name]

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"slices"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -37,9 +38,12 @@ const (
 type Replay struct {
 	// Missing names what the pod had and the replay has not.
 	Missing []string
+	// Omitted names the flags that are left out on purpose, because they belong to the Job's own run.
+	Omitted []string
 
 	api     typedv1.CoreV1Interface
 	job     *batchv1.Job
+	flags   []string          // the arguments that are repeated
 	files   map[string][]byte // by their path in the folder
 	volumes map[string]bool   // those that have a folder
 	public  map[string]string // the variables whose values anyone can read in the Job
@@ -49,6 +53,7 @@ type Replay struct {
 func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Config, job *batchv1.Job) (*Replay, error) {
 	r := &Replay{api: api, job: job, volumes: map[string]bool{}, public: map[string]string{},
 		files: map[string][]byte{accessDir + "/plan-key": []byte(rand.Text() + rand.Text())}}
+	r.flags = r.inputs(slices.Concat(r.runner().Command, r.runner().Args))
 	for _, mount := range r.runner().VolumeMounts {
 		err := r.gatherVolume(ctx, mount.Name)
 		if absent.Is(err) && mount.MountPath == naming.ConfigPath {

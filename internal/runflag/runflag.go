@@ -1,0 +1,102 @@
+// Package runflag describes the flags of captf-runner run for the programs that write and read a
+// Job: the launcher, which makes its arguments, and captf debug, which repeats them.
+package runflag
+
+import "strings"
+
+// Role says what becomes of a flag when a later run is made from a Job.
+type Role int
+
+const (
+	// Duty belongs to one run: it may release a lock, approve a change or report in the name of the
+	// Job. No other run gets it.
+	Duty Role = iota
+	// Input decides what a plan says, so captf debug repeats it.
+	Input
+	// Root is an input that belongs to the root module, so the applied record keeps it too.
+	Root
+)
+
+// Flag is a flag of captf-runner run.
+type Flag struct {
+	Name string
+	Role Role
+}
+
+// The flags. A test of captf-runner fails unless each of its flags is here.
+var (
+	CLIConfig = define("cli-config", Root)
+	Image     = define("image", Root)
+	Var       = define("var", Root)
+	VarFile   = define("var-file", Root)
+
+	Backend       = define("backend", Input)
+	BackendConfig = define("backend-config", Input)
+	Bin           = define("bin", Input)
+	Config        = define("config", Input)
+	Module        = define("module", Input)
+	Parallelism   = define("parallelism", Input)
+	PassEnv       = define("pass-env", Input)
+	Providers     = define("providers", Input)
+	Refresh       = define("refresh", Input)
+	Replace       = define("replace", Input)
+	Target        = define("target", Input)
+	Workdir       = define("workdir", Input)
+
+	AllowDeletesHash = define("allow-deletes-hash", Duty)
+	Checkpoint       = define("checkpoint", Duty)
+	Deadline         = define("deadline", Duty)
+	DebugLog         = define("debug-log", Duty)
+	Dialect          = define("dialect", Duty)
+	DryRun           = define("dry-run", Duty)
+	EventObject      = define("event-object", Duty)
+	ExpectPlan       = define("expect-plan", Duty)
+	ForceUnlock      = define("force-unlock", Duty)
+	GuardDeletes     = define("guard-deletes", Duty)
+	InitRetries      = define("init-retries", Duty)
+	InputsHash       = define("inputs-hash", Duty)
+	JobName          = define("job-name", Duty)
+	JobUID           = define("job-uid", Duty)
+	Local            = define("local", Duty)
+	LockTimeout      = define("lock-timeout", Duty)
+	OnUnknown        = define("on-unknown", Duty)
+	Op               = define("op", Duty)
+	PlanKeyFile      = define("plan-key-file", Duty)
+	RescueDir        = define("rescue-dir", Duty)
+	RestoreChunks    = define("restore-chunks", Duty)
+	RestoreResources = define("restore-resources", Duty)
+	Result           = define("result", Duty)
+	StopTimeout      = define("stop-timeout", Duty)
+)
+
+// All has every flag by its name.
+var All = map[string]Flag{}
+
+func define(name string, role Role) Flag {
+	All[name] = Flag{name, role}
+	return All[name]
+}
+
+// String returns the flag as it is typed.
+func (f Flag) String() string { return "--" + f.Name }
+
+// Arg returns the argument that sets the flag to a value.
+func (f Flag) Arg(value string) string { return f.String() + "=" + value }
+
+const envPrefix = "CAPTF_"
+
+// Env returns the name of the environment variable that sets the flag.
+func (f Flag) Env() string { return envPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_")) }
+
+// NameOfEnv returns the name of the flag that a variable would set, and false if the variable is
+// not one of the runner's.
+func NameOfEnv(variable string) (string, bool) {
+	name, ok := strings.CutPrefix(variable, envPrefix)
+	return strings.ToLower(strings.ReplaceAll(name, "_", "-")), ok
+}
+
+// IsPlanHash reports whether text can be the value of [ExpectPlan]: p2: and a SHA-256 in hex.
+func IsPlanHash(text string) bool {
+	digits, ok := strings.CutPrefix(text, "p2:")
+	return ok && len(digits) == 64 && strings.Trim(digits, "0123456789abcdef") == ""
+}

@@ -1,0 +1,45 @@
+package launch
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// filled returns a template that has word in every text, so that it also covers fields added later.
+func filled(word string) (t Template) {
+	for _, field := range reflect.ValueOf(&t).Elem().Fields() {
+		switch p := field.Addr().Interface().(type) {
+		case *string:
+			*p = word
+		case *[]string:
+			*p = []string{word}
+		}
+	}
+	return t
+}
+
+func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
+	mark := filled("THEN").moduleMark()
+	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"]}`; mark != want {
+		t.Errorf("the record is %s, want %s", mark, want)
+	}
+	template, err := filled("NOW").withModule(mark)
+	if err != nil {
+		t.Fatal(err)
+	}
+	args, err := order(t, naming.Destroy, func(o *Order) { o.Template = template.Defaulted() }).args()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, flag := range runflag.All {
+		kept := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, flag.Arg("")) && strings.HasSuffix(arg, "THEN") })
+		if want := flag.Role == runflag.Root; kept != want {
+			t.Errorf("%s comes from the record: %t, want %t", flag, kept, want)
+		}
+	}
+}
