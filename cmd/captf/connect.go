@@ -18,10 +18,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state/backup"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -75,7 +75,6 @@ type cluster struct {
 	programs
 	namespace string
 	client    kubernetes.Interface
-	metadata  metadata.Interface
 	launch.Clients
 }
 
@@ -89,11 +88,11 @@ func (a *app) connect() (*cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("choose a cluster: %w", err)
 	}
-	meta, err := metadata.NewForConfig(config)
-	if err != nil {
-		return nil, fmt.Errorf("choose a cluster: %w", err)
-	}
-	return &cluster{programs: a.programs(), namespace: namespace, client: client, metadata: meta, Clients: launch.NewClients(client, namespace)}, nil
+	return &cluster{programs: a.programs(), namespace: namespace, client: client, Clients: launch.NewClients(client, namespace)}, nil
+}
+
+func (c *cluster) inventory() inventory.Namespace {
+	return inventory.Namespace{Client: c.client, Name: c.namespace, Captf: c.captf}
 }
 
 func (c *cluster) chunks() chunks.API {

@@ -63,7 +63,7 @@ func (a *app) newCopiesCommand(name, short string, only func(backup.Set) bool) *
 			}
 			sets, err := cl.copies().List(c.Context(), o)
 			if err == nil && len(sets) == 0 {
-				err = cl.namespaceExists(c.Context())
+				err = cl.inventory().Exists(c.Context())
 			}
 			if err != nil {
 				return err

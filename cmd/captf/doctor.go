@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -89,7 +90,7 @@ func viewJob(r launch.Run) jobView {
 func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorView {
 	seen := a.observe(ctx, cl, o)
 	v := doctorView{
-		Object: objectName(o), Namespace: o.Namespace, Cluster: seen.Object.Cluster, Suffix: naming.Suffix(o),
+		Object: inventory.Name(o), Namespace: o.Namespace, Cluster: seen.Object.Cluster, Suffix: naming.Suffix(o),
 		Findings: seen.Diagnose(), Healthy: true, Jobs: []jobView{},
 	}
 	for _, f := range v.Findings {
@@ -105,7 +106,7 @@ func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorV
 // minute to fail.
 func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.Observed {
 	o, unknown := cl.withCluster(ctx, o)
-	seen := doctor.Observed{Object: o, Name: objectName(o), Captf: cl.captf, Kubectl: cl.kubectl, NoLease: noLease(o), SilentErr: silent(unknown)}
+	seen := doctor.Observed{Object: o, Name: inventory.Name(o), Captf: cl.captf, Kubectl: cl.kubectl, NoLease: noLease(o), SilentErr: silent(unknown)}
 	if seen.SilentErr != nil {
 		return seen
 	}
@@ -114,10 +115,10 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	if seen.SilentErr = silent(seen.StateErr); seen.SilentErr != nil {
 		return seen
 	}
-	seen.NamespaceErr = cl.namespaceExists(ctx)
+	seen.NamespaceErr = cl.inventory().Exists(ctx)
 	seen.Lock, seen.LockErr = cl.checkLock(ctx, o)
 	seen.LockWhy = whyVerdict(seen.Lock)
-	if seen.LeasesErr = unknown; unknown == nil || errors.Is(unknown, errClusters) { // reported for the state
+	if seen.LeasesErr = unknown; unknown == nil || errors.Is(unknown, inventory.ErrClusters) { // reported for the state
 		var leases []leaseView
 		leases, seen.LeasesErr = cl.leasesOf(ctx, o, a.now())
 		for _, l := range leases {

@@ -19,7 +19,7 @@ func (a *app) newLaunchCommand() *cobra.Command {
 	c := cli.New(cli.Env{
 		Name: func() string { return a.programs().captf }, In: a.streams.In, Out: a.streams.Out, Err: a.streams.ErrOut,
 		Terminal:   cmdline.Interactive(a.streams.In, a.streams.ErrOut),
-		Interrupts: interrupts, Kind: parseKind,
+		Interrupts: interrupts,
 		Connect: func() (kubernetes.Interface, string, error) {
 			cl, err := a.connect()
 			if err != nil {

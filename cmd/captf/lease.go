@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -49,7 +50,7 @@ func (a *app) newLeaseShowCommand() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, views, none, err := a.showLeases(c.Context(), which, args)
 			if err == nil && len(views) == 0 {
-				err = cl.namespaceExists(c.Context())
+				err = cl.inventory().Exists(c.Context())
 			}
 			if err != nil {
 				return err
@@ -185,7 +186,7 @@ func (cl *cluster) viewLease(ctx context.Context, l *coordinationv1.Lease, now t
 		}
 	}
 	v := leaseView{
-		Name: r.Name, Kind: r.Kind, Owner: shortKind(r.Owner) + "/" + l.Labels[naming.LabelOwnerName], Cluster: l.Labels[naming.LabelCluster],
+		Name: r.Name, Kind: r.Kind, Owner: inventory.ShortKind(r.Owner) + "/" + l.Labels[naming.LabelOwnerName], Cluster: l.Labels[naming.LabelCluster],
 		Op: string(r.Op), Job: r.Job, Status: lease.Judge(r, job, now), AcquiredAt: r.AcquiredAt, BackstopSeconds: int64(r.Backstop.Seconds()),
 	}
 	v.Why = whyLease(v.Status, r, job, now)

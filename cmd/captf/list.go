@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
@@ -45,7 +46,7 @@ func (a *app) newStateListCommand() *cobra.Command {
 			}
 			views, err := cl.list(c.Context(), out.wide())
 			if err == nil && len(views) == 0 {
-				err = cl.namespaceExists(c.Context())
+				err = cl.inventory().Exists(c.Context())
 			}
 			if err != nil {
 				return err
@@ -59,13 +60,13 @@ func (a *app) newStateListCommand() *cobra.Command {
 }
 
 func (cl *cluster) list(ctx context.Context, read bool) ([]listView, error) {
-	all, err := cl.inventory(ctx)
+	all, err := cl.inventory().List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	views := []listView{}
 	for _, e := range all {
-		v, err := cl.in(e.object.Namespace).viewEntry(ctx, e, read)
+		v, err := cl.in(e.Object.Namespace).viewEntry(ctx, e, read)
 		if err != nil {
 			return nil, err
 		}
@@ -81,20 +82,20 @@ func (cl *cluster) in(namespace string) *cluster {
 	return &other
 }
 
-func (cl *cluster) viewEntry(ctx context.Context, e *entry, read bool) (listView, error) {
+func (cl *cluster) viewEntry(ctx context.Context, e *inventory.Entry, read bool) (listView, error) {
 	v := listView{
-		Namespace: e.object.Namespace, Cluster: e.object.Cluster, Suffix: e.suffix, Secrets: len(e.chunks), Backups: len(e.copies), Created: e.created(),
+		Namespace: e.Object.Namespace, Cluster: e.Object.Cluster, Suffix: e.Suffix, Secrets: len(e.Chunks), Backups: len(e.Copies), Created: created(e),
 	}
-	if e.run != nil {
-		v.Job = lease.FromLease(e.run).Job
+	if e.Run != nil {
+		v.Job = lease.FromLease(e.Run).Job
 	}
 	var err error
-	if v.Lock, err = cl.verdict(ctx, e); err != nil || !e.exact() {
+	if v.Lock, err = cl.verdict(ctx, e); err != nil || !e.Exact() {
 		return v, err
 	}
-	v.Object = objectName(e.object)
-	if read && len(e.chunks)+len(e.copies) > 0 { // if there are only copies, the state may be lost
-		s, err := cl.readState(ctx, e.object, nil)
+	v.Object = inventory.Name(e.Object)
+	if read && len(e.Chunks)+len(e.Copies) > 0 { // if there are only copies, the state may be lost
+		s, err := cl.readState(ctx, e.Object, nil)
 		v.State = &s
 		return v, err
 	}
@@ -102,22 +103,22 @@ func (cl *cluster) viewEntry(ctx context.Context, e *entry, read bool) (listView
 }
 
 // verdict judges a lock in the list. It must read the pod after the lock.
-func (cl *cluster) verdict(ctx context.Context, e *entry) (lock.Verdict, error) {
-	l := lock.FromLease(e.lock)
+func (cl *cluster) verdict(ctx context.Context, e *inventory.Entry) (lock.Verdict, error) {
+	l := lock.FromLease(e.Lock)
 	if !l.Held() {
 		return lock.Free, nil
 	}
-	found, err := cl.checkLock(ctx, e.object)
-	if err != nil || !e.exact() {
+	found, err := cl.checkLock(ctx, e.Object)
+	if err != nil || !e.Exact() {
 		return lock.Foreign, err
 	}
 	return found.Verdict, nil
 }
 
 // created returns the creation time of the oldest Secret of the state.
-func (e *entry) created() *time.Time {
+func created(e *inventory.Entry) *time.Time {
 	var oldest *time.Time
-	for _, s := range e.chunks {
+	for _, s := range e.Chunks {
 		if t := s.CreationTimestamp.Time; oldest == nil || t.Before(*oldest) {
 			oldest = &t
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/lock"
@@ -38,7 +39,7 @@ type lockView struct {
 
 func viewLock(o naming.Object, f lock.Finding, p programs) lockView {
 	v := lockView{
-		Object: objectName(o), Namespace: o.Namespace, Lease: naming.LockLease(naming.Suffix(o)), Verdict: f.Verdict,
+		Object: inventory.Name(o), Namespace: o.Namespace, Lease: naming.LockLease(naming.Suffix(o)), Verdict: f.Verdict,
 		ID: f.Lock.ID(), Who: f.Lock.Info.Who, Operation: f.Lock.Info.Operation, Version: f.Lock.Info.Version, Info: f.Lock.Info.Info,
 		PodPhase: string(f.Pod),
 	}

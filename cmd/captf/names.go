@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/agext/levenshtein"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -31,9 +31,9 @@ func (cl *cluster) known(ctx context.Context, o naming.Object, found lock.Findin
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("find the state of %s: %w", objectName(o), err)
+		return fmt.Errorf("find the state of %s: %w", inventory.Name(o), err)
 	}
-	text := fmt.Sprintf("NotFound: namespace %s has neither a state nor a lock of %s", o.Namespace, objectName(o))
+	text := fmt.Sprintf("NotFound: namespace %s has neither a state nor a lock of %s", o.Namespace, inventory.Name(o))
 	if hint := cl.hint(ctx, o); hint != "" {
 		return errors.New(text + "; " + hint)
 	}
@@ -43,14 +43,13 @@ func (cl *cluster) known(ctx context.Context, o naming.Object, found lock.Findin
 // hasAny reports whether anything exists for an object.
 func (cl *cluster) hasAny(ctx context.Context, o naming.Object) (bool, error) {
 	suffix := naming.Suffix(o)
-	secrets := cl.metadata.Resource(corev1.SchemeGroupVersion.WithResource("secrets")).Namespace(o.Namespace)
 	// Look it up by name, since it may lack the labels that the inventory uses.
-	_, err := secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
+	_, err := cl.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
 	if !absent.Is(err) {
 		return err == nil, err
 	}
-	all, err := cl.inventory(ctx)
-	return slices.ContainsFunc(all, func(e *entry) bool { return e.suffix == suffix }), err
+	all, err := cl.inventory().List(ctx)
+	return slices.ContainsFunc(all, func(e *inventory.Entry) bool { return e.Suffix == suffix }), err
 }
 
 // withNames adds to a NotFound error which object the user may have meant.
@@ -67,7 +66,7 @@ func (cl *cluster) withNames(ctx context.Context, o naming.Object, err error) er
 // hint says what may be wrong with the name of an object that has nothing. It is empty if there is
 // nothing to suggest.
 func (cl *cluster) hint(ctx context.Context, o naming.Object) string {
-	if err := cl.namespaceExists(ctx); err != nil {
+	if err := cl.inventory().Exists(ctx); err != nil {
 		return err.Error()
 	}
 	return didYouMean(cl.likely(ctx, o))
@@ -83,23 +82,9 @@ func (cl *cluster) none(ctx context.Context, o naming.Object, n int, text string
 		return text
 	}
 	if hint := didYouMean(cl.likely(ctx, o)); hint != "" {
-		return fmt.Sprintf("%s Nothing exists for %s: %s", text, objectName(o), hint)
+		return fmt.Sprintf("%s Nothing exists for %s: %s", text, inventory.Name(o), hint)
 	}
 	return text
-}
-
-// errNoNamespace means that the namespace does not exist. Listing its resources does not show that:
-// the result is empty, as in an empty namespace.
-var errNoNamespace = errors.New("does not exist: give -n, or --context for another cluster")
-
-// namespaceExists returns errNoNamespace if the namespace does not exist. It returns nil if the
-// user may not read namespaces, as is usual for users who only have permissions in one.
-func (cl *cluster) namespaceExists(ctx context.Context) error {
-	_, err := cl.client.CoreV1().Namespaces().Get(ctx, cl.namespace, metav1.GetOptions{})
-	if absent.Is(err) {
-		return fmt.Errorf("namespace %s %w", cl.namespace, errNoNamespace)
-	}
-	return nil
 }
 
 func didYouMean(names []string) string {
@@ -112,17 +97,17 @@ func didYouMean(names []string) string {
 // likely returns the objects in the namespace whose names are similar to o's, best match first. It
 // only serves advice, so if they cannot be read, it returns none.
 func (cl *cluster) likely(ctx context.Context, o naming.Object) []string {
-	all, err := cl.inventory(ctx)
+	all, err := cl.inventory().List(ctx)
 	if err != nil {
 		return nil
 	}
 	var names []string
 	for _, e := range all {
-		if e.exact() && e.suffix != naming.Suffix(o) {
-			names = append(names, objectName(e.object))
+		if e.Exact() && e.Suffix != naming.Suffix(o) {
+			names = append(names, inventory.Name(e.Object))
 		}
 	}
-	return nearest(objectName(o), names)
+	return nearest(inventory.Name(o), names)
 }
 
 // maxLikely is how many names are suggested.

@@ -35,7 +35,8 @@ func (a *app) newRootCommand() *cobra.Command {
 it, the leases of its Jobs, and copies to restore from. Begin with: ` + a.name + ` doctor OBJECT
 
 OBJECT is KIND/NAME with KIND one of TerraformCluster (tc), TerraformMachine (tm) and TerraformMachinePool
-(tmp); or NAME alone if only one object has that name; or the name of the state's Secret or lock Lease.
+(tmp), or any other as Kind.group. An object that has a state can also be written as for kubectl (workspace/app), as
+NAME alone if only one object has that name, or as the name of the state's Secret or lock Lease.
 
 The kubectl flags that select a cluster and a user work here, too.
 

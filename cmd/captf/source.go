@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -34,21 +35,28 @@ func (a *app) open(ctx context.Context, flags *sourceFlags, arg string) (io.Read
 		return io.NopCloser(bytes.NewReader(data)), err
 	}
 	doc, err := a.openObject(ctx, flags, []string{arg})
-	if err != nil && !strings.Contains(arg, "/") {
-		err = fmt.Errorf("%w (and there is no file %s)", err, arg)
+	if err == nil || hasKind(arg) {
+		return doc, err
 	}
-	return doc, err
+	if errors.As(err, new(inventory.NoMatch)) { // no usage error: the kind may be meant as a folder
+		err = errors.New(err.Error())
+	}
+	return nil, fmt.Errorf("%w (and there is no file %s)", err, arg)
 }
 
-// isObject reports whether an argument refers to an object. A file with such a name needs a leading
-// ./.
+// isObject reports whether an argument refers to an object. A file comes first, unless its name
+// begins with a kind: then it needs a leading ./.
 func isObject(arg string) bool {
+	_, errTarget := inventory.ParseTarget(arg)
+	_, errFile := os.Stat(arg)
+	return hasKind(arg) || arg == "" || errTarget == nil && errors.Is(errFile, os.ErrNotExist)
+}
+
+// hasKind reports whether an argument begins with a kind that is known without the cluster.
+func hasKind(arg string) bool {
 	kind, _, found := strings.Cut(arg, "/")
-	if _, known := parseKind(kind); found {
-		return known
-	}
-	_, err := os.Stat(arg)
-	return err != nil
+	_, known := inventory.ParseKind(kind)
+	return found && known
 }
 
 // isCurrent reports whether a source is the current state itself, not a copy of it.
@@ -151,7 +159,7 @@ func (cl *cluster) withDoctor(o naming.Object, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w; %s doctor %s -n %s says what to do", err, cl.captf, objectName(o), o.Namespace)
+	return fmt.Errorf("%w; %s doctor %s -n %s says what to do", err, cl.captf, inventory.Name(o), o.Namespace)
 }
 
 func (cl *cluster) copySource(ctx context.Context, o naming.Object, name string) (state.Source, error) {
@@ -161,7 +169,7 @@ func (cl *cluster) copySource(ctx context.Context, o naming.Object, name string)
 	}
 	set, err := pick(all, name)
 	if err != nil {
-		return state.Source{}, fmt.Errorf("%s: %w", objectName(o), err)
+		return state.Source{}, fmt.Errorf("%s: %w", inventory.Name(o), err)
 	}
 	content, err := cl.copies().Load(ctx, o, set)
 	if err != nil {

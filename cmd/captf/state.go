@@ -15,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -74,7 +75,7 @@ type outputView struct {
 // the reason why the object's cluster is unknown, or nil. It only returns errors that are not about
 // the state itself: those go into the view.
 func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error) (stateView, error) {
-	v := stateView{Object: objectName(o), Namespace: o.Namespace, Cluster: o.Cluster, Suffix: naming.Suffix(o)}
+	v := stateView{Object: inventory.Name(o), Namespace: o.Namespace, Cluster: o.Cluster, Suffix: naming.Suffix(o)}
 	set, err := cl.chunks().Gather(ctx, o)
 	if err != nil {
 		return v, err
@@ -115,7 +116,7 @@ func checkLabels(set *chunks.Set, unknown error) error {
 	switch {
 	case unknown == nil:
 		return set.CheckLabels()
-	case errors.Is(unknown, errClusters):
+	case errors.Is(unknown, inventory.ErrClusters):
 		return &state.Error{Reason: state.Mislabelled, Err: unknown}
 	}
 	return nil
@@ -124,11 +125,11 @@ func checkLabels(set *chunks.Set, unknown error) error {
 // nextForState returns what to do about an unreadable state, and whether that repairs it.
 func (cl *cluster) nextForState(ctx context.Context, set *chunks.Set, err error) (next string, cure bool) {
 	o := set.Object
-	doctor := fmt.Sprintf("%s doctor %s -n %s", cl.captf, objectName(o), o.Namespace)
+	doctor := fmt.Sprintf("%s doctor %s -n %s", cl.captf, inventory.Name(o), o.Namespace)
 	switch reason := state.ReasonOf(err); {
 	case reason == "", reason == state.Encrypted:
 		return "", false
-	case errors.Is(err, errClusters):
+	case errors.Is(err, inventory.ErrClusters):
 		return doctor + " --cluster-name NAME", true
 	case reason == state.Mislabelled:
 		return cl.relabel(ctx, set, doctor), true
@@ -182,7 +183,7 @@ func (cl *cluster) relabel(ctx context.Context, set *chunks.Set, doctor string) 
 
 // outside reports whether the labels say that an object is outside any cluster.
 func (cl *cluster) outside(ctx context.Context, o naming.Object) bool {
-	name, named, err := cl.namedCluster(ctx, o)
+	name, named, err := cl.inventory().Cluster(ctx, o)
 	return err == nil && named && name == ""
 }
 
@@ -214,7 +215,7 @@ exist, and 0 if OpenTofu encrypted it.`,
 				return err
 			}
 			o, unknown := cl.withCluster(c.Context(), o)
-			if unknown != nil && !errors.Is(unknown, errClusters) {
+			if unknown != nil && !errors.Is(unknown, inventory.ErrClusters) {
 				return unknown
 			}
 			v, err := cl.readState(c.Context(), o, unknown)

@@ -5,8 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 func TestUsage(t *testing.T) {
@@ -25,7 +23,9 @@ func TestUsage(t *testing.T) {
 		{"lock show", 2, "want OBJECT, such as tc/NAME, or --suffix"},
 		{"lock show a b", 2, "want one OBJECT, got 2 arguments"},
 		{"lock show tm/a --suffix b", 2, "want OBJECT or --suffix, got both"},
-		{"lock show td/a", 2, `kind "td" is unknown`},
+		{"lock show t_d/a", 2, `kind "t_d" is unknown`},
+		{"state explain no/such.tfstate", 1, "there is no file no/such.tfstate"},
+		{"state explain ./no/such.tfstate", 1, "no such file"},
 		{"lock show tm/", 2, "is not KIND/NAME"},
 		{"state pull tm/a@ --server http://127.0.0.1:1", 2, `"tm/a@": want the serial or the name of a copy after the @`},
 		{"state explain http://127.0.0.1:1/states/a", 1, "connection refused"},
@@ -64,22 +64,4 @@ func TestNoKubeconfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	program{kubeconfig: "/does/not/exist"}.run(t, "lock", "show", "tm/a", "--kubeconfig", empty).want(t, 1, "no cluster is configured in "+empty+":")
-}
-
-func TestParseTarget(t *testing.T) {
-	for arg, want := range map[string]target{
-		"tc/a": {kind: naming.Cluster, name: "a"}, "c/a": {kind: naming.Cluster, name: "a"},
-		"TerraformCluster/a": {kind: naming.Cluster, name: "a"}, "terraformmachines/a": {kind: naming.Machine, name: "a"},
-		"tm/a.b": {kind: naming.Machine, name: "a.b"}, "m/a": {kind: naming.Machine, name: "a"},
-		"tmp/a": {kind: naming.MachinePool, name: "a"}, "mp/a": {kind: naming.MachinePool, name: "a"},
-		"a": {name: "a"},
-		"lock-tfstate-default-0123456789abcdef-m":   {suffix: "0123456789abcdef-m"},
-		"tfstate-default-0123456789abcdef-m-part-2": {suffix: "0123456789abcdef-m"},
-		"captf-run-0123456789abcdef-m":              {suffix: "0123456789abcdef-m"},
-	} {
-		got, err := parseTarget(arg)
-		if err != nil || got != want {
-			t.Errorf("%s: %+v, error %v; want %+v", arg, got, err, want)
-		}
-	}
 }

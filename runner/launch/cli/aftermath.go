@@ -9,6 +9,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lock"
@@ -18,7 +19,7 @@ import (
 // target returns the object and its namespace as a person would type them.
 func target(o launch.Object) string {
 	id := o.Identity()
-	return fmt.Sprintf("%s/%s -n %s", strings.ToLower(string(id.Kind)), id.Name, id.Namespace)
+	return inventory.Name(id) + " -n " + id.Namespace
 }
 
 // clusterFlag returns the --cluster-name flag that another command needs to refer to the same

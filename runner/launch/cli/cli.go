@@ -34,7 +34,8 @@ type Env struct {
 	Interrupts <-chan os.Signal
 	// Connect returns a client, and the namespace selected by flags and kubeconfig.
 	Connect func() (kubernetes.Interface, string, error)
-	// Kind parses a kind as a person writes it, such as tm for TerraformMachine.
+	// Kind parses the program's own spellings of a kind, which come before those of captf, such as tm
+	// for TerraformMachine. It may be nil.
 	Kind func(string) (naming.Kind, bool)
 	// Poll is the interval between passes; 0 means 2 seconds.
 	Poll time.Duration
@@ -83,6 +84,8 @@ func New(e Env) *cobra.Command {
 needed. The Job waits for a lock no longer than --lock-timeout. It releases the stale lock of a Job whose pod is gone,
 and no other.
 
+OBJECT is written as for every other command. A new state needs KIND/NAME, with tc, tm, tmp or Kind.group as KIND.
+
 Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -102,7 +105,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed.`
 func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	o := &options{op: op}
 	c := &cobra.Command{
-		Use:   string(op) + " KIND/NAME",
+		Use:   string(op) + " OBJECT",
 		Short: text,
 		Args:  oneArg("one object, such as tc/NAME"),
 		RunE:  e.command(func(ctx context.Context, e Env, object string) error { return e.launch(ctx, o, object) }),

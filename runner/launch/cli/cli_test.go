@@ -161,7 +161,7 @@ func TestRefusal(t *testing.T) {
 	for _, more := range []string{"--detach", "--dry-run"} {
 		term.clear()
 		term.must(4, term.args("apply", more)...)
-		term.says(term.err, "StateCorrupt: ", "captf doctor terraformcluster/prod -n "+term.namespace)
+		term.says(term.err, "StateCorrupt: ", "captf doctor tc/prod -n "+term.namespace)
 		if n := strings.Count(term.err.String(), "StateCorrupt"); n != 1 {
 			t.Errorf("the reason stands there %d times: %s", n, term.err)
 		}
@@ -279,7 +279,7 @@ func TestJobIsDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	term.code(ended, 3)
-	term.says(term.err, "job "+job+" was deleted while it was running", "how it ended is unknown", "captf doctor terraformcluster/prod -n "+term.namespace)
+	term.says(term.err, "job "+job+" was deleted while it was running", "how it ended is unknown", "captf doctor tc/prod -n "+term.namespace)
 	if len(term.jobs()) > 0 {
 		t.Error("there is another Job")
 	}

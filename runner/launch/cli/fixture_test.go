@@ -56,10 +56,6 @@ func setUp(t *testing.T) *terminal {
 	term.env = Env{
 		Name: func() string { return "captf" }, In: keys, Interrupts: term.interrupts, Poll: 10 * time.Millisecond,
 		Connect: func() (kubernetes.Interface, string, error) { return term.client, term.namespace, nil },
-		Kind: func(s string) (naming.Kind, bool) {
-			kind, ok := map[string]naming.Kind{"tc": naming.Cluster, "tm": naming.Machine}[s]
-			return kind, ok
-		},
 	}
 	term.write("main.tf.json", "{}")
 	term.clear()

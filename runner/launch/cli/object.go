@@ -3,14 +3,13 @@ package cli
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -38,15 +37,9 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	id, err := e.identity(namespace, arg)
+	id, err := e.identity(ctx, inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}, arg, o.cluster)
 	if err != nil {
 		return nil, err
-	}
-	if id.Cluster, err = clusterOf(ctx, client, id, o.cluster); err != nil {
-		return nil, err
-	}
-	if err := id.Validate(); err != nil {
-		return nil, cmdline.Usage(err)
 	}
 	found := &object{id: id, cluster: o.cluster}
 	if found.template, err = o.template(); err != nil {
@@ -79,17 +72,4 @@ func (o *options) checkSecrets(ctx context.Context, client kubernetes.Interface,
 		}
 	}
 	return nil
-}
-
-// identity parses KIND/NAME.
-func (e Env) identity(namespace, arg string) (naming.Object, error) {
-	kind, name, ok := strings.Cut(arg, "/")
-	if !ok {
-		return naming.Object{}, cmdline.Usagef("%q is not KIND/NAME, such as tc/%s", arg, arg)
-	}
-	k, ok := e.Kind(kind)
-	if !ok {
-		return naming.Object{}, cmdline.Usagef("kind %q is unknown: use TerraformCluster (tc), TerraformMachine (tm) or TerraformMachinePool (tmp), or Kind.group", kind)
-	}
-	return naming.Object{Kind: k, Namespace: namespace, Name: name}, nil
 }

@@ -77,7 +77,7 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f)")
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")
 	o.runtimeFlags(c)
-	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its newest Job, state or newest copy, or else the name of a TerraformCluster)")
+	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its newest Job, or of its state, copies and leases, or else the name of a TerraformCluster)")
 	f.StringVar(&o.serviceAccount, "service-account", launch.DefaultServiceAccount, "the Job's ServiceAccount")
 	f.StringVar(&o.pullPolicy, "image-pull-policy", "", "Always, IfNotPresent or Never")
 	f.StringArrayVar(&o.pullSecrets, "image-pull-secret", nil, "the `name` of a Secret for the registry; repeatable")

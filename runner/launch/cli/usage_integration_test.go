@@ -28,7 +28,7 @@ func TestUsage(t *testing.T) {
 	for want, args := range map[string][]string{
 		"want one object":                                  {"apply"},
 		"--image is missing":                               {"apply", "tc/prod"},
-		`"prod" is not KIND/NAME`:                          {"apply", "prod", "--image", "i"},
+		`nothing for an object named "prod"`:               {"apply", "prod", "--image", "i"},
 		`kind "pod" is unknown`:                            {"apply", "pod/prod", "--image", "i"},
 		"is not a DNS subdomain":                           {"apply", "tc/Prod", "--image", "i"},
 		`--approve "p2:abc"`:                               term.args("apply", "--approve", "p2:abc"),

@@ -1,0 +1,161 @@
+// Package inventory tells what a namespace holds for each object, and from that which object and
+// cluster a command line means. Every command of captf asks it, so they all mean the same.
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Namespace is one namespace of a Kubernetes cluster.
+type Namespace struct {
+	Client kubernetes.Interface
+	Name   string // empty to list all namespaces
+	Captf  string // how the commands in advice begin
+}
+
+// Entry is everything that exists for one object in a namespace.
+type Entry struct {
+	Suffix string
+	Object naming.Object // according to the labels; without a cluster if they disagree
+	// clusters are the ones that labels name. An object outside any cluster has an empty one.
+	clusters []string
+	// Chunks are the Secrets of the state, without their data.
+	Chunks []metav1.PartialObjectMetadata
+	Copies map[string]bool // backups and rescue sets, by the name of the first Secret
+	Lock   *coordinationv1.Lease
+	Run    *coordinationv1.Lease
+}
+
+// Exact reports whether the labels name the owner exactly. They cannot if its name is too long for
+// a label.
+func (e *Entry) Exact() bool { return e.belongsTo(e.Object) }
+
+func (e *Entry) belongsTo(o naming.Object) bool {
+	return o.Validate() == nil && naming.Suffix(o) == e.Suffix
+}
+
+// List lists the objects in the namespace by their labels, sorted by kind and name. It reads
+// no Secret's data.
+func (n Namespace) List(ctx context.Context) ([]*Entry, error) {
+	found := map[string]*Entry{}
+	if err := n.addSecrets(ctx, found); err != nil {
+		return nil, err
+	}
+	if err := n.addLeases(ctx, found); err != nil {
+		return nil, err
+	}
+	var all []*Entry
+	for _, e := range found {
+		all = append(all, e)
+	}
+	slices.SortFunc(all, func(a, b *Entry) int {
+		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Kind, b.Object.Kind),
+			cmp.Compare(a.Object.Name, b.Object.Name), cmp.Compare(a.Suffix, b.Suffix))
+	})
+	return all, nil
+}
+
+// entryOf returns the entry that a resource with these labels belongs to. The suffix confirms the
+// kind and name, but nothing confirms the cluster, whose label may be wrong.
+func entryOf(found map[string]*Entry, namespace, suffix string, marks map[string]string) *Entry {
+	key := namespace + "/" + suffix
+	e := found[key]
+	if e == nil {
+		e = &Entry{Suffix: suffix, Object: naming.Object{Namespace: namespace}, Copies: map[string]bool{}}
+		found[key] = e
+	}
+	if !e.Exact() && marks[naming.LabelOwnerKind] != "" {
+		e.Object.Kind, e.Object.Name = naming.Kind(marks[naming.LabelOwnerKind]), marks[naming.LabelOwnerName]
+	}
+	if name, there := marks[naming.LabelCluster]; there && !slices.Contains(e.clusters, name) {
+		e.clusters = append(e.clusters, name)
+	}
+	e.Object.Cluster = ""
+	if len(e.clusters) == 1 {
+		e.Object.Cluster = e.clusters[0]
+	}
+	return e
+}
+
+var managed = metav1.ListOptions{LabelSelector: naming.LabelManaged + "=true", Limit: 500}
+
+// onlyMetadata asks for a list without the data. client-go's metadata client does the same, but
+// cannot be made from a clientset, which is all that the launch command is given.
+const onlyMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+
+func (n Namespace) addSecrets(ctx context.Context, found map[string]*Entry) error {
+	opts := managed
+	for {
+		answer := n.Client.CoreV1().RESTClient().Get().Namespace(n.Name).Resource("secrets").
+			VersionedParams(&opts, scheme.ParameterCodec).SetHeader("Accept", onlyMetadata).Do(ctx)
+		body, _ := answer.Raw() // its error lacks the server's message
+		var list metav1.PartialObjectMetadataList
+		if err := cmp.Or(answer.Error(), json.Unmarshal(body, &list)); err != nil {
+			return fmt.Errorf("list secrets: %w", err)
+		}
+		for _, s := range list.Items {
+			addSecret(found, s)
+		}
+		if opts.Continue = list.Continue; opts.Continue == "" {
+			return nil
+		}
+	}
+}
+
+func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
+	if suffix := s.Labels[naming.LabelCopySuffix]; suffix != "" {
+		if s.Labels[naming.LabelCluster] == "" { // it may date from a time when nothing named the cluster
+			delete(s.Labels, naming.LabelCluster)
+		}
+		name, _ := naming.CutPart(s.Name)
+		entryOf(found, s.Namespace, suffix, s.Labels).Copies[name] = true
+		return
+	}
+	suffix, ok := suffixOf(s.Name)
+	if !ok {
+		return
+	}
+	e := entryOf(found, s.Namespace, suffix, s.Labels)
+	e.Chunks = append(e.Chunks, s)
+}
+
+func (n Namespace) addLeases(ctx context.Context, found map[string]*Entry) error {
+	opts := managed
+	for {
+		list, err := n.Client.CoordinationV1().Leases(n.Name).List(ctx, opts)
+		if err != nil {
+			return fmt.Errorf("list leases: %w", err)
+		}
+		for i := range list.Items {
+			addLease(found, &list.Items[i])
+		}
+		if opts.Continue = list.Continue; opts.Continue == "" {
+			return nil
+		}
+	}
+}
+
+func addLease(found map[string]*Entry, l *coordinationv1.Lease) {
+	suffix, ok := suffixOf(l.Name)
+	if !ok {
+		return
+	}
+	e := entryOf(found, l.Namespace, suffix, l.Labels)
+	switch l.Name {
+	case naming.LockLease(suffix):
+		e.Lock = l
+	case naming.RunLease(suffix):
+		e.Run = l
+	}
+}
