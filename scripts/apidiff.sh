@@ -1,28 +1,30 @@
 #!/usr/bin/env bash
-# apidiff.sh fails if a public package has changed in a way that breaks a program written for the release.
+# apidiff.sh fails if a public package has changed in a way that breaks a program written for a release.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-released=d4579423012634923535ed17f537bef4470517e1
-
-if ! git cat-file -e "$released^{commit}" 2>/dev/null; then
-	echo "apidiff: this checkout lacks the released commit $released, which the API is compared with." >&2
-	echo "apidiff: use a git clone with its history; in a shallow one, run: git fetch --unshallow" >&2
-	exit 1
-fi
+releases=(d4579423012634923535ed17f537bef4470517e1 abae404332d2b9dc81e5a32c9e4eb19043aa4fc1)
 
 module=$(go list -m)
 apidiff=$(go -C scripts/apidiff tool -n apidiff)
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
-git archive "$released" | tar -x -C "$tmp"
-(cd "$tmp" && "$apidiff" -m -w released.api "$module")
 
-# apidiff exits with 0 whatever it finds, and names every internal package on standard error.
-if ! broken=$("$apidiff" -m -incompatible "$tmp/released.api" "$module" 2>"$tmp/stderr"); then
-	cat "$tmp/stderr" >&2
-	exit 1
-fi
-if [ -n "$broken" ]; then
-	printf 'apidiff: incompatible with the released commit %.7s:\n%s\n' "$released" "$broken" >&2
-	exit 1
-fi
+for released in "${releases[@]}"; do
+	if ! git cat-file -e "$released^{commit}" 2>/dev/null; then
+		echo "apidiff: this checkout lacks the released commit $released, which the API is compared with." >&2
+		echo "apidiff: use a git clone with its history; in a shallow one, run: git fetch --unshallow" >&2
+		exit 1
+	fi
+	git archive --prefix "$released/" "$released" | tar -x -C "$tmp"
+	(cd "$tmp/$released" && "$apidiff" -m -w ../released.api "$module")
+
+	# apidiff exits with 0 whatever it finds, and names every internal package on standard error.
+	if ! broken=$("$apidiff" -m -incompatible "$tmp/released.api" "$module" 2>"$tmp/stderr"); then
+		cat "$tmp/stderr" >&2
+		exit 1
+	fi
+	if [ -n "$broken" ]; then
+		printf 'apidiff: incompatible with the released commit %.7s:\n%s\n' "$released" "$broken" >&2
+		exit 1
+	fi
+done

@@ -15,12 +15,6 @@ func unpack(t *testing.T, fixture string) *shell {
 	return s
 }
 
-func decode[T any](t *testing.T, data []byte) (v T) {
-	t.Helper()
-	check(t, json.Unmarshal(data, &v))
-	return v
-}
-
 // wantAnswers repeats the commands that the release answered about the fixture.
 func (s *shell) wantAnswers() {
 	for _, a := range decode[[]answer](s.t, read(s.t, s.path("answers.json"))) {

@@ -8,7 +8,7 @@ import (
 
 func TestFlags(t *testing.T) {
 	s := newShell(t)
-	for line := range strings.Lines(string(read(t, "testdata/flags.txt"))) {
+	for line := range strings.Lines(string(read(t, "testdata/flags-d457942.txt")) + string(read(t, "testdata/flags-abae404.txt"))) {
 		command, released, _ := strings.Cut(line, ":")
 		today := s.flags(command)
 		for _, name := range strings.Fields(released) {

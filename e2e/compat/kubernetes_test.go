@@ -77,6 +77,10 @@ func TestNamespace(t *testing.T) {
 func (s *shell) load(namespace string) (kubernetes.Interface, contents) {
 	server := kubetest.Start(s.t)
 	s.namespace(server, namespace)
+	return server.Clientset(), s.create(server, namespace)
+}
+
+func (s *shell) create(server *kubetest.Server, namespace string) contents {
 	client, ctx := server.Clientset(), s.t.Context()
 	stored := decode[contents](s.t, read(s.t, s.path("objects.json")))
 	for _, secret := range stored.Secrets {
@@ -100,5 +104,5 @@ func (s *shell) load(namespace string) (kubernetes.Interface, contents) {
 		_, err = client.BatchV1().Jobs(namespace).UpdateStatus(ctx, created, metav1.UpdateOptions{})
 		check(s.t, err)
 	}
-	return client, stored
+	return stored
 }

@@ -4,6 +4,7 @@ package compat
 
 import (
 	"context"
+	"encoding/json"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/s3test"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -98,4 +100,21 @@ func (o object) pass(t *testing.T, l *launch.Launcher, want launch.Action) launc
 		t.Fatalf("%s: decision = %+v, want %s", o.id.Name, report.Decision, want)
 	}
 	return report
+}
+
+// killedRun returns the command that runs the module of killed.tar.gz.
+func (s *shell) killedRun(op string) string {
+	return "captf-runner run --module killed --op " + op + " --providers " + tools.Mirror(s.t)
+}
+
+// inSecrets returns the flags that keep its state in the namespace "killed".
+func (s *shell) inSecrets(server *kubetest.Server) string {
+	return " --config killed --workdir work --result result --backend kubernetes --backend-config secret_suffix=killed" +
+		" --backend-config namespace=killed --backend-config config_path=" + server.Kubeconfig(s.t, "killed", server.RunnerRules())
+}
+
+func encode(t *testing.T, v any) string {
+	data, err := json.MarshalIndent(v, "", " ")
+	check(t, err)
+	return string(data) + "\n"
 }

@@ -4,6 +4,7 @@ package compat
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"os"
 	"os/exec"
@@ -135,4 +136,10 @@ func check(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func decode[T any](t *testing.T, data []byte) (v T) {
+	t.Helper()
+	check(t, json.Unmarshal(data, &v))
+	return v
 }

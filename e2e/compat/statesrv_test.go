@@ -11,6 +11,8 @@ const (
 	large = " $SERVER/states/large"
 )
 
+var lockID = regexp.MustCompile(`"ID":"(.*?)"`)
+
 func TestDirStore(t *testing.T) {
 	unpack(t, "store-dir.tar.gz").wantStore("dir:states")
 }
@@ -23,7 +25,7 @@ func (s *shell) wantStore(store string) {
 	const next = `{"version":4,"serial":67,"lineage":"l"}`
 	s.write("next", next)
 	s.run(1, "statesrv push"+prod+" next")
-	id := regexp.MustCompile(`"ID":"(.*?)"`).FindStringSubmatch(s.run(0, "statesrv status -o json"+prod))[1]
+	id := lockID.FindStringSubmatch(s.run(0, "statesrv status -o json"+prod))[1]
 	s.run(0, "statesrv push --id "+id+prod+" next")
 	s.run(0, "statesrv unlock --id "+id+prod)
 	if got := s.run(0, "statesrv pull --version 67"+prod); got != next {

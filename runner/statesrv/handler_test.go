@@ -34,8 +34,7 @@ const (
 	lockB = `{"ID":"b","Operation":"OperationTypePlan","Info":"","Who":"bob@two","Version":"1.12.6","Created":"2026-11-30T02:47:54.701841437Z","Path":""}`
 )
 
-// Each of the scenarios runs against a fresh server. e2e/cases_test.go lists the reported
-// failures that they guard against.
+// Each of the scenarios runs against a fresh server.
 var scenarios = []struct {
 	name  string
 	rules statesrv.Rules

@@ -1,0 +1,63 @@
+//go:build integration
+
+package compat
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// TestWorkspaces has today's controller take over from the one of abae404.
+func TestWorkspaces(t *testing.T) {
+	f := newFleet(unpack(t, "fleet.tar.gz"), kubetest.Start(t))
+	f.env = append(f.env, "CAPTF_BIN="+tools.Bin(t, "terraform"))
+	f.loadWorkspaces()
+	f.wantAnswers() // among them the stored plan
+	waiting := f.status("waiting", "plan")
+
+	// The image "second" does not exist, so only the applied record can make the destroy work.
+	f.patch("applied", `{"image": "second"}`)
+	check(t, f.workspaces.Delete(t.Context(), "applied", metav1.DeleteOptions{}))
+	f.startController()
+	if runner := f.runJob(0).Spec.Template.Spec.Containers[0]; runner.Image != "first" || !slices.Contains(runner.Args, "--op=destroy") {
+		t.Fatalf("the first Job runs %s %q, want a destroy with the applied image", runner.Image, runner.Args)
+	}
+	f.await("the end of the deletion", func() bool {
+		_, err := f.workspaces.Get(t.Context(), "applied", metav1.GetOptions{})
+		return apierrors.IsNotFound(err)
+	})
+
+	f.patch("waiting", `{"approvedPlan": "`+waiting+`"}`)
+	f.runJob(0) // a plan is tied to the UID of the last apply, which loading has changed: its hash must come out the same
+	if args := f.runJob(0).Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--expect-plan="+waiting) {
+		t.Fatalf("the last Job runs %q, want an apply of the approved plan", args)
+	}
+	f.await("the new outputs", func() bool { return f.status("waiting", "outputs", "name") == "two" })
+}
+
+// loadWorkspaces creates the fixture's objects. Today's CRD must keep every field of a Workspace.
+func (f fleet) loadWorkspaces() {
+	objects := string(read(f.t, f.path("objects.json")))
+	for _, released := range decode[[]unstructured.Unstructured](f.t, read(f.t, f.path("workspaces.json"))) {
+		released.SetResourceVersion("")
+		w, err := f.workspaces.Create(f.t.Context(), &released, metav1.CreateOptions{})
+		check(f.t, err)
+		w.Object["status"] = released.Object["status"]
+		w, err = f.workspaces.UpdateStatus(f.t.Context(), w, metav1.UpdateOptions{})
+		check(f.t, err)
+		for _, part := range []string{"spec", "status"} {
+			wantFields(f.t, part, encode(f.t, released.Object[part]), encode(f.t, w.Object[part]))
+		}
+		objects = strings.ReplaceAll(objects, string(released.GetUID()), string(w.GetUID()))
+	}
+	f.write("objects.json", objects)
+	f.create(f.server, "fleet")
+}
