@@ -36,6 +36,9 @@ const prefix = "p2:"
 //
 // Hash returns an error if key is shorter than [MinKeySize], if p is nil, or if p was decoded
 // without UseJSONNumber(true).
+//
+// Deprecated: Use [HashChanges], which is what a run reports, and [Approves] to check a hash of
+// either kind.
 func Hash(p *tfjson.Plan, key []byte) (string, error) { return hash(p, key, values) }
 
 // HashChanges is the hash that a run reports. It is [Hash] with only the ID of an existing object and

@@ -2,7 +2,7 @@
 // a hash by which the plan can be approved, detects drift, and finds the sensitive values.
 //
 // All functions take the plan as decoded by terraform-json. Decode it with UseJSONNumber(true): a
-// float64 cannot distinguish all large numbers, and [Hash] returns an error for one.
+// float64 cannot distinguish all large numbers, and [HashChanges] returns an error for one.
 //
 // Start with [Summarise] to show or guard a plan, and with [HashChanges] to approve one.
 package plan

@@ -91,6 +91,8 @@ func DriftOf(announced []Change) (s Summary) {
 }
 
 // Empty reports whether the plan changes nothing: no object, no output, no address.
+//
+// Deprecated: Use the exit code of plan -detailed-exitcode, as a run does, or compare the counts.
 func (s Summary) Empty() bool {
 	return s.Create+s.Update+s.Replace+s.Delete+s.OutputChanges+s.Import+s.Move+s.Forget+s.Actions == 0
 }

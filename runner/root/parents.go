@@ -22,6 +22,9 @@ import (
 // value is not known counts as one directory name or, at the start of a path, as dir. The result is
 // at most the number of parents that dir has. References in the modules outside of dir are not
 // followed.
+//
+// Deprecated: A count from strings misses paths that are computed. Make everything above dir
+// reachable instead, and use [Installed] for the directories of the modules that a root calls.
 func Parents(dir string) (int, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {

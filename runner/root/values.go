@@ -11,6 +11,8 @@ import (
 // Values returns the strings and numbers in a variables file in HCL syntax, at any depth, by the
 // name of the variable. If the file is invalid, Values returns what could be parsed. It returns an
 // error if the file cannot be read or is too large to be parsed.
+//
+// Deprecated: Use [Inputs.Add] and [Inputs.Leaves], which read JSON too.
 func Values(path string) (map[string][]string, error) {
 	src, err := read(path)
 	if err != nil {
