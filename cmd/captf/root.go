@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/runner/launch/cli"
 )
 
 // app is what all commands share.
@@ -85,6 +87,9 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRootCommand()
 	root.SetArgs(args)
 	c, err := root.ExecuteContextC(ctx)
+	if launched, ok := errors.AsType[cli.Exit](err); ok {
+		err = cmdline.Exit(launched)
+	}
 	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)
 }
 

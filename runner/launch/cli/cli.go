@@ -43,9 +43,15 @@ type Env struct {
 
 const defaultPoll = 2 * time.Second
 
-// Exit is an error with the exit code for the program, in its field Code. Its field Err is nil if
-// everything has been printed already.
-type Exit = cmdline.Exit
+// Exit is an error with the exit code for the program.
+type Exit struct {
+	Code int
+	Err  error // nil if everything has been printed already
+}
+
+func (e Exit) Error() string { return cmdline.Exit(e).Error() }
+
+func (e Exit) Unwrap() error { return e.Err }
 
 // failed adds an exit code to an error that has none. Trying again helps if the API server does not
 // answer, but not if it says that something is forbidden or does not exist.
@@ -53,6 +59,8 @@ func failed(err error) error {
 	switch {
 	case err == nil || errors.As(err, new(Exit)):
 		return err
+	case errors.As(err, new(cmdline.Exit)):
+		return Exit{Code: result.ExitUsage, Err: err}
 	case passing(err) || errors.Is(err, context.Canceled):
 		return Exit{Code: result.ExitRetry, Err: err}
 	}
@@ -89,7 +97,7 @@ OBJECT is written as for every other command. A new state needs KIND/NAME, with 
 Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return cmdline.Usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore or attach", args[0])
+				return failed(cmdline.Usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore or attach", args[0]))
 			}
 			return nil
 		},
@@ -115,7 +123,7 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 }
 
 func oneArg(what string) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error { return cmdline.CheckArgs(args, 1, what) }
+	return func(_ *cobra.Command, args []string) error { return failed(cmdline.CheckArgs(args, 1, what)) }
 }
 
 // launch runs one operation.

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/captf/captf-runner/internal/cmdline"
 )
 
 // A generated root, which only calls the module, declares each variable that the variable files
@@ -88,7 +90,7 @@ func TestImageName(t *testing.T) {
 // Hitting the limit of open files is not a usage error.
 func TestUnread(t *testing.T) {
 	for err, want := range map[error]bool{&os.PathError{Op: "open", Path: "x", Err: syscall.EMFILE}: false, os.ErrNotExist: true} {
-		var exit Exit
+		var exit cmdline.Exit
 		if got := errors.As(unread("-f", err), &exit); got != want {
 			t.Errorf("%v: a usage error is %v, want %v", err, got, want)
 		}
