@@ -1,5 +1,5 @@
 # `make help` lists the targets. Each one sets up what it needs, except Go, make, git and, for the race
-# detector in `make test`, a C compiler.
+# detector, a C compiler.
 
 SHELL       := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit integration matrix privileged torture lint bench demo tools image release e2e clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix privileged torture lint bench demo tools image release e2e clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -30,9 +30,17 @@ tools: ## get the pinned test tools, once: as released with micromamba, otherwis
 	scripts/tools/install.sh tofu terraform k8s
 	scripts/tools/build.sh probe versitygw image
 
-test: lint unit integration ## lint, unit and integration: needs no root, and installs nothing system-wide
+test: smoke unit ## smoke and unit, to run before a commit: needs no root, and installs nothing system-wide
+
+smoke: ## one pass through the main job, on a real runtime and API server
+	scripts/tools/install.sh runtime k8s
+	scripts/tools/build.sh probe
+	RACE=0 scripts/test.sh integration ./e2e/smoke
 
 unit: ## the tests that need Go alone
+	RACE=0 scripts/test.sh unit
+
+race: ## the same with the race detector
 	scripts/test.sh unit
 
 integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
@@ -55,8 +63,9 @@ torture: tools ## kill, stop and starve runs at every moment, and check that not
 	scripts/tools/conda.sh providers aws
 	scripts/torture.sh
 
-lint: ## gofmt, go vet and staticcheck
+lint: ## gofmt, go vet, staticcheck, and the API against the releases and the newest Kubernetes libraries
 	scripts/lint.sh
+	scripts/newest.sh
 
 bench: tools ## measure the runner against what it replaces
 	scripts/bench.sh

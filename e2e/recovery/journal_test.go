@@ -42,11 +42,11 @@ func heldAt(t *testing.T, f *harness.Fixture, second string, flags ...string) fi
 	l := f.Start(t, "apply", flags...)
 	l.Await(t, "the journal has the second file", func() bool {
 		if k, ok := f.Backend.(*harness.Kubernetes); ok {
-			return restsAt(k.Journal(t), second)
+			return harness.RestsAt(k.Journal(t), second)
 		}
 		r := cmp.Or(l.Partial(), &result.Result{})
 		j, _ := (&journal.Handle{Store: journal.File(r.Journal)}).Read(t.Context())
-		return restsAt(j, second)
+		return harness.RestsAt(j, second)
 	})
 	return files{f, l, open}
 }
@@ -259,7 +259,7 @@ func TestKilledProvisionerRunsAgain(t *testing.T) {
 	l := f.Start(t, "apply", "--checkpoint")
 	l.Says(t, "terraform_data.quick: Creation complete")
 	l.Await(t, "it is saved", func() bool {
-		return len(harness.ParseState(t, k.State(t)).Addresses()) == 4 && restsAt(k.Journal(t), "terraform_data.slow")
+		return len(harness.ParseState(t, k.State(t)).Addresses()) == 4 && harness.RestsAt(k.Journal(t), "terraform_data.slow")
 	})
 	l.KillPod(t)
 	step("slow", "touch done")

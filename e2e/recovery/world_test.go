@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
-	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -117,16 +115,9 @@ func (s *site) killAt(t *testing.T, after string, flags ...string) {
 	t.Helper()
 	s.Write(t, "slow.tf", "resource \"time_sleep\" \"slow\" {\n  create_duration = \"5m\"\n  depends_on = ["+after+"]\n}\n")
 	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
-	l.Await(t, "the journal has the slow resource", func() bool { return restsAt(s.kube.Journal(t), "time_sleep.slow") })
+	l.Await(t, "the journal has the slow resource", func() bool { return harness.RestsAt(s.kube.Journal(t), "time_sleep.slow") })
 	l.KillPod(t)
 	s.Write(t, "slow.tf", "")
-}
-
-// restsAt reports whether a run has begun to create this resource, and has done nothing since.
-func restsAt(j journal.Journal, address string) bool {
-	return slices.ContainsFunc(j.Runs, func(r journal.Run) bool {
-		return !r.Busy && slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.Address == address && e.Status == journal.Started })
-	})
 }
 
 func wantRecovery(t *testing.T, o harness.Outcome, want result.Recovery) {

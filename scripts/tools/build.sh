@@ -21,6 +21,11 @@ export CGO_ENABLED=0 GOFLAGS=-mod=readonly GOWORK=off GOGC=${GOGC:-400}
 
 say() { printf 'tools: %s\n' "$*" >&2; }
 
+declare -A cost=(
+	[tofu]="OpenTofu takes 8 minutes" [terraform]="Terraform takes 4 minutes" [k8s]="etcd and Kubernetes take 17 minutes"
+	[versitygw]="the S3 gateway takes 3 minutes" [probe]="the test provider takes a minute" [image]="the image builder takes a minute"
+)
+
 key() { # TOOL: the hash of all that decides its binary
 	(cd "$here/$1" && { go version; find . -type f ! -name '*_test.go' | LC_ALL=C sort | xargs cat; }) | sha256sum | cut -c1-16
 }
@@ -34,7 +39,7 @@ build() { # TOOL DIR
 	local start=$SECONDS tmp
 	tmp=$(mktemp -d "$cache/$1/.build-XXXXXX")
 	chmod 755 "$tmp"
-	say "building $1 (once; from nothing on two free cores: tofu 8, terraform 4, k8s 17, versitygw 3, probe 1 minutes)"
+	say "building $1"
 	(cd "$here/$1" && bash build.sh "$tmp" 2>&1) | progress || { rm -rf "$tmp"; return 1; }
 	mv "$tmp" "$2"
 	say "built $1 in $((SECONDS - start)) s"
@@ -62,6 +67,9 @@ link() { # TOOL DIR
 [ $# -gt 0 ] || { say "usage: build.sh tofu|terraform|k8s|versitygw|probe|image ..."; exit 2; }
 for tool in "$@"; do
 	[ -f "$here/$tool/build.sh" ] || { say "unknown tool $tool: use tofu, terraform, k8s, versitygw, probe or image"; exit 2; }
+	[ -d "$cache/$tool/$(key "$tool")" ] || say "about to compile $tool, once: ${cost[$tool]} on two free cores"
+done
+for tool in "$@"; do
 	dir=$cache/$tool/$(key "$tool")
 	mkdir -p "$cache/$tool"
 	exec 9>"$cache/$tool/.lock"

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
@@ -114,4 +116,11 @@ func NewerThan(t *testing.T, state []byte) []byte {
 		t.Error(err)
 	}
 	return newer
+}
+
+// RestsAt reports whether a run has begun to create this resource, and has done nothing since.
+func RestsAt(j journal.Journal, address string) bool {
+	return slices.ContainsFunc(j.Runs, func(r journal.Run) bool {
+		return !r.Busy && slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.Address == address && e.Status == journal.Started })
+	})
 }

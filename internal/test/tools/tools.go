@@ -7,6 +7,7 @@ package tools
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -27,6 +28,18 @@ func Runtimes(tb testing.TB) []Runtime {
 		{Name: "tofu", Path: Bin(tb, "tofu")},
 		{Name: "terraform", Path: Bin(tb, "terraform")},
 	}
+}
+
+// AnyRuntime returns the pinned OpenTofu if it is installed, and otherwise a runtime from PATH.
+func AnyRuntime(tb testing.TB) Runtime {
+	tb.Helper()
+	for _, name := range []string{filepath.Join(Root(tb), ".tools", "bin", "tofu"), "tofu", "terraform"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return Runtime{Name: filepath.Base(name), Path: path}
+		}
+	}
+	tb.Fatal("neither tofu nor terraform is installed; run make tools")
+	return Runtime{}
 }
 
 // Bin returns the absolute path of a program in .tools/bin.
