@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -80,31 +80,16 @@ func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error
 	if err != nil {
 		return v, err
 	}
-	sum, err := set.Read(false)
-	encrypted := errors.Is(err, state.Encrypted)
-	if err == nil || encrypted {
-		err = cmp.Or(checkLabels(set, unknown), err)
+	read := trust.Read(set, false, checkLabels(set, unknown))
+	if v.seen.State, err = read.Compare(ctx, cl.copies(), o); err != nil {
+		return v, err
 	}
-	if err == nil || errors.Is(err, state.Encrypted) {
-		if replaced := cl.copies().CheckReplaced(ctx, o, sum.Lineage); errors.Is(replaced, state.Replaced) {
-			err = replaced
-		} else if replaced != nil {
-			return v, replaced
-		}
-	}
-	if v.seen.Unfilled = set.Unfilled(); v.seen.Unfilled || errors.Is(err, state.NotFound) {
-		if missing := cl.copies().CheckMissing(ctx, o); errors.Is(missing, state.Lost) {
-			err, v.seen.Unfilled = missing, false
-		} else if missing != nil {
-			return v, missing
-		}
-	}
-	v.Next, v.seen.Cure = cl.nextForState(ctx, set, err)
-	v.seen.Summary, v.seen.Err, v.seen.Next = sum, err, v.Next
-	condition := state.Readable(err)
+	v.Next, v.seen.Cure = cl.nextForState(ctx, set, v.seen.Err)
+	v.seen.Next = v.Next
+	condition := state.Readable(v.seen.Err)
 	v.Readable, v.Reason, v.Message = condition.Status, condition.Reason, condition.Message
-	if sum != nil {
-		v.Summary = viewSummary(sum, encrypted)
+	if read.Summary != nil {
+		v.Summary = viewSummary(read.Summary, read.Encrypted)
 	}
 	return v, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -111,7 +112,8 @@ func doubting(o Observed) *Decision {
 		return refuse(ReasonChunkedState, "the state of %s is in %d Secrets, which OpenTofu cannot read: use a Terraform image, or make the state smaller",
 			o.Object, o.State.Summary.Chunks)
 	}
-	if wait := held(o); wait != nil && bad && state.Damaged(o.State.Err) {
+	if o.stateVerdict() == trust.Changing {
+		wait := held(o)
 		wait.Message += fmt.Sprintf("; unless it is writing the state, that is damaged: %v", o.State.Err)
 		return wait
 	}
@@ -139,20 +141,18 @@ func (s StateView) chunked() bool {
 	return sum != nil && sum.Chunks > 1 && (sum.CompressedSize == 0 || sum.CompressedSize > state.ChunkSize)
 }
 
-// untrusted returns the reason why no operation may build on the state. A state that does not exist
-// yet is no such reason, and neither is an encrypted one: the runtime has the key.
+// untrusted returns the reason why no operation may build on the state, if there is one.
 func untrusted(o Observed) (state.Reason, bool) {
-	var reason state.Reason
-	if !errors.As(o.State.Err, &reason) || reason == state.Encrypted || o.State.Mendable {
+	switch v := o.stateVerdict(); {
+	case v.Trusted():
 		return "", false
+	case v == trust.Lost:
+		return state.Lost, true
 	}
-	if reason == state.NotFound && o.applied() {
-		reason = state.Lost
+	if reason, ok := errors.AsType[state.Reason](o.State.Err); ok {
+		return reason, true
 	}
-	if o.State.Unfilled && !o.applied() {
-		return reason, false
-	}
-	return reason, reason != state.NotFound
+	return state.Unavailable, true
 }
 
 func newest(runs []Run) *Run {

@@ -101,6 +101,8 @@ func podEnding(o *Observed) { o.Runs[len(o.Runs)-1].Pods = []Pod{{Name: "p"}} }
 
 func ownerless(o *Observed) { o.Ownerless = true }
 
+func mendable(o *Observed) { o.State.Mendable = true }
+
 func paused(o *Observed) { o.Desired.Paused = true }
 
 func TestDecide(t *testing.T) {
@@ -153,6 +155,9 @@ func TestDecide(t *testing.T) {
 		"corrupt":                      {observed(noState(state.Corrupt)), "Refuse StateCorrupt", "it says"},
 		"never filled":                 {observed(noState(state.Inconsistent), func(o *Observed) { o.State.Unfilled = true }), "Start OperationDue a1", ""},
 		"emptied":                      {observed(noState(state.Inconsistent), func(o *Observed) { o.State.Unfilled = true }, wants(func(d *Desired) { d.Applied = true })), "Refuse StateInconsistent", "it says"},
+		"torn":                         {observed(noState(state.Corrupt), mendable), "Start OperationDue a1", ""},
+		"mislabelled, not torn":        {observed(op(naming.Destroy), noState(state.Mislabelled), mendable), "Refuse StateMislabelled", "it says"},
+		"lost, not torn":               {observed(op(naming.Destroy), noState(state.Lost), mendable), "Refuse StateLost", "it says"},
 		"inconsistent":                 {observed(noState(state.Inconsistent)), "Refuse StateInconsistent", "it says"},
 		"corrupt, restore":             {observed(noState(state.Corrupt), op(naming.Restore)), "Start OperationDue a1", ""},
 		"restore of what is not there": {observed(op(naming.Restore), func(o *Observed) { o.Copy = CopyView{Reason: ReasonCopyNotFound, Err: errors.New("no copy")} }), "Refuse BackupNotFound", "no copy"},

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -115,33 +116,27 @@ func (p *pass) gatherState(ctx context.Context) (err error) {
 		p.metrics().StateRead(p.id, nil, err)
 		return err
 	}
-	view := &p.seen.State
-	view.Version = p.set.Version()
-	view.Summary, view.Err = p.set.Read(p.seen.applied())
-	if view.Err == nil || errors.Is(view.Err, state.Encrypted) {
-		if err := p.set.CheckLabels(); err != nil {
-			view.Err = err
-		}
-	}
-	view.Unfilled = p.set.Unfilled()
-	if errors.Is(view.Err, state.NotFound) || view.Unfilled && !p.seen.applied() {
-		switch err := p.backups().CheckMissing(ctx, p.id); {
-		case errors.Is(err, state.Lost):
-			view.Err, view.Unfilled = err, false
-		case err != nil:
+	p.readState()
+	p.seen.State.Version = p.set.Version()
+	p.consultSchedule()
+	// Listing the copies is expensive, so an idle pass leaves it out for a state with resources. One
+	// that was erased still carries its inputs hash.
+	if !p.seen.State.inhabited() || resting(p.seen) == nil {
+		if err := p.gatherCopies(ctx); err != nil {
 			return err
 		}
 	}
-	view.Orphaned = p.ref.UID != "" && !errors.Is(view.Err, state.Mislabelled) && p.orphaned()
-	p.consultSchedule()
-	switch err := p.checkLineage(ctx); {
-	case errors.Is(err, state.Replaced):
-		view.Err = err
-	case err != nil:
-		return err
-	}
-	p.metrics().StateRead(p.id, view.Summary, view.Err)
+	p.metrics().StateRead(p.id, p.seen.State.Summary, p.seen.State.Err)
 	return nil
+}
+
+// readState reads the Secrets that were gathered.
+func (p *pass) readState() {
+	s := trust.Read(p.set, p.seen.applied(), p.set.CheckLabels())
+	p.seen.State = StateView{
+		Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled,
+		Orphaned: p.ref.UID != "" && !errors.Is(s.Err, state.Mislabelled) && p.orphaned(),
+	}
 }
 
 // consultSchedule reads the history off the state, and lets the schedule, if any, choose.
@@ -153,17 +148,11 @@ func (p *pass) consultSchedule() {
 	}
 }
 
-// checkLineage compares a readable state with its backups. Listing them is expensive, so an idle
-// pass does it only for an empty state: one that was erased still carries its inputs hash.
-func (p *pass) checkLineage(ctx context.Context) error {
-	view := p.seen.State
-	if view.Err != nil && !errors.Is(view.Err, state.Encrypted) {
-		return nil
-	}
-	if empty := view.Err == nil && view.resources() == 0; !empty && resting(p.seen) != nil {
-		return nil
-	}
-	return p.backups().CheckReplaced(ctx, p.id, view.Summary.Lineage)
+// gatherCopies compares the state with its backups and rescue sets.
+func (p *pass) gatherCopies(ctx context.Context) error {
+	s, err := p.seen.State.read().Compare(ctx, p.backups(), p.id)
+	p.seen.State.Err, p.seen.State.Unfilled = s.Err, s.Unfilled
+	return err
 }
 
 // orphaned reports whether a chunk of the state lacks an owner reference to the object.

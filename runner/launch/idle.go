@@ -2,13 +2,11 @@ package launch
 
 import (
 	"context"
-	"errors"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state"
 )
 
 // idle completes a scheduled pass if reads by name show that nothing is due. For a list the API
@@ -20,12 +18,12 @@ func (p *pass) idle(ctx context.Context) bool {
 	if !absent.Is(err) {
 		return false
 	}
-	if p.set, err = p.chunks().GatherByName(ctx, p.id); err != nil || p.set.CheckLabels() != nil || p.orphaned() {
+	if p.set, err = p.chunks().GatherByName(ctx, p.id); err != nil {
 		return false
 	}
-	view := &p.seen.State
-	view.Summary, view.Err = p.set.Read(true)
-	if view.resources() == 0 && !errors.Is(view.Err, state.Encrypted) {
+	p.readState()
+	view := p.seen.State
+	if !view.inhabited() {
 		return false // unreadable, or perhaps erased
 	}
 	p.seen.Now = p.now()

@@ -68,6 +68,18 @@ func TestLostByItsCopies(t *testing.T) {
 	f.start()
 }
 
+// An init that was killed after the loss has left a Secret without data. The state is lost all the
+// same, as captf doctor says, whether or not anything else shows an apply.
+func TestLostBehindAnUnfilledSecret(t *testing.T) {
+	f := setUp(t)
+	f.loseState(someResource)
+	f.leaveUnfilled()
+	f.object.uid = "" // an owner would adopt the Secret first
+	for _, f.object.desired.Applied = range []bool{false, true} {
+		f.expect(Refuse, "StateLost")
+	}
+}
+
 // The copies of a destroyed object outlive it. They do not prevent the first apply of a new object
 // with the same name.
 func TestDestroyedAndAnew(t *testing.T) {

@@ -1,9 +1,11 @@
 package launch
 
 import (
+	"errors"
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -65,6 +67,20 @@ type CopyView struct {
 	Resources int
 	// InputsHash is that of the state when it was copied, empty if it is not known.
 	InputsHash string
+}
+
+func (s StateView) read() trust.State {
+	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled}
+}
+
+// inhabited reports whether the state has resources, or is encrypted and may have some.
+func (s StateView) inhabited() bool {
+	return s.Err == nil && s.resources() > 0 || errors.Is(s.Err, state.Encrypted)
+}
+
+// stateVerdict says whether a Job may build on the state.
+func (o Observed) stateVerdict() trust.Verdict {
+	return o.State.read().Verdict(trust.Circumstances{Applied: o.applied(), Lock: o.Lock, Mendable: o.State.Mendable})
 }
 
 // inputsHash returns the hash of the inputs that the state was made from.

@@ -357,15 +357,20 @@ func TestPassOfAnotherNamespace(t *testing.T) {
 // is needed.
 func TestPassGoesOnAfterKilledInit(t *testing.T) {
 	f := setUp(t)
+	f.leaveUnfilled()
+	f.object.uid = ""
+	f.start()
+}
+
+func (f *fixture) leaveUnfilled() {
+	f.Helper()
 	owned, err := naming.Labels(f.object.id)
 	if err != nil {
-		t.Fatal(err)
+		f.Fatal(err)
 	}
 	suffix := naming.Suffix(f.object.id)
 	empty := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, owned)}}
-	if _, err := f.client.CoreV1().Secrets(f.object.id.Namespace).Create(t.Context(), empty, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
+	if _, err := f.client.CoreV1().Secrets(f.object.id.Namespace).Create(f.Context(), empty, metav1.CreateOptions{}); err != nil {
+		f.Fatal(err)
 	}
-	f.object.uid = ""
-	f.start()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
@@ -134,6 +135,11 @@ func (s Observed) seenChunked() bool {
 		slices.ContainsFunc(s.Copies, func(c backup.Set) bool { return c.Origin == backup.Backup && c.Parts > 1 })
 }
 
+// verdict is the launcher's verdict on the state.
+func (s Observed) verdict() trust.Verdict {
+	return s.State.Verdict(trust.Circumstances{Applied: launch.Applied(s.Runs), Lock: &s.Lock, Mendable: launch.Mendable(s.Journal, s.Lock)})
+}
+
 func (s Observed) ofReading() []Finding {
 	v, message := s.State, state.Readable(s.State.Err).Message
 	if replaced, ok := errors.AsType[*backup.ReplacedError](v.Err); ok {
@@ -141,23 +147,23 @@ func (s Observed) ofReading() []Finding {
 		return []Finding{{Level: Problem, Text: message,
 			Next: "look first: " + s.compare(b.Name) + "; then: " + s.restore(b, "--lineage", shell.Quote(b.Lineage))}}
 	}
-	switch reason := state.ReasonOf(v.Err); {
+	switch verdict := s.verdict(); {
 	case v.Err == nil:
 		text := fmt.Sprintf("readable: serial %d, %d %s, lineage %s", v.Summary.Serial, v.Summary.Resources, plural.Of("resource", v.Summary.Resources), v.Summary.Lineage)
 		if v.Summary.Resources > 0 {
 			text += "; a resource with count or for_each counts once"
 		}
 		return []Finding{{Level: Fine, Text: text}}
-	case reason == state.Encrypted:
+	case verdict == trust.Sound:
 		return []Finding{{Level: Fine, Text: fmt.Sprintf("encrypted by OpenTofu: serial %d, lineage %s; the rest needs the encryption key", v.Summary.Serial, v.Summary.Lineage)}}
-	case reason == state.NotFound:
+	case verdict == trust.Lost:
+		return []Finding{{Level: Problem, Text: "lost: a Job has applied, but the Secret is gone; the next apply would create everything again", Next: s.restoreNewest()}}
+	case verdict == trust.Unwritten:
 		return []Finding{s.withoutState()}
-	case v.Unfilled && !launch.Applied(s.Runs):
-		return []Finding{{Level: Note, Text: "no state yet: the first init was killed before it wrote one; the next Job continues from there"}}
-	case state.Damaged(v.Err) && (s.Lock.Verdict == lock.Alive || s.Lock.Verdict == lock.Foreign):
+	case verdict == trust.Changing:
 		return []Finding{{Level: Note, Text: "cannot be read now, but the holder of the lock may be writing it: " + message,
 			Next: "once the holder is gone: " + s.command("doctor")}}
-	case state.Damaged(v.Err) && launch.Mendable(s.Journal, s.Lock):
+	case verdict == trust.Torn:
 		return []Finding{{Level: Note, Text: "torn by a killed run; leave its lock alone, and the next Job mends it: " + message}}
 	case v.Cure:
 		return []Finding{{Level: Problem, Text: message, Next: v.Next}}
@@ -165,12 +171,11 @@ func (s Observed) ofReading() []Finding {
 	return []Finding{{Level: Problem, Text: message, Next: s.restoreNewest()}}
 }
 
-// withoutState uses the Jobs to decide whether a missing state is lost, if no copy shows that it
-// is.
+// withoutState says why there is no state, where none is expected.
 func (s Observed) withoutState() Finding {
 	switch {
-	case launch.Applied(s.Runs):
-		return Finding{Level: Problem, Text: "lost: a Job has applied, but the Secret is gone; the next apply would create everything again", Next: s.restoreNewest()}
+	case s.State.Unfilled:
+		return Finding{Level: Note, Text: "no state yet: the first init was killed before it wrote one; the next Job continues from there"}
 	case len(s.Runs)+len(s.Copies) > 0 || s.State.Next == "":
 		return Finding{Level: Note, Text: "no state: nothing was applied yet, or everything was destroyed"}
 	}

@@ -3,12 +3,12 @@
 package doctor
 
 import (
+	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
@@ -39,11 +39,9 @@ type Observed struct {
 
 // State is what was read of the state.
 type State struct {
-	Summary  *state.Summary // nil if it cannot be read
-	Err      error          // why it cannot be read or trusted
-	Next     string         // what to do about that
-	Cure     bool           // Next repairs the state
-	Unfilled bool           // there is only a Secret that a first init was going to fill
+	trust.State
+	Next string // what to do about Err
+	Cure bool   // Next repairs the state
 }
 
 // Lease is a lease that may keep a Job of the object from starting.
