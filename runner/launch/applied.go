@@ -61,8 +61,8 @@ func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) e
 	return nil
 }
 
-// gatherApplied puts the last applied root and image, if any, in the place of the object's.
-func (p *pass) gatherApplied(ctx context.Context) error {
+// useApplied puts the last applied root and image, if any, in the place of the object's.
+func (p *pass) useApplied(ctx context.Context) error {
 	kept, err := p.Clients.Secrets.Get(ctx, p.appliedName(), metav1.GetOptions{})
 	if absent.Is(err) {
 		return nil
@@ -89,6 +89,12 @@ func (p *pass) removeApplied(ctx context.Context) error {
 }
 
 func (p *pass) appliedName() string { return naming.AppliedSecret(naming.Suffix(p.id)) }
+
+// usesApplied reports whether what is desired runs with the last applied root instead of today's.
+func (o Observed) usesApplied() bool {
+	d := o.Desired
+	return d.UseApplied && d.Op != naming.Apply && d.Op != naming.Plan && !o.unrecovered()
+}
 
 // unrecovered reports whether what is desired has to search for what a killed apply of today's inputs
 // was creating, or has failed to import what that created. Only their root may declare it, not the one before.

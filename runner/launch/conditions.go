@@ -1,12 +1,14 @@
 package launch
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state"
@@ -40,6 +42,20 @@ func conditions(o Observed, d Decision) []metav1.Condition {
 		return []metav1.Condition{pending(ConditionReady, metav1.ConditionFalse, o, d)}
 	}
 	return []metav1.Condition{ready(o, d), drifted(o, d)}
+}
+
+// readable returns the StateReadable condition. An unreadable state comes first, then a foreign
+// lock, then changed inputs.
+func (o Observed) readable() state.Condition {
+	err := o.State.Err
+	switch {
+	case err != nil && !errors.Is(err, state.NotFound):
+	case o.Lock.Verdict == lock.Foreign:
+		err = state.LockedBy(o.Lock.Lock.Info.String())
+	case err == nil && o.Desired.InputsHash != "" && o.Desired.Op == naming.Apply:
+		err = o.State.Summary.CheckInputs(o.Desired.InputsHash)
+	}
+	return state.Readable(err)
 }
 
 // checks reports whether op only looks at what has been applied.

@@ -16,12 +16,8 @@ import (
 // Decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
 // book finished Jobs, leave a running Job alone, and then everything that prevents a new one.
 func Decide(o Observed) Decision {
-	for _, rule := range []func(Observed) *Decision{
-		bookkeeping, following, resting, cleaning, doubting, waiting,
-	} {
-		if d := rule(o); d != nil {
-			return *d
-		}
+	if d := first(o, bookkeeping, following, resting, cleaning, doubting, waiting); d != nil {
+		return *d
 	}
 	d := Decision{Action: Start, Reason: ReasonDue, Message: o.due(), Attempt: o.attempt(), LockVersion: "none"}
 	if o.Lock != nil {
@@ -31,6 +27,16 @@ func Decide(o Observed) Decision {
 		}
 	}
 	return d
+}
+
+// first returns the decision of the first rule that applies, or nil.
+func first(o Observed, rules ...func(Observed) *Decision) *Decision {
+	for _, rule := range rules {
+		if d := rule(o); d != nil {
+			return d
+		}
+	}
+	return nil
 }
 
 func (o Observed) due() string {

@@ -33,7 +33,7 @@ func (p *pass) idle(ctx context.Context) bool {
 		return false
 	}
 	p.decide(p.next.refine(*d))
-	p.report.State, p.report.Condition = view.Summary, p.condition()
+	p.report.State, p.report.Condition = view.Summary, p.seen.readable()
 	p.metrics().StateRead(p.id, view.Summary, view.Err)
 	return true
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/state"
 )
 
 // Journal returns the recovery journal of the state with this secret_suffix. It can be read and
@@ -68,12 +67,7 @@ func Mendable(j journal.Journal, held lock.Finding) bool {
 	return false
 }
 
-// gatherJournal reads the journal only for a damaged state, and for a destroy: the
-// rest is up to the runner.
 func (p *pass) gatherJournal(ctx context.Context) error {
-	if !state.Damaged(p.seen.State.Err) && !p.seen.Desired.ends() {
-		return nil
-	}
 	j, err := p.Clients.Journal(naming.Suffix(p.id)).Read(ctx)
 	p.seen.State.Journaled = err != nil || len(j.Runs) > 0
 	p.seen.State.Strays = err != nil || slices.ContainsFunc(j.Runs, func(r journal.Run) bool {

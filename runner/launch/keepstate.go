@@ -117,7 +117,7 @@ func (p *pass) repair(ctx context.Context) error {
 		return err
 	}
 	if len(live) > 0 {
-		p.waitForLease(lease.WaitingForJob, live)
+		p.postpone(leased(lease.WaitingForJob, live))
 		return nil
 	}
 	e, err := p.chunks().Repair(ctx, p.set, p.adoption(p.ref), chunks.Pass{})
@@ -138,7 +138,7 @@ func (p *pass) cleanup(ctx context.Context) error {
 		return err
 	}
 	if len(live) > 0 {
-		p.waitForLease(lease.WaitingForJob, live)
+		p.postpone(leased(lease.WaitingForJob, live))
 		return nil
 	}
 	deletion := chunks.Deletion{Object: p.id, Jobs: dead}

@@ -119,12 +119,12 @@ func (l *Launcher) Pass(ctx context.Context, o Object) (Report, error) {
 }
 
 func (p *pass) run(ctx context.Context) error {
-	if err := p.gather(ctx); err != nil {
+	d, err := p.deliberate(ctx)
+	if err != nil {
 		return p.wrap("gather", err)
 	}
-	p.decide(p.next.refine(Decide(p.seen)))
-	var err error
-	switch p.report.Decision.Action {
+	p.decide(d)
+	switch d.Action {
 	case Book:
 		err = p.bookAll(ctx)
 	case Start:
@@ -140,6 +140,12 @@ func (p *pass) run(ctx context.Context) error {
 }
 
 func (p *pass) decide(d Decision) { p.report.Decision, p.report.After = d, d.After }
+
+// postpone replaces the decision by a wait for other Jobs, and counts it.
+func (p *pass) postpone(d Decision) {
+	p.decide(d)
+	p.metrics().Waited(p.id, d.Reason)
+}
 
 func (l *Launcher) now() time.Time {
 	if l.Now == nil {

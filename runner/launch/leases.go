@@ -38,10 +38,3 @@ func (p *pass) holders(ctx context.Context) (live, dead []string, err error) {
 	}
 	return live, dead, nil
 }
-
-// waitForLease reports that another Job holds a lease that this pass needs.
-func (p *pass) waitForLease(reason lease.Reason, jobs []string) {
-	p.report.Decision = Decision{Action: Wait, Reason: string(reason), Message: fmt.Sprintf("waiting for %v", jobs), After: leaseAfter}
-	p.report.After = leaseAfter
-	p.metrics().Waited(p.id, string(reason))
-}

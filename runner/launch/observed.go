@@ -54,6 +54,8 @@ type StateView struct {
 	Searchable bool
 	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one.
 	Orphaned bool
+
+	encrypted bool // even if Err names something worse
 }
 
 // CopyView is what is known about the backup or rescue set to restore.
@@ -70,7 +72,7 @@ type CopyView struct {
 }
 
 func (s StateView) read() trust.State {
-	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled}
+	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.encrypted}
 }
 
 // inhabited reports whether the state has resources, or is encrypted and may have some.

@@ -10,16 +10,13 @@ import (
 // create none. It writes nothing, so it cannot tell whether the leases are available.
 func (l *Launcher) Preview(ctx context.Context, o Object) (Decision, *batchv1.Job, error) {
 	p := l.passOver(o)
-	if err := p.gather(ctx); err != nil {
-		return Decision{}, nil, p.wrap("gather", err)
+	d, err := p.deliberate(ctx)
+	if err != nil || d.Action != Start {
+		return d, nil, p.wrap("gather", err)
 	}
-	p.report.Decision = Decide(p.seen)
-	if p.report.Decision.Action != Start {
-		return p.report.Decision, nil, nil
-	}
-	_, job, err := p.order()
+	_, job, err := p.seen.order(p.ref, d)
 	if err != nil {
-		p.refuse(ReasonInvalidTemplate, err)
+		d = *refuse(ReasonInvalidTemplate, "%v", err)
 	}
-	return p.report.Decision, job, nil
+	return d, job, nil
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -19,7 +19,7 @@ import (
 // start creates the Job if the policy and the leases allow it. It first checks everything that
 // needs no write.
 func (p *pass) start(ctx context.Context) error {
-	order, job, err := p.order()
+	order, job, err := p.seen.order(p.ref, p.report.Decision)
 	if err != nil {
 		p.refuse(ReasonInvalidTemplate, err)
 		return nil
@@ -34,19 +34,40 @@ func (p *pass) start(ctx context.Context) error {
 			return nil
 		}
 	}
-	if free, err := p.hasCapacity(ctx); err != nil || !free {
+	running, err := p.countRunning(ctx)
+	if err != nil {
 		return err
 	}
-	admitted, err := p.enter(ctx, order)
-	if err != nil || !admitted.Admitted() {
+	if d := crowded(p.seen, running, p.MaxRunning); d != nil {
+		p.postpone(*d)
+		return nil
+	}
+	return p.launch(ctx, order, job, config)
+}
+
+// launch takes the leases, and creates the Job unless something has changed before they were held.
+func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, config *corev1.Secret) error {
+	admitted, err := p.gate().Enter(ctx, lease.Claim{
+		Object: p.id, Op: order.Desired.Op, Job: order.Name, Deadline: order.Template.Deadline, PodGrace: order.Template.Grace,
+	})
+	if err != nil {
 		return err
 	}
-	if same, err := p.sameJobs(ctx); err != nil || !same {
+	if !admitted.Admitted() {
+		p.postpone(leased(admitted.Reason, admitted.Jobs))
+		return nil
+	}
+	runs, err := p.Clients.runs(ctx, p.id, LabelOp)
+	if err != nil {
 		return err
+	}
+	if d := overtaken(p.seen, runs); d != nil {
+		p.decide(*d)
+		return nil
 	}
 	err = p.prepare(ctx, order, config)
 	if errors.Is(err, errMoved) {
-		p.decide(Decision{Action: Wait, Reason: ReasonOtherJobAppeared, Message: "the state changed during the pass", After: changedAfter})
+		p.decide(outdated("the state"))
 		return nil
 	}
 	if err == nil {
@@ -66,46 +87,18 @@ func (p *pass) refuse(reason string, why error) {
 
 // order builds the Job that was decided on. An error is due to the template, and stays until the
 // template changes.
-func (p *pass) order() (Order, *batchv1.Job, error) {
-	d := p.report.Decision
-	o := Order{
-		Object: p.id, Reference: p.ref, Desired: p.seen.Desired, Template: p.seen.Template,
-		ForceUnlock: d.ForceUnlock, LockVersion: d.LockVersion, StateVersion: p.seen.State.Version,
-		Chunks: p.seen.Copy.Chunks, Resources: p.seen.Copy.Resources, BaseHash: p.seen.baseHash(),
-	}
-	var err error
-	if o.Name, err = naming.JobName(p.id, p.seen.Desired.Op, d.Attempt, p.seen.Desired.InputsHash, p.seen.Desired.Tick); err != nil {
-		return o, nil, err
-	}
-	job, err := NewJob(o)
-	return o, job, err
-}
-
-// enter takes the leases, and reports the wait if they are not available.
-func (p *pass) enter(ctx context.Context, o Order) (lease.Admission, error) {
-	claim := lease.Claim{Object: p.id, Op: o.Desired.Op, Job: o.Name, Deadline: o.Template.Deadline, PodGrace: o.Template.Grace}
-	a, err := p.gate().Enter(ctx, claim)
-	if err != nil || a.Admitted() {
-		return a, err
-	}
-	p.waitForLease(a.Reason, a.Jobs)
-	return a, nil
-}
-
-// sameJobs checks that the object's Jobs have not changed since the first look. With the leases
-// held no other launcher can create one, but a Job created in between may have done what this pass
-// has decided, or something newer.
-func (p *pass) sameJobs(ctx context.Context) (bool, error) {
-	runs, err := p.Clients.runs(ctx, p.id, LabelOp)
+func (o Observed) order(owner corev1.ObjectReference, d Decision) (Order, *batchv1.Job, error) {
+	name, err := naming.JobName(o.Object, o.Desired.Op, d.Attempt, o.Desired.InputsHash, o.Desired.Tick)
 	if err != nil {
-		return false, err
+		return Order{}, nil, err
 	}
-	equal := slices.EqualFunc(runs, p.seen.Runs, func(a, b Run) bool { return a.UID == b.UID && a.Booked == b.Booked })
-	if !equal {
-		p.report.Decision = Decision{Action: Wait, Reason: ReasonOtherJobAppeared, Message: "the object's jobs changed during the pass", After: changedAfter}
-		p.report.After = changedAfter
+	order := Order{
+		Object: o.Object, Reference: owner, Desired: o.Desired, Template: o.Template, Name: name,
+		ForceUnlock: d.ForceUnlock, LockVersion: d.LockVersion, StateVersion: o.State.Version,
+		Chunks: o.Copy.Chunks, Resources: o.Copy.Resources, BaseHash: o.baseHash(),
 	}
-	return equal, nil
+	job, err := NewJob(order)
+	return order, job, err
 }
 
 // create creates the Job. If it exists already, it is the same Job, because the name is derived
