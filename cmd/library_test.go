@@ -20,14 +20,14 @@ var arrows = map[string][]string{
 	"review":       {"result"},
 	"lease":        {"internal/absent", "naming"},
 	"lock":         {"internal/absent", "internal/lazyregexp", "result"},
-	"state":        {"naming", "result"},
-	"metrics":      {"internal/absent", "lease", "naming", "result", "state"},
-	"state/chunks": {"event", "internal/absent", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
-	"state/backup": {"event", "internal/absent", "internal/lazyregexp", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
-	"launch": {"event", "internal/absent", "internal/address", "internal/atomicfile", "internal/lazyregexp", "internal/passenv", "internal/plural",
+	"state":        {"internal/envelope", "internal/jsonscan", "naming", "result"},
+	"metrics":      {"internal/absent", "internal/envelope", "internal/jsonscan", "lease", "naming", "result", "state"},
+	"state/chunks": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
+	"state/backup": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
+	"launch": {"event", "internal/absent", "internal/address", "internal/atomicfile", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/passenv", "internal/plural",
 		"internal/runflag", "internal/trust", "journal", "lease", "lock", "naming", "result", "state", "state/backup", "state/chunks", "state/internal/page"},
 	"kube":    nil,
-	"explain": {"internal/address", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
+	"explain": {"internal/address", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
 }
 
 // TestArrows keeps the library's packages apart. Only launch and kube may link client-go:
@@ -59,7 +59,7 @@ func TestArrows(t *testing.T) {
 // layers has the parts of a run, lowest first. Each may link only those before it, so no part knows
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
-	"passenv", "failure", "timeout", "jsonwalk", "graph", "tfstate", "object", "console", "report", "workdir", "input", "backend",
+	"passenv", "failure", "timeout", "graph", "tfstate", "object", "console", "report", "workdir", "input", "backend",
 	"step", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "mirror", "local",
 }
 

@@ -1,11 +1,32 @@
-// Package address parses the addresses that tofu and terraform give resources.
+// Package address composes and parses the addresses that tofu and terraform give resources.
 package address
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"unicode"
 )
+
+// Resource returns the address of a resource from its fields in a state.
+func Resource(module, mode, kind, name string) string {
+	if mode == "data" {
+		kind = "data." + kind
+	}
+	return strings.TrimPrefix(module+"."+kind+"."+name, ".")
+}
+
+// Instance returns the address of an instance of a resource from its index_key in a state.
+func Instance(resource string, key json.RawMessage) string {
+	if len(key) == 0 || string(key) == "null" {
+		return resource
+	}
+	var text string
+	if json.Unmarshal(key, &text) == nil {
+		return resource + Key(text)
+	}
+	return resource + "[" + string(key) + "]"
+}
 
 // WithoutKeys removes the instance keys, which leaves the address in the configuration. A key may
 // itself contain brackets and escaped quotes: module.a["x]\"["].module.b[0] becomes

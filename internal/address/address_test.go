@@ -2,6 +2,19 @@ package address
 
 import "testing"
 
+func TestInstance(t *testing.T) {
+	for _, c := range []struct{ module, mode, key, want string }{
+		{"", "managed", "", "a.b"},
+		{"", "data", "null", "data.a.b"},
+		{"module.m[0]", "managed", "1", "module.m[0].a.b[1]"},
+		{"module.m", "data", `"\b"`, `module.m.data.a.b["\u0008"]`},
+	} {
+		if got := Instance(Resource(c.module, c.mode, "a", "b"), []byte(c.key)); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
 func TestWithoutKeys(t *testing.T) {
 	tests := []struct{ in, want string }{
 		{"module.a", "module.a"},

@@ -1,40 +1,16 @@
 package explain
 
 import (
-	"encoding/json"
 	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
 )
 
 // address returns the address of the resource.
-func (r rawResource) address() string {
-	var b strings.Builder
-	if r.Module != "" {
-		b.WriteString(r.Module + ".")
-	}
-	if r.Mode == modeData {
-		b.WriteString("data.")
-	}
-	b.WriteString(r.Type + "." + r.Name)
-	return b.String()
-}
+func (r rawResource) address() string { return address.Resource(r.Module, r.Mode, r.Type, r.Name) }
 
 // address returns the address of the instance as a person writes it in a command.
-func (i rawInstance) address(resource string) string {
-	if len(i.IndexKey) == 0 || string(i.IndexKey) == "null" {
-		return resource
-	}
-	var key string
-	if json.Unmarshal(i.IndexKey, &key) == nil {
-		return resource + "[" + quote(key) + "]"
-	}
-	return resource + "[" + string(i.IndexKey) + "]"
-}
-
-// quote returns s as HCL writes it in quotes.
-func quote(s string) string {
-	text := strings.ReplaceAll(encode(s), "${", "$${")
-	return strings.ReplaceAll(text, "%{", "%%{")
-}
+func (i rawInstance) address(resource string) string { return address.Instance(resource, i.IndexKey) }
 
 // providerName removes the module and the quotes from
 // provider["registry.opentofu.org/hashicorp/null"].alias.

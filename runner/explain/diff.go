@@ -66,7 +66,7 @@ func Diff(before, after io.Reader) (*Difference, error) {
 }
 
 func (h header) side() Side {
-	return Side{Bytes: h.bytes, Digest: h.digest, ToolVersion: h.tool, Serial: h.serial, Lineage: h.lineage, Encrypted: h.encryption != nil}
+	return Side{Bytes: h.bytes, Digest: h.digest, ToolVersion: h.Tool, Serial: h.Serial, Lineage: h.Lineage, Encrypted: h.Encrypted()}
 }
 
 // each returns a function that calls visit for every instance of a resource.

@@ -17,13 +17,13 @@ func TestReadRefusesWhatIsNoState(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"nothing", "", "ends in the middle"},
 		{"cut short", good[:len(good)/2], "ends in the middle"},
-		{"a web page", "<html>", "invalid character '<'"},
-		{"a list", "[]", "want {"},
+		{"a web page", "<html>", "unexpected '<'"},
+		{"a list", "[]", "unexpected '['"},
 		{"a compressed one", "\x1f\x8b\x08", "it is gzip: decompress it first"},
-		{"something behind it", good + "{}", "more data after the document"},
+		{"something behind it", good + "{}", "unexpected '{'"},
 		{"another document", `{"kind":"Secret"}`, "it has no version"},
 		{"version 3", `{"version":3}`, "it has version 3, this program reads 4"},
-		{"resources that are none", `{"version":4,"resources":{}}`, "want ["},
+		{"resources that are none", `{"version":4,"resources":{}}`, "unexpected '{'"},
 		{"a mark of an unknown kind", document("1", "a", resource("x_y", `"sensitive_attributes":[[{"type":"magic","value":1}]]`), ""), `x_y.x: sensitive_attributes: a step of type "magic"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -92,6 +92,14 @@ func TestReadKnowsTheRuntimeByItsRegistry(t *testing.T) {
 		if got := read(t, c.text).Runtime; got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+// An address is for pasting into a command, so its key has the escapes of the runtimes, not those of JSON.
+func TestReadSpellsKeysAsTheRuntimes(t *testing.T) {
+	text := `{"version":4,"resources":[{"mode":"managed","type":"a_b","name":"x","instances":[{"index_key":"\b\u00a0"}]}]}`
+	if got, want := read(t, text).Resources[0].Instances[0].Address, `a_b.x["\u0008\u00a0"]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
 )
 
 // path is the path to a value in the attributes of an instance.
@@ -32,7 +34,7 @@ func (p path) String() string {
 		case s.index:
 			b.WriteString("[" + s.key + "]")
 		case !identifier.MatchString(s.key):
-			b.WriteString("[" + quote(s.key) + "]")
+			b.WriteString(address.Key(s.key))
 		case i > 0:
 			b.WriteString("." + s.key)
 		default:

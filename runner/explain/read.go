@@ -27,11 +27,10 @@ func Read(r io.Reader) (*Document, error) {
 	}
 	h := v.header
 	d.Bytes, d.Digest = h.bytes, h.digest
-	d.ToolVersion, d.Serial, d.Lineage, d.Encryption = h.tool, h.serial, h.lineage, h.encryption
-	if h.version != nil {
-		d.FormatVersion = *h.version
-	}
-	if d.Encryption == nil {
+	d.FormatVersion, d.ToolVersion, d.Serial, d.Lineage = int(h.Version), h.Tool, h.Serial, h.Lineage
+	if h.Encrypted() {
+		d.Encryption = &Encryption{Version: h.Encryption, KeyProviders: h.keyProviders}
+	} else {
 		d.finish(h, known)
 	}
 	d.NextWrite = d.nextWrite()

@@ -2,22 +2,20 @@ package explain
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash"
 	"io"
 
+	"github.com/captf/captf-runner/internal/envelope"
+	"github.com/captf/captf-runner/internal/jsonscan"
 	"github.com/captf/captf-runner/runner/state"
 )
 
-const (
-	formatVersion = 4
-	modeManaged   = "managed"
-	modeData      = "data"
-)
+const modeManaged = "managed"
 
 // rawResource is an element of resources in the state.
 type rawResource struct {
@@ -57,14 +55,11 @@ type rawCheck struct {
 
 // header is a state without resources and outputs.
 type header struct {
-	bytes      int64
-	digest     string
-	version    *int
-	tool       string
-	serial     uint64
-	lineage    string
-	encryption *Encryption
-	checks     []rawCheck
+	envelope.Envelope
+	bytes        int64
+	digest       string
+	keyProviders []string
+	checks       []rawCheck
 }
 
 // visitor receives the parts of a state as they are read.
@@ -74,137 +69,50 @@ type visitor struct {
 	header   header
 }
 
-// walk reads a state. The error is a *state.Error with the reason Corrupt, or that of r or of a
-// visit.
+// walk reads a state. The error is a *state.Error with the reason Corrupt, or that of r.
 func (v *visitor) walk(r io.Reader) error { return v.walkUpTo(r, state.MaxSize) }
 
 // walkUpTo is like walk with another limit in bytes.
 func (v *visitor) walkUpTo(r io.Reader, limit int64) error {
 	in := &input{r: r, hash: sha256.New(), limit: limit}
-	dec := json.NewDecoder(in)
-	if err := v.document(dec); err != nil {
-		return reason(err)
+	s := jsonscan.New(in)
+	e, err := envelope.Read(s, func(key []byte) error { return v.member(s, string(key)) })
+	if err = cmp.Or(err, e.Check()); err != nil {
+		return cmp.Or(s.ReadErr(), corrupt("it is not a state: %w", err))
 	}
-	if _, err := dec.Token(); err != io.EOF {
-		if err == nil {
-			err = errors.New("there is more data after the document")
-		}
-		return reason(err)
-	}
-	v.header.bytes, v.header.digest = in.n, "sha256:"+hex.EncodeToString(in.hash.Sum(nil))
-	return v.header.check()
-}
-
-func (v *visitor) document(dec *json.Decoder) error {
-	return members(dec, func(key string) error {
-		h := &v.header
-		switch key {
-		case "version":
-			return dec.Decode(&h.version)
-		case "serial":
-			return dec.Decode(&h.serial)
-		case "lineage":
-			return dec.Decode(&h.lineage)
-		case "terraform_version":
-			return dec.Decode(&h.tool)
-		case "encryption_version":
-			h.encrypted()
-			return dec.Decode(&h.encryption.Version)
-		case "meta":
-			return h.keyProviders(dec)
-		case "check_results":
-			return dec.Decode(&h.checks)
-		case "outputs":
-			return v.outputs(dec)
-		case "resources":
-			return v.resources(dec)
-		}
-		return skip(dec)
-	})
-}
-
-func (v *visitor) outputs(dec *json.Decoder) error {
-	return members(dec, func(name string) error {
-		var o rawOutput
-		err := dec.Decode(&o)
-		if err == nil {
-			v.output(name, o)
-		}
-		return err
-	})
-}
-
-func (v *visitor) resources(dec *json.Decoder) error {
-	return container(dec, '[', func() error {
-		var r rawResource
-		if err := dec.Decode(&r); err != nil {
-			return err
-		}
-		return v.resource(r)
-	})
-}
-
-func (h *header) encrypted() {
-	if h.encryption == nil {
-		h.encryption = &Encryption{}
-	}
-}
-
-// check returns an error unless this is a state of the known version or an encrypted one.
-func (h *header) check() error {
-	switch {
-	case h.encryption != nil && h.encryption.Version != "":
-		return nil
-	case h.version == nil:
-		return corrupt("it has no version: it is not a state")
-	case *h.version != formatVersion:
-		return corrupt("it has version %d, this program reads %d", *h.version, formatVersion)
-	}
-	h.encryption = nil // a "meta" that does not belong to an encrypted state
+	v.header.Envelope, v.header.bytes, v.header.digest = e, in.n, "sha256:"+hex.EncodeToString(in.hash.Sum(nil))
 	return nil
 }
 
-// keyProviders reads the names in meta and skips their values.
-func (h *header) keyProviders(dec *json.Decoder) error {
-	return members(dec, func(name string) error {
-		h.encrypted()
-		h.encryption.KeyProviders = append(h.encryption.KeyProviders, name)
-		return skip(dec)
-	})
-}
-
-// members reads an object or null. For each key it calls member, which has to read the value.
-func members(dec *json.Decoder, member func(key string) error) error {
-	return container(dec, '{', func() error {
-		token, err := dec.Token()
-		if err != nil {
+// member reads the value of a top-level key.
+func (v *visitor) member(s *jsonscan.Scanner, key string) error {
+	switch key {
+	case "meta":
+		return s.Object(func(name []byte) error {
+			v.header.keyProviders = append(v.header.keyProviders, string(name))
+			return s.Skip()
+		})
+	case "check_results":
+		return s.Decode(&v.header.checks)
+	case "outputs":
+		return s.Object(func(name []byte) error {
+			var o rawOutput
+			err := s.Decode(&o)
+			if err == nil {
+				v.output(string(name), o)
+			}
 			return err
-		}
-		return member(token.(string)) // the decoder ensures that keys are strings
-	})
-}
-
-// container reads an object or array, depending on opening, or null.
-func container(dec *json.Decoder, opening json.Delim, element func() error) error {
-	token, err := dec.Token()
-	if err != nil || token == nil {
-		return err
+		})
+	case "resources":
+		return s.Array(func() error {
+			var r rawResource
+			if err := s.Decode(&r); err != nil {
+				return err
+			}
+			return v.resource(r)
+		})
 	}
-	if token != opening {
-		return fmt.Errorf("want %s before byte %d", opening, dec.InputOffset())
-	}
-	for dec.More() {
-		if err := element(); err != nil {
-			return err
-		}
-	}
-	_, err = dec.Token()
-	return err
-}
-
-func skip(dec *json.Decoder) error {
-	var ignored json.RawMessage
-	return dec.Decode(&ignored)
+	return s.Skip()
 }
 
 // decode unmarshals JSON with numbers as they are written.
@@ -229,43 +137,20 @@ type input struct {
 func (in *input) Read(p []byte) (int, error) {
 	n, err := in.r.Read(p)
 	if in.n == 0 && n > 0 && p[0] == gzipStart {
-		return 0, readError{corrupt("it is gzip: decompress it first, as with gunzip")}
+		return 0, corrupt("it is gzip: decompress it first, as with gunzip")
 	}
 	in.hash.Write(p[:n])
 	if in.n += int64(n); in.n > in.limit {
-		return 0, readError{corrupt("it has more than %d bytes", in.limit)}
+		return 0, corrupt("it has more than %d bytes", in.limit)
 	}
 	if !in.nesting.fits(p[:n]) {
-		return 0, readError{corrupt("it is nested more than %d levels deep", MaxDepth)}
-	}
-	if err != nil && err != io.EOF {
-		err = readError{err}
+		return 0, corrupt("it is nested more than %d levels deep", MaxDepth)
 	}
 	return n, err
 }
 
 // gzipStart is the first byte of gzip data. No JSON starts with it.
 const gzipStart = 0x1f
-
-// readError is an error of the reader, as opposed to one in the state.
-type readError struct{ error }
-
-func (e readError) Unwrap() error { return e.error }
-
-// reason returns errors of the reader as they are and all others as Corrupt.
-func reason(err error) error {
-	var read readError
-	var typed *state.Error
-	switch {
-	case errors.As(err, &read):
-		return read.error
-	case errors.As(err, &typed):
-		return err
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return corrupt("it is not JSON: it ends in the middle")
-	}
-	return corrupt("it is not a state: %w", err)
-}
 
 func corrupt(format string, args ...any) error {
 	return &state.Error{Reason: state.Corrupt, Err: fmt.Errorf(format, args...)}

@@ -2,7 +2,8 @@ package runtime
 
 import (
 	"bytes"
-	"encoding/json"
+
+	"github.com/captf/captf-runner/internal/envelope"
 )
 
 // dump extracts a state from the output of a runtime. A runtime that can save its state neither in
@@ -54,17 +55,6 @@ func (d *dump) flush() {
 // isState reports whether a document is a state, encrypted or not. The lineage of a state that was
 // never saved is empty.
 func isState(document []byte) bool {
-	if len(document) == 0 {
-		return false
-	}
-	var fields struct {
-		Version   int             `json:"version"`
-		Lineage   *string         `json:"lineage"`
-		Serial    *uint64         `json:"serial"`
-		Encrypted json.RawMessage `json:"encrypted_data"`
-	}
-	if json.Unmarshal(document, &fields) != nil {
-		return false
-	}
-	return fields.Encrypted != nil || fields.Version > 0 && fields.Lineage != nil && fields.Serial != nil
+	e, err := envelope.Parse(document)
+	return err == nil && (e.Encrypted() || e.Version > 0 && e.HasLineage && e.HasSerial)
 }

@@ -1,83 +1,64 @@
 package state
 
-import "errors"
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
 
-// version is the only version of the state format that the package reads.
-const version = 4
+	"github.com/captf/captf-runner/internal/envelope"
+	"github.com/captf/captf-runner/internal/jsonscan"
+)
 
 var errEncrypted = errors.New("OpenTofu encrypted it: serial and lineage are readable, outputs are not")
 
 // document collects the parts of a state that go into its summary. If a key occurs twice, the last
 // one counts, as it does for the runtimes.
 type document struct {
-	s           *scanner
+	s           *jsonscan.Scanner
 	skipOutputs bool // they are the only part that takes memory
 
-	version   *uint64
-	serial    uint64
-	lineage   string
-	tool      string
-	encrypted bool
+	envelope.Envelope
 	outputs   map[string]Output
 	resources int
 }
 
-// read reads the whole state.
-func (d *document) read() error {
-	if c := d.s.token(); c != '{' {
-		return d.s.unexpected(c)
+// read reads the whole state. The error is that of the reader, or has the reason [Corrupt].
+func (d *document) read() (err error) {
+	if d.Envelope, err = envelope.Read(d.s, d.member); err != nil {
+		return cmp.Or(d.s.ReadErr(), corrupt("it is not the JSON of a state: %w", err))
 	}
-	if err := d.s.object(d.member); err != nil {
-		return err
-	}
-	return d.s.finish()
+	return nil
 }
 
 // member reads the value of a top-level key.
 func (d *document) member(key []byte) error {
-	switch string(key) {
-	case "version":
-		d.version = nil
-		return d.s.decode(&d.version)
-	case "serial":
-		d.serial = 0
-		return d.s.decode(&d.serial)
-	case "lineage":
-		d.lineage = ""
-		return d.s.decode(&d.lineage)
-	case "terraform_version":
-		d.tool = ""
-		return d.s.decode(&d.tool)
-	case "outputs":
-		if d.skipOutputs {
-			break
-		}
+	switch {
+	case string(key) == "outputs" && !d.skipOutputs:
 		d.outputs = map[string]Output{}
-		return d.s.object(d.output)
-	case "resources":
+		return d.s.Object(d.output)
+	case string(key) == "resources":
 		d.resources = 0
-		return d.s.array(d.resource)
-	case "encryption_version":
-		d.encrypted = true
+		return d.s.Array(d.resource)
 	}
-	return d.s.skip()
+	return d.s.Skip()
 }
 
 // output reads a root output.
 func (d *document) output(key []byte) error {
 	name := string(key)
 	var o Output
-	err := d.s.object(func(key []byte) (err error) {
+	err := d.s.Object(func(key []byte) (err error) {
 		switch string(key) {
 		case "value":
-			o.Value, err = d.s.raw()
+			o.Value, err = d.raw()
 		case "type":
-			o.Type, err = d.s.raw()
+			o.Type, err = d.raw()
 		case "sensitive":
 			o.Sensitive = false
-			err = d.s.decode(&o.Sensitive)
+			err = d.s.Decode(&o.Sensitive)
 		default:
-			err = d.s.skip()
+			err = d.s.Skip()
 		}
 		return err
 	})
@@ -85,14 +66,20 @@ func (d *document) output(key []byte) error {
 	return err
 }
 
+// raw reads a value and returns a copy of its JSON text.
+func (d *document) raw() (json.RawMessage, error) {
+	text, err := d.s.Text()
+	return bytes.Clone(text), err
+}
+
 // resource reads an element of resources and counts it if it is managed.
 func (d *document) resource() error {
 	managed := false
-	err := d.s.object(func(key []byte) error {
+	err := d.s.Object(func(key []byte) error {
 		if string(key) != "mode" {
-			return d.s.skip()
+			return d.s.Skip()
 		}
-		mode, err := d.s.text()
+		mode, err := d.s.Text()
 		managed = string(mode) == `"managed"`
 		return err
 	})

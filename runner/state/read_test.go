@@ -144,7 +144,7 @@ func TestReadRefuses(t *testing.T) {
 		"nothing in it":   {[][]byte{gz(nil)}, "ends in the middle, at byte 0"},
 		"not JSON":        {[][]byte{gz([]byte("# HCL"))}, `unexpected '#' at byte 0`},
 		"list":            {[][]byte{gz([]byte("[]"))}, `it is not the JSON of a state: unexpected '[' at byte 0`},
-		"null":            {[][]byte{gz([]byte("null"))}, `unexpected 'n' at byte 0`},
+		"null":            {[][]byte{gz([]byte("null"))}, "it has no version"},
 		"two documents":   {[][]byte{gz([]byte(`{"version":4}{}`))}, `unexpected '{' at byte 13`},
 		"NUL behind":      {[][]byte{gz([]byte("{\"version\":4}\x00"))}, `unexpected '\x00' at byte 13`},
 		"no version":      {[][]byte{gz([]byte("{}"))}, "it has no version"},
@@ -300,8 +300,8 @@ func TestOpen(t *testing.T) {
 	wantReason(t, err, Corrupt, "")
 }
 
-// The total memory allocated for a summary depends neither on the size of the state nor on how
-// similar its parts are.
+// The total memory allocated for a summary depends neither on the size of the state nor on its
+// keys.
 func TestReadMemory(t *testing.T) {
 	resource := bigState(400) // a single resource
 	resource = resource[bytes.IndexByte(resource, '[')+1 : bytes.LastIndexByte(resource, ']')]

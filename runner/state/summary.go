@@ -3,6 +3,8 @@ package state
 import (
 	"encoding/json"
 	"io"
+
+	"github.com/captf/captf-runner/internal/jsonscan"
 )
 
 // Summary describes a state without its resources.
@@ -39,22 +41,16 @@ type Output struct {
 // [Encrypted], or is that of r. For an encrypted state ReadJSON also returns a summary, without
 // outputs and resources.
 func ReadJSON(r io.Reader) (*Summary, error) {
-	return summarise(newScanner(&bounded{r: r, left: MaxSize}, windowSize))
-}
-
-func summarise(s *scanner) (*Summary, error) {
-	d := document{s: s}
+	d := document{s: jsonscan.New(&bounded{r: r, left: MaxSize})}
 	if err := d.read(); err != nil {
 		return nil, err
 	}
-	sum := &Summary{Serial: d.serial, Lineage: d.lineage, TerraformVersion: d.tool, Size: s.offset()}
-	switch {
-	case d.encrypted:
+	if err := d.Check(); err != nil {
+		return nil, corrupt("%w", err)
+	}
+	sum := &Summary{Serial: d.Serial, Lineage: d.Lineage, TerraformVersion: d.Tool, Size: d.s.Offset()}
+	if d.Encrypted() {
 		return sum, &Error{Reason: Encrypted, Err: errEncrypted}
-	case d.version == nil:
-		return nil, corrupt("it has no version")
-	case *d.version != version:
-		return nil, corrupt("it has version %d, this program reads %d", *d.version, version)
 	}
 	sum.Outputs, sum.Resources = d.outputs, d.resources
 	return sum, nil

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/envelope"
+	"github.com/captf/captf-runner/internal/jsonscan"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -16,12 +18,12 @@ import (
 func Verify(next func() (data []byte, ok bool)) error {
 	src := &joined{next: next}
 	cutOff := func() error { return corrupt("gunzip: %w", io.ErrUnexpectedEOF) }
-	d := document{s: newScanner(&member{src: src, cutOff: cutOff}, windowSize), skipOutputs: true}
+	d := document{s: jsonscan.New(&member{src: src, cutOff: cutOff}), skipOutputs: true}
 	if err := d.read(); err != nil {
 		return err
 	}
-	if !d.encrypted && (d.version == nil || *d.version > version) {
-		return corrupt("it is not a state of version %d or older", version)
+	if !d.Encrypted() && (d.Version == 0 || d.Version > envelope.Version) {
+		return corrupt("it is not a state of version %d or older", envelope.Version)
 	}
 	return nil
 }

@@ -4,12 +4,10 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 func TestParseDocument(t *testing.T) {
-	const resources = `"resources":[{"serial":99,"lineage":"inner","encrypted_data":"x"}]`
+	const resources = `"resources":[{"serial":99,"lineage":"inner","encryption_version":"v0"}]`
 	for _, c := range []struct {
 		name, body string
 		want       Document
@@ -20,7 +18,8 @@ func TestParseDocument(t *testing.T) {
 		{"largest serial", `{"version":4,"serial":18446744073709551615,"lineage":"l"}`, Document{1<<64 - 1, "l", false}, 200},
 		{"encrypted, envelope", `{"serial":2,"lineage":"l","meta":{},"encrypted_data":"AA==","encryption_version":"v0"}`, Document{2, "l", true}, 200},
 		{"encrypted, no envelope", `{"meta":{},"encrypted_data":"AA==","encryption_version":"v0"}`, Document{0, "", true}, 200},
-		{"encrypted, half an envelope", `{"serial":7,"encrypted_data":"AA=="}`, Document{0, "", true}, 200},
+		{"encrypted, half an envelope", `{"serial":7,"encrypted_data":"AA==","encryption_version":"v0"}`, Document{0, "", true}, 200},
+		{"not encrypted for OpenTofu", `{"serial":7,"lineage":"l","encrypted_data":"AA=="}`, Document{}, 400},
 		{"empty", "", Document{}, 400},
 		{"blank", "  \n", Document{}, 400},
 		{"null", "null", Document{}, 400},
@@ -69,10 +68,9 @@ func TestWithSerial(t *testing.T) {
 	}
 }
 
-// FuzzFields checks that scan finds the same fields as encoding/json, byte for byte, and that a
-// document is interpreted as encoding/json would interpret it.
+// FuzzFields checks that a document is interpreted as encoding/json would interpret it.
 func FuzzFields(f *testing.F) {
-	for _, body := range []string{`{}`, ` { "a" : 1 , "b":"\\\"}" } `, `{"a":[{"b":"]"},[]],"c":{"d":{}},"e":-1.5e3,"f":null,"\u0061":true}`,
+	for _, body := range []string{`{}`, `[]`,
 		`{"version":4,"serial":1,"lineage":"l"}`, `{"Version":4,"SERIAL":1,"lineage":"\\"}`, `{"serial":null,"serial":7,"version":4,"lineage":"l"}`} {
 		f.Add([]byte(body))
 	}
@@ -83,11 +81,6 @@ func FuzzFields(f *testing.F) {
 				t.Errorf("%q: %v, want a refusal with 400", body, err)
 			}
 			return
-		}
-		got := map[string]json.RawMessage{}
-		scan(body, func(name string, at span) { got[name] = body[at.from:at.to] })
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%q (-want +got):\n%s", body, diff)
 		}
 		sameAsDecoder(t, body)
 	})
@@ -112,7 +105,7 @@ func sameAsDecoder(t *testing.T, body []byte) {
 // FuzzDocument checks that a body is either refused with 400, or is a state whose serial can be
 // replaced without changing anything else.
 func FuzzDocument(f *testing.F) {
-	for _, body := range []string{"", "{}", `{"version":4,"serial":1,"lineage":"l"}`, `{"encrypted_data":null}`,
+	for _, body := range []string{"", "{}", `{"version":4,"serial":1,"lineage":"l"}`, `{"encryption_version":"v0"}`,
 		`{"Version":4,"SERIAL":1,"lineage":"l"}`, `{"version":4,"serial":1,"lineage":"l","serial":3}`, `{"version":4.0,"serial":1e0,"lineage":"l"}`} {
 		f.Add([]byte(body))
 	}

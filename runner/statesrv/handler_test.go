@@ -214,9 +214,9 @@ var scenarios = []struct {
 		{method: "POST", path: "/states/s", body: doc(1, "l"), status: 200},
 	}},
 	{name: "encrypted", steps: []step{
-		{method: "POST", path: "/states/s", body: `{"serial":1,"lineage":"l","encrypted_data":"AA"}`, status: 200, want: `"opaque":true`},
-		{method: "POST", path: "/states/s", body: `{"serial":0,"lineage":"l","encrypted_data":"AA"}`, status: 409, fault: "older"},
-		{method: "POST", path: "/states/s", body: `{"serial":2,"lineage":"l","encrypted_data":"BB"}`, status: 200},
+		{method: "POST", path: "/states/s", body: `{"serial":1,"lineage":"l","encrypted_data":"AA","encryption_version":"v0"}`, status: 200, want: `"opaque":true`},
+		{method: "POST", path: "/states/s", body: `{"serial":0,"lineage":"l","encrypted_data":"AA","encryption_version":"v0"}`, status: 409, fault: "older"},
+		{method: "POST", path: "/states/s", body: `{"serial":2,"lineage":"l","encrypted_data":"BB","encryption_version":"v0"}`, status: 200},
 		{method: "POST", path: "/states/s/restore?version=1", status: 409, fault: "encrypted"},
 	}},
 	{name: "restore", steps: []step{

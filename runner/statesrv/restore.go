@@ -7,6 +7,8 @@ import (
 	"io"
 	"math"
 	"strconv"
+
+	"github.com/captf/captf-runner/internal/jsonscan"
 )
 
 // RestoreRequest asks to restore a version.
@@ -115,19 +117,23 @@ func (s *States) bytesOf(ctx context.Context, name string, v Version) ([]byte, e
 
 // withSerial replaces the serial in a state's bytes, and leaves everything else as it is.
 func withSerial(data []byte, old Version, serial uint64) (Document, []byte, error) {
-	var at span
-	scan(data, func(name string, value span) {
-		if name == "serial" {
-			at = value
+	var from, to int
+	s := jsonscan.Of(data)
+	err := s.Object(func(key []byte) error {
+		value, err := s.Text()
+		if string(key) == "serial" {
+			to = int(s.Offset())
+			from = to - len(value)
 		}
+		return err
 	})
-	if at.to == 0 {
+	if err != nil || to == 0 {
 		return Document{}, nil, conflict("version %d has no serial", old.Number)
 	}
 	var b bytes.Buffer
-	b.Write(data[:at.from])
+	b.Write(data[:from])
 	b.WriteString(strconv.FormatUint(serial, 10))
-	b.Write(data[at.to:])
+	b.Write(data[to:])
 	doc, err := ParseDocument(b.Bytes())
 	if err == nil && (doc.Serial != serial || doc.Lineage != old.Lineage) {
 		err = conflict("version %d has its serial or lineage in several spellings: pull it, repair it, push it", old.Number)

@@ -74,13 +74,13 @@ func TestHoldsResources(t *testing.T) {
 		t.Errorf("no file at all: it holds resources: %v, %v", holds, err)
 	}
 	for text, want := range map[string]bool{
-		"":                                      false,
-		"\n":                                    false,
-		`{"version":4,"resources":[]}`:          false,
-		`{"version":4,"resources":[{}]}`:        true,
-		`{"version":4,"encrypted_data":"eA=="}`: true,
-		`{"version":3,"modules":[{}]}`:          true,
-		`{"version":4,"resour`:                  true,
+		"":                               false,
+		"\n":                             false,
+		`{"version":4,"resources":[]}`:   false,
+		`{"version":4,"resources":[{}]}`: true,
+		`{"version":4,"encryption_version":"v0"}`: true,
+		`{"version":3,"modules":[{}]}`:            true,
+		`{"version":4,"resour`:                    true,
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -6,15 +6,13 @@
 package object
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/jsonwalk"
+	"github.com/captf/captf-runner/internal/jsonscan"
 )
 
 // Attributes has the strings, numbers and booleans of an object as text, by their path, such as
@@ -25,34 +23,28 @@ type Attributes map[string]string
 // UnmarshalJSON reads the attributes from a state, a plan or a listing.
 func (a *Attributes) UnmarshalJSON(data []byte) error {
 	*a = Attributes{}
-	return a.add("", bytes.TrimSpace(data))
+	return a.add("", jsonscan.Of(data))
 }
 
-func (a Attributes) add(path string, value json.RawMessage) error {
-	d := json.NewDecoder(bytes.NewReader(value))
-	below := func(step string) error {
-		var inner json.RawMessage
-		if err := d.Decode(&inner); err != nil {
-			return err
-		}
-		return a.add(strings.TrimPrefix(path+"."+step, "."), inner)
-	}
-	text := string(value)
-	switch value[0] {
+func (a Attributes) add(path string, s *jsonscan.Scanner) error {
+	below := func(step string) error { return a.add(strings.TrimPrefix(path+"."+step, "."), s) }
+	switch s.Peek() {
 	case '{':
-		return jsonwalk.Members(d, below)
+		return s.Object(func(key []byte) error { return below(string(key)) })
 	case '[':
 		i := -1
-		return jsonwalk.Elements(d, func() error { i++; return below(strconv.Itoa(i)) })
-	case 'n':
-		return nil
-	case '"':
-		if err := d.Decode(&text); err != nil || text == "" {
-			return err
+		return s.Array(func() error { i++; return below(strconv.Itoa(i)) })
+	case '"', 'n':
+		var text string
+		err := s.Decode(&text)
+		if text != "" {
+			a[path] = text
 		}
+		return err
 	}
-	a[path] = text
-	return nil
+	text, err := s.Text()
+	a[path] = string(text)
+	return err
 }
 
 // ID returns what a runtime reports as the ID of the object.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/jsonwalk"
+	"github.com/captf/captf-runner/internal/jsonscan"
 )
 
 // Change is what a plan says about one resource instance.
@@ -34,22 +34,22 @@ func (p Provider) Reference() string { return strings.TrimSuffix(p.Name+"."+p.Al
 
 // ReadChanges returns the changes at the wanted addresses from the output of `show -json`.
 func ReadChanges(plan io.Reader, wanted map[string]bool) (map[string]Change, error) {
-	d, changes := json.NewDecoder(plan), map[string]Change{}
+	s, changes := jsonscan.New(plan), map[string]Change{}
 	var config configuration
-	err := jsonwalk.Members(d, func(key string) error {
-		switch key {
+	err := s.Object(func(key []byte) error {
+		switch string(key) {
 		case "configuration":
-			return d.Decode(&config)
+			return s.Decode(&config)
 		case "resource_changes":
-			return jsonwalk.Elements(d, func() (err error) {
+			return s.Array(func() (err error) {
 				var r resourceChange
-				if err = d.Decode(&r); err == nil && wanted[r.Address] && r.Deposed == "" {
+				if err = s.Decode(&r); err == nil && wanted[r.Address] && r.Deposed == "" {
 					changes[r.Address], err = r.read()
 				}
 				return err
 			})
 		}
-		return jsonwalk.Skip(d)
+		return s.Skip()
 	})
 	for at, c := range changes {
 		changes[at] = config.complete(c)

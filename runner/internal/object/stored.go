@@ -14,10 +14,11 @@ type Stored struct {
 
 // ReadState returns those at the wanted addresses.
 func ReadState(state []byte, wanted func(address string) bool) (all []Stored, err error) {
-	err = tfstate.Attributes(state, func(address string, attributes json.RawMessage) {
-		if o := (Stored{Address: address}); wanted(address) && json.Unmarshal(attributes, &o.Attributes) == nil {
-			all = append(all, o)
+	objects, err := tfstate.Objects(state)
+	for _, o := range objects {
+		if s := (Stored{Address: o.Address}); wanted(o.Address) && json.Unmarshal(o.Attributes, &s.Attributes) == nil {
+			all = append(all, s)
 		}
-	})
+	}
 	return all, err
 }

@@ -28,9 +28,9 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 	defer os.Remove(r.Dir.Plan())
 	offers := r.docket.offers()
 	var aside tfstate.Aside
-	if occupied := claimed(offers, func(c *claim) bool { return c.occupied }); len(occupied) > 0 {
+	if occupied := addresses(offers, func(c *claim) bool { return c.occupied }); len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
-			doc.Remove(claimed(offers, func(c *claim) bool { return c.DeletesFirst }))
+			doc.Remove(addresses(offers, func(c *claim) bool { return c.DeletesFirst }))
 			aside = doc.SetAside(occupied)
 		})
 		if err == nil {
@@ -47,23 +47,13 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 	if passed := slices.DeleteFunc(slices.Clone(offers), func(c *claim) bool { return c.stage != taken }); len(passed) > 0 {
 		err = r.take(ctx, state, r.docket.intake(passed, t), moves, run)
 	}
-	for at := range claimed(offers, func(c *claim) bool { return c.stage == taken }) {
+	for at := range addresses(offers, func(c *claim) bool { return c.stage == taken }) {
 		delete(aside, at)
 	}
 	if len(aside) > 0 {
 		err = cmp.Or(err, r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) }))
 	}
 	return t, failed, err
-}
-
-func claimed(claims []*claim, match func(*claim) bool) map[string]bool {
-	all := map[string]bool{}
-	for _, c := range claims {
-		if match(c) {
-			all[c.Address] = true
-		}
-	}
-	return all
 }
 
 // planImports saves a plan that imports the offers. The plan is never applied, since that would change
@@ -99,7 +89,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*claim, run RunFunc
 		r.refusals = append(r.refusals, out.Output.Tail())
 	}
 	if saved, _ := workdir.Exists(r.Dir.Plan()); saved { // most runtimes save a plan that has failed too
-		wanted := claimed(r.docket.claims, (*claim).open)
+		wanted := addresses(r.docket.claims, (*claim).open)
 		err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
 			t.changes, err = object.ReadChanges(plan, wanted)
 			return err

@@ -61,7 +61,7 @@ func (r *Recovery) tell(found []finding, changes bool) {
 	}
 	say(result.FateImported, slog.LevelInfo, "Recovered", "imported what an earlier run had created")
 	say(result.FateFound, slog.LevelInfo, "Recovered", "searched for what an earlier run was creating, and imported it")
-	if absent := claimed(r.docket.claims, func(c *claim) bool { return c.stage == absent }); len(absent) > 0 {
+	if absent := addresses(r.docket.claims, func(c *claim) bool { return c.stage == absent }); len(absent) > 0 {
 		con.Info("an earlier run may have begun to create these, and the search shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
 	}
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")

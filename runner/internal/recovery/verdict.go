@@ -118,15 +118,18 @@ func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
 	return ""
 }
 
-func addresses(found []finding, match func(finding) bool) map[string]bool {
+// addresses returns those of the findings or claims that match.
+func addresses[F interface{ at() string }](found []F, match func(F) bool) map[string]bool {
 	all := map[string]bool{}
 	for _, f := range found {
 		if match(f) {
-			all[f.Address] = true
+			all[f.at()] = true
 		}
 	}
 	return all
 }
+
+func (f finding) at() string { return f.Address }
 
 func (f finding) importable() bool { return f.fate == result.FatePending && f.obstacle == "" }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/jsonwalk"
+	"github.com/captf/captf-runner/internal/jsonscan"
 	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/step"
 )
@@ -40,25 +40,26 @@ func (s *Search) schemaOf(ctx context.Context, c Create) (schema, error) {
 }
 
 func readSchemas(out io.Reader, wanted map[string]bool, into map[string]schema) error {
-	d := json.NewDecoder(out)
-	return jsonwalk.Members(d, func(key string) error {
-		if key != "provider_schemas" {
-			return jsonwalk.Skip(d)
+	s := jsonscan.New(out)
+	return s.Object(func(key []byte) error {
+		if string(key) != "provider_schemas" {
+			return s.Skip()
 		}
-		return jsonwalk.Members(d, func(source string) error {
-			into[source] = schema{sources: map[string]block{}, lists: map[string]block{}}
-			return jsonwalk.Members(d, func(part string) error {
-				blocks := map[string]map[string]block{"data_source_schemas": into[source].sources, "list_resource_schemas": into[source].lists}[part]
+		return s.Object(func(source []byte) error {
+			of := schema{sources: map[string]block{}, lists: map[string]block{}}
+			into[string(source)] = of
+			return s.Object(func(part []byte) error {
+				blocks := map[string]map[string]block{"data_source_schemas": of.sources, "list_resource_schemas": of.lists}[string(part)]
 				if blocks == nil {
-					return jsonwalk.Skip(d)
+					return s.Skip()
 				}
-				return jsonwalk.Members(d, func(kind string) error {
-					if !wanted[kind] {
-						return jsonwalk.Skip(d)
+				return s.Object(func(kind []byte) error {
+					if !wanted[string(kind)] {
+						return s.Skip()
 					}
 					var one struct{ Block block }
-					err := d.Decode(&one)
-					blocks[kind] = one.Block
+					err := s.Decode(&one)
+					blocks[string(kind)] = one.Block
 					return err
 				})
 			})

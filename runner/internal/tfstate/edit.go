@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/address"
 )
 
 // Document is a state of version 4 that can be changed. It keeps every field that it does not know.
@@ -44,7 +46,8 @@ func Edit(data []byte) (*Document, error) {
 		return nil, errors.New("not a state of version 4")
 	}
 	for _, fields := range resources {
-		r := &resource{mode: fields.text("mode"), address: resourceAddress(fields.text("module"), fields.text("type"), fields.text("name")), fields: fields}
+		r := &resource{mode: fields.text("mode"), fields: fields}
+		r.address = address.Resource(fields.text("module"), r.mode, fields.text("type"), fields.text("name"))
 		if err := json.Unmarshal(fields["instances"], &r.instances); err != nil {
 			return nil, fmt.Errorf("instances of %s: %w", r.address, err)
 		}
@@ -53,12 +56,8 @@ func Edit(data []byte) (*Document, error) {
 	return &d, nil
 }
 
-// addressOf returns the address of an instance, or "" for one of a data source.
 func (r *resource) addressOf(instance object) string {
-	if r.mode != "managed" {
-		return ""
-	}
-	return r.address + indexKey(instance["index_key"])
+	return address.Instance(r.address, instance["index_key"])
 }
 
 // Remove forgets the objects at these addresses, except deposed ones.

@@ -1,8 +1,10 @@
 package tfstate
 
 import (
-	"encoding/json"
 	"io"
+
+	"github.com/captf/captf-runner/internal/envelope"
+	"github.com/captf/captf-runner/internal/jsonscan"
 )
 
 // Header identifies a version of a state. It is zero if there is none.
@@ -15,17 +17,8 @@ type Header struct {
 const maxHeader = 4 << 10
 
 // ReadHeader reads as much of the header as the start of a state has.
-func ReadHeader(state io.Reader) (h Header) {
-	fields := json.NewDecoder(io.LimitReader(state, maxHeader))
-	for _, err := fields.Token(); err == nil && fields.More(); {
-		switch key, _ := fields.Token(); key {
-		case "serial":
-			err = fields.Decode(&h.Serial)
-		case "lineage":
-			err = fields.Decode(&h.Lineage)
-		default:
-			err = fields.Decode(new(json.RawMessage))
-		}
-	}
-	return h
+func ReadHeader(state io.Reader) Header {
+	s := jsonscan.New(io.LimitReader(state, maxHeader))
+	e, _ := envelope.Read(s, func([]byte) error { return s.Skip() }) // the limit cuts most states off
+	return Header{Serial: e.Serial, Lineage: e.Lineage}
 }

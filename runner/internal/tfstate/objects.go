@@ -2,21 +2,24 @@ package tfstate
 
 import "encoding/json"
 
-// Attributes calls visit with the address and the attributes of each object in a state, deposed ones
-// included, and with what each data source has read.
-func Attributes(state []byte, visit func(address string, attributes json.RawMessage)) error {
+// Object is an object in a state, or what a data source has read.
+type Object struct {
+	Address    string
+	Deposed    string // the key that tells it from the current object at its address
+	Data       bool
+	Attributes json.RawMessage
+}
+
+// Objects returns all that a state has, deposed ones included.
+func Objects(state []byte) (all []Object, err error) {
 	d, err := Edit(state)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, r := range d.resources {
-		kind := r.fields.text("type")
-		if r.mode == "data" {
-			kind = "data." + kind
-		}
 		for _, i := range r.instances {
-			visit(resourceAddress(r.fields.text("module"), kind, r.fields.text("name"))+indexKey(i["index_key"]), i["attributes"])
+			all = append(all, Object{Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"]})
 		}
 	}
-	return nil
+	return all, nil
 }

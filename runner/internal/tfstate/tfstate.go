@@ -13,9 +13,9 @@ import (
 	"io"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/envelope"
 )
 
 // File is a state.
@@ -39,11 +39,12 @@ type Instance struct {
 // Parse returns false if data is not a state, such as one that is cut off. It accepts any version,
 // since a state that the runner does not understand must be saved all the same.
 func Parse(data []byte) (File, bool) {
+	e, err := envelope.Parse(data)
+	if err != nil && !json.Valid(data) {
+		return File{Bytes: data}, false
+	}
+	f := File{Bytes: data, Serial: e.Serial, Lineage: e.Lineage, Encrypted: e.Encrypted()}
 	var doc struct {
-		Version   json.RawMessage
-		Serial    uint64
-		Lineage   string
-		Encrypted json.RawMessage `json:"encrypted_data"`
 		Resources []struct {
 			Module, Mode, Type, Name string
 			Instances                []struct {
@@ -53,10 +54,8 @@ func Parse(data []byte) (File, bool) {
 			}
 		}
 	}
-	err := json.Unmarshal(data, &doc) // it sets nothing if the syntax is wrong, and the rest if a type is
-	f := File{Bytes: data, Serial: doc.Serial, Lineage: doc.Lineage, Encrypted: doc.Encrypted != nil}
-	if err != nil || f.Encrypted || string(doc.Version) != "4" {
-		return f, f.Encrypted || doc.Version != nil
+	if err != nil || f.Encrypted || e.Version != envelope.Version || json.Unmarshal(data, &doc) != nil {
+		return f, f.Encrypted || e.Version > 0
 	}
 	f.Instances, f.Empty = map[string][]Instance{}, len(doc.Resources) == 0
 	for _, r := range doc.Resources {
@@ -64,16 +63,12 @@ func Parse(data []byte) (File, bool) {
 			continue
 		}
 		for _, i := range r.Instances {
-			address := resourceAddress(r.Module, r.Type, r.Name) + indexKey(i.IndexKey)
+			at := address.Instance(address.Resource(r.Module, r.Mode, r.Type, r.Name), i.IndexKey)
 			id := cmp.Or(i.Attributes.ID, i.Attributes.Name)
-			f.Instances[address] = append(f.Instances[address], Instance{ID: string(id), Deposed: i.Deposed != ""})
+			f.Instances[at] = append(f.Instances[at], Instance{ID: string(id), Deposed: i.Deposed != ""})
 		}
 	}
 	return f, true
-}
-
-func resourceAddress(module, kind, name string) string {
-	return strings.TrimPrefix(module+"."+kind+"."+name, ".")
 }
 
 // text is an attribute if it is a string, and otherwise empty.
@@ -82,18 +77,6 @@ type text string
 func (t *text) UnmarshalJSON(data []byte) error {
 	_ = json.Unmarshal(data, (*string)(t))
 	return nil
-}
-
-// indexKey returns the key of an instance as it appears in addresses.
-func indexKey(key json.RawMessage) string {
-	if len(key) == 0 || string(key) == "null" {
-		return ""
-	}
-	var text string
-	if json.Unmarshal(key, &text) == nil {
-		return address.Key(text)
-	}
-	return "[" + string(key) + "]"
 }
 
 // Has reports whether there is an object at address with this ID or, if id is empty, with any.

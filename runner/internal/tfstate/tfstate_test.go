@@ -30,7 +30,7 @@ func TestWithLineage(t *testing.T) {
 	}
 	for text, lineage := range map[string]string{
 		`{"version":4,"serial":7,"lineage":"l","resources":[]}`: "l",
-		`{"serial":1,"lineage":"","encrypted_data":"x"}`:        "",
+		`{"serial":1,"lineage":"","encryption_version":"v0"}`:   "",
 	} {
 		if state, ok := withLineage([]byte(text)); !ok || string(state.Bytes) != text || state.Lineage != lineage {
 			t.Errorf("%s became %s with lineage %q, want it as it is", text, state.Bytes, state.Lineage)

@@ -9,30 +9,18 @@ import (
 // SameValues reports whether a refresh has found every object and data source of a state as it was. A
 // data source that only one of the two has comes from a change to the root, and does not count.
 func SameValues(before, after []byte) bool {
-	old, errOld := attributes(before)
-	now, errNow := attributes(after)
-	for key, was := range old {
-		if is, there := now[key]; there && !sameJSON(was, is) || !there && key.mode != "data" {
+	old, errOld := Objects(before)
+	objects, errNow := Objects(after)
+	now := map[[2]string]json.RawMessage{}
+	for _, o := range objects {
+		now[[2]string{o.Address, o.Deposed}] = o.Attributes
+	}
+	for _, was := range old {
+		if is, there := now[[2]string{was.Address, was.Deposed}]; there && !sameJSON(was.Attributes, is) || !there && !was.Data {
 			return false
 		}
 	}
 	return errOld == nil && errNow == nil
-}
-
-type instanceKey struct{ mode, address, deposed string }
-
-func attributes(state []byte) (map[instanceKey]json.RawMessage, error) {
-	d, err := Edit(state)
-	if err != nil {
-		return nil, err
-	}
-	all := map[instanceKey]json.RawMessage{}
-	for _, r := range d.resources {
-		for _, i := range r.instances {
-			all[instanceKey{r.mode, r.address + indexKey(i["index_key"]), i.text("deposed")}] = i["attributes"]
-		}
-	}
-	return all, nil
 }
 
 func sameJSON(a, b json.RawMessage) bool {

@@ -1,4 +1,4 @@
-package state
+package jsonscan
 
 import (
 	"encoding/binary"

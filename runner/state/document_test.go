@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"reflect"
 	"strings"
@@ -15,21 +16,25 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// oracle summarises a state in another way, with encoding/json and maps, which match keys exactly.
-// It returns nil for an invalid state.
+// oracle summarises a state in another way, with encoding/json. It returns nil for an invalid state.
 func oracle(doc []byte) *Summary {
 	var top map[string]json.RawMessage
 	if json.Unmarshal(doc, &top) != nil || top == nil {
 		return nil
 	}
-	var version *uint64
+	var envelope struct {
+		Version, Serial uint64
+		Lineage         string
+		Tool            string `json:"terraform_version"`
+		Encryption      string `json:"encryption_version"`
+	}
+	if json.Unmarshal(doc, &envelope) != nil {
+		return nil
+	}
 	var outputs map[string]map[string]json.RawMessage
 	var resources []map[string]json.RawMessage
-	sum := &Summary{Size: int64(len(doc))}
-	for key, target := range map[string]any{
-		"version": &version, "serial": &sum.Serial, "lineage": &sum.Lineage, "terraform_version": &sum.TerraformVersion,
-		"outputs": &outputs, "resources": &resources,
-	} {
+	sum := &Summary{Serial: envelope.Serial, Lineage: envelope.Lineage, TerraformVersion: envelope.Tool, Size: int64(len(doc))}
+	for key, target := range map[string]any{"outputs": &outputs, "resources": &resources} {
 		if raw, ok := top[key]; ok && json.Unmarshal(raw, target) != nil {
 			return nil
 		}
@@ -49,32 +54,33 @@ func oracle(doc []byte) *Summary {
 			sum.Resources++
 		}
 	}
-	if _, ok := top["encryption_version"]; ok {
+	if envelope.Encryption != "" {
 		sum.Outputs, sum.Resources = nil, 0
 		return sum
 	}
-	if version == nil || *version != 4 {
+	if envelope.Version != 4 {
 		return nil
 	}
 	return sum
 }
 
-// check compares the reader with the oracle, with large and small windows, one of them filled byte
-// by byte.
+// check compares the reader with the oracle, on input that arrives at once, in two parts, and byte by
+// byte.
 func check(t *testing.T, doc []byte) {
 	t.Helper()
 	want := oracle(doc)
-	for _, s := range []*scanner{
-		newScanner(bytes.NewReader(doc), windowSize),
-		newScanner(bytes.NewReader(doc), 100),
-		newScanner(iotest.OneByteReader(bytes.NewReader(doc)), 3),
+	half := len(doc) / 2
+	for _, r := range []io.Reader{
+		bytes.NewReader(doc),
+		io.MultiReader(bytes.NewReader(doc[:half]), bytes.NewReader(doc[half:])),
+		iotest.OneByteReader(bytes.NewReader(doc)),
 	} {
-		got, err := summarise(s)
+		got, err := ReadJSON(r)
 		if err != nil && !errors.Is(err, Corrupt) && !errors.Is(err, Encrypted) {
 			t.Fatalf("%q: %v has no reason", doc, err)
 		}
 		if !reflect.DeepEqual(want, got) {
-			t.Fatalf("%q with a window of %d: %v\n(-oracle +got)\n%s", doc, len(s.buf), err, cmp.Diff(want, got))
+			t.Fatalf("%q from a %T: %v\n(-oracle +got)\n%s", doc, r, err, cmp.Diff(want, got))
 		}
 	}
 }
@@ -98,21 +104,20 @@ func TestGrammar(t *testing.T) {
 }
 
 func TestDepth(t *testing.T) {
-	nested := func(n int) *strings.Reader {
-		return strings.NewReader(`{"version":4,"x":` + strings.Repeat(`[{"a":`, n/2) + "1" + strings.Repeat("}]", n/2) + `}`)
+	nested := func(inner string) *strings.Reader { // 9,999 deep around inner
+		return strings.NewReader(`{"version":4,"x":` + strings.Repeat(`[{"a":`, 4999) + inner + strings.Repeat("}]", 4999) + `}`)
 	}
-	if _, err := ReadJSON(nested(maxDepth)); err != nil {
+	if _, err := ReadJSON(nested("[1]")); err != nil {
 		t.Error(err)
 	}
-	_, err := ReadJSON(nested(maxDepth + 2))
+	_, err := ReadJSON(nested("[[1]]"))
 	wantReason(t, err, Corrupt, "")
 	if !strings.Contains(err.Error(), "nested deeper than 10000") {
 		t.Errorf("got %v", err)
 	}
 }
 
-// The reader compares repeated glue (the text between scalars) instead of parsing it. So this test
-// takes repetitive states and changes a byte, or removes or duplicates a piece. The reader and the
+// This test takes states and changes a byte, or removes or duplicates a piece. The reader and the
 // oracle must still agree.
 func TestDamagedStates(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 7))
@@ -172,33 +177,6 @@ func repeatsKey(doc []byte) bool {
 	return bytes.Contains(doc, []byte(`\u`)) // an escaped key might be one of them
 }
 
-// The expected glue may be followed by more glue. It only matches if a scalar begins right after
-// it.
-func TestGlueThatGoesOn(t *testing.T) {
-	for _, instances := range []string{
-		`[{"a":1,"b":2},{"a":1,"b":[2]},{"a":1,"b":{"c":2}},{"a":1,"b": 2},{"a":1,"b":[]}]`,
-		`[{"a":[1]},{"a":[1]},{"a":[[1]]},{"a":[1]}]`,
-		`[[1],[1],[1]],[1]`, `[{"a":1},{"a":1},["a",1]]`, `[{"a":1},{"a":1},{"a",1}]`, `[[1,2],[1,2],{1,2}]`, `[{"a":1},{"a":1}}]`,
-	} {
-		check(t, []byte(`{"version":4,"resources":[{"instances":`+instances+`},{"instances":`+instances+`}]}`))
-	}
-}
-
-// A shape only describes the innermost levels, so two places with the same shape may differ further
-// out. And glue that leads from few levels to many, or back, must keep the levels in between.
-func TestGlueDeeperThanAShape(t *testing.T) {
-	for n := 60; n < 70; n++ {
-		in, out := strings.Repeat("[", n), strings.Repeat("]", n)
-		for _, deep := range []string{in + "1" + out, in + "1,2" + out} {
-			x := `{"version":4,"x":[` + deep + `,1,` + deep + `,1,` + deep + `,1,` + strings.ReplaceAll(deep, "1", "1 ") + `],"x2":[` + deep + `],"x3":[` + deep + `],"y":`
-			check(t, []byte(x+`{"a":`+deep+`,"b":`+deep+`}}`))
-			check(t, []byte(x+`{"a":`+deep+`,`+deep+`}}`))
-			check(t, []byte(x+`{"a":`+deep+`]}`))
-			check(t, []byte(x+`[`+deep+`,`+deep+`}}`))
-		}
-	}
-}
-
 func TestEscapedKeys(t *testing.T) {
 	check(t, []byte(`{"v\u0065rsion":4,"outputs":{"a\"b":{"v\u0061lue":1},"\u00fc":{}},"resourc\u0065s":[{"mod\u0065":"managed"}]}`))
 	check(t, []byte(`{"version":4,"encryption\u005fversion":"v0"}`))
@@ -207,38 +185,13 @@ func TestEscapedKeys(t *testing.T) {
 // If a key is repeated, the last value counts, and nothing of the first one is left.
 func TestRepeatedKeys(t *testing.T) {
 	got, err := ReadJSON(strings.NewReader(`{"version":3,"serial":1,"lineage":"a","terraform_version":"1","outputs":{"a":{}},"resources":[{"mode":"managed"}],
-		"version":4,"serial":null,"lineage":null,"terraform_version":null,"outputs":{"b":{"value":1,"sensitive":true,"value":2,"sensitive":null}},"resources":[{"mode":"managed","mode":"data"}]}`))
+		"version":4,"serial":0,"lineage":"","terraform_version":"","outputs":{"b":{"value":1,"sensitive":true,"value":2,"sensitive":null}},"resources":[{"mode":"managed","mode":"data"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := &Summary{Outputs: map[string]Output{"b": {Value: []byte("2")}}, Size: got.Size}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
-	}
-}
-
-func TestEightBytes(t *testing.T) {
-	for c := range 256 {
-		for at := range 20 {
-			b := bytes.Repeat([]byte("~"), 24)
-			b[at] = byte(c)
-			want := len(b)
-			if c < ' ' || c == '"' || c == '\\' {
-				want = at
-			}
-			if got := plainLen(b); got != want {
-				t.Fatalf("plainLen with %#x at %d = %d, want %d", c, at, got, want)
-			}
-			b = bytes.Repeat([]byte(" "), 24)
-			b[0], b[at] = '\n', byte(c)
-			want = at
-			if c == ' ' || c == '\n' || c == '\t' || c == '\r' {
-				want = len(b)
-			}
-			if got := spaceLen(b); got != want {
-				t.Fatalf("spaceLen with %#x at %d = %d, want %d", c, at, got, want)
-			}
-		}
 	}
 }
 
