@@ -49,7 +49,10 @@ func (a *app) open(ctx context.Context, flags *sourceFlags, arg string) (io.Read
 func isObject(arg string) bool {
 	_, errTarget := inventory.ParseTarget(arg)
 	_, errFile := os.Stat(arg)
-	return hasKind(arg) || arg == "" || errTarget == nil && errors.Is(errFile, os.ErrNotExist)
+	first, _, isPath := strings.Cut(arg, "/")
+	dir, errDir := os.Stat(first)
+	inFolder := isPath && errDir == nil && dir.IsDir()
+	return hasKind(arg) || arg == "" || errTarget == nil && errFile != nil && !inFolder
 }
 
 // hasKind reports whether an argument begins with a kind that is known without the cluster.

@@ -31,7 +31,7 @@ func (n Namespace) Cluster(ctx context.Context, o naming.Object) (name string, n
 	return name, named, nil
 }
 
-// clusterByLabels returns the cluster that the labels of a state, its copies and its leases agree
+// clusterByLabels returns the cluster that the labels of a state, its newest copy and its leases agree
 // on. Missing labels do not count. If the user may not list leases, the Secrets decide alone.
 func (n Namespace) clusterByLabels(ctx context.Context, suffix string) (name string, named bool, err error) {
 	found := map[string]*Entry{}

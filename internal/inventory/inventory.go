@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
 
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -30,6 +31,8 @@ type Entry struct {
 	Object naming.Object // according to the labels; without a cluster if they disagree
 	// clusters are the ones that labels name. An object outside any cluster has an empty one.
 	clusters []string
+	// newest is the newest copy that names a cluster. Older ones may be from an earlier object of this name.
+	newest *metav1.PartialObjectMetadata
 	// Chunks are the Secrets of the state, without their data.
 	Chunks []metav1.PartialObjectMetadata
 	Copies map[string]bool // backups and rescue sets, by the name of the first Secret
@@ -78,6 +81,11 @@ func entryOf(found map[string]*Entry, namespace, suffix string, marks map[string
 	if !e.Exact() && marks[naming.LabelOwnerKind] != "" {
 		e.Object.Kind, e.Object.Name = naming.Kind(marks[naming.LabelOwnerKind]), marks[naming.LabelOwnerName]
 	}
+	return e
+}
+
+// noteCluster adds the cluster that these labels name, if any.
+func (e *Entry) noteCluster(marks map[string]string) {
 	if name, there := marks[naming.LabelCluster]; there && !slices.Contains(e.clusters, name) {
 		e.clusters = append(e.clusters, name)
 	}
@@ -85,7 +93,6 @@ func entryOf(found map[string]*Entry, namespace, suffix string, marks map[string
 	if len(e.clusters) == 1 {
 		e.Object.Cluster = e.clusters[0]
 	}
-	return e
 }
 
 var managed = metav1.ListOptions{LabelSelector: naming.LabelManaged + "=true", Limit: 500}
@@ -95,31 +102,47 @@ var managed = metav1.ListOptions{LabelSelector: naming.LabelManaged + "=true", L
 const onlyMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
 func (n Namespace) addSecrets(ctx context.Context, found map[string]*Entry) error {
-	opts := managed
-	for {
-		answer := n.Client.CoreV1().RESTClient().Get().Namespace(n.Name).Resource("secrets").
-			VersionedParams(&opts, scheme.ParameterCodec).SetHeader("Accept", onlyMetadata).Do(ctx)
-		body, _ := answer.Raw() // its error lacks the server's message
-		var list metav1.PartialObjectMetadataList
-		if err := cmp.Or(answer.Error(), json.Unmarshal(body, &list)); err != nil {
+	for opts, more := managed, true; more; more = opts.Continue != "" {
+		list, err := n.listSecrets(ctx, opts)
+		if err != nil {
 			return fmt.Errorf("list secrets: %w", err)
 		}
 		for _, s := range list.Items {
 			addSecret(found, s)
 		}
-		if opts.Continue = list.Continue; opts.Continue == "" {
-			return nil
+		opts.Continue = list.Continue
+	}
+	for _, e := range found {
+		if e.newest != nil {
+			e.noteCluster(e.newest.Labels)
 		}
 	}
+	return nil
+}
+
+func (n Namespace) listSecrets(ctx context.Context, opts metav1.ListOptions) (list metav1.PartialObjectMetadataList, err error) {
+	client := n.Client.CoreV1().RESTClient()
+	if client == (*rest.RESTClient)(nil) { // a fake clientset has none
+		whole, err := n.Client.CoreV1().Secrets(n.Name).List(ctx, opts)
+		body, _ := json.Marshal(whole) // cannot fail for API types
+		err = cmp.Or(err, json.Unmarshal(body, &list))
+		return list, err
+	}
+	answer := client.Get().Namespace(n.Name).Resource("secrets").VersionedParams(&opts, scheme.ParameterCodec).SetHeader("Accept", onlyMetadata).Do(ctx)
+	body, _ := answer.Raw() // its error lacks the server's message
+	err = cmp.Or(answer.Error(), json.Unmarshal(body, &list))
+	return list, err
 }
 
 func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
 	if suffix := s.Labels[naming.LabelCopySuffix]; suffix != "" {
-		if s.Labels[naming.LabelCluster] == "" { // it may date from a time when nothing named the cluster
-			delete(s.Labels, naming.LabelCluster)
-		}
 		name, _ := naming.CutPart(s.Name)
-		entryOf(found, s.Namespace, suffix, s.Labels).Copies[name] = true
+		e := entryOf(found, s.Namespace, suffix, s.Labels)
+		e.Copies[name] = true
+		// An empty label may date from a time when nothing named the cluster.
+		if s.Labels[naming.LabelCluster] != "" && (e.newest == nil || !s.CreationTimestamp.Before(&e.newest.CreationTimestamp)) {
+			e.newest = &s
+		}
 		return
 	}
 	suffix, ok := suffixOf(s.Name)
@@ -128,6 +151,7 @@ func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
 	}
 	e := entryOf(found, s.Namespace, suffix, s.Labels)
 	e.Chunks = append(e.Chunks, s)
+	e.noteCluster(s.Labels)
 }
 
 func (n Namespace) addLeases(ctx context.Context, found map[string]*Entry) error {
@@ -152,6 +176,7 @@ func addLease(found map[string]*Entry, l *coordinationv1.Lease) {
 		return
 	}
 	e := entryOf(found, l.Namespace, suffix, l.Labels)
+	e.noteCluster(l.Labels)
 	switch l.Name {
 	case naming.LockLease(suffix):
 		e.Lock = l

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -103,5 +105,24 @@ func TestInventoryCountsCopies(t *testing.T) {
 	}
 	if got := len(found["/s"].Copies); got != 2 {
 		t.Errorf("%d copies, want 2", got)
+	}
+}
+
+// A destroy leaves its backups, so an object that is made again in another cluster has some of both.
+// The client is a fake one, as in the tests of a program that embeds the launch command.
+func TestOnlyTheNewestCopyNamesTheCluster(t *testing.T) {
+	o := naming.Object{Kind: naming.Machine, Namespace: "ns", Name: "a"}
+	client := fake.NewSimpleClientset()
+	for serial, cluster := range []string{"old", "new", "old"} {
+		_, err := client.CoreV1().Secrets("ns").Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+			Name: naming.BackupSecret(naming.Suffix(o), uint64(serial), 0), CreationTimestamp: metav1.Unix(int64(1+serial%2), 0),
+			Labels: map[string]string{naming.LabelManaged: "true", naming.LabelCopySuffix: naming.Suffix(o), naming.LabelCluster: cluster},
+		}}, metav1.CreateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, _, err := (Namespace{Client: client, Name: "ns"}).Cluster(t.Context(), o); got != "new" || err != nil {
+		t.Errorf("cluster = %q, error %v; want new", got, err)
 	}
 }

@@ -130,6 +130,7 @@ func TestDecide(t *testing.T) {
 		"drift done, failed since":     {observed(op(naming.Drift), wants(func(d *Desired) { d.Tick = "mon" }), ran(Succeeded, "", time.Hour), ran(Failed, "", time.Hour)), "Idle Done", ""},
 		"drift of the next tick":       {observed(op(naming.Drift), ran(Succeeded, "", 0), wants(func(d *Desired) { d.Tick = "tue" })), "Start OperationDue a2", ""},
 		"first apply":                  {observed(noState(state.NotFound)), "Start OperationDue a1", ""},
+		"state with an unknown error":  {observed(func(o *Observed) { o.State.Err = errors.New("x") }), "Refuse StateUnavailable", ""},
 		"encrypted state":              {observed(noState(state.Encrypted)), "Start OperationDue a1", ""},
 		"interrupted":                  {observed(ran(Interrupted, ReasonDisruption, 0)), "Start OperationDue a2", ""},
 		"finished job first":           {observed(finished), "Book JobFinished", "-apply-a1-"},

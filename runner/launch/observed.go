@@ -55,7 +55,8 @@ type StateView struct {
 	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one.
 	Orphaned bool
 
-	encrypted bool // even if Err names something worse
+	// Encrypted is true for an encrypted state, even if Err names something worse.
+	Encrypted bool
 }
 
 // CopyView is what is known about the backup or rescue set to restore.
@@ -72,7 +73,7 @@ type CopyView struct {
 }
 
 func (s StateView) read() trust.State {
-	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.encrypted}
+	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.Encrypted}
 }
 
 // inhabited reports whether the state has resources, or is encrypted and may have some.

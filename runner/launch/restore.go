@@ -70,7 +70,7 @@ func (o Observed) restoreFirst(sets []backup.Set, owner types.UID) Desired {
 // atStake returns the state that a restore would overwrite. It is nil if that is only the empty one
 // which a runtime wrote in place of the real state, as the init of an interrupted restore does.
 func (s StateView) atStake() *state.Summary {
-	if errors.Is(s.Err, state.Replaced) && !s.encrypted && s.resources() == 0 {
+	if errors.Is(s.Err, state.Replaced) && !s.Encrypted && s.resources() == 0 {
 		return nil
 	}
 	return s.Summary

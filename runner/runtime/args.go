@@ -9,16 +9,15 @@ import (
 type Args struct {
 	LockTimeout   time.Duration // passed on in whole seconds, rounded down
 	BackendConfig []string      // key=value pairs, each a single argument however it is quoted
-	Targets       []string      // for -target
-	Replace       []string      // for -replace, which only Apply and Plan allow
-	SkipRefresh   bool          // -refresh=false, which RefreshOnly does not allow
-	Parallelism   int           // 0 leaves it to the runtime
-
 	// VarFiles are passed to the steps that plan.
 	//
 	// Deprecated: Put the files into the root as *.auto.tfvars, as a run does. The versions of the
 	// runtimes disagree on which commands take -var-file.
-	VarFiles []string
+	VarFiles    []string
+	Targets     []string // for -target
+	Replace     []string // for -replace, which only Apply and Plan allow
+	SkipRefresh bool     // -refresh=false, which RefreshOnly does not allow
+	Parallelism int      // 0 leaves it to the runtime
 }
 
 func (a Args) lockTimeout() string {

@@ -7,7 +7,7 @@ here=$(dirname "${BASH_SOURCE[0]}")
 if [ -z "${FROM_SOURCE:-}" ] && command -v micromamba >/dev/null; then
 	exec "$here/conda.sh" "${@/#runtime/tofu}"
 fi
-if found=$(command -v tofu || command -v terraform) && [[ " $* " = *" runtime "* ]]; then
+if [ -z "${FROM_SOURCE:-}" ] && found=$(command -v tofu || command -v terraform) && [[ " $* " = *" runtime "* ]]; then
 	echo "tools: using $found" >&2
 	set -- ${@/#runtime/}
 fi

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -189,8 +190,9 @@ func move(from, to string, info fs.FileInfo) error {
 // original may go.
 func copyOver(from, to string, info fs.FileInfo) error {
 	if target, err := os.Readlink(from); err == nil {
-		_ = os.Remove(to) // Symlink fails if it is still there
-		return os.Symlink(target, to)
+		link := to + "." + rand.Text()
+		defer os.Remove(link)
+		return cmp.Or(os.Symlink(target, link), os.Rename(link, to))
 	}
 	if !info.Mode().IsRegular() {
 		return nil

@@ -34,8 +34,8 @@ type Env struct {
 	Interrupts <-chan os.Signal
 	// Connect returns a client, and the namespace selected by flags and kubeconfig.
 	Connect func() (kubernetes.Interface, string, error)
-	// Kind parses the program's own spellings of a kind, which come before those of captf, such as tm
-	// for TerraformMachine. It may be nil.
+	// Kind parses the kind of KIND/NAME, for a program that takes only its own. If it is nil, an
+	// object is written as for captf.
 	Kind func(string) (naming.Kind, bool)
 	// Poll is the interval between passes; 0 means 2 seconds.
 	Poll time.Duration
@@ -84,6 +84,9 @@ var about = []struct {
 func New(e Env) *cobra.Command {
 	if e.Poll == 0 {
 		e.Poll = defaultPoll
+	}
+	if e.Name == nil {
+		e.Name = func() string { return "captf" }
 	}
 	c := &cobra.Command{
 		Use:   "launch",

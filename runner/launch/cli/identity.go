@@ -16,10 +16,13 @@ import (
 
 // identity returns the object that an argument and the value of --cluster-name refer to.
 func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster string) (naming.Object, error) {
-	if kind, name, found := strings.Cut(arg, "/"); found && e.Kind != nil {
-		if k, ok := e.Kind(kind); ok {
-			arg = string(k) + "/" + name
+	if e.Kind != nil {
+		kind, name, found := strings.Cut(arg, "/")
+		k, known := e.Kind(kind)
+		if !found || !known {
+			return naming.Object{}, cmdline.Usagef("%q is not KIND/NAME, or its kind is unknown", arg)
 		}
+		arg = string(k) + "/" + name
 	}
 	t, err := inventory.ParseTarget(arg)
 	if err != nil {
