@@ -28,8 +28,9 @@ tagged_files() { comm -13 <(test_files "" "$@") <(test_files "$tier" "$@"); }
 test_package() { # DIR
 	local names race=$RACE
 	names=$(tagged_files "$1" | xargs -d '\n' sed -nE 's/^func ((Test|Fuzz|Example)\w*)\(.*/\1/p' | paste -sd '|')
-	# These test a binary that is built separately, where the race detector does not look.
-	[[ $1 != "$PWD"/e2e/* ]] || race=0
+	# Those in e2e test a binary that is built separately, where the race detector does not look. Those of images only
+	# compress whole runtimes, which it makes many times slower.
+	[[ $1 != "$PWD"/e2e/* && $1 != "$PWD"/runner/image ]] || race=0
 	CGO_ENABLED=$race go test -race="$race" -tags "$tier" -count=1 -timeout 40m -run "^($names)\$" "$1"
 }
 

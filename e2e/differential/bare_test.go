@@ -19,7 +19,7 @@ type bare struct {
 }
 
 func (b *bare) runtime(args ...string) (stdout []byte, ok bool) {
-	env := []string{"CHECKPOINT_DISABLE=1", "TF_INPUT=0", "TF_CLI_CONFIG_FILE=" + b.path("cli.tfrc")}
+	env := []string{"CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GOGC=400", "TF_CLI_CONFIG_FILE=" + b.path("cli.tfrc")}
 	stdout, code := b.exec("checkout", env, b.release.Path, slices.Concat(args, b.varFiles())...)
 	return stdout, code == 0
 }
