@@ -57,13 +57,17 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	return prepareSteps(s, o)
 }
 
-// prepareConfig makes the root of --config, with a backend block.
+// prepareConfig makes the root of --config or --root, with a backend block.
 func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
 	if s.dir, err = claimer(s, o).Claim(ctx, o.Workdir); err != nil {
 		return err
 	}
 	s.onClose(s.dir.Close)
-	if err := prepareRoot(ctx, s, o, func() error { return s.dir.CopyConfig(o.Config) }); err != nil {
+	err = prepareRoot(ctx, s, o, func() error { return o.fill(s.dir) })
+	if o.Root == "" && o.lacksModule() && (err != nil || o.needsModule(s.dir)) {
+		return cmp.Or(checkModule(o.Module, jobHints.Module), err)
+	}
+	if err != nil {
 		return err
 	}
 	added, err := s.settings.Declare(s.root.Module, s.dir)

@@ -34,6 +34,7 @@ type Options struct {
 	Bin       []string  // command of the runtime, one argument each
 	Module    string    // directory of the module
 	Config    string    // directory of the rendered root
+	Root      string    // a root module to run instead: a directory, or ARCHIVE.tar.gz//DIRECTORY
 	Providers string    // filesystem mirror of providers; only the default may be missing
 	Workdir   string    // writable working directory
 
@@ -168,6 +169,12 @@ func (o Options) validateRestore() error {
 }
 
 func (o Options) validateLocal() error {
+	if o.Local && o.Root != "" {
+		return failure.Usagef("--local runs --module as the root: leave out --root")
+	}
+	if o.Root != "" && o.Module != "" && o.Module != DefaultModule {
+		return failure.Usagef("--root %s names its modules itself: leave out --module", o.Root)
+	}
 	if o.Local && (len(o.BackendConfig) > 0 || o.Backend != "") {
 		return failure.Usagef("--local keeps the state itself: leave out --backend and --backend-config")
 	}

@@ -34,8 +34,10 @@ func readOptions(s *setup, o *Options) (err error) {
 		return err
 	}
 	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ)...)
-	if err := checkModule(o.Module, s.steps.Hints.Module); err != nil {
-		return err
+	if o.Local || o.Root == "" && !o.lacksModule() {
+		if err := checkModule(o.Module, s.steps.Hints.Module); err != nil {
+			return err
+		}
 	}
 	if err := o.checkOutputs(); err != nil {
 		return err
@@ -86,7 +88,7 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() error) (e
 	}
 	s.root, err = input.Read(ctx, input.Sources{
 		Bin: o.Bin, Environ: s.host.Environ, PassEnv: o.PassEnv, VarFiles: o.VarFiles, Vars: o.Vars,
-		CLIConfig: o.CLIConfig, DebugLog: o.DebugLog, DryRun: o.DryRun, NoRuntime: s.steps.Hints.Runtime,
+		CLIConfig: o.CLIConfig, Origin: o.origin(s.dir), DebugLog: o.DebugLog, DryRun: o.DryRun, NoRuntime: s.steps.Hints.Runtime,
 	}, s.dir, s.steps.Console, s.steps.Stop)
 	return err
 }

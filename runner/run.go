@@ -65,6 +65,7 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 		saver.PushEarlier,
 		s.controller.recovered,
 		s.root.InspectModules,
+		s.settleModules,
 		op.Recover,
 		op.Run,
 	)

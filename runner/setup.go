@@ -16,13 +16,16 @@ import (
 	"github.com/captf/captf-runner/runner/internal/console"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/runner/internal/mirror"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/report"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/internal/timeout"
 	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -96,6 +99,21 @@ func (s *setup) confirmBackend(context.Context) error {
 		s.recovery.UseFile(filepath.Join(s.rescueDir, s.settings.Fingerprint(s.dir.Configured(), getenv)+".journal"))
 	}
 	return s.settings.Confirm(s.root.Module, s.dir)
+}
+
+// settleModules follows init, which installs the modules. A destroy or a restore rebuilds nothing, and
+// is the way out of a root that does not fit.
+func (s *setup) settleModules(context.Context) error {
+	if op := s.request.Op; op != naming.Destroy && op != naming.Restore {
+		var state tfstate.Managed
+		if secrets, ok := s.backend.(backend.Secrets); ok {
+			state = secrets.Managed()
+		}
+		if err := s.root.CheckFit(state); err != nil {
+			return err
+		}
+	}
+	return mirror.Called(s.dir)
 }
 
 // finish writes the final result. last is the end of the error's text.

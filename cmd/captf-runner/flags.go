@@ -25,6 +25,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.Var(newList(&o.Bin, runner.DefaultBin), "bin", "the tofu or terraform `binary`, a path or a name on PATH; repeat the flag for each further argument")
 	f.StringVar(&o.Module, "module", runner.DefaultModule, "the module's `directory`")
 	f.StringVar(&o.Config, "config", runner.DefaultConfig, "the `directory` of the rendered root")
+	f.StringVar(&o.Root, "root", "", "the `source` of a root module to run as it is, instead of --config: a directory, or ARCHIVE.tar.gz//DIRECTORY")
 	f.StringVar(&o.Providers, "providers", runner.DefaultProviders, "the `directory` of a provider mirror, used when it exists")
 	f.StringVar(&o.Workdir, "workdir", runner.DefaultWorkdir, "a writable `directory`")
 	f.StringVar(&o.Backend, "backend", "", "the `type` of the backend that --backend-config configures; inferred for kubernetes and http")

@@ -27,6 +27,8 @@ type Flag struct {
 var (
 	CLIConfig = define("cli-config", Root)
 	Image     = define("image", Root)
+	Module    = define("module", Root)
+	Source    = define("root", Root)
 	Var       = define("var", Root)
 	VarFile   = define("var-file", Root)
 
@@ -34,7 +36,6 @@ var (
 	BackendConfig = define("backend-config", Input)
 	Bin           = define("bin", Input)
 	Config        = define("config", Input)
-	Module        = define("module", Input)
 	Parallelism   = define("parallelism", Input)
 	PassEnv       = define("pass-env", Input)
 	Providers     = define("providers", Input)
@@ -99,4 +100,20 @@ func NameOfEnv(variable string) (string, bool) {
 func IsPlanHash(text string) bool {
 	digits, ok := strings.CutPrefix(text, "p2:")
 	return ok && len(digits) == 64 && strings.Trim(digits, "0123456789abcdef") == ""
+}
+
+// AssignmentExt ends the name of a [VarFile] that holds one NAME=VALUE, as [Var] takes it. It keeps a
+// value out of the Job if only the runner can see the variable's type.
+const AssignmentExt = ".assignment"
+
+// ArchiveExt ends the name of an archive in the value of [Source].
+const ArchiveExt = ".tar.gz"
+
+// InArchive returns the value of [Source] for a directory in an archive.
+func InArchive(archive, dir string) string { return archive + "//" + dir }
+
+// CutArchive is the inverse of [InArchive]. It returns false for any other source.
+func CutArchive(source string) (archive, dir string, ok bool) {
+	archive, dir, _ = strings.Cut(source, "//")
+	return archive, dir, strings.HasSuffix(archive, ArchiveExt)
 }

@@ -10,3 +10,6 @@ const (
 	BinPath       = "/captf/bin"       // where the init container copies the runner
 	KeyPath       = "/captf/key"       // mount point of the key for plan hashes
 )
+
+// ModuleCall is the name by which the root that package launch renders calls the module.
+const ModuleCall = "this"

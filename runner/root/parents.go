@@ -1,14 +1,9 @@
 package root
 
 import (
-	"bytes"
-	"encoding/json"
 	"io/fs"
 	"path/filepath"
 	"strings"
-
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
 // Parents returns how many directory levels above dir the module refers to, by ../ in the strings
@@ -73,81 +68,14 @@ func depth(dir, path string) int {
 }
 
 // parentsOf returns how many levels above dir a file refers to, as far as the file can be parsed.
-func parentsOf(path string, depth int) (int, error) {
-	src, err := read(path)
-	if unknown(err) {
-		return 0, err
-	}
-	if err != nil || !bytes.Contains(src, []byte("..")) {
-		return 0, nil
-	}
-	refs := references{depth: depth}
-	if isJSON(path) {
-		var tree any
-		if json.Unmarshal(src, &tree) == nil {
-			refs.addJSON(tree, nil)
+func parentsOf(path string, depth int) (levels int, err error) {
+	found, err := referencesOf(path)
+	for _, r := range found {
+		up := ups(r.path)
+		if r.ofModule {
+			up -= depth
 		}
-		return refs.levels, nil
+		levels = max(levels, up)
 	}
-	if body, ok := native(src, path); ok {
-		refs.addBody(body)
-	}
-	return refs.levels, nil
-}
-
-func native(src []byte, path string) (*hclsyntax.Body, bool) {
-	body, _ := parse(src, filepath.Base(path))
-	b, ok := body.(*hclsyntax.Body)
-	return b, ok
-}
-
-// references records the highest level that the strings of a file refer to.
-type references struct {
-	depth  int // depth of the file's directory below the module
-	levels int
-}
-
-func (r *references) addBody(body *hclsyntax.Body) {
-	sources := make(map[hclsyntax.Node]bool)
-	for _, block := range body.Blocks {
-		if source := block.Body.Attributes["source"]; block.Type == "module" && source != nil {
-			sources[source.Expr] = true
-		}
-	}
-	r.addNode(body, func(n hclsyntax.Node) bool { return sources[n] })
-}
-
-func (r *references) addNode(node hclsyntax.Node, isSource func(hclsyntax.Node) bool) {
-	hclsyntax.VisitAll(node, func(n hclsyntax.Node) hcl.Diagnostics {
-		if t, ok := n.(*hclsyntax.TemplateExpr); ok {
-			r.addText(pathText(t), isSource(n))
-		}
-		return nil
-	})
-}
-
-// addJSON walks the value at path, a list of keys. Arrays, which HCL allows around every block, add
-// nothing to the path.
-func (r *references) addJSON(value any, path []string) {
-	switch v := value.(type) {
-	case string:
-		r.addTemplate(v, len(path) == 3 && path[0] == "module" && path[2] == "source")
-	case []any:
-		for _, e := range v {
-			r.addJSON(e, path)
-		}
-	case map[string]any:
-		for key, e := range v {
-			r.addJSON(e, append(path[:len(path):len(path)], key))
-		}
-	}
-}
-
-func (r *references) addTemplate(s string, isSource bool) {
-	expr, diags := hclsyntax.ParseTemplate([]byte(s), "", hcl.InitialPos)
-	if diags.HasErrors() {
-		r.addText(s, isSource)
-		return
-	}
-	r.addNode(expr, func(hclsyntax.Node) bool { return isSource })
+	return levels, err
 }

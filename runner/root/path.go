@@ -10,13 +10,16 @@ import (
 // moduleMark replaces ${path.module} in the text of a path.
 const moduleMark = "\x00"
 
+// unknownMark replaces an interpolation within a path.
+const unknownMark = "*"
+
 // pathText returns a template as text in which addText can find paths: ${path.module} becomes
-// moduleMark, and any other interpolation becomes "." at the start of a path and a name within one.
+// moduleMark, and any other interpolation becomes "." at the start of a path and unknownMark within one.
 func pathText(t *hclsyntax.TemplateExpr) string {
 	var text strings.Builder
 	begins := true
 	for _, part := range t.Parts {
-		piece := "x"
+		piece := unknownMark
 		switch literal, ok := literalText(part); {
 		case ok:
 			piece = literal
@@ -56,11 +59,9 @@ const delimiters = " \t\r\n\"'`=:;,()[]{}<>|&?"
 // addText records the paths in a text.
 func (r *references) addText(text string, isSource bool) {
 	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(delimiters, c) }) {
-		base := 0
-		if isSource || strings.HasPrefix(word, moduleMark) {
-			base = r.depth
+		if ups(word) > 0 {
+			r.paths = append(r.paths, reference{word, isSource || strings.HasPrefix(word, moduleMark)})
 		}
-		r.levels = max(r.levels, ups(word)-base)
 	}
 }
 

@@ -67,8 +67,11 @@ func IsAutoLoaded(name string) bool {
 	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
 }
 
+// LockFile pins the providers of a root.
+const LockFile = ".terraform.lock.hcl"
+
 // IsHidden reports whether a file is left out of a copy of a root: its name starts with a dot, and
 // no runtime reads it by itself.
 func IsHidden(name string) bool {
-	return strings.HasPrefix(name, ".") && name != ".terraform.lock.hcl" && !IsAutoLoaded(name)
+	return strings.HasPrefix(name, ".") && name != LockFile && !IsAutoLoaded(name)
 }

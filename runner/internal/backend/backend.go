@@ -56,6 +56,8 @@ type State struct {
 type Secrets interface {
 	// SecretSize returns how many bytes the first Secret holds, or 0 if that is not known.
 	SecretSize(ctx context.Context) int64
+	// Managed returns the resources that the state had when it was last inspected.
+	Managed() tfstate.Managed
 	// Acquire takes the lock, from the holder with the ID dead if that still has it.
 	Acquire(ctx context.Context, own lock.Info, dead string) error
 	// Replace copies the present bytes aside, and returns the names of the copies.

@@ -21,6 +21,7 @@ type Sources struct {
 	Bin, Environ, PassEnv, VarFiles, Vars []string
 	CLIConfig, DebugLog                   string
 	DryRun                                bool
+	Origin                                string // the directory that a root was copied from, unless a controller has rendered it
 	NoRuntime                             string // the hint if Bin is not executable
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/workdir"
@@ -122,8 +123,10 @@ func (s Sources) givenVariables(module *root.Module) ([]root.VarFile, error) {
 			if err != nil {
 				return nil, failure.Usagef("--var-file: %w: %s", err, failure.OrMoreFiles(err, "name a readable file"))
 			}
-			files = append(files, root.VarFile{Name: path, Content: content})
-			continue
+			if arg = string(content); !strings.HasSuffix(path, runflag.AssignmentExt) {
+				files = append(files, root.VarFile{Name: path, Content: content})
+				continue
+			}
 		}
 		file, err := module.Assign(arg)
 		if err != nil {

@@ -53,6 +53,9 @@ func (s *Store) Scan(ctx context.Context) (*Scan, error) {
 	return s.last, err
 }
 
+// Last returns the newest scan, or nil.
+func (s *Store) Last() *Scan { return s.last }
+
 func (s *Store) readAll(ctx context.Context, listed []kube.Metadata, version string) (scan *Scan, err error) {
 	scan = &Scan{place: s.place, Version: version}
 	// Reading by name also finds a chunk that has lost its labels.
@@ -107,7 +110,9 @@ func (s *Store) read(ctx context.Context, scan *Scan, part int) (data []byte, fi
 	if secret == nil {
 		return nil, false, err
 	}
-	data, filled = secret.Data[state.DataKey]
+	if data, filled = secret.Data[state.DataKey]; part == 0 {
+		scan.First = data
+	}
 	scan.chunks = append(scan.chunks, chunk{
 		part: part, labels: secret.Labels, filled: filled, full: len(data) == state.ChunkSize, header: bytes.HasPrefix(data, []byte(gzipMagic)),
 	})

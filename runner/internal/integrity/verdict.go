@@ -25,12 +25,14 @@ var (
 	ErrMislabelled = errors.New("the runtime could miss the state and start with an empty one")
 )
 
-// Scan describes the Secrets of a state, without their data.
+// Scan describes the Secrets of a state.
 type Scan struct {
 	// Version changes with every write to one of the Secrets.
 	Version string
 	// Used is the number of chunks that the state takes up, or that were read until it broke off.
 	Used int
+	// First is the data of the first chunk. That of the others is not kept.
+	First []byte
 
 	place
 	chunks  []chunk  // in order, possibly with gaps

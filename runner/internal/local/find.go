@@ -1,7 +1,6 @@
 package local
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,8 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/barestate"
 	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
@@ -81,7 +80,7 @@ func (h Home) is(other Home) bool {
 
 // holds reports whether the state may have resources.
 func (h Home) holds() bool {
-	holds, err := holdsResources(h.statePath())
+	holds, err := barestate.HoldsResources(h.statePath())
 	return h.Dir != "" && (holds || err != nil)
 }
 
@@ -115,33 +114,16 @@ func (s *Server) CheckForeignState(ctx context.Context, module string) error {
 	if len(page.Versions) > 0 {
 		return nil
 	}
-	files, err := foreignStates(module)
+	path, err := barestate.Find(module)
 	if err != nil {
 		return failure.Module(err)
 	}
-	for _, path := range files {
-		holds, err := holdsResources(path)
-		if err != nil {
-			return failure.Module(err)
-		}
-		if holds {
-			return failure.Usagef("%s is a state of this module: a local run would start from an empty one and create everything again; "+
-				"import it with `statesrv push --data %s %s %s`, or move it away",
-				path, filepath.Join(s.shortDir(), statesDir), s.Name, path)
-		}
+	if path != "" {
+		return failure.Usagef("%s is a state of this module: a local run would start from an empty one and create everything again; "+
+			"import it with `statesrv push --data %s %s %s`, or move it away",
+			path, filepath.Join(s.shortDir(), statesDir), s.Name, path)
 	}
 	return nil
-}
-
-// foreignStates returns the files in which a runtime without a backend keeps the states of a
-// module, one for each workspace.
-func foreignStates(module string) ([]string, error) {
-	folders, err := workdir.List(filepath.Join(module, "terraform.tfstate.d"), "", "")
-	files := []string{filepath.Join(module, workdir.LocalState)}
-	for _, folder := range folders {
-		files = append(files, filepath.Join(folder, workdir.LocalState))
-	}
-	return files, err
 }
 
 // shortDir returns Dir as a person would type it.
@@ -150,15 +132,4 @@ func (h Home) shortDir() string {
 		return workdir.LocalFolder
 	}
 	return h.Dir
-}
-
-// holdsResources reports whether a state has resources. It returns true for a damaged or encrypted
-// state, which may have some.
-func holdsResources(path string) (bool, error) {
-	data, err := os.ReadFile(path)
-	if workdir.Absent(err) || err == nil && len(bytes.TrimSpace(data)) == 0 {
-		return false, nil
-	}
-	state, _ := tfstate.Parse(data)
-	return !state.Empty, err
 }

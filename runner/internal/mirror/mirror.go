@@ -1,5 +1,5 @@
-// Package mirror gives a local run a tree to work in instead of the module, and writes back what the
-// run has changed there.
+// Package mirror gives a run a tree to work in instead of the module. It writes back what a local run
+// has changed there.
 package mirror
 
 import (
@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/captf/captf-runner/internal/barestate"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
@@ -38,6 +39,8 @@ type mirror struct {
 	Levels       int   // how far above itself the module reaches
 	Made         time.Time
 	Twins        map[string]stamp // by the path of the original
+
+	detached bool // it has no hard links, so that the originals never change
 }
 
 // stamp changes when a twin does. That of a hard link or a directory has only type and inode.
@@ -61,18 +64,36 @@ func mirrorNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), wo
 
 func (m mirror) twin(original string) string { return filepath.Join(m.Tree, original) }
 
-// Make makes the root of work a mirror of the module.
+// Make makes the root of work a mirror of the module, for [WriteBack].
 func Make(module string, work *workdir.Dir) error {
-	module, err := filepath.EvalSymlinks(module) // as the kernel does before it follows a ..
-	if err != nil {
-		return failure.Module(err)
+	m := mirror{Tree: work.Tree()}
+	if err := m.make(module); err != nil {
+		return err
 	}
-	m := mirror{Module: module, Tree: work.Tree(), Made: time.Now(), Twins: map[string]stamp{}}
-	work.Root = m.twin(module)
-	if err := os.MkdirAll(work.Root, 0o700); err != nil {
+	work.Root = m.twin(m.Module)
+	note, _ := json.Marshal(m) // cannot fail for strings and numbers
+	if err := os.WriteFile(mirrorNote(work), note, 0o600); err != nil {
 		return failure.Workdir(err)
 	}
-	own, err := m.list("", module)
+	return nil
+}
+
+// Copy makes a mirror in tree whose changes stay there, and returns the twin of the module.
+func Copy(module, tree string) (string, error) {
+	m := mirror{Tree: tree, detached: true}
+	err := m.make(module)
+	return m.twin(m.Module), err
+}
+
+func (m *mirror) make(module string) (err error) {
+	m.Made, m.Twins = time.Now(), map[string]stamp{}
+	if m.Module, err = filepath.EvalSymlinks(module); err != nil { // as the kernel does before it follows a ..
+		return failure.Module(err)
+	}
+	if err := os.MkdirAll(m.twin(m.Module), 0o700); err != nil {
+		return failure.Workdir(err)
+	}
+	own, err := m.list("", m.Module)
 	if err != nil {
 		return failure.Module(err)
 	}
@@ -80,22 +101,17 @@ func Make(module string, work *workdir.Dir) error {
 	if err := m.fill(own, uses.read); err != nil {
 		return err
 	}
-	if err := m.fill(uses.above(m), func(string) {}); err != nil {
+	if err := m.fill(uses.above(*m), func(string) {}); err != nil {
 		return err
 	}
-	m.Levels = uses.levels
 	info, err := os.Stat(m.Tree)
 	if err == nil {
-		err = m.link(workdir.Upwards(module)[1:])
-	}
-	if err == nil {
-		m.Root = identity(info)
-		note, _ := json.Marshal(m) // cannot fail for strings and numbers
-		err = os.WriteFile(mirrorNote(work), note, 0o600)
+		err = m.link(workdir.Upwards(m.Module)[1:])
 	}
 	if err != nil {
 		return failure.Workdir(err)
 	}
+	m.Levels, m.Root = uses.levels, identity(info)
 	return nil
 }
 
@@ -108,7 +124,7 @@ func (m mirror) list(tree, dir string) (paths []string, err error) {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
 		switch {
 		case name == workdir.LocalFolder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
-		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || workdir.IsGenerated(name) || strings.HasPrefix(strings.TrimPrefix(name, "."), workdir.LocalState)):
+		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || workdir.IsGenerated(name) || strings.HasPrefix(strings.TrimPrefix(name, "."), barestate.File)):
 		default:
 			paths = append(paths, path)
 		}
@@ -138,18 +154,19 @@ func (m mirror) fill(queue []string, visit func(path string)) error {
 				queue = append(queue, below...)
 			}
 		}
-		if err := m.record(path, info, makeTwin(path, m.twin(path), info, enter)); err != nil {
+		if err := m.record(path, info, m.makeTwin(path, info, enter)); err != nil {
 			return failure.Workdir(err)
 		}
 	}
 	return nil
 }
 
-func makeTwin(original, twin string, info fs.FileInfo, enter bool) error {
+func (m mirror) makeTwin(original string, info fs.FileInfo, enter bool) error {
+	twin := m.twin(original)
 	switch regular := info.Mode().IsRegular(); {
 	case enter:
 		return os.Mkdir(twin, info.Mode().Perm()|0o700)
-	case regular && os.Link(original, twin) == nil:
+	case regular && !m.detached && os.Link(original, twin) == nil:
 		return nil
 	case regular && info.Size() <= maxCopied, info.Mode().Type() == fs.ModeSymlink:
 		if err := copyTwin(original, twin, info); !errors.Is(err, fs.ErrPermission) {

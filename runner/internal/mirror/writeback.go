@@ -40,7 +40,7 @@ func WriteBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
 	m.apply(changed, removed, func(path string, failed error) {
 		if !errors.Is(failed, fs.ErrPermission) && !errors.Is(failed, syscall.EROFS) {
 			err = cmp.Or(err, failed)
-		} else if filepath.Base(path) != ".terraform.lock.hcl" {
+		} else if filepath.Base(path) != root.LockFile {
 			kept = append(kept, path)
 		}
 	})

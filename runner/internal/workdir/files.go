@@ -11,12 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// LocalFolder is the name of the directory in which local runs keep everything.
-	LocalFolder = ".captf"
-	// LocalState is the file name that a runtime uses for a local state.
-	LocalState = "terraform.tfstate"
-)
+// LocalFolder is the name of the directory in which local runs keep everything.
+const LocalFolder = ".captf"
 
 // Exists reports whether the path exists. After an error it is not known: do not take the path for
 // missing then, or its content may be overwritten or orphaned.

@@ -3,6 +3,7 @@
 package workdir
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"os"
@@ -26,6 +27,11 @@ func At(path string) *Dir { return &Dir{Path: path, Root: filepath.Join(path, "r
 
 // Tree returns the directory that every run makes anew for its root.
 func (d *Dir) Tree() string { return At(d.Path).Root }
+
+// Called returns the directory that every run makes anew for the copy of a module that it calls.
+func (d *Dir) Called(call string) string { return filepath.Join(d.Path, calledPrefix+call) }
+
+const calledPrefix = ".called-"
 
 // Data returns the runtime's data directory.
 func (d *Dir) Data() string { return filepath.Join(d.Path, ".terraform") }
@@ -59,7 +65,11 @@ func (d *Dir) Reset(log *slog.Logger) error {
 	if err := d.KeepErrored(log); err != nil {
 		return err
 	}
-	if err := os.RemoveAll(filepath.Join(d.Path, "root")); err != nil {
+	called, err := List(d.Path, calledPrefix, "")
+	for _, dir := range append(called, d.Tree()) {
+		err = cmp.Or(err, os.RemoveAll(dir))
+	}
+	if err != nil {
 		return failure.Workdir(err)
 	}
 	for _, dir := range []string{d.Root, filepath.Join(d.Path, "tmp")} {

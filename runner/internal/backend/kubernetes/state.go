@@ -80,6 +80,19 @@ func (b *Backend) Peek(ctx context.Context) (tfstate.Header, error) {
 	return tfstate.ReadHeader(plain), nil
 }
 
+// Managed looks only into the first Secret, which costs no request.
+func (b *Backend) Managed() tfstate.Managed {
+	scan := b.state.Last()
+	if scan == nil || scan.Used == 0 {
+		return tfstate.Managed{Complete: scan != nil}
+	}
+	plain, err := gzip.NewReader(bytes.NewReader(scan.First))
+	if err != nil {
+		return tfstate.Managed{}
+	}
+	return tfstate.ReadManaged(plain)
+}
+
 func (b *Backend) Replace(ctx context.Context, compressed []byte) ([]string, error) {
 	kept, err := b.state.Replace(ctx, compressed)
 	return kept, classified(err)

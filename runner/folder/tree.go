@@ -1,0 +1,247 @@
+package folder
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/ignore"
+	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+const (
+	ignoreFile = ".terraformignore"
+	// maxEntries ends the search if a link leads to a home directory or the like.
+	maxEntries = 100_000
+)
+
+// tree is what a root needs from the disk. Its paths are absolute, and lead through no link.
+type tree struct {
+	root           string
+	entries        map[string]entry
+	above, omitted []string
+	modules        map[string]bool // those that were read
+	rules          map[string]ignore.Rules
+}
+
+type entry struct {
+	fs.FileInfo
+	target string // of a link
+}
+
+func gather(dir string) (*tree, error) {
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		dir, err = filepath.EvalSymlinks(dir) // as the kernel does before it follows a ..
+	}
+	if err != nil {
+		return nil, err
+	}
+	if configured, err := root.HasConfig(dir); !configured {
+		return nil, cmp.Or(err, errors.New("it has no .tf, .tf.json, .tofu or .tofu.json file"))
+	}
+	t := &tree{root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}}
+	if err := t.add(dir); err != nil {
+		return nil, err
+	}
+	return t, t.addNeeds(dir)
+}
+
+// addNeeds adds what the module in dir names outside itself, and the same for the modules that it calls.
+func (t *tree) addNeeds(dir string) error {
+	if t.modules[dir] {
+		return nil
+	}
+	t.modules[dir] = true
+	outline, err := root.ReadOutline(dir)
+	if err != nil {
+		return err
+	}
+	for _, source := range slices.Sorted(maps.Values(outline.Calls)) {
+		if !strings.HasPrefix(source, "./") && !strings.HasPrefix(source, "../") {
+			continue
+		}
+		module, err := t.follow(filepath.Join(dir, source))
+		if err == nil && module != "" {
+			err = cmp.Or(t.add(module), t.addNeeds(module))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	named, err := root.Above(dir, t.root)
+	for _, path := range named {
+		err = cmp.Or(err, t.addNamed(path))
+	}
+	return err
+}
+
+// addNamed adds a path from a string. That is a guess, so it never takes all that is around the root.
+func (t *tree) addNamed(path string) error {
+	if _, has := t.entries[path]; !has && contains(path, t.root) {
+		t.omitted = append(t.omitted, path)
+		return nil
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil // a module may write it
+	}
+	if excluded, err := t.excludes(path, info.IsDir()); excluded || err != nil {
+		return err
+	}
+	if path, err = t.follow(path); path == "" {
+		return err
+	}
+	return t.add(path)
+}
+
+// follow adds the links on the way to a path, and returns where it ends. That is "" if it does not
+// exist: the runtime explains that better, and a rendered root may mean a path in the image.
+func (t *tree) follow(path string) (string, error) {
+	if _, err := os.Stat(path); err != nil {
+		if errors.Is(err, fs.ErrPermission) {
+			return "", err
+		}
+		return "", nil
+	}
+	parent := filepath.Dir(path)
+	if parent == path {
+		return path, nil
+	}
+	parent, err := t.follow(parent)
+	if err != nil {
+		return "", err
+	}
+	path = filepath.Join(parent, filepath.Base(path))
+	info, err := os.Lstat(path)
+	if err != nil || info.Mode().Type() != fs.ModeSymlink {
+		return path, err
+	}
+	target, err := filepath.EvalSymlinks(path)
+	t.entries[path] = entry{info, target}
+	return target, err
+}
+
+// add adds a path with all that is below it or that it links to.
+func (t *tree) add(path string) error {
+	if e, has := t.entries[path]; has && e.target == "" {
+		return nil
+	}
+	info, err := os.Lstat(path)
+	switch {
+	case err != nil:
+		return err
+	case len(t.entries) >= maxEntries:
+		return fmt.Errorf("it has more than %d files, such as %s: name what the root does not need in a %s", maxEntries, path, ignoreFile)
+	case info.Mode().Type() == fs.ModeSymlink:
+		if path, err = t.follow(path); path == "" {
+			return err
+		}
+		return t.add(path)
+	case !info.IsDir() && !info.Mode().IsRegular(): // a socket or a pipe has no content
+		return nil
+	}
+	if _, inside := t.entries[filepath.Dir(path)]; !inside && path != t.root && !contains(t.root, path) {
+		t.above = append(t.above, path)
+	}
+	if t.entries[path] = (entry{FileInfo: info}); !info.IsDir() {
+		return nil
+	}
+	return t.addBelow(path)
+}
+
+func (t *tree) addBelow(dir string) error {
+	below, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, e := range below {
+		path := filepath.Join(dir, e.Name())
+		excluded, err := t.excludes(path, e.IsDir())
+		if err == nil && !excluded {
+			err = t.add(path)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// excludes reports whether a path, or a directory above it that was not taken, is left out.
+func (t *tree) excludes(path string, isDir bool) (bool, error) {
+	name, dir := filepath.Base(path), filepath.Dir(path)
+	if slices.Contains([]string{".git", ".terraform", ".captf"}, name) || isState(name) {
+		return true, nil
+	}
+	rules, err := t.rulesIn(dir)
+	if err != nil || rules.Match(filepath.ToSlash(path), isDir) {
+		return true, err
+	}
+	if _, taken := t.entries[dir]; taken || contains(dir, t.root) {
+		return false, nil
+	}
+	return t.excludes(dir, true)
+}
+
+// isState matches states, their backups and lock notes, and the folder of the workspaces.
+func isState(name string) bool {
+	return !root.IsConfig(name) && (strings.HasSuffix(name, ".tfstate") || strings.Contains(name, ".tfstate."))
+}
+
+// rulesIn returns the rules of a directory and of those above it, up to the top of its repository.
+func (t *tree) rulesIn(dir string) (rules ignore.Rules, err error) {
+	if known, ok := t.rules[dir]; ok {
+		return known, nil
+	}
+	if _, err := os.Lstat(filepath.Join(dir, ".git")); err != nil && filepath.Dir(dir) != dir {
+		if rules, err = t.rulesIn(filepath.Dir(dir)); err != nil {
+			return nil, err
+		}
+	}
+	file := filepath.Join(dir, ignoreFile)
+	text, err := textfile.ReadFile(file, 1<<20)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if rules, err = rules.With(filepath.ToSlash(dir), string(text)); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	t.rules[dir] = rules
+	return rules, nil
+}
+
+// top returns the lowest directory that has all entries.
+func (t *tree) top() string {
+	top := t.root
+	for path := range t.entries {
+		for !contains(top, path) && filepath.Dir(top) != top {
+			top = filepath.Dir(top)
+		}
+	}
+	return top
+}
+
+// relative returns paths as seen from the root, sorted, each once.
+func (t *tree) relative(paths []string) (names []string) {
+	for _, path := range paths {
+		names = append(names, within(t.root, path))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// within returns a path as seen from dir, with slashes.
+func within(dir, path string) string {
+	name, _ := filepath.Rel(dir, path) // both are absolute
+	return filepath.ToSlash(name)
+}
+
+func contains(dir, path string) bool { return filepath.IsLocal(within(dir, path)) }

@@ -1,0 +1,85 @@
+package root
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+)
+
+// Outline is what a module manages and calls. It has what either runtime reads, as far as the files
+// can be parsed.
+type Outline struct {
+	// Resources has the managed resources, as TYPE.NAME.
+	Resources []string
+	// Calls has the source of each module call by its name. It is empty unless it is a plain string.
+	Calls map[string]string
+	// Moved has the addresses in moved and removed blocks, as they are written.
+	Moved []string
+	// Imports has the places of the import blocks.
+	Imports []Location
+}
+
+var outlineSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+	{Type: "resource", LabelNames: []string{"type", "name"}},
+	{Type: "module", LabelNames: []string{"name"}},
+	{Type: "moved"},
+	{Type: "removed"},
+	{Type: "import"},
+}}
+
+// ReadOutline reads the configuration files at the top level of dir.
+func ReadOutline(dir string) (Outline, error) {
+	o := Outline{Calls: map[string]string{}}
+	names, err := list(dir)
+	if err != nil {
+		return o, fmt.Errorf("module: %w", err)
+	}
+	ordinary := slices.DeleteFunc(slices.Clone(names), isOverride)
+	overrides := slices.DeleteFunc(names, func(name string) bool { return !isOverride(name) })
+	for _, name := range append(ordinary, overrides...) {
+		src, err := read(filepath.Join(dir, name))
+		if unknown(err) {
+			return o, fmt.Errorf("module: %w", err)
+		}
+		body, _ := parse(src, name)
+		content, _, _ := body.PartialContent(outlineSchema)
+		for _, block := range content.Blocks {
+			o.add(block, name, src)
+		}
+	}
+	return o, nil
+}
+
+func (o *Outline) add(block *hcl.Block, file string, src []byte) {
+	switch block.Type {
+	case "resource":
+		o.Resources = append(o.Resources, strings.Join(block.Labels, "."))
+	case "module":
+		name := block.Labels[0]
+		o.Calls[name] = cmp.Or(literal(block.Body, "source"), o.Calls[name]) // an override may leave it as it is
+	case "import":
+		o.Imports = append(o.Imports, Location{File: file, Line: block.DefRange.Start.Line})
+	default:
+		content, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "from"}, {Name: "to"}}})
+		for _, name := range []string{"from", "to"} {
+			if a := content.Attributes[name]; a != nil {
+				o.Moved = append(o.Moved, typeText(a.Expr, src))
+			}
+		}
+	}
+}
+
+// Declares reports whether the module has a block for an address without keys: its resource, or the
+// call of the first module in it.
+func (o Outline) Declares(address string) bool {
+	if rest, called := strings.CutPrefix(address, "module."); called {
+		name, _, _ := strings.Cut(rest, ".")
+		_, declared := o.Calls[name]
+		return declared
+	}
+	return slices.Contains(o.Resources, address)
+}

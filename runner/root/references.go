@@ -1,0 +1,121 @@
+package root
+
+import (
+	"bytes"
+	"encoding/json"
+	"path/filepath"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+)
+
+// Above returns the paths with ../ that the strings of the module in dir name, for a runtime that
+// runs in rootDir. A path with an interpolation ends at the last directory before that. The paths
+// need not exist, and those that are computed in other ways are missing.
+func Above(dir, rootDir string) (paths []string, err error) {
+	names, err := list(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		found, err := referencesOf(filepath.Join(dir, name))
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range found {
+			base, path := rootDir, strings.TrimPrefix(r.path, moduleMark)
+			if r.ofModule {
+				base = dir
+			}
+			if known, _, cut := strings.Cut(path, unknownMark); cut {
+				path = known[:strings.LastIndexByte(known, '/')+1]
+			}
+			paths = append(paths, filepath.Join(base, path))
+		}
+	}
+	return paths, nil
+}
+
+// referencesOf returns the paths in a file that lead upwards, as far as the file can be parsed.
+func referencesOf(path string) ([]reference, error) {
+	src, err := read(path)
+	if unknown(err) {
+		return nil, err
+	}
+	if err != nil || !bytes.Contains(src, []byte("..")) {
+		return nil, nil
+	}
+	var refs references
+	if isJSON(path) {
+		var tree any
+		if json.Unmarshal(src, &tree) == nil {
+			refs.addJSON(tree, nil)
+		}
+		return refs.paths, nil
+	}
+	if body, ok := native(src, path); ok {
+		refs.addBody(body)
+	}
+	return refs.paths, nil
+}
+
+func native(src []byte, path string) (*hclsyntax.Body, bool) {
+	body, _ := parse(src, filepath.Base(path))
+	b, ok := body.(*hclsyntax.Body)
+	return b, ok
+}
+
+// reference is a path in a string.
+type reference struct {
+	path     string
+	ofModule bool // it starts in the directory of its file, and not where the runtime runs
+}
+
+// references collects those of a file.
+type references struct{ paths []reference }
+
+func (r *references) addBody(body *hclsyntax.Body) {
+	sources := make(map[hclsyntax.Node]bool)
+	for _, block := range body.Blocks {
+		if source := block.Body.Attributes["source"]; block.Type == "module" && source != nil {
+			sources[source.Expr] = true
+		}
+	}
+	r.addNode(body, func(n hclsyntax.Node) bool { return sources[n] })
+}
+
+func (r *references) addNode(node hclsyntax.Node, isSource func(hclsyntax.Node) bool) {
+	hclsyntax.VisitAll(node, func(n hclsyntax.Node) hcl.Diagnostics {
+		if t, ok := n.(*hclsyntax.TemplateExpr); ok {
+			r.addText(pathText(t), isSource(n))
+		}
+		return nil
+	})
+}
+
+// addJSON walks the value at path, a list of keys. Arrays, which HCL allows around every block, add
+// nothing to the path.
+func (r *references) addJSON(value any, path []string) {
+	switch v := value.(type) {
+	case string:
+		r.addTemplate(v, len(path) == 3 && path[0] == "module" && path[2] == "source")
+	case []any:
+		for _, e := range v {
+			r.addJSON(e, path)
+		}
+	case map[string]any:
+		for key, e := range v {
+			r.addJSON(e, append(path[:len(path):len(path)], key))
+		}
+	}
+}
+
+func (r *references) addTemplate(s string, isSource bool) {
+	expr, diags := hclsyntax.ParseTemplate([]byte(s), "", hcl.InitialPos)
+	if diags.HasErrors() {
+		r.addText(s, isSource)
+		return
+	}
+	r.addNode(expr, func(hclsyntax.Node) bool { return isSource })
+}
