@@ -73,6 +73,12 @@ func TestModules(t *testing.T) {
 					maps.DeleteFunc(r.facts, func(name, _ string) bool { return strings.HasPrefix(name, "root") })
 				}
 				compare(t, want, lifecycle(subject, &job{site: subject}), expectedDifferences(m, release))
+				if m.Root {
+					t.Run("launched", func(t *testing.T) {
+						launched := newSite(t, m, release)
+						compare(t, want, lifecycle(launched, &job{site: launched, launched: true}), nil)
+					})
+				}
 			})
 		}
 	}

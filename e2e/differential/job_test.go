@@ -17,7 +17,8 @@ import (
 // At a site without a backend it runs it as a person does, with --local.
 type job struct {
 	*site
-	hash string // of the last plan
+	launched bool   // captf launch brings the root
+	hash     string // of the last plan
 }
 
 func (j *job) run(op string, flags ...string) (*result.Result, verdict) {
@@ -32,12 +33,20 @@ func (j *job) run(op string, flags ...string) (*result.Result, verdict) {
 		"run", "--op", op, "--bin", j.release.Path, "--providers", tools.Providers(j.t),
 		"--result", j.path("result.json"),
 	}
-	if j.backend == nil {
+	switch {
+	case j.launched:
+		args = append(append(args, j.launch()...), "--workdir", j.path("work"))
+	case j.backend == nil:
 		args = append(args, "--local", "--module", j.root)
-	} else {
+	case j.module.Root:
+		args = append(args, "--root", j.path("config"), "--workdir", j.path("work"))
+	default:
 		args = append(args, "--config", j.path("config"), "--module", j.path(module), "--workdir", j.path("work"))
 	}
-	_, code := j.exec(".", nil, tools.Build(j.t, "./cmd/captf-runner"), slices.Concat(args, j.backend, j.varFiles(), flags)...)
+	if !j.launched {
+		args = append(args, j.varFiles()...)
+	}
+	_, code := j.exec(".", nil, tools.Build(j.t, "./cmd/captf-runner"), slices.Concat(args, j.backend, flags)...)
 	data, err := os.ReadFile(j.path("result.json"))
 	check(j.t, err)
 	r, err := result.Decode(data)

@@ -23,6 +23,8 @@ type module struct {
 	Releases string
 	// Local is true if the module reads or writes files, and so also runs with --local.
 	Local bool
+	// Root is true if the module is a root that needs what is beside it. It runs with --root, and launched with -f.
+	Root bool
 	// Fails lists the stages that fail with the bare runtime.
 	Fails []string
 	// Chunks is the number of Secrets that the state has after the first apply, if not one. Such a

@@ -25,10 +25,12 @@ type moduleSettings struct {
 	CLIConfig string   `json:"cliConfig,omitempty"`
 	VarFiles  []string `json:"varFiles,omitempty"`
 	Vars      []string `json:"vars,omitempty"`
+	Root      string   `json:"root,omitempty"`
+	Module    string   `json:"module,omitempty"`
 }
 
 func (t Template) moduleMark() string {
-	text, _ := json.Marshal(moduleSettings{t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars}) // cannot fail for strings
+	text, _ := json.Marshal(moduleSettings{t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars, t.Root, t.Module}) // cannot fail for strings
 	return string(text)
 }
 
@@ -37,6 +39,7 @@ func (t Template) withModule(mark string) (Template, error) {
 	var m moduleSettings
 	err := json.Unmarshal([]byte(mark), &m)
 	t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars = m.Image, m.Runtime, m.CLIConfig, m.VarFiles, m.Vars
+	t.Root, t.Module = m.Root, m.Module
 	return t, err
 }
 
@@ -44,21 +47,35 @@ func (t Template) withModule(mark string) (Template, error) {
 // deletion would collect it before the destroy that needs it.
 func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) error {
 	module := config.Annotations[annotationModule]
-	if module == "" || r.verdict() != Succeeded {
+	if module == "" || r.verdict() != Succeeded || config.Name != configName(r.Name) {
 		return nil
 	}
+	if err := p.copyApplied(ctx, module, config); err != nil {
+		return fmt.Errorf("keep the applied root in secret %s: %w", p.appliedName(), err)
+	}
+	return nil
+}
+
+// copyApplied may leave parts of two roots if it fails. Then the run is not booked, and nothing reads them.
+func (p *pass) copyApplied(ctx context.Context, module string, config *corev1.Secret) error {
 	marks, err := naming.Labels(p.id)
 	if err != nil {
 		return err
 	}
-	_, err = p.putSecret(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: map[string]string{annotationModule: module}},
-		Data:       config.Data,
-	})
+	files, err := p.joinParts(ctx, config)
 	if err != nil {
-		return fmt.Errorf("keep the applied root in secret %s: %w", p.appliedName(), err)
+		return err
 	}
-	return nil
+	data, err := spread(files)
+	if err != nil {
+		return err
+	}
+	for _, part := range inParts(metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: map[string]string{annotationModule: module}}, data) {
+		if _, err := p.putSecret(ctx, part); err != nil {
+			return err
+		}
+	}
+	return p.dropParts(ctx, p.appliedName(), len(data))
 }
 
 // useApplied puts the last applied root and image, if any, in the place of the object's.
@@ -70,10 +87,14 @@ func (p *pass) useApplied(ctx context.Context) error {
 	if err == nil {
 		p.seen.Template, err = p.seen.Template.withModule(kept.Annotations[annotationModule])
 	}
+	var files map[string][]byte
+	if err == nil {
+		files, err = p.joinParts(ctx, kept)
+	}
 	if err != nil {
 		return fmt.Errorf("read the applied root in secret %s: %w", p.appliedName(), err)
 	}
-	p.files = fixedFiles(kept.Data)
+	p.files = fixedFiles(files)
 	return nil
 }
 
@@ -82,7 +103,7 @@ func fixedFiles(files map[string][]byte) func(context.Context) (map[string][]byt
 }
 
 func (p *pass) removeApplied(ctx context.Context) error {
-	if err := p.Clients.Secrets.Delete(ctx, p.appliedName(), metav1.DeleteOptions{}); err != nil && !absent.Is(err) {
+	if err := p.dropParts(ctx, p.appliedName(), 0); err != nil {
 		return fmt.Errorf("delete secret %s: %w", p.appliedName(), err)
 	}
 	return nil

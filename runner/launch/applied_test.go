@@ -25,7 +25,7 @@ func filled(word string) (t Template) {
 
 func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
 	mark := filled("THEN").moduleMark()
-	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"]}`; mark != want {
+	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"],"root":"THEN","module":"THEN"}`; mark != want {
 		t.Errorf("the record is %s, want %s", mark, want)
 	}
 	template, err := filled("NOW").withModule(mark)

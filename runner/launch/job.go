@@ -43,6 +43,8 @@ type Order struct {
 	// in them.
 	Chunks    []string
 	Resources int
+	// ConfigParts is the number of Secrets that the object's files take up. 0 means one.
+	ConfigParts int
 }
 
 // NewJob builds a Job. It returns the error of [Template.Validate] or of naming.Object.Validate, or
@@ -195,6 +197,11 @@ func (o Order) args() ([]string, error) {
 	add(runflag.InputsHash, d.InputsHash)
 	add(runflag.Image, t.Image)
 	add(runflag.JobName, o.Name)
+	if t.uploaded() {
+		t.Root = naming.ConfigPath + "/" + t.Root
+	}
+	add(runflag.Source, t.Root)
+	add(runflag.Module, t.Module)
 	for _, file := range t.VarFiles {
 		add(runflag.VarFile, naming.ConfigPath+"/"+file)
 	}

@@ -23,8 +23,8 @@ type pass struct {
 
 	seen Observed
 	set  *chunks.Set // nil while a Job is active
-	// written is the config Secret of the Job that is being created.
-	written *corev1.Secret
+	// written has the config Secrets of the Job that is being created.
+	written []*corev1.Secret
 	report  Report
 }
 

@@ -111,6 +111,9 @@ func (o Order) volumes() []corev1.Volume {
 // chunks are not copied, because together they may be larger than a Secret.
 func (o Order) config() corev1.VolumeSource {
 	sources := []corev1.VolumeProjection{secretFile(configName(o.Name))}
+	for part := 1; part < o.ConfigParts; part++ {
+		sources = append(sources, secretFile(naming.Part(configName(o.Name), part)))
+	}
 	if o.Desired.Op == naming.Restore {
 		for i, name := range o.Chunks {
 			sources = append(sources, secretFile(name, corev1.KeyToPath{Key: "tfstate", Path: "restore/" + strconv.Itoa(i)}))

@@ -14,37 +14,28 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-const (
-	// maxConfig is the maximum size of a Secret in bytes.
-	maxConfig = 1 << 20
-	// planKeySize is the length in bytes of a newly created key for plan hashes.
-	planKeySize = 32
-)
+// planKeySize is the length in bytes of a newly created key for plan hashes.
+const planKeySize = 32
 
-// config returns the Secret with the rendered root of the Job.
-func (p *pass) config(ctx context.Context, o Order) (*corev1.Secret, error) {
+// render returns the data of the Job's config Secrets.
+func (p *pass) render(ctx context.Context) ([]map[string][]byte, error) {
 	files, err := p.files(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("render the root: %w", err)
 	}
-	size := 0
-	for _, content := range files {
-		size += len(content)
-	}
-	if size > maxConfig {
-		return nil, fmt.Errorf("the rendered root has %d bytes, but a Secret holds only %d: move large files into the module image", size, maxConfig)
-	}
+	return spread(files)
+}
+
+// config returns the Secrets with the rendered root of the Job.
+func (p *pass) config(o Order, data []map[string][]byte) ([]*corev1.Secret, error) {
 	marks, err := labels(p.id)
 	if err != nil {
 		return nil, err
 	}
-	config := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: configName(o.Name), Namespace: p.id.Namespace, Labels: with(marks, LabelConfig, o.Name), OwnerReferences: o.owners(),
-			// The time makes every write a new version, which takeBack relies on.
-			Annotations: map[string]string{AnnotationWritten: p.now().UTC().Format(time.RFC3339Nano)},
-		},
-		Data: files,
+	config := metav1.ObjectMeta{
+		Name: configName(o.Name), Namespace: p.id.Namespace, Labels: with(marks, LabelConfig, o.Name), OwnerReferences: o.owners(),
+		// The time makes every write a new version, which takeBack relies on.
+		Annotations: map[string]string{AnnotationWritten: p.now().UTC().Format(time.RFC3339Nano)},
 	}
 	if o.Template.KeepApplied && o.Desired.Op == naming.Apply {
 		config.Annotations[annotationModule] = o.Template.moduleMark()
@@ -52,13 +43,13 @@ func (p *pass) config(ctx context.Context, o Order) (*corev1.Secret, error) {
 	if o.Template.KeepRoot {
 		config.Annotations[annotationKeep] = "true"
 	}
-	return config, nil
+	return inParts(config, data), nil
 }
 
 // prepare creates what the pod needs, and backs up a state that the run may change. The leases are
 // held and the Job does not exist yet, so an existing config Secret was left behind by a launcher
 // that died.
-func (p *pass) prepare(ctx context.Context, o Order, config *corev1.Secret) error {
+func (p *pass) prepare(ctx context.Context, o Order, config []*corev1.Secret) error {
 	if mutates(o.Desired.Op) && !p.seen.State.Unfilled {
 		if err := p.backUp(ctx, &Run{Name: o.Name}, false); err != nil {
 			return err
@@ -72,11 +63,13 @@ func (p *pass) prepare(ctx context.Context, o Order, config *corev1.Secret) erro
 	if err := p.markPartial(ctx, o); err != nil {
 		return err
 	}
-	written, err := p.putSecret(ctx, config)
-	if err != nil {
-		return fmt.Errorf("write config secret %s: %w", config.Name, err)
+	for _, part := range config {
+		written, err := p.putSecret(ctx, part)
+		if err != nil {
+			return fmt.Errorf("write config secret %s: %w", part.Name, err)
+		}
+		p.written = append(p.written, written)
 	}
-	p.written = written
 	return nil
 }
 

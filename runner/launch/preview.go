@@ -14,7 +14,11 @@ func (l *Launcher) Preview(ctx context.Context, o Object) (Decision, *batchv1.Jo
 	if err != nil || d.Action != Start {
 		return d, nil, p.wrap("gather", err)
 	}
-	_, job, err := p.seen.order(p.ref, d)
+	data, err := p.render(ctx)
+	if err != nil {
+		return d, nil, p.wrap("start", err)
+	}
+	_, job, err := p.seen.order(p.ref, d, len(data))
 	if err != nil {
 		d = *refuse(ReasonInvalidTemplate, "%v", err)
 	}

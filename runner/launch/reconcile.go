@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state"
@@ -29,7 +30,11 @@ type Spec struct {
 
 func (s Spec) inputsHash() string {
 	t := s.Template
-	hash, _ := state.Inputs{Image: t.Image, Inputs: s.Files, Variables: slices.Concat(t.VarFiles, t.Vars)}.Hash() // cannot fail for strings
+	flags := slices.Concat(t.VarFiles, t.Vars)
+	if t.Root != "" {
+		flags = append(flags, runflag.Source.Arg(t.Root))
+	}
+	hash, _ := state.Inputs{Image: t.Image, Inputs: s.Files, Variables: flags}.Hash() // cannot fail for strings
 	return hash
 }
 

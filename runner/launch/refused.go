@@ -21,8 +21,10 @@ import (
 func (p *pass) ownConfig(ctx context.Context, job *batchv1.Job) {
 	owner := metav1.OwnerReference{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: job.Name, UID: job.UID}
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"ownerReferences": []metav1.OwnerReference{owner}}})
-	if err == nil {
-		_, err = p.Clients.Secrets.Patch(ctx, configName(job.Name), types.MergePatchType, patch, metav1.PatchOptions{})
+	for _, s := range p.written {
+		if err == nil {
+			_, err = p.Clients.Secrets.Patch(ctx, s.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		}
 	}
 	if err != nil {
 		p.log().Warn("the job could not be made the owner of its config secret", "job", job.Name, "error", err)
@@ -49,7 +51,10 @@ func refusedForGood(err error) bool {
 // written since or may rely on.
 func (p *pass) takeBack(ctx context.Context, a lease.Admission) {
 	given, err := p.gate().GiveBack(ctx, a)
-	if s := p.written; err == nil && given && s != nil {
+	for _, s := range p.written {
+		if err != nil || !given {
+			break
+		}
 		err = p.Clients.Secrets.Delete(ctx, s.Name, metav1.DeleteOptions{
 			Preconditions: &metav1.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion},
 		})

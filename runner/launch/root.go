@@ -32,12 +32,12 @@ func (r Root) Files() (map[string][]byte, error) {
 	}
 	outputs := block{}
 	for _, name := range r.Outputs {
-		outputs[name] = block{"value": "${module.this." + name + "}"}
+		outputs[name] = block{"value": "${module." + naming.ModuleCall + "." + name + "}"}
 	}
 	if len(outputs) == 0 {
-		outputs["module"] = block{"value": "${module.this}", "sensitive": true}
+		outputs["module"] = block{"value": "${module." + naming.ModuleCall + "}", "sensitive": true}
 	}
-	root := block{"terraform": block{"backend": block{"kubernetes": block{}}}, "module": block{"this": call}, "output": outputs}
+	root := block{"terraform": block{"backend": block{"kubernetes": block{}}}, "module": block{naming.ModuleCall: call}, "output": outputs}
 	if len(variables) > 0 {
 		root["variable"] = variables
 	}

@@ -19,12 +19,16 @@ import (
 // start creates the Job if the policy and the leases allow it. It first checks everything that
 // needs no write.
 func (p *pass) start(ctx context.Context) error {
-	order, job, err := p.seen.order(p.ref, p.report.Decision)
+	data, err := p.render(ctx)
+	if err != nil {
+		return err
+	}
+	order, job, err := p.seen.order(p.ref, p.report.Decision, len(data))
 	if err != nil {
 		p.refuse(ReasonInvalidTemplate, err)
 		return nil
 	}
-	config, err := p.config(ctx, order)
+	config, err := p.config(order, data)
 	if err != nil {
 		return err
 	}
@@ -46,7 +50,7 @@ func (p *pass) start(ctx context.Context) error {
 }
 
 // launch takes the leases, and creates the Job unless something has changed before they were held.
-func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, config *corev1.Secret) error {
+func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, config []*corev1.Secret) error {
 	admitted, err := p.gate().Enter(ctx, lease.Claim{
 		Object: p.id, Op: order.Desired.Op, Job: order.Name, Deadline: order.Template.Deadline, PodGrace: order.Template.Grace,
 	})
@@ -87,7 +91,7 @@ func (p *pass) refuse(reason string, why error) {
 
 // order builds the Job that was decided on. An error is due to the template, and stays until the
 // template changes.
-func (o Observed) order(owner corev1.ObjectReference, d Decision) (Order, *batchv1.Job, error) {
+func (o Observed) order(owner corev1.ObjectReference, d Decision, configParts int) (Order, *batchv1.Job, error) {
 	name, err := naming.JobName(o.Object, o.Desired.Op, d.Attempt, o.Desired.InputsHash, o.Desired.Tick)
 	if err != nil {
 		return Order{}, nil, err
@@ -95,7 +99,7 @@ func (o Observed) order(owner corev1.ObjectReference, d Decision) (Order, *batch
 	order := Order{
 		Object: o.Object, Reference: owner, Desired: o.Desired, Template: o.Template, Name: name,
 		ForceUnlock: d.ForceUnlock, LockVersion: d.LockVersion, StateVersion: o.State.Version,
-		Chunks: o.Copy.Chunks, Resources: o.Copy.Resources, BaseHash: o.baseHash(),
+		Chunks: o.Copy.Chunks, Resources: o.Copy.Resources, BaseHash: o.baseHash(), ConfigParts: configParts,
 	}
 	job, err := NewJob(order)
 	return order, job, err

@@ -2,12 +2,16 @@ package launch
 
 import (
 	"fmt"
+	"path"
+	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // The defaults of a [Template].
@@ -69,6 +73,12 @@ type Template struct {
 	// PassEnv has the names of variables in Env and EnvFrom that the runtime gets after all, such as
 	// TF_ENCRYPTION or TF_TOKEN_*.
 	PassEnv []string
+	// Root is a root module that runs as it is, in a writable copy: an absolute path in the image, or the
+	// value of folder.Upload. The object's files then hold no configuration, only what VarFiles and
+	// CLIConfig name.
+	Root string
+	// Module is where the rendered root finds its module in the image. Empty means naming.ModulePath.
+	Module string
 	// VarFiles names files of the rendered root with variables. They override those that a runtime
 	// loads by itself.
 	VarFiles []string
@@ -78,8 +88,8 @@ type Template struct {
 	CLIConfig string
 	// Parallelism is how many resources are worked on at once; 0 leaves it to the runtime.
 	Parallelism int
-	// KeepApplied keeps the root of each successful apply, with Image, Runtime, VarFiles, Vars and
-	// CLIConfig, in the Secret naming.AppliedSecret until the state is deleted. See [Desired.UseApplied].
+	// KeepApplied keeps the root of each successful apply, with Image, Runtime, Root, Module, VarFiles, Vars
+	// and CLIConfig, in the Secret naming.AppliedSecret until the state is deleted. See [Desired.UseApplied].
 	KeepApplied bool
 	// KeepRoot keeps the root of a successful Job for captf debug, like that of a failed one: until the
 	// next run ends, or the Job or the state is deleted.
@@ -140,6 +150,10 @@ func (t Template) Validate() error {
 			seconds(t.Grace), seconds(stopMargin))
 	case t.Runtime != "" && t.Runtime != RuntimeTofu && t.Runtime != RuntimeTerraform:
 		return fmt.Errorf("job template: runtime %q is unknown: use %s or %s", t.Runtime, RuntimeTofu, RuntimeTerraform)
+	case t.Root != "" && t.Module != "":
+		return fmt.Errorf("job template: root and module are both set: a root names its modules itself")
+	case t.Root != "" && !path.IsAbs(t.Root) && !t.uploaded():
+		return fmt.Errorf("job template: root %q is not a path in the image from its top, such as %s", t.Root, naming.ModulePath)
 	case t.Parallelism < 0:
 		return fmt.Errorf("job template: parallelism %d is negative", t.Parallelism)
 	}
@@ -147,6 +161,12 @@ func (t Template) Validate() error {
 		return fmt.Errorf("job template: pass-env: %w", err)
 	}
 	return nil
+}
+
+// uploaded reports whether Root is an archive among the object's files.
+func (t Template) uploaded() bool {
+	archive, _, packed := runflag.CutArchive(t.Root)
+	return packed && !strings.Contains(archive, "/")
 }
 
 // The values of Template.Runtime.

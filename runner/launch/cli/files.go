@@ -1,18 +1,24 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"syscall"
 
-	"k8s.io/apimachinery/pkg/util/validation"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/barestate"
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/inventory"
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/folder"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/root"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // maxFile is the maximum size of a file of the root in bytes. A whole Secret holds no more.
@@ -22,7 +28,7 @@ const maxFile = 1 << 20
 // copy it into the root.
 const cliConfigName = ".captf.tfrc"
 
-// files returns the files of the root, and the names of those that contain variables.
+// files returns the files of the Job except those of -f, and the names of those that contain variables.
 func (o *options) files() (files map[string][]byte, varFiles []string, err error) {
 	given, variables, err := o.variableFiles()
 	if err != nil {
@@ -37,8 +43,8 @@ func (o *options) files() (files map[string][]byte, varFiles []string, err error
 			return nil, nil, unread("--cli-config", err)
 		}
 	}
-	if o.dir != "" {
-		return files, varFiles, addRoot(files, o.dir)
+	if o.dir != "" || o.root != "" {
+		return files, varFiles, nil
 	}
 	passed, err := o.passedVariables()
 	if err != nil {
@@ -63,48 +69,43 @@ func unread(flag string, err error) error {
 	return cmdline.Usagef("%s: %w", flag, err)
 }
 
-// addRoot adds the regular files of a directory, by the same rules as the runner.
-func addRoot(files map[string][]byte, dir string) error {
-	entries, err := os.ReadDir(dir)
+// addFolder adds the root of -f, and says what it takes from around it.
+func (e Env) addFolder(found *object, dir string) error {
+	upload, err := folder.Pack(dir)
 	if err != nil {
-		return unread("-f", err)
+		return unread("-f "+dir, err)
 	}
-	configured := false
-	for _, entry := range entries {
-		name := entry.Name()
-		info, err := os.Stat(filepath.Join(dir, name))
-		if err != nil {
-			return unread("-f", err)
-		}
-		if root.IsHidden(name) || !info.Mode().IsRegular() {
-			continue
-		}
-		if len(validation.IsConfigMapKey(name)) > 0 {
-			return cmdline.Usagef("-f: a Secret cannot hold the file %q: use letters, digits, '-', '_' and '.' only", name)
-		}
-		if _, taken := files[name]; taken {
+	for name, content := range upload.Files {
+		if _, taken := found.files[name]; taken {
 			return cmdline.Usagef("-f: the name %s is needed for a --var or --var-file: rename the file", name)
 		}
-		if files[name], err = readFile(filepath.Join(dir, name)); err != nil {
-			return unread("-f", err)
-		}
-		configured = configured || root.IsConfig(name)
+		found.files[name] = content
 	}
-	if !configured {
-		return cmdline.Usagef("-f %s: it has no .tf, .tf.json, .tofu or .tofu.json file", dir)
+	found.template.Root = upload.Root
+	if len(upload.Above) > 0 {
+		fmt.Fprintf(e.Err, "-f: the Job also gets %q\n", upload.Above)
+	}
+	if len(upload.Omitted) > 0 {
+		fmt.Fprintf(e.Err, "warning: -f: the configuration names %q as a whole, but the Job gets only what is named inside\n", upload.Omitted)
 	}
 	return nil
 }
 
-// foldersOf returns the directories that addRoot leaves out.
-func foldersOf(dir string) (names []string) {
-	entries, _ := os.ReadDir(dir) // addRoot has reported the error
-	for _, entry := range entries {
-		if entry.IsDir() && !root.IsHidden(entry.Name()) {
-			names = append(names, entry.Name())
-		}
+// checkBareState refuses the first run of a folder that was applied by hand.
+func checkBareState(ctx context.Context, client kubernetes.Interface, id naming.Object, dir, captf string) error {
+	path, err := barestate.Find(dir)
+	if err != nil {
+		return unread("-f "+dir, err)
 	}
-	return names
+	if path == "" {
+		return nil
+	}
+	_, err = client.CoreV1().Secrets(id.Namespace).Get(ctx, naming.StateSecret(naming.Suffix(id), 0), metav1.GetOptions{})
+	if !absent.Is(err) {
+		return err
+	}
+	return cmdline.Usagef("%s is a state of this root: the Job would start from an empty one and create everything again; "+
+		"bring it in with `%s state push -n %s %s %s`, or move it away", path, captf, id.Namespace, inventory.Name(id), shell.Quote(path))
 }
 
 func readFile(path string) ([]byte, error) {

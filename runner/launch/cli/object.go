@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -48,8 +49,10 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if found.files, found.template.VarFiles, err = o.files(); err != nil {
 		return nil, err
 	}
-	if folders := foldersOf(o.dir); len(folders) > 0 {
-		fmt.Fprintf(e.Err, "warning: -f: the Job does not get the folders %q: put what the root needs of them into the image\n", folders)
+	if o.dir != "" {
+		if err := cmp.Or(e.addFolder(found, o.dir), checkBareState(ctx, client, id, o.dir, e.Name())); err != nil {
+			return nil, err
+		}
 	}
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(),

@@ -39,6 +39,7 @@ type options struct {
 	envFrom        []string
 
 	dir       string
+	root      string
 	module    string
 	outputs   []string
 	variables []variable
@@ -72,9 +73,10 @@ func (o *options) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.image, "image", "", "the module `image` (required)")
 	f.StringVar(&o.runnerImage, "runner-image", "", "the `image` whose entrypoint is captf-runner (default: the module image)")
-	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of the rendered root: its files go into a Secret, which is deleted when launch or attach sees the Job succeed")
+	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of a root module: it goes into Secrets with the local modules that it calls, until launch or attach sees the Job succeed")
+	f.StringVar(&o.root, "root", "", "the `path` of a root module in the image, which runs as it is")
 	f.BoolVar(&o.keepRoot, "keep-root", false, "keep the root and its variables after a success too, for captf debug, until the next run ends")
-	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f)")
+	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f and --root)")
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")
 	o.runtimeFlags(c)
 	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its newest Job, or of its state, copies and leases, or else the name of a TerraformCluster)")
@@ -142,8 +144,12 @@ func (o *options) validate() error {
 		return cmdline.Usagef("--runner-image %q is not an image reference", o.runnerImage)
 	case o.dir != "" && o.module != "":
 		return cmdline.Usagef("-f and --module cannot be combined: a rendered root names its module itself")
-	case len(o.outputs) > 0 && o.dir != "":
-		return cmdline.Usagef("--output-name is for --module: a rendered root declares its own outputs")
+	case o.root != "" && (o.dir != "" || o.module != ""):
+		return cmdline.Usagef("--root cannot be combined with -f or --module: each says what to run")
+	case o.root != "" && !path.IsAbs(o.root):
+		return cmdline.Usagef("--root %q: want a path in the image from its root, such as %s; for a folder of this machine use -f", o.root, naming.ModulePath)
+	case len(o.outputs) > 0 && (o.dir != "" || o.root != ""):
+		return cmdline.Usagef("--output-name is for --module: a root declares its own outputs")
 	case o.op == naming.Restore && o.backup == "":
 		return cmdline.Usagef("--backup is missing: captf state backups KIND/NAME lists the backups and rescue sets")
 	case o.approve != "" && !runflag.IsPlanHash(o.approve):
@@ -172,7 +178,7 @@ func (o *options) template() (launch.Template, error) {
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, KeepRoot: o.keepRoot || !o.mayHoldSecrets(),
-		StopOnUnknown: o.stopOnUnknown,
+		StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module,
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = cliConfigName

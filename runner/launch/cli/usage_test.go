@@ -50,29 +50,6 @@ func TestCallingRoot(t *testing.T) {
 	}
 }
 
-// Files that do not belong to the root are not added to it.
-func TestAddRoot(t *testing.T) {
-	dir := t.TempDir()
-	for name, text := range map[string]string{"main.tf": "a", ".terraform.lock.hcl": "b", ".env": "c"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := os.Mkdir(filepath.Join(dir, "modules"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink("main.tf", filepath.Join(dir, "linked.tf")); err != nil {
-		t.Fatal(err)
-	}
-	files := map[string][]byte{}
-	if err := addRoot(files, dir); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(map[string][]byte{"main.tf": []byte("a"), "linked.tf": []byte("a"), ".terraform.lock.hcl": []byte("b")}, files); diff != "" {
-		t.Errorf("(-want +got)\n%s", diff)
-	}
-}
-
 func TestImageName(t *testing.T) {
 	digest := "@sha256:" + strings.Repeat("0a", 32)
 	for _, good := range []string{"a", "a:1", "a/b_c/d--e:V1", "localhost/a:dev", "Registry.example:5000/a/b" + digest, "[::1]:5000/a", "a:1" + digest, "docker.io/a"} {

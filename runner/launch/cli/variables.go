@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -20,6 +21,10 @@ type variable struct {
 func (o *options) variableFiles() (files []root.VarFile, names []string, err error) {
 	var inputs root.Inputs
 	for i, v := range o.variables {
+		if !v.isFile && o.root != "" {
+			files = append(files, root.VarFile{Name: fmt.Sprintf("var-%d%s", i, runflag.AssignmentExt), Content: []byte(v.arg)})
+			continue
+		}
 		flag, file := "--var-file", root.VarFile{Name: v.arg}
 		if v.isFile {
 			if file.Content, err = readFile(v.arg); err == nil {

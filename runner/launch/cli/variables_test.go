@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -31,12 +30,9 @@ func (t *terminal) launched(args ...string) (string, map[string]string) {
 
 func TestRuntimeFlags(t *testing.T) {
 	term := setUp(t)
-	want := map[string]string{"main.tf.json": `{"variable": {"v": {}}}`, ".terraform.lock.hcl": "# pins", ".env": "private", "a.tfvars": "v = 1", "rc": "# login"}
+	want := map[string]string{"main.tf.json": `{"variable": {"v": {}}}`, ".terraform.lock.hcl": "# pins", "a.tfvars": "v = 1", "rc": "# login"}
 	for name, text := range want {
 		term.write(name, text)
-	}
-	if err := os.Mkdir(term.dir+"/manifests", 0o700); err != nil {
-		t.Fatal(err)
 	}
 	args, files := term.launched(term.args("apply", "--var", "v=[hunter2]", "--var-file", term.dir+"/a.tfvars",
 		"--cli-config", term.dir+"/rc", "--pass-env", "TF_TOKEN_*", "--parallelism", "3",
@@ -46,11 +42,20 @@ func TestRuntimeFlags(t *testing.T) {
 	if !strings.Contains(args, wantArgs) || strings.Contains(args, "hunter2") {
 		t.Errorf("the arguments are %s", args)
 	}
-	term.says(term.err, `does not get the folders ["manifests"]`)
-	delete(want, ".env")
 	want["var-0.tfvars.json"], want["var-1.tfvars"], want[".captf.tfrc"] = `{"v":"[hunter2]"}`, "v = 1", "# login"
 	if diff := cmp.Diff(want, files); diff != "" {
 		t.Errorf("files (-want +got)\n%s", diff)
+	}
+}
+
+// Only the runner can see the types of the variables of a root in the image.
+func TestRootOrModuleInTheImage(t *testing.T) {
+	args, files := setUp(t).launched("apply", "tc/prod", "--image", "i", "--root", "/infra/prod", "--var", "v=[hunter2]")
+	if !strings.Contains(args, " --root=/infra/prod --var-file=/captf/config/var-0.assignment ") || !cmp.Equal(files, map[string]string{"var-0.assignment": "v=[hunter2]"}) {
+		t.Errorf("the arguments are %s, the files %q", args, files)
+	}
+	if args, _ := setUp(t).launched("apply", "tc/prod", "--image", "i", "--module", "/infra/net"); !strings.Contains(args, " --module=/infra/net ") {
+		t.Errorf("the arguments are %s", args)
 	}
 }
 

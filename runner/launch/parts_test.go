@@ -1,0 +1,66 @@
+//go:build integration
+
+package launch
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// mounts checks the files that the pod of a Job would see.
+func (m *managed) mounts(job *batchv1.Job, want map[string][]byte) {
+	m.Helper()
+	got := map[string][]byte{}
+	for _, source := range job.Spec.Template.Spec.Volumes[2].Projected.Sources {
+		secret, err := m.launcher.Clients.Secrets.Get(m.Context(), source.Secret.Name, metav1.GetOptions{})
+		m.must(err)
+		if maps.Copy(got, secret.Data); !ownedBy(secret, job.UID) {
+			m.Errorf("%s would outlive its Job", secret.Name)
+		}
+	}
+	if !maps.EqualFunc(got, want, bytes.Equal) {
+		m.Errorf("the pod gets %d files, not the %d of its root", len(got), len(want))
+	}
+}
+
+// A root in several Secrets is applied, kept for the destroy, and then leaves nothing behind.
+func TestRootInParts(t *testing.T) {
+	m := manage(t)
+	m.spec.Template.Root = "root.tar.gz//envs/prod"
+	for _, parts := range []int{4, 2} {
+		m.spec.Files = map[string][]byte{}
+		for part := range parts {
+			m.spec.Files[naming.Part("root.tar.gz", part)] = bytes.Repeat([]byte{byte(parts + part)}, 600<<10)
+		}
+		job := m.starts(naming.Apply)
+		m.mounts(job, m.spec.Files)
+		m.end(job, jobtest.Succeeded)
+		m.comesTo(ReasonDone)
+	}
+	applied := m.spec.Files
+	m.inputs("other")
+	m.spec.Template.Root, m.spec.Schedule.Deleting, m.kubelet.Resources = "", true, 0
+	job := m.starts(naming.Destroy)
+	m.mounts(job, applied)
+	if args := job.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--root=/captf/config/root.tar.gz//envs/prod") {
+		t.Errorf("the destroy runs %q", args)
+	}
+	m.end(job, jobtest.Succeeded)
+	m.comesTo(ReasonDestroyed)
+	left, err := m.launcher.Clients.Secrets.List(t.Context(), metav1.ListOptions{})
+	m.must(err)
+	for _, secret := range left.Items {
+		if secret.Data[state.DataKey] == nil {
+			t.Errorf("%s is left", secret.Name)
+		}
+	}
+}
