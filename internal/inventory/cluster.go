@@ -6,7 +6,9 @@ import (
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -29,6 +31,29 @@ func (n Namespace) Cluster(ctx context.Context, o naming.Object) (name string, n
 		return "", false, fmt.Errorf("find the cluster of %s (or give --cluster-name): %w", Name(o), err)
 	}
 	return name, named, nil
+}
+
+// ClusterOfNextJob returns the cluster for the labels of a Job. If nothing names one, only an object
+// without a state gets the default: with other labels, a Job would not see the state.
+func (n Namespace) ClusterOfNextJob(ctx context.Context, id naming.Object) (string, error) {
+	if cluster, named, err := n.Cluster(ctx, id); named || err != nil {
+		return cluster, err
+	}
+	name := naming.StateSecret(naming.Suffix(id), 0)
+	base, err := n.Client.CoreV1().Secrets(id.Namespace).Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case absent.Is(err) && id.Kind == naming.Cluster:
+		return id.Name, nil
+	case absent.Is(err):
+		return "", nil
+	case err != nil:
+		return "", fmt.Errorf("find the state of %s: %w", id, err)
+	}
+	cluster, there := base.Labels[naming.LabelCluster] // it may only lack the label that the inventory lists by
+	if !there {
+		return "", fmt.Errorf("secret %s lacks the label %s, which names the cluster of %s: give --cluster-name, or set the label, empty if there is no cluster", name, naming.LabelCluster, id)
+	}
+	return cluster, nil
 }
 
 // clusterByLabels returns the cluster that the labels of a state, its newest copy and its leases agree

@@ -82,15 +82,9 @@ func (p *pass) acceptRestored(ctx context.Context, r *Run) error {
 	if r.Op != naming.Restore || r.Outcome.Verdict != Succeeded {
 		return nil
 	}
-	set, _, err := p.backups().Take(ctx, p.set)
+	err := p.backups().Endorse(ctx, p.set)
 	if errors.As(err, new(state.Reason)) {
 		return nil // the next pass reports why
 	}
-	if err != nil {
-		return err
-	}
-	if err := p.backups().Accept(ctx, p.id, set.Lineage); err != nil {
-		return err
-	}
-	return p.backups().Renew(ctx, set)
+	return err
 }

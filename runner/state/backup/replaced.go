@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/chunks"
 	"github.com/captf/captf-runner/runner/state/internal/page"
 )
 
@@ -68,4 +69,17 @@ func (s Store) Accept(ctx context.Context, object naming.Object, lineage string)
 		return s.annotate(ctx, replaced.Backup, naming.AnnotationSupersededBy, lineage)
 	}
 	return err
+}
+
+// Endorse records that a state has replaced another on purpose: it is backed up, accepted, and its
+// backup becomes the newest. The errors are those of [Store.Take].
+func (s Store) Endorse(ctx context.Context, from *chunks.Set) error {
+	set, _, err := s.Take(ctx, from)
+	if err != nil {
+		return err
+	}
+	if err := s.Accept(ctx, from.Object, set.Lineage); err != nil {
+		return err
+	}
+	return s.Renew(ctx, set)
 }

@@ -1,0 +1,45 @@
+package push
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// File is a state that can be pushed.
+type File struct {
+	*state.Summary
+	Encrypted bool
+
+	plain, compressed []byte
+}
+
+// NewFile checks a state, and compresses it as the runtimes do. split says that the object's runtime
+// reads a state of several Secrets.
+func NewFile(plain []byte, split bool) (File, error) {
+	sum, err := state.ReadJSON(bytes.NewReader(plain))
+	switch {
+	case sum == nil:
+		return File{}, fmt.Errorf("%w: give a terraform.tfstate, or what state pull prints", err)
+	case sum.Lineage == "":
+		return File{}, errors.New("it has no lineage, so no runtime has saved it: give a terraform.tfstate, or what state pull prints")
+	}
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
+	_, _ = z.Write(plain) // cannot fail in memory
+	_ = z.Close()
+	f := File{Summary: sum, Encrypted: errors.Is(err, state.Encrypted), plain: plain, compressed: compressed.Bytes()}
+	f.CompressedSize = int64(compressed.Len())
+	f.Chunks = (compressed.Len() + state.ChunkSize - 1) / state.ChunkSize
+	switch {
+	case f.Chunks > state.MaxChunks || f.Chunks > 1 && f.Encrypted:
+		return File{}, fmt.Errorf("it has %d bytes when compressed, which is more than Secrets hold of such a state: keep it in another backend", f.CompressedSize)
+	case f.Chunks > 1 && !split:
+		return File{}, fmt.Errorf("it needs %d Secrets, and OpenTofu reads only one: keep it in another backend, "+
+			"or give --runtime terraform if its Jobs run Terraform 1.6 or later", f.Chunks)
+	}
+	return f, nil
+}

@@ -1,0 +1,73 @@
+package push
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+// present is what a push finds.
+type present struct {
+	runs    []launch.Run
+	journal journal.Journal
+	set     *chunks.Set
+}
+
+// holds reports whether the Secrets have exactly this state already.
+func (p present) holds(f File) bool {
+	r, err := p.set.Source(false).Open()
+	if err != nil {
+		return false
+	}
+	plain, err := io.ReadAll(r)
+	return err == nil && bytes.Equal(plain, f.plain)
+}
+
+// refusal returns why the push must not go ahead, or nil. It is a pure function.
+func (r Request) refusal(p present) error {
+	for _, run := range p.runs {
+		switch {
+		case !run.Finished:
+			return fmt.Errorf("job %s is running: wait for it to end", run.Name)
+		case !run.Booked && !run.ByCAPTF: // booking would take the pushed state for the Job's work
+			return fmt.Errorf("job %s has ended, but its outcome is not recorded yet: wait for its controller, or run: %s launch attach %s -n %s",
+				run.Name, r.Captf, run.Name, r.Object.Namespace)
+		}
+	}
+	if p.journal.Pending() {
+		return fmt.Errorf("a killed run has left a journal, and the next apply would add what it names to the pushed state: "+
+			"let an apply recover it first, or look at it with %s state recover and delete the Secret %s", r.Captf, naming.JournalSecret(naming.Suffix(r.Object)))
+	}
+	return r.overwriting(p)
+}
+
+// overwriting returns why the present Secrets must stay, or nil.
+func (r Request) overwriting(p present) error {
+	for _, secret := range p.set.Found {
+		if _, chunk := naming.StatePart(naming.Suffix(r.Object), secret.Name); !chunk {
+			return fmt.Errorf("secret %s has the labels of the state, but is not one of its chunks: %s doctor says what to do", secret.Name, r.Captf)
+		}
+	}
+	if err := p.set.CheckLabels(); err != nil {
+		return fmt.Errorf("%w; %s doctor says what to do", err, r.Captf)
+	}
+	const force = "--force replaces it, and keeps a copy"
+	switch sum, err := p.set.Read(false); {
+	case r.Force, errors.Is(err, state.NotFound), p.set.Unfilled(), p.holds(r.File):
+		return nil
+	case err != nil:
+		return fmt.Errorf("the present state may have resources (%w): %s", err, force)
+	case sum.Resources > 0:
+		return fmt.Errorf("the present state has %d %s, serial %d and lineage %s: compare the two with %s state diff; %s",
+			sum.Resources, plural.Of("resource", sum.Resources), sum.Serial, sum.Lineage, r.Captf, force)
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/push"
+	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/inventory"
+	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+type pushFlags struct {
+	objectFlags
+	force   bool
+	runtime string
+}
+
+func (a *app) newStatePushCommand() *cobra.Command {
+	flags := &pushFlags{}
+	c := &cobra.Command{
+		Use: "push OBJECT FILE", Short: "Make a file the state of an object",
+		Long: `Make a file the state of an object, under its lock and with the labels that its Jobs look for. FILE is a
+terraform.tfstate or what state pull prints; - is standard input. A new object needs KIND/NAME. The present state is
+backed up first, and if it may have resources, it is replaced only with --force.`,
+		ValidArgsFunction: func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+			if len(args) == 1 {
+				return nil, cobra.ShellCompDirectiveDefault
+			}
+			return a.completeObject(c, args, typed)
+		},
+		Args: func(c *cobra.Command, args []string) error {
+			if flags.suffix != "" {
+				return exactArgs(1, "FILE with --suffix")(c, args)
+			}
+			return exactArgs(2, "OBJECT and FILE")(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error { return a.push(c.Context(), flags, args) },
+	}
+	flags.flags(c)
+	c.Flags().BoolVar(&flags.force, "force", false, "replace a state that has resources, is encrypted or is damaged")
+	c.Flags().StringVar(&flags.runtime, "runtime", launch.RuntimeTofu, "tofu or terraform, whichever the object's Jobs run; only terraform gets a state in several Secrets")
+	return c
+}
+
+func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
+	if flags.runtime != launch.RuntimeTofu && flags.runtime != launch.RuntimeTerraform {
+		return cmdline.Usagef("--runtime %q: want %s or %s", flags.runtime, launch.RuntimeTofu, launch.RuntimeTerraform)
+	}
+	cl, o, err := a.object(ctx, &flags.objectFlags, args)
+	if err != nil {
+		return err
+	}
+	path := args[len(args)-1]
+	plain, err := textfile.ReadArg(path, a.streams.In, 2*state.MaxSize) // it may be in UTF-16
+	if err != nil {
+		return err
+	}
+	file, err := push.NewFile(plain, flags.runtime == launch.RuntimeTerraform)
+	if err != nil {
+		return fmt.Errorf("%s cannot be pushed: %w", path, err)
+	}
+	if o.Cluster, err = cl.inventory().ClusterOfNextJob(ctx, o); err != nil {
+		return err
+	}
+	if err := o.Validate(); err != nil {
+		return cmdline.Usage(err)
+	}
+	done, err := push.Request{Clients: cl.Clients, Object: o, File: file, Force: flags.force, Captf: cl.captf}.Do(ctx)
+	if len(done.Kept) > 0 {
+		fmt.Fprintln(a.streams.ErrOut, "the previous state is kept in", strings.Join(done.Kept, ", "))
+	}
+	if err != nil {
+		return fmt.Errorf("push the state of %s: %w", inventory.Name(o), err)
+	}
+	if warning := state.SizeWarning(file.CompressedSize); warning != "" && flags.runtime == launch.RuntimeTofu {
+		fmt.Fprintln(a.streams.ErrOut, "warning:", warning)
+	}
+	for _, job := range done.Unsaved {
+		fmt.Fprintf(a.streams.ErrOut, "warning: job %s could not save its state, so no apply starts; if the pushed state has its changes: %s delete job -n %s %s\n",
+			job, cl.kubectl, o.Namespace, job)
+	}
+	_, err = fmt.Fprintln(a.streams.Out, table.Printable(pushed(inventory.Name(o), file, done.Written)))
+	return err
+}
+
+func pushed(object string, f push.File, written bool) string {
+	what, content := "now has", fmt.Sprintf("%d %s", f.Resources, plural.Of("resource", f.Resources))
+	if !written {
+		what = "already has"
+	}
+	if f.Encrypted {
+		content = "encrypted"
+	}
+	return fmt.Sprintf("%s %s this state: serial %d, lineage %s, %s", object, what, f.Serial, f.Lineage, content)
+}
