@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // ErrClusters means that labels name several clusters, so all but one are wrong.
@@ -41,10 +43,11 @@ func (n Namespace) ClusterOfNextJob(ctx context.Context, id naming.Object) (stri
 	}
 	name := naming.StateSecret(naming.Suffix(id), 0)
 	base, err := n.Client.CoreV1().Secrets(id.Namespace).Get(ctx, name, metav1.GetOptions{})
+	none := absent.Is(err) || err == nil && (&chunks.Set{Object: id, Found: []corev1.Secret{*base}}).Unclaimed()
 	switch {
-	case absent.Is(err) && id.Kind == naming.Cluster:
+	case none && id.Kind == naming.Cluster:
 		return id.Name, nil
-	case absent.Is(err):
+	case none:
 		return "", nil
 	case err != nil:
 		return "", fmt.Errorf("find the state of %s: %w", id, err)

@@ -12,17 +12,24 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
+var errUnclaimed = errors.New("it has only the empty state that a terraform_remote_state leaves if it finds none")
+
 // State is what was read of a state.
 type State struct {
 	Summary   *state.Summary // nil if it cannot be read
 	Err       error          // why it cannot be read or trusted
 	Unfilled  bool           // there is only a Secret that an init was going to fill
+	Unclaimed bool           // there is only the empty state that a reader has left, which counts as none
 	Encrypted bool           // OpenTofu has encrypted it, even if Err names something worse
 }
 
 // Read reads the Secrets of a state. applied is that of [chunks.Set.Read], and labels is what is
 // wrong with their labels, if anything.
 func Read(set *chunks.Set, applied bool, labels error) State {
+	if set.Unclaimed() {
+		_, err := (&chunks.Set{Object: set.Object}).Read(applied)
+		return State{Err: &state.Error{Reason: state.ReasonOf(err), Secret: set.Found[0].Name, Err: errUnclaimed}, Unfilled: set.Unfilled(), Unclaimed: true}
+	}
 	sum, err := set.Read(applied)
 	s := State{Summary: sum, Err: err, Unfilled: set.Unfilled(), Encrypted: errors.Is(err, state.Encrypted)}
 	if intact(err) && labels != nil {

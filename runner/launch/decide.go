@@ -177,7 +177,8 @@ func waiting(o Observed) *Decision {
 			Message: fmt.Sprintf("%s failed %d times: next attempt in %s", o.Desired.Op, n, left.Round(time.Second)),
 		}
 	}
-	if o.Lock != nil && o.Lock.Verdict == lock.Foreign && !o.WaitForForeignLock {
+	// An unclaimed state is only known to be empty while nobody may be writing it.
+	if o.Lock != nil && o.Lock.Verdict == lock.Foreign && !o.WaitForForeignLock && !o.State.Unclaimed {
 		return nil // the Job itself waits for the lock
 	}
 	return held(o)

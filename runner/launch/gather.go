@@ -53,8 +53,8 @@ func (p *pass) gatherState(ctx context.Context) (err error) {
 func (p *pass) readState() {
 	s := trust.Read(p.set, p.seen.applied(), p.set.CheckLabels())
 	p.seen.State = StateView{
-		Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.Encrypted,
-		Orphaned: p.ref.UID != "" && !errors.Is(s.Err, state.Mislabelled) && p.orphaned(),
+		Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.Encrypted, Unclaimed: s.Unclaimed,
+		Orphaned: p.ref.UID != "" && !s.Unclaimed && !errors.Is(s.Err, state.Mislabelled) && p.orphaned(),
 	}
 	p.seen.History = historyOf(p.base())
 }

@@ -57,6 +57,8 @@ type StateView struct {
 
 	// Encrypted is true for an encrypted state, even if Err names something worse.
 	Encrypted bool
+	// Unclaimed is chunks.Set.Unclaimed: there is only the empty state that a reader has left.
+	Unclaimed bool
 }
 
 // CopyView is what is known about the backup or rescue set to restore.
@@ -73,7 +75,7 @@ type CopyView struct {
 }
 
 func (s StateView) read() trust.State {
-	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.Encrypted}
+	return trust.State{Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Unclaimed: s.Unclaimed, Encrypted: s.Encrypted}
 }
 
 // inhabited reports whether the state has resources, or is encrypted and may have some.

@@ -69,7 +69,9 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, config
 		p.decide(*d)
 		return nil
 	}
-	err = p.prepare(ctx, order, config)
+	if err = orMoved(p.chunks().Claim(ctx, p.set)); err == nil {
+		err = p.prepare(ctx, order, config)
+	}
 	if errors.Is(err, errMoved) {
 		p.decide(outdated("the state"))
 		return nil

@@ -174,6 +174,8 @@ func (s Observed) ofReading() []Finding {
 // withoutState says why there is no state, where none is expected.
 func (s Observed) withoutState() Finding {
 	switch {
+	case s.State.Unclaimed:
+		return Finding{Level: Note, Text: "no state yet, only the empty one that a terraform_remote_state leaves; the next Job adopts it"}
 	case s.State.Unfilled:
 		return Finding{Level: Note, Text: "no state yet: the first init was killed before it wrote one; the next Job continues from there"}
 	case len(s.Runs)+len(s.Copies) > 0 || s.State.Next == "":

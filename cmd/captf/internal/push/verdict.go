@@ -24,7 +24,7 @@ type present struct {
 // holds reports whether the Secrets have exactly this state already.
 func (p present) holds(f File) bool {
 	r, err := p.set.Source(false).Open()
-	if err != nil {
+	if err != nil || p.set.Unclaimed() {
 		return false
 	}
 	plain, err := io.ReadAll(r)
@@ -51,6 +51,9 @@ func (r Request) refusal(p present) error {
 
 // overwriting returns why the present Secrets must stay, or nil.
 func (r Request) overwriting(p present) error {
+	if p.set.Unclaimed() {
+		return nil
+	}
 	for _, secret := range p.set.Found {
 		if _, chunk := naming.StatePart(naming.Suffix(r.Object), secret.Name); !chunk {
 			return fmt.Errorf("secret %s has the labels of the state, but is not one of its chunks: %s doctor says what to do", secret.Name, r.Captf)

@@ -19,6 +19,9 @@ import (
 // keep backs up the present state, and returns the Secrets of the copy. A damaged state has no backup,
 // so its chunks are copied aside as a restore does it.
 func (r Request) keep(ctx context.Context, set *chunks.Set) (kept []string, err error) {
+	if set.Unclaimed() {
+		return nil, nil
+	}
 	taken, _, err := r.copies().Take(ctx, set)
 	switch {
 	case errors.Is(err, state.NotFound), set.Unfilled():

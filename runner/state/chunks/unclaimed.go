@@ -1,0 +1,45 @@
+package chunks
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Unclaimed reports whether the only Secret has no label of an owner, and provably nothing in it. A
+// terraform_remote_state leaves such a Secret if it reads a state that does not exist.
+func (s *Set) Unclaimed() bool {
+	own, err := naming.Labels(s.Object)
+	if err != nil || len(s.Hidden) > 0 || len(s.Found) != 1 {
+		return false
+	}
+	for key := range own {
+		if _, there := s.Found[0].Labels[key]; there {
+			return false
+		}
+	}
+	sum, err := s.Read(false)
+	return s.Unfilled() || err == nil && sum.Serial <= 1 && sum.Resources == 0 && len(sum.Outputs) == 0
+}
+
+// Claim gives a set that is [Set.Unclaimed] the labels by which the object's Jobs find it, and leaves
+// any other alone. If the Secret has changed since it was read, the error is the server's conflict.
+func (a API) Claim(ctx context.Context, set *Set) error {
+	if !set.Unclaimed() {
+		return nil
+	}
+	base := &set.Found[0]
+	selector, _ := set.selector() // cannot fail: Unclaimed has validated the object
+	patch, _ := json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{ResourceVersion: base.ResourceVersion, Labels: selector}})
+	claimed, err := a.Secrets.Patch(ctx, base.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	if err != nil {
+		return fmt.Errorf("label secret %s: %w", base.Name, err)
+	}
+	*base = *claimed
+	return nil
+}
