@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/backend"
 	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/result"
@@ -43,8 +41,7 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if err := readOptions(s, &o); err != nil {
 		return err
 	}
-	s.settings, err = backend.Parse(o.Backend, o.BackendConfig, func(name string) string { return input.Getenv(s.host.Environ, name) })
-	if err != nil {
+	if err := readBackend(s, o); err != nil {
 		return err
 	}
 	// The backend is connected even without a root, so that events tell what is wrong with that.
@@ -70,7 +67,7 @@ func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	added, err := s.settings.Declare(s.root.Module, s.dir)
+	added, err := declareBackend(ctx, s, o)
 	if added && err == nil {
 		s.steps.Console.Info(fmt.Sprintf("the root declares no backend: added %s, which declares backend %q", root.OverrideName, s.settings.Kind))
 	}
@@ -84,11 +81,15 @@ func connect(s *setup, o Options) error {
 	if s.settings.Kind == "http" {
 		s.backend = &httpbackend.Backend{Settings: s.settings, Configured: dir.Configured(), Poll: time.Second}
 	}
-	if s.settings.Kind != "kubernetes" {
+	place := s.settings
+	if s.own != nil {
+		place = s.own.place
+	}
+	if place.Kind != "kubernetes" {
 		return nil
 	}
-	cluster, err := kubernetes.Open(s.settings, dir.Root)
-	if errors.Is(err, kubernetes.ErrNoAccess) {
+	cluster, err := kubernetes.Open(place, dir.Root)
+	if errors.Is(err, kubernetes.ErrNoAccess) && s.own == nil {
 		con.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it, "+
 			"and goes without the check for damage, rescue Secrets, events and ConfigMaps", "error", err)
 		return nil
@@ -96,9 +97,13 @@ func connect(s *setup, o Options) error {
 	if err != nil || o.DryRun {
 		return err
 	}
-	s.backend = cluster
+	if s.own != nil {
+		s.own.cluster = cluster
+	} else {
+		s.backend = cluster
+	}
 	s.places.Destinations = []rescue.Destination{{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue, Prefix: "Secret ", Load: cluster.LoadRescued}}
-	s.recovery.Use(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", s.settings.Values["secret_suffix"])
+	s.recovery.Use(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
 		s.reviews = cluster.Reviews(o.JobName, o.JobUID)

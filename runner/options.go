@@ -40,6 +40,7 @@ type Options struct {
 
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
 	BackendConfig []string // key=value pairs
+	OwnBackend    bool     // a root with another backend keeps it, although BackendConfig names Secrets
 	VarFiles      []string // files with variables, which override the root's own
 	Vars          []string // NAME=VALUE, or @FILE; each overrides VarFiles and those before it
 	PassEnv       []string // names of variables that the runtime gets after all; a final * makes a prefix
@@ -174,6 +175,9 @@ func (o Options) validateLocal() error {
 	}
 	if o.Root != "" && o.Module != "" && o.Module != DefaultModule {
 		return failure.Usagef("--root %s names its modules itself: leave out --module", o.Root)
+	}
+	if o.Local && o.OwnBackend {
+		return failure.Usagef("--local keeps the state itself: leave out --own-backend")
 	}
 	if o.Local && (len(o.BackendConfig) > 0 || o.Backend != "") {
 		return failure.Usagef("--local keeps the state itself: leave out --backend and --backend-config")

@@ -53,28 +53,33 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 		return s.finish(printCommands(s), "")
 	}
 	s.steps.Console.Notify("RunStarted", string(o.Op))
-	locks := locking.New(s.backend, s.steps, s.staleLock)
+	locks := locking.New(s.backend, s.steps, s.realStaleLock())
 	locks.AdoptEarlier(ctx, o.JobName)
 	saver := rescue.New(s.steps, locks, s.dir, s.places)
 	s.recovery.Parts = recovery.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver}
 	op := &operation.Operation{Request: s.request, Parts: s.recovery.Parts, Recovery: &s.recovery, Reviews: s.reviews}
-	err := inOrder(ctx,
-		op.Init,
-		s.confirmBackend,
-		locks.ForceUnlock,
+	opening, leave := []phase{op.Init, s.confirmBackend, locks.ForceUnlock}, func(context.Context) {}
+	if s.own != nil {
+		opening, leave = s.own.around(op.Init, locks)
+	}
+	err := inOrder(ctx, append(opening,
 		saver.PushEarlier,
 		s.controller.recovered,
 		s.root.InspectModules,
 		s.settleModules,
 		op.Recover,
 		op.Run,
-	)
+	))
+	leave(ctx)
 	_ = s.steps.AskVersion(ctx) // for the result, if no step has printed it
 	return s.finish(err, locks.Left())
 }
 
+// phase is a part of a run.
+type phase func(context.Context) error
+
 // inOrder runs the phases of a run until one fails.
-func inOrder(ctx context.Context, phases ...func(context.Context) error) error {
+func inOrder(ctx context.Context, phases []phase) error {
 	for _, phase := range phases {
 		if err := phase(ctx); err != nil {
 			return err

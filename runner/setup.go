@@ -40,6 +40,7 @@ type setup struct {
 	root       *input.Root
 	settings   *backend.Settings
 	backend    backend.Backend
+	own        *ownBackend // nil unless the root keeps its own backend
 	staleLock  string
 	rescueDir  string
 	recovery   recovery.Recovery
@@ -95,8 +96,7 @@ func (s *setup) close() {
 // confirmBackend follows init, before which not all settings of a backend are known.
 func (s *setup) confirmBackend(context.Context) error {
 	if s.recovery.Journal == nil && s.rescueDir != "" {
-		getenv := func(name string) string { return input.Getenv(s.steps.Runtime.Env.Vars, name) }
-		s.recovery.UseFile(filepath.Join(s.rescueDir, s.settings.Fingerprint(s.dir.Configured(), getenv)+".journal"))
+		s.recovery.UseFile(filepath.Join(s.rescueDir, s.fingerprint()+".journal"))
 	}
 	return s.settings.Confirm(s.root.Module, s.dir)
 }
@@ -114,6 +114,11 @@ func (s *setup) settleModules(context.Context) error {
 		}
 	}
 	return mirror.Called(s.dir)
+}
+
+// fingerprint names the state, once init has run.
+func (s *setup) fingerprint() string {
+	return s.settings.Fingerprint(s.dir.Configured(), func(name string) string { return input.Getenv(s.steps.Runtime.Env.Vars, name) })
 }
 
 // finish writes the final result. last is the end of the error's text.

@@ -86,6 +86,8 @@ func nextForLock(v lockView, emptyHolder bool, p programs) string {
 		return "nothing"
 	case v.Verdict == lock.Alive:
 		return "wait for the pod to end; its log: " + p.kubectl + " logs -f -n " + v.Namespace + " " + v.Pod
+	case v.Verdict == lock.Stale && v.Operation == naming.OperationProxy:
+		return "nothing: the next Job releases it, and the lock in the root's own backend"
 	case v.Verdict == lock.Stale:
 		return "nothing: the next Job releases it; to release it now: " + release
 	}

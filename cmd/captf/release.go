@@ -80,6 +80,7 @@ func (a *app) release(ctx context.Context, cl *cluster, o naming.Object, may per
 var (
 	errOtherID = errors.New("its ID is not the one given with --id")
 	errAlive   = errors.New("its holder is alive")
+	errProxy   = errors.New("it tells the next Job to release the lock in the root's own backend: launch one, or release that lock with force-unlock and this one with --foreign and --id")
 	errNotDead = errors.New("the holder may still be alive: to release the lock anyway, give --foreign and --id")
 )
 
@@ -90,6 +91,8 @@ func allowed(f lock.Finding, may permission) error {
 		return nil
 	case may.id != "" && may.id != f.Lock.ID():
 		return errOtherID
+	case f.Verdict == lock.Stale && f.Lock.Info.Operation == naming.OperationProxy && !may.foreign:
+		return errProxy
 	case f.Verdict == lock.Stale, may.foreign && may.id != "":
 		return nil
 	}

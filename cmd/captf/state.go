@@ -112,7 +112,7 @@ func (cl *cluster) nextForState(ctx context.Context, set *chunks.Set, err error)
 	o := set.Object
 	doctor := fmt.Sprintf("%s doctor %s -n %s", cl.captf, inventory.Name(o), o.Namespace)
 	switch reason := state.ReasonOf(err); {
-	case reason == "", reason == state.Encrypted:
+	case reason == "", reason == state.Encrypted, reason == state.Elsewhere:
 		return "", false
 	case errors.Is(err, inventory.ErrClusters):
 		return doctor + " --cluster-name NAME", true

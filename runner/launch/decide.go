@@ -16,7 +16,7 @@ import (
 // Decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
 // book finished Jobs, leave a running Job alone, and then everything that prevents a new one.
 func Decide(o Observed) Decision {
-	if d := first(o, bookkeeping, following, resting, cleaning, doubting, waiting); d != nil {
+	if d := first(o, bookkeeping, following, resting, needingSecrets, cleaning, doubting, waiting); d != nil {
 		return *d
 	}
 	d := Decision{Action: Start, Reason: ReasonDue, Message: o.due(), Attempt: o.attempt(), LockVersion: "none"}

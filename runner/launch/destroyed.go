@@ -14,7 +14,7 @@ const maxDestroys = 3
 
 // cleaning applies after a successful destroy, or if there is nothing to destroy.
 func cleaning(o Observed) *Decision {
-	if !o.Desired.ends() {
+	if !o.Desired.ends() || o.unseen() && len(o.ofDesired()) == 0 {
 		return nil
 	}
 	never := errors.Is(o.State.Err, state.NotFound) && !o.Desired.Applied && o.lastWriter() == nil && !o.State.Recovering && !o.State.Strays
@@ -55,6 +55,8 @@ func (o Observed) destroyed() bool {
 		return false
 	}
 	switch {
+	case o.State.elsewhere():
+		return last.same(o.Desired)
 	case o.State.Version == "" && (errors.Is(o.State.Err, state.NotFound) || errors.Is(o.State.Err, state.Lost)):
 		return true
 	case errors.Is(o.State.Err, state.Encrypted):

@@ -54,7 +54,7 @@ func (p *pass) readState() {
 	s := trust.Read(p.set, p.seen.applied(), p.set.CheckLabels())
 	p.seen.State = StateView{
 		Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.Encrypted, Unclaimed: s.Unclaimed,
-		Orphaned: p.ref.UID != "" && !s.Unclaimed && !errors.Is(s.Err, state.Mislabelled) && p.orphaned(),
+		Orphaned: p.ref.UID != "" && !s.Unclaimed && !errors.Is(s.Err, state.Mislabelled) && !errors.Is(s.Err, state.Elsewhere) && p.orphaned(),
 	}
 	p.seen.History = historyOf(p.base())
 }

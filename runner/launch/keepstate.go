@@ -93,7 +93,7 @@ func (p *pass) lockIsStale() bool { return p.seen.Lock != nil && p.seen.Lock.Ver
 // an existing backup is sent again, because a launcher may have died before it sent it.
 func (p *pass) backUp(ctx context.Context, r *Run, again bool) error {
 	set, made, err := p.backups().Take(ctx, p.set)
-	if errors.Is(err, state.NotFound) {
+	if errors.Is(err, state.NotFound) || errors.Is(err, state.Elsewhere) {
 		return nil
 	}
 	p.metrics().BackedUp(p.id, made, err)

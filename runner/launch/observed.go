@@ -213,7 +213,7 @@ func (o Observed) done() bool {
 // carriesDesired reports whether the state was made from the desired inputs. The state of an
 // object without a UID may lack the hash, so there the last Job that wrote it decides.
 func (o Observed) carriesDesired() bool {
-	if last := o.lastWriter(); o.Ownerless && o.State.Summary != nil && last != nil {
+	if last := o.lastWriter(); o.Ownerless && (o.State.Summary != nil || o.State.elsewhere()) && last != nil {
 		return last.same(o.Desired) && last.verdict() == Succeeded
 	}
 	return o.State.inputsHash() == o.Desired.InputsHash

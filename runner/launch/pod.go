@@ -66,7 +66,7 @@ func (o Order) container(args []string) corev1.Container {
 			fromField(runflag.JobUID.Env(), "metadata.labels['batch.kubernetes.io/controller-uid']"),
 			fromField(envNamespace, "metadata.namespace"),
 			fromField(envPod, "metadata.name"),
-		}, o.checkpoint(), t.Env),
+		}, o.checkpoint(), o.ownBackend(), t.Env),
 		EnvFrom: t.EnvFrom, Resources: t.Resources, VolumeMounts: mounts, SecurityContext: restricted(),
 		// The log of the container must never pass for a result.
 		TerminationMessagePolicy: corev1.TerminationMessageReadFile,

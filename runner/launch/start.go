@@ -103,6 +103,7 @@ func (o Observed) order(owner corev1.ObjectReference, d Decision, configParts in
 		ForceUnlock: d.ForceUnlock, LockVersion: d.LockVersion, StateVersion: o.State.Version,
 		Chunks: o.Copy.Chunks, Resources: o.Copy.Resources, BaseHash: o.baseHash(), ConfigParts: configParts,
 	}
+	order.Template.OwnBackend = o.Template.OwnBackend || o.State.elsewhere()
 	job, err := NewJob(order)
 	return order, job, err
 }

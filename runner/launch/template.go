@@ -99,6 +99,9 @@ type Template struct {
 	// StopOnUnknown is the runner's --on-unknown stop: an apply or destroy changes nothing while an object
 	// that a killed run was creating may exist, and cannot be searched for.
 	StopOnUnknown bool
+	// OwnBackend lets a root that declares another backend than kubernetes keep its state there. It is
+	// only for objects without a UID, and is implied once a Job has done so.
+	OwnBackend bool
 	// Adjust may change the finished Job in ways that have no field here, such as tolerations, a
 	// node selector, a sidecar, volumes or more labels.
 	//

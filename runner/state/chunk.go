@@ -35,6 +35,7 @@ type Source struct {
 //   - [Corrupt]: there are more than [MaxChunks]
 //   - [Inconsistent]: a chunk is missing, duplicate or without data, or a Secret does not have
 //     the name of a chunk
+//   - [Elsewhere]: the base is a [Pointer]
 func (s Source) Ordered() ([]Chunk, error) {
 	switch n := len(s.Chunks); {
 	case n == 0 && s.Applied:
@@ -57,6 +58,9 @@ func (s Source) Ordered() ([]Chunk, error) {
 			return nil, s.gap(parts)
 		}
 		ordered[i] = p.Chunk
+	}
+	if err := CheckPointer(ordered[0].Data); err != nil {
+		return nil, err
 	}
 	return ordered, nil
 }

@@ -33,6 +33,8 @@ const (
 	// Mislabelled: a Secret of the state lacks a label by which the backend finds it. A runtime
 	// would not see it, and would start with an empty state.
 	Mislabelled Reason = "StateMislabelled"
+	// Elsewhere: the root keeps the state in a backend of its own, and the Secret is only a [Pointer].
+	Elsewhere Reason = "StateElsewhere"
 	// Unavailable: the API server did not answer, or answered with an error.
 	Unavailable Reason = "StateUnavailable"
 )

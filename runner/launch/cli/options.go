@@ -178,7 +178,7 @@ func (o *options) template() (launch.Template, error) {
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, KeepRoot: o.keepRoot || !o.mayHoldSecrets(),
-		StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module,
+		StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module, OwnBackend: o.mayHaveOwnBackend(),
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = cliConfigName

@@ -163,6 +163,8 @@ func (d Deletion) check(set *Set, leases []*coordinationv1.Lease) error {
 	}
 	sum, err := set.Read(true)
 	switch {
+	case errors.Is(err, state.Elsewhere): // only the pointer is deleted
+		return nil
 	case errors.Is(err, state.Encrypted) && d.EmptyVersion != "" && d.EmptyVersion == set.Version():
 		return nil
 	case err != nil && errors.Is(err, state.Mislabelled):

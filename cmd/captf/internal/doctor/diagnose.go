@@ -156,6 +156,8 @@ func (s Observed) ofReading() []Finding {
 		return []Finding{{Level: Fine, Text: text}}
 	case verdict == trust.Sound:
 		return []Finding{{Level: Fine, Text: fmt.Sprintf("encrypted by OpenTofu: serial %d, lineage %s; the rest needs the encryption key", v.Summary.Serial, v.Summary.Lineage)}}
+	case verdict == trust.Elsewhere:
+		return []Finding{{Level: Fine, Text: message + "; only its Jobs see it, and it has no backups here"}}
 	case verdict == trust.Lost:
 		return []Finding{{Level: Problem, Text: "lost: a Job has applied, but the Secret is gone; the next apply would create everything again", Next: s.restoreNewest()}}
 	case verdict == trust.Unwritten:
@@ -238,6 +240,9 @@ func (s Observed) ofLock() []Finding {
 	case lock.Alive:
 		return []Finding{{Level: Fine, Text: text, Next: fmt.Sprintf("%s logs -f -n %s %s", s.Kubectl, s.Object.Namespace, info.Host())}}
 	case lock.Stale:
+		if info.Operation == naming.OperationProxy {
+			return []Finding{{Level: Note, Text: text + "; the next Job releases it, and the lock in the root's own backend"}}
+		}
 		return []Finding{{Level: Note, Text: text + "; the next Job releases it", Next: s.command("lock release")}}
 	}
 	return []Finding{{Level: Problem, Text: text, Next: "make sure that the holder is dead, then: " + s.command("lock release", "--foreign --id", shell.Quote(v.Lock.ID()))}}

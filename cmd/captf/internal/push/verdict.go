@@ -64,6 +64,8 @@ func (r Request) overwriting(p present) error {
 	}
 	const force = "--force replaces it, and keeps a copy"
 	switch sum, err := p.set.Read(false); {
+	case errors.Is(err, state.Elsewhere):
+		return fmt.Errorf("%w: push it there with the runtime, or here under another name", err)
 	case r.Force, errors.Is(err, state.NotFound), p.set.Unfilled(), p.holds(r.File):
 		return nil
 	case err != nil:

@@ -1,0 +1,93 @@
+package kubernetes
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/kube"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Place is what the first Secret of a state holds.
+type Place struct {
+	// Inhabited is true if there is a state that may have something in it, or a journal for one.
+	Inhabited bool
+
+	secret  *kube.Secret // nil if there is none
+	pointer bool
+}
+
+// Place reads the first Secret of the state.
+func (b *Backend) Place(ctx context.Context) (p Place, err error) {
+	if p.secret, err = b.state.Get(ctx, naming.StateSecret(b.suffix, 0)); err != nil {
+		return p, classified(err)
+	}
+	if p.secret != nil && p.secret.Data[state.DataKey] != nil {
+		chunk := state.Chunk{Name: p.secret.Name, Data: p.secret.Data[state.DataKey]}
+		sum, err := state.Source{Suffix: b.suffix, Chunks: []state.Chunk{chunk}}.Read()
+		p.pointer = errors.Is(err, state.Elsewhere)
+		if p.Inhabited = !p.pointer && (err != nil || sum.Resources+len(sum.Outputs) > 0); p.Inhabited || p.pointer {
+			return p, nil
+		}
+	}
+	j, err := (&journal.Handle{Store: b.Journal()}).Read(ctx)
+	p.Inhabited = j.Pending()
+	return p, err
+}
+
+// CheckOwn returns an error unless the state may be in its root's own backend, at this location.
+// That is empty if it is not known yet.
+func (b *Backend) CheckOwn(p Place, kind, location string) error {
+	name := naming.StateSecret(b.suffix, 0)
+	if p.Inhabited {
+		return failure.Usagef("root declares backend %q, but this object has its state in %s: everything would be created again; "+
+			"remove the backend block, or move the state with captf state pull and launch the root under another name", kind, b.where(name))
+	}
+	if !p.pointer || location == "" {
+		return nil
+	}
+	if before := p.secret.Annotations[naming.AnnotationLocation]; before != "" && before != location {
+		return failure.Usagef("the settings of backend %q name another state than in this object's earlier runs: everything could be created again; "+
+			"launch the root under another name, or if you have moved the state: kubectl annotate secret -n %s %s %s-",
+			kind, b.Namespace(), name, naming.AnnotationLocation)
+	}
+	return nil
+}
+
+// Point puts a [state.Pointer] in the place of the state, over the version that was read.
+func (b *Backend) Point(ctx context.Context, p Place, kind, location string) (err error) {
+	secret, pointer := p.secret, state.Pointer(kind)
+	if secret == nil {
+		secret = &kube.Secret{ObjectMeta: metav1.ObjectMeta{Name: naming.StateSecret(b.suffix, 0), Labels: naming.BackendSelector(b.suffix, b.labels)}}
+	}
+	if bytes.Equal(secret.Data[state.DataKey], pointer) && secret.Annotations[naming.AnnotationLocation] == location {
+		return nil
+	}
+	secret.Data = map[string][]byte{state.DataKey: pointer}
+	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, naming.AnnotationLocation, location)
+	if p.secret == nil {
+		_, err = b.secrets.Create(ctx, secret, metav1.CreateOptions{})
+	} else {
+		_, err = b.secrets.Update(ctx, secret, metav1.UpdateOptions{})
+	}
+	if err != nil {
+		return classified(fmt.Errorf("write %s: %w", b.where(secret.Name), err))
+	}
+	return nil
+}
+
+// checkPointer returns an error if a state that looks damaged is in another backend.
+func (b *Backend) checkPointer(ctx context.Context) error {
+	data, _ := b.chunk(ctx, naming.StateSecret(b.suffix, 0)) // if it cannot be read, the damage is reported
+	if err := state.CheckPointer(data); err != nil {
+		return failure.Usagef("%w, but this root would keep it in Secrets and create everything again: launch the root that declares that backend", err)
+	}
+	return nil
+}

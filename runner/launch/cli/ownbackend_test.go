@@ -1,0 +1,24 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestFolderMayHaveOwnBackend(t *testing.T) {
+	for block, want := range map[string]bool{
+		``:                        false,
+		`backend "kubernetes" {}`: false,
+		`backend "kubernetes" { secret_suffix = "mine" }`: true,
+		`backend "s3" {}`: true,
+	} {
+		o := options{dir: t.TempDir()}
+		if err := os.WriteFile(filepath.Join(o.dir, "main.tf"), []byte("terraform {\n"+block+"\n}\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := o.mayHaveOwnBackend(); got != want {
+			t.Errorf("%q: got %v", block, got)
+		}
+	}
+}
