@@ -60,7 +60,7 @@ func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
 		return err
 	}
 	s.onClose(s.dir.Close)
-	err = prepareRoot(ctx, s, o, func() error { return o.fill(s.dir) })
+	err = prepareRoot(ctx, s, o, func() error { return o.fill(ctx, s) })
 	if o.Root == "" && o.lacksModule() && (err != nil || o.needsModule(s.dir)) {
 		return cmp.Or(checkModule(o.Module, jobHints.Module), err)
 	}

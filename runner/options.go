@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
@@ -34,7 +35,7 @@ type Options struct {
 	Bin       []string  // command of the runtime, one argument each
 	Module    string    // directory of the module
 	Config    string    // directory of the rendered root
-	Root      string    // a root module to run instead: a directory, or ARCHIVE.tar.gz//DIRECTORY
+	Root      string    // a root module to run instead: a directory, ARCHIVE.tar.gz//DIRECTORY, or git::URL//DIRECTORY?ref=REF
 	Providers string    // filesystem mirror of providers; only the default may be missing
 	Workdir   string    // writable working directory
 
@@ -57,7 +58,7 @@ type Options struct {
 	LockTimeout time.Duration // maximum time that the run waits for the lock in total; 0 means not to wait
 	Deadline    time.Duration // maximum duration of the run; 0 means none
 	StopTimeout time.Duration // from the first signal to the last byte of the result
-	InitRetries int           // maximum number of times that init is repeated after a temporary failure
+	InitRetries int           // maximum number of times that init, or the fetch from git, is repeated after a temporary failure
 
 	ForceUnlock string // ID of a lock that the controller found stale
 
@@ -96,10 +97,21 @@ func (o Options) Validate() error {
 	if err := passenv.Check(o.PassEnv); err != nil {
 		return failure.Usagef("--pass-env: %w", err)
 	}
-	for _, check := range []func() error{o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateEvents, o.validateScope} {
+	for _, check := range []func() error{o.validateRoot, o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateEvents, o.validateScope} {
 		if err := check(); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// validateRoot comes before every message that quotes the root, which must not have a password.
+func (o Options) validateRoot() error {
+	if !gitsource.Is(o.Root) {
+		return nil
+	}
+	if _, err := gitsource.Parse(o.Root); err != nil {
+		return failure.Usagef("--root: %w", err)
 	}
 	return nil
 }

@@ -53,6 +53,13 @@ func Approves(approved string, p *tfjson.Plan, key []byte) bool {
 	})
 }
 
+// AtCommit returns the hash that a run reports for a root from git. It is made from that of
+// [HashChanges], and holds only for this commit.
+func AtCommit(hash, commit string) string {
+	sum := sha256.Sum256([]byte("commit " + commit + " " + hash))
+	return prefix + hex.EncodeToString(sum[:])
+}
+
 // covering returns the values of a change that a hash covers.
 type covering func(*tfjson.Change) map[string]any
 

@@ -23,6 +23,8 @@ type Result struct {
 	Image   Image   `json:"image"`
 	Runtime Runtime `json:"runtime"`
 	Steps   []Step  `json:"steps"`
+	// Commit is the commit of a root from git, once that is fetched.
+	Commit string `json:"commit,omitempty"`
 	// Targeted is true if the operation was limited to some resources. Its success says nothing
 	// about the others.
 	Targeted bool `json:"targeted,omitempty"`

@@ -33,11 +33,11 @@ const (
 	// ReasonRBAC: the API server answered a request with Forbidden.
 	ReasonRBAC Reason = "rbac"
 	// ReasonCredentials: the state server rejected the user name and password, or denied access to
-	// this user.
+	// this user. Or the login to the git server of the root failed.
 	ReasonCredentials Reason = "credentials"
 	// ReasonQuota: a quota of the namespace is exhausted.
 	ReasonQuota Reason = "quota"
-	// ReasonRegistry: a registry did not answer, or answered with a server error.
+	// ReasonRegistry: a registry or the git server of the root did not answer, or answered with a server error.
 	ReasonRegistry Reason = "registry"
 	// ReasonBackend: the backend or the API server could not be reached.
 	ReasonBackend Reason = "backend"

@@ -22,6 +22,8 @@ type Review struct {
 	Hash    string    `json:"hash"`  // empty if the run had no key
 	KeyID   string    `json:"keyID"` // tells two keys apart
 	Summary string    `json:"summary"`
+	// Commit is that of a root from git.
+	Commit string `json:"commit,omitempty"`
 	// Changes is nil if there were too many to store.
 	Changes []Change `json:"changes"`
 	// Diff is the runtime's own text.

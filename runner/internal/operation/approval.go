@@ -59,6 +59,10 @@ func whyVoid(approved *review.Review, now review.Review, clock string) string {
 		next = "; " + clock + " calls plantimestamp(), and a plan that uses its value can never be stable: use timestamp()"
 	}
 	switch {
+	case approved != nil && approved.Commit != now.Commit:
+		return "it was approved for " + rootAt(approved.Commit) + ", and this run has " + rootAt(now.Commit) + ": run the approved one, or review the new plan and approve it"
+	case approved == nil && now.Commit != "":
+		return "an approval holds for one commit, and this run has " + now.Commit + ": the commit, the changes or the key differ, and the approved plan is not stored" + next
 	case len(now.Changes) == 0:
 		return "the new one has no changes: the approved ones are already done or undone, or this run has different inputs"
 	case approved != nil && approved.KeyID != now.KeyID:
@@ -71,4 +75,11 @@ func whyVoid(approved *review.Review, now review.Review, clock string) string {
 		all = append(all[:maxDifferences], fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(all, ", ") + next
+}
+
+func rootAt(commit string) string {
+	if commit == "" {
+		return "a root that is not from git"
+	}
+	return "commit " + commit
 }

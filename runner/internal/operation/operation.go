@@ -26,6 +26,7 @@ type Request struct {
 	Op               naming.Op
 	InitRetries      int
 	Approval         Approval
+	Commit           string // of a root from git
 	PlanKey          []byte // nil if there is none
 	RestoreResources int
 	PrintDiff        bool // a person reads the output, and no log keeps it

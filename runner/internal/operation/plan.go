@@ -63,6 +63,12 @@ func (o *Operation) hash(shown *tfjson.Plan) (string, error) {
 	switch approved := o.Approval.ExpectPlan; {
 	case o.PlanKey == nil:
 		return "", nil
+	case o.Commit != "":
+		hash, err := plan.HashChanges(shown, o.PlanKey)
+		if err != nil {
+			return "", err
+		}
+		return plan.AtCommit(hash, o.Commit), nil
 	case approved != "" && plan.Approves(approved, shown, o.PlanKey):
 		return approved, nil
 	}
@@ -74,7 +80,7 @@ func (o *Operation) describe(shown *tfjson.Plan, doc result.Plan) review.Review 
 	for i, c := range changes {
 		changes[i].Address = o.Steps.Console.Secrets.Address(c.Address)
 	}
-	return review.Review{Time: time.Now().UTC(), Hash: doc.Hash, KeyID: plan.KeyID(o.PlanKey), Summary: doc.Summary(), Changes: changes}
+	return review.Review{Time: time.Now().UTC(), Hash: doc.Hash, KeyID: plan.KeyID(o.PlanKey), Summary: doc.Summary(), Commit: o.Commit, Changes: changes}
 }
 
 // diff returns the runtime's text for the saved plan. An apply plans with -json, and renders the plan

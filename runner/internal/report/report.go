@@ -109,6 +109,12 @@ func (r *Report) Step(name string, exit runtime.Exit, attempt int) {
 	r.Save()
 }
 
+// Commit records the commit of a root from git, and saves the result.
+func (r *Report) Commit(commit string) {
+	r.locked(func() { r.doc.Commit = commit })
+	r.Save()
+}
+
 // Version records the version of the runtime.
 func (r *Report) Version(v string) { r.locked(func() { r.doc.Runtime.Version = v }) }
 

@@ -16,6 +16,7 @@ import (
 
 // The names of the steps that others have to tell apart.
 const (
+	Fetch        = "fetch"
 	Init         = "init"
 	ForceUnlock  = "force-unlock"
 	Apply        = "apply"

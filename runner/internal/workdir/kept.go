@@ -31,9 +31,30 @@ const (
 func (d *Dir) Errored() string { return filepath.Join(d.Root, ErroredState) }
 
 // unsavedStates returns the states that runtimes left anywhere below the root, and those that were
-// kept or rescued. It does not follow links, which lead into the user's module. After an error
-// nothing may be removed, because what cannot be read may be a state.
+// kept or rescued. After an error nothing may be removed, because what cannot be read may be a state.
 func (d *Dir) unsavedStates() ([]string, error) {
+	found, err := d.erroredStates()
+	if err != nil {
+		return nil, err
+	}
+	kept, err := d.KeptStates()
+	return append(found, kept...), err
+}
+
+// DropErrored is for a tree that was just filled from elsewhere. It removes the states that came
+// with it, which the next run would take for this one's.
+func (d *Dir) DropErrored() error {
+	found, err := d.erroredStates()
+	for _, path := range found {
+		if err := os.Remove(path); err != nil {
+			return failure.Workdir(err)
+		}
+	}
+	return err
+}
+
+// erroredStates does not follow links, which lead into the user's module.
+func (d *Dir) erroredStates() ([]string, error) {
 	var found []string
 	err := filepath.WalkDir(filepath.Join(d.Path, "root"), func(path string, entry fs.DirEntry, err error) error {
 		if Absent(err) {
@@ -47,8 +68,7 @@ func (d *Dir) unsavedStates() ([]string, error) {
 	if err != nil {
 		return nil, d.unseenError(err)
 	}
-	kept, err := d.KeptStates()
-	return append(found, kept...), err
+	return found, nil
 }
 
 // KeptStates returns the states of earlier runs in the working directory, oldest first.

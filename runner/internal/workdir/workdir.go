@@ -33,6 +33,9 @@ func (d *Dir) Called(call string) string { return filepath.Join(d.Path, calledPr
 
 const calledPrefix = ".called-"
 
+// GitLogin returns the directory for the files that git logs in with. No run finds that of an earlier one.
+func (d *Dir) GitLogin() string { return filepath.Join(d.Path, ".git-login") }
+
 // Data returns the runtime's data directory.
 func (d *Dir) Data() string { return filepath.Join(d.Path, ".terraform") }
 
@@ -66,7 +69,7 @@ func (d *Dir) Reset(log *slog.Logger) error {
 		return err
 	}
 	called, err := List(d.Path, calledPrefix, "")
-	for _, dir := range append(called, d.Tree()) {
+	for _, dir := range append(called, d.Tree(), d.GitLogin()) {
 		err = cmp.Or(err, os.RemoveAll(dir))
 	}
 	if err != nil {
