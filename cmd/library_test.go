@@ -24,7 +24,7 @@ var arrows = map[string][]string{
 	"metrics":      {"internal/absent", "internal/envelope", "internal/jsonscan", "lease", "naming", "result", "state"},
 	"state/chunks": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
 	"state/backup": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
-	"launch": {"event", "internal/absent", "internal/address", "internal/atomicfile", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/passenv", "internal/plural",
+	"launch": {"event", "internal/absent", "internal/address", "internal/atomicfile", "internal/envelope", "internal/gitsource", "internal/jsonscan", "internal/lazyregexp", "internal/passenv", "internal/plural",
 		"internal/runflag", "internal/trust", "journal", "lease", "lock", "naming", "result", "state", "state/backup", "state/chunks", "state/internal/page"},
 	"kube":    nil,
 	"explain": {"internal/address", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
@@ -60,7 +60,7 @@ func TestArrows(t *testing.T) {
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
 	"passenv", "failure", "timeout", "graph", "tfstate", "object", "console", "report", "workdir", "input", "backend",
-	"step", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "mirror", "local",
+	"step", "checkout", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "mirror", "local",
 }
 
 func TestLayers(t *testing.T) {

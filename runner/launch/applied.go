@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -43,6 +44,16 @@ func (t Template) withModule(mark string) (Template, error) {
 	return t, err
 }
 
+// pinned returns a moduleMark with the commit of a result in the place of a branch, which may move on.
+func pinned(mark string, res *result.Result) string {
+	t, err := Template{}.withModule(mark)
+	if err != nil || res == nil || res.Commit == "" {
+		return mark
+	}
+	t.Root = gitsource.Pin(t.Root, res.Commit)
+	return t.moduleMark()
+}
+
 // keepApplied copies the config Secret of a successful apply. The copy has no owner: a foreground
 // deletion would collect it before the destroy that needs it.
 func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) error {
@@ -50,7 +61,7 @@ func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) e
 	if module == "" || r.verdict() != Succeeded || config.Name != configName(r.Name) {
 		return nil
 	}
-	if err := p.copyApplied(ctx, module, config); err != nil {
+	if err := p.copyApplied(ctx, pinned(module, r.result()), config); err != nil {
 		return fmt.Errorf("keep the applied root in secret %s: %w", p.appliedName(), err)
 	}
 	return nil

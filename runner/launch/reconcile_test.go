@@ -221,6 +221,24 @@ func TestDestroyUsesWhatWasApplied(t *testing.T) {
 	}
 }
 
+func TestBranchIsPinnedByTheApply(t *testing.T) {
+	const source = "git::git@example.com:infra.git//prod?ref="
+	m := manage(t)
+	m.spec.Template.Root, m.spec.Files = source+"main", nil
+	runs := func(op naming.Op, e jobtest.End, ref string) {
+		t.Helper()
+		if args := m.run(op, e); !strings.Contains(args, " --root="+source+ref+" ") {
+			t.Errorf("%s has the arguments %s, want the ref %s", op, args, ref)
+		}
+	}
+	runs(naming.Apply, reports(`"commit":"abc123"`), "main")
+	m.comesTo(ReasonDone)
+	m.spec.Schedule.RefreshEvery, m.ahead = time.Hour, 2*time.Hour
+	runs(naming.Refresh, jobtest.Succeeded, "abc123")
+	m.spec.Schedule.Deleting = true
+	runs(naming.Destroy, jobtest.Succeeded, "abc123")
+}
+
 func TestDeleteWhatNeverApplied(t *testing.T) {
 	killed := jobtest.End{Code: 137, Condition: batchv1.JobReasonBackoffLimitExceeded}
 	for name, tt := range map[string]struct {

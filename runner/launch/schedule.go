@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -131,7 +132,9 @@ func (s Schedule) periodic(o Observed) Next {
 		switch left := last.At.Add(task.every + jitter(o.Object, task.every)).Sub(o.Now); {
 		case task.every <= 0:
 		case left <= 0:
-			return Next{Desired: Desired{Op: task.op, InputsHash: o.Desired.InputsHash, Tick: last.nextTick()}}
+			// A branch may have moved on to a commit that nobody has approved, although the inputs are the same.
+			pin := gitsource.Is(o.Template.Root)
+			return Next{Desired: Desired{Op: task.op, InputsHash: o.Desired.InputsHash, Tick: last.nextTick(), UseApplied: pin}}
 		case next.After == 0 || left < next.After:
 			next.After = left
 		}

@@ -9,6 +9,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/naming"
@@ -73,9 +74,9 @@ type Template struct {
 	// PassEnv has the names of variables in Env and EnvFrom that the runtime gets after all, such as
 	// TF_ENCRYPTION or TF_TOKEN_*.
 	PassEnv []string
-	// Root is a root module that runs as it is, in a writable copy: an absolute path in the image, or the
-	// value of folder.Upload. The object's files then hold no configuration, only what VarFiles and
-	// CLIConfig name.
+	// Root is a root module that runs as it is, in a writable copy: an absolute path in the image, the
+	// value of folder.Upload, or git::URL//DIRECTORY?ref=REF, whose login comes from EnvFrom. The object's
+	// files then hold no configuration, only what VarFiles and CLIConfig name.
 	Root string
 	// Module is where the rendered root finds its module in the image. Empty means naming.ModulePath.
 	Module string
@@ -89,7 +90,8 @@ type Template struct {
 	// Parallelism is how many resources are worked on at once; 0 leaves it to the runtime.
 	Parallelism int
 	// KeepApplied keeps the root of each successful apply, with Image, Runtime, Root, Module, VarFiles, Vars
-	// and CLIConfig, in the Secret naming.AppliedSecret until the state is deleted. See [Desired.UseApplied].
+	// and CLIConfig, in the Secret naming.AppliedSecret until the state is deleted. A root from git is kept
+	// with the commit that was applied. See [Desired.UseApplied].
 	KeepApplied bool
 	// KeepRoot keeps the root of a successful Job for captf debug, like that of a failed one: until the
 	// next run ends, or the Job or the state is deleted.
@@ -155,10 +157,13 @@ func (t Template) Validate() error {
 		return fmt.Errorf("job template: runtime %q is unknown: use %s or %s", t.Runtime, RuntimeTofu, RuntimeTerraform)
 	case t.Root != "" && t.Module != "":
 		return fmt.Errorf("job template: root and module are both set: a root names its modules itself")
-	case t.Root != "" && !path.IsAbs(t.Root) && !t.uploaded():
+	case t.Root != "" && !path.IsAbs(t.Root) && !t.uploaded() && !gitsource.Is(t.Root):
 		return fmt.Errorf("job template: root %q is not a path in the image from its top, such as %s", t.Root, naming.ModulePath)
 	case t.Parallelism < 0:
 		return fmt.Errorf("job template: parallelism %d is negative", t.Parallelism)
+	}
+	if _, err := gitsource.Parse(t.Root); err != nil && gitsource.Is(t.Root) {
+		return fmt.Errorf("job template: root: %w", err)
 	}
 	if err := passenv.Check(t.PassEnv); err != nil {
 		return fmt.Errorf("job template: pass-env: %w", err)
@@ -169,7 +174,7 @@ func (t Template) Validate() error {
 // uploaded reports whether Root is an archive among the object's files.
 func (t Template) uploaded() bool {
 	archive, _, packed := runflag.CutArchive(t.Root)
-	return packed && !strings.Contains(archive, "/")
+	return packed && !strings.Contains(archive, "/") && !gitsource.Is(t.Root)
 }
 
 // The values of Template.Runtime.

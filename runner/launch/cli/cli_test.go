@@ -118,6 +118,19 @@ func TestExitCodes(t *testing.T) {
 }
 
 // A plan prints its hash, and an apply passes it to the runner.
+func TestRootFromGit(t *testing.T) {
+	const root = "--root=git::https://example.com/infra.git//prod?ref=main"
+	term := setUp(t)
+	ended := term.begin("plan", "tc/prod", "--image", "i", root)
+	job := term.end(jobtest.End{Message: `{"version":1,"op":"plan","error":null,"commit":"abc123"}`})
+	term.code(ended, 0)
+	term.says(term.err, "commit: abc123")
+	made, err := term.client.BatchV1().Jobs(term.namespace).Get(t.Context(), job, metav1.GetOptions{})
+	if err != nil || !slices.Contains(made.Spec.Template.Spec.Containers[0].Args, root) {
+		t.Errorf("the Job lacks %s: %v", root, err)
+	}
+}
+
 func TestPlanAndApprove(t *testing.T) {
 	term := setUp(t)
 	hash := "p2:" + strings.Repeat("a1", 32)

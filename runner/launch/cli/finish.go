@@ -145,6 +145,9 @@ func oneLine(text string) string {
 
 func (f *follower) printResult(run launch.Run, r *result.Result) {
 	o := run.Outcome
+	if r.Commit != "" {
+		f.say("commit: %s", r.Commit)
+	}
 	if r.Plan != nil && (run.Op == naming.Plan || o.Verdict == launch.Blocked || o.Verdict == launch.PlanChanged) {
 		f.printPlan(r.Plan)
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -74,7 +75,7 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVar(&o.image, "image", "", "the module `image` (required)")
 	f.StringVar(&o.runnerImage, "runner-image", "", "the `image` whose entrypoint is captf-runner (default: the module image)")
 	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of a root module: it goes into Secrets with the local modules that it calls, until launch or attach sees the Job succeed")
-	f.StringVar(&o.root, "root", "", "the `path` of a root module in the image, which runs as it is")
+	f.StringVar(&o.root, "root", "", "the `source` of a root module that runs as it is: a path in the image, or git::URL//DIRECTORY?ref=REF")
 	f.BoolVar(&o.keepRoot, "keep-root", false, "keep the root and its variables after a success too, for captf debug, until the next run ends")
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f and --root)")
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")
@@ -84,7 +85,7 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVar(&o.pullPolicy, "image-pull-policy", "", "Always, IfNotPresent or Never")
 	f.StringArrayVar(&o.pullSecrets, "image-pull-secret", nil, "the `name` of a Secret for the registry; repeatable")
 	f.StringVar(&o.runtime, "runtime", "", "tofu or terraform, whichever is in the image; a state in several Secrets is not given to tofu")
-	f.StringArrayVar(&o.envFrom, "env-from-secret", nil, "the `name` of a Secret with variables for the providers; repeatable")
+	f.StringArrayVar(&o.envFrom, "env-from-secret", nil, "the `name` of a Secret with variables for the providers, or the login for git; repeatable")
 	f.StringVar(&o.memory, "memory", "", "the memory limit, such as 1Gi")
 	f.StringVar(&o.cpu, "cpu", "", "the CPU request, such as 500m")
 	f.DurationVar(&o.lockTimeout, "lock-timeout", launch.DefaultLockTimeout, "how long the Job waits for the lock")
@@ -146,8 +147,9 @@ func (o *options) validate() error {
 		return cmdline.Usagef("-f and --module cannot be combined: a rendered root names its module itself")
 	case o.root != "" && (o.dir != "" || o.module != ""):
 		return cmdline.Usagef("--root cannot be combined with -f or --module: each says what to run")
-	case o.root != "" && !path.IsAbs(o.root):
-		return cmdline.Usagef("--root %q: want a path in the image from its root, such as %s; for a folder of this machine use -f", o.root, naming.ModulePath)
+	case o.root != "" && !path.IsAbs(o.root) && !gitsource.Is(o.root):
+		return cmdline.Usagef("--root %q: want a path in the image from its root, such as %s, or a source such as %s; for a folder of this machine use -f",
+			o.root, naming.ModulePath, gitsource.Example)
 	case len(o.outputs) > 0 && (o.dir != "" || o.root != ""):
 		return cmdline.Usagef("--output-name is for --module: a root declares its own outputs")
 	case o.op == naming.Restore && o.backup == "":

@@ -33,6 +33,7 @@ func TestUsage(t *testing.T) {
 		`--image "ops/Module:x" is not an image reference`:   {"apply", "tc/prod", "--image", "ops/Module:x"},
 		"-f and --module cannot be combined":                 term.args("apply", "--module", "/m"),
 		"--output-name is for --module":                      term.args("apply", "--output-name", "x"),
+		"the URL has a login":                                {"apply", "tc/prod", "--image", "i", "--root", "git::https://me:pw@example.com/a"},
 		"--backup is missing":                                term.args("restore"),
 		`-o "table"`:                                         term.args("apply", "-o", "table"),
 		`--image-pull-policy "Sometimes"`:                    term.args("apply", "--image-pull-policy", "Sometimes"),

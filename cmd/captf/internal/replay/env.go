@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
 )
 
@@ -58,7 +59,7 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 func (r *Replay) addEnvFile(env map[string]string) {
 	var file []byte
 	for _, name := range slices.Sorted(maps.Keys(env)) {
-		if flag, ok := runflag.NameOfEnv(name); ok && !r.repeats(flag, name) {
+		if flag, ok := runflag.NameOfEnv(name); ok && !gitsource.IsLogin(name) && !r.repeats(flag, name) {
 			continue
 		}
 		value := env[name]
