@@ -60,7 +60,7 @@ func TestArrows(t *testing.T) {
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
 	"passenv", "failure", "timeout", "graph", "tfstate", "object", "console", "report", "workdir", "input", "backend",
-	"step", "checkout", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "mirror", "local",
+	"step", "checkout", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http", "home", "mirror", "local",
 }
 
 func TestLayers(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/local"
 	"github.com/captf/captf-runner/runner/internal/mirror"
 	"github.com/captf/captf-runner/runner/internal/rescue"
@@ -67,7 +68,7 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 
 // localDefaults finds the module's state, and replaces the default paths of the image contract by
 // those for a local run.
-func (o *Options) localDefaults(log *slog.Logger) (home local.Home, err error) {
+func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 	if there, _ := workdir.Exists(DefaultBin); !there && slices.Equal(o.Bin, []string{DefaultBin}) {
 		o.Bin = findRuntime()
 	}
@@ -76,17 +77,17 @@ func (o *Options) localDefaults(log *slog.Logger) (home local.Home, err error) {
 	}
 	start, errStart := os.Getwd()
 	module, errModule := filepath.Abs(o.Module)
-	if home, err = local.HomeIn(start, module), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
-		home, err = local.FindHome(start, module, log)
+	if h.Home, err = home.In(start, module), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
+		h, err = local.FindHome(start, module, log)
 	}
 	if o.Workdir == DefaultWorkdir {
-		o.Workdir = home.Workdir()
+		o.Workdir = h.Workdir()
 	}
 	if err == nil && !o.DryRun {
-		home.Create()
-		err = home.CheckOwner()
+		h.Create()
+		err = h.CheckOwner()
 	}
-	return home, err
+	return h, err
 }
 
 // findRuntime returns the first runtime on PATH.

@@ -78,6 +78,9 @@ func Pack(dir string) (Upload, error) {
 	return u, nil
 }
 
+// inert has the dot files of common tools, which alone do not call for an archive.
+var inert = []string{".DS_Store", ".editorconfig", ".gitattributes", ".gitignore", ".opentofu-version", ".terraform-version", ".tflint.hcl", ignoreFile}
+
 // plain reports whether the files can be those of a Secret. Such a Job also works with a runner that
 // is older than --root.
 func (t *tree) plain() bool {
@@ -85,7 +88,7 @@ func (t *tree) plain() bool {
 	for path, e := range t.entries {
 		name := filepath.Base(path)
 		switch {
-		case path == t.root:
+		case path == t.root || slices.Contains(inert, within(t.root, path)):
 		case filepath.Dir(path) != t.root, !e.Mode().IsRegular(), e.Mode()&0o100 != 0, root.IsHidden(name), len(validation.IsConfigMapKey(name)) > 0:
 			return false
 		default:
@@ -98,7 +101,7 @@ func (t *tree) plain() bool {
 func (t *tree) contents() (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for path := range t.entries {
-		if path == t.root {
+		if path == t.root || slices.Contains(inert, within(t.root, path)) {
 			continue
 		}
 		content, err := os.ReadFile(path)

@@ -72,7 +72,15 @@ func TestPack(t *testing.T) {
 		},
 		"paths in strings": {
 			change: `echo 'locals { a = [fileset("../../policies", "*"), file("${path.module}/../test/${var.x}.tf"), "../../gone"] } # ../../modules' > a.tf`,
-			check:  `test -f ../../policies/p.json -a -f ../test/main.tf -a ! -e ../../modules`, above: "../../policies ../test",
+			check:  `test -f ../../policies/p.json -a -f ../test/main.tf -a ! -e ../../modules`, above: "../../policies ../test/main.tf",
+		},
+		"only what a string can mean": {
+			change: `touch ../../policies/key; echo 'variable "a" { description = "as in ../test" }' > a.tf; echo 'locals { a = file("../../policies/${var.p}.json") }' > b.tf`,
+			check:  `test ! -e ../test -a ! -e ../../policies/key`, above: "../../policies/p.json",
+		},
+		"paths with spaces, in variables, and from a module": {
+			change: call + `mkdir '../a b' ../../modules/data; echo 'a = "../a b"' > a.tfvars; echo 'locals { a = fileset(path.module, "../data/**") }' > ../../modules/net/a.tf`,
+			check:  `test -d '../a b' -a -d ../../modules/data`, above: "../../modules/data ../../modules/net ../../modules/vpc ../a b",
 		},
 		"a path that is ignored": {
 			change: `echo 'locals { a = "../../policies/p.json" }' > a.tf; echo policies/ > ../../.terraformignore`, check: `test ! -e ../../policies`,
@@ -107,7 +115,7 @@ func TestPack(t *testing.T) {
 }
 
 func TestPlainFolderNeedsNoArchive(t *testing.T) {
-	u, err := Pack(filetest.Tree(t, map[string]string{"main.tf": "a", ".terraform.lock.hcl": "b", ".terraform/x": "", "terraform.tfstate": ""}))
+	u, err := Pack(filetest.Tree(t, map[string]string{"main.tf": "a", ".terraform.lock.hcl": "b", ".terraform/x": "", ".gitignore": "", "terraform.tfstate": ""}))
 	want := Upload{Files: map[string][]byte{"main.tf": []byte("a"), ".terraform.lock.hcl": []byte("b")}}
 	if diff := cmp.Diff(want, u); diff != "" || err != nil {
 		t.Errorf("error %v (-want +got):\n%s", err, diff)
@@ -137,6 +145,24 @@ func TestLargeFolder(t *testing.T) {
 	filetest.Put(t, filepath.Join(dir, "more"), string(noise[:2<<20]))
 	if _, err := Pack(dir); !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), `"a/noise" (9216 KiB), "more" (2048 KiB)`) {
 		t.Errorf("error = %v", err)
+	}
+}
+
+// With any of these a Job would see less than the bare runtime, and delete resources.
+func TestIncompleteFolder(t *testing.T) {
+	for change, want := range map[string]string{
+		`ln -s ../gone.tf db.tf`:                                                           "db.tf: no such file",
+		`echo '*.tfvars' > ../.terraformignore`:                                            "leaves out terraform.tfvars",
+		`echo 'module/**' > ../.terraformignore`:                                           "leaves out ../module/main.tf",
+		`echo 'locals { a = [fileset("${local.b}/x", "*"), "${path.module}/.."] }' > a.tf`: "a.tf looks for files, and may do so anywhere in ..",
+	} {
+		dir := filepath.Join(filetest.Tree(t, map[string]string{
+			"root/main.tf": `module "m" { source = "../module" }`, "root/terraform.tfvars": "", "module/main.tf": "",
+		}), "root")
+		sh(t, dir, change)
+		if _, err := Pack(dir); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error = %v", change, err)
+		}
 	}
 }
 

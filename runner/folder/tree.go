@@ -60,6 +60,9 @@ func (t *tree) addNeeds(dir string) error {
 		return nil
 	}
 	t.modules[dir] = true
+	if err := t.checkWhole(dir); err != nil {
+		return err
+	}
 	outline, err := root.ReadOutline(dir)
 	if err != nil {
 		return err
@@ -77,20 +80,56 @@ func (t *tree) addNeeds(dir string) error {
 		}
 	}
 	named, err := root.Above(dir, t.root)
-	for _, path := range named {
-		err = cmp.Or(err, t.addNamed(path))
+	for _, pattern := range named {
+		err = cmp.Or(err, t.addMatches(pattern, dir))
 	}
 	return err
 }
 
-// addNamed adds a path from a string. That is a guess, so it never takes all that is around the root.
-func (t *tree) addNamed(path string) error {
-	if _, has := t.entries[path]; !has && contains(path, t.root) {
-		t.omitted = append(t.omitted, path)
+// checkWhole returns an error if the Job would lack a file that the runtime reads by itself. It would
+// take less configuration as a request to delete resources.
+func (t *tree) checkWhole(module string) error {
+	files, err := os.ReadDir(module)
+	for _, file := range files {
+		name, path := file.Name(), filepath.Join(module, file.Name())
+		if _, taken := t.entries[path]; taken || file.IsDir() || !root.IsConfig(name) && (module != t.root || !root.IsRead(name)) {
+			continue
+		}
+		if _, err := os.Stat(path); err != nil {
+			return err
+		}
+		return fmt.Errorf("a %s leaves out %s, which the runtime reads: exempt it with the rule !%s, or move it away", ignoreFile, within(t.root, path), name)
+	}
+	return err
+}
+
+// addMatches adds what a string of a module names. That is a guess, so it never takes all that is around
+// the root. Most functions fail if they lack a file, but two just find nothing.
+func (t *tree) addMatches(p root.Pattern, module string) error {
+	if _, taken := t.entries[p.Dir]; !taken && contains(p.Dir, t.root) && (p.Glob == "" || p.Glob == "*" || strings.HasPrefix(p.Glob, "*/")) {
+		if file := cmp.Or(root.Calling("fileset", module, ""), root.Calling("fileexists", module, "")); file != "" {
+			return fmt.Errorf("%s looks for files, and may do so anywhere in %s, which is not uploaded as a whole: write each path in one string, "+
+				"or put the root into an image", within(t.root, filepath.Join(module, file)), within(t.root, p.Dir))
+		}
+		t.omitted = append(t.omitted, p.Dir)
 		return nil
 	}
+	if p.Glob == "" {
+		return t.addNamed(p.Dir)
+	}
+	matches, err := fs.Glob(os.DirFS(p.Dir), p.Glob)
+	if err != nil || strings.Contains(p.Glob, "{") { // fileset knows more patterns
+		return t.addMatches(root.Pattern{Dir: p.Dir}, module)
+	}
+	for _, match := range matches {
+		err = cmp.Or(err, t.addNamed(filepath.Join(p.Dir, match)))
+	}
+	return err
+}
+
+func (t *tree) addNamed(path string) error {
 	info, err := os.Stat(path)
-	if err != nil {
+	if err != nil || contains(path, t.root) {
 		return nil // a module may write it
 	}
 	if excluded, err := t.excludes(path, info.IsDir()); excluded || err != nil {

@@ -67,7 +67,7 @@ func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) e
 	return nil
 }
 
-// copyApplied may leave parts of two roots if it fails. Then the run is not booked, and nothing reads them.
+// copyApplied may leave parts of two roots if it fails, until the booking is repeated.
 func (p *pass) copyApplied(ctx context.Context, module string, config *corev1.Secret) error {
 	marks, err := naming.Labels(p.id)
 	if err != nil {
@@ -81,7 +81,7 @@ func (p *pass) copyApplied(ctx context.Context, module string, config *corev1.Se
 	if err != nil {
 		return err
 	}
-	for _, part := range inParts(metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: map[string]string{annotationModule: module}}, data) {
+	for _, part := range inParts(metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: map[string]string{annotationModule: module, annotationOrigin: config.Name}}, data) {
 		if _, err := p.putSecret(ctx, part); err != nil {
 			return err
 		}

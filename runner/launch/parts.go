@@ -19,6 +19,8 @@ import (
 const (
 	maxSecret = 1 << 20 // bytes of data
 	maxParts  = 16
+	// annotationOrigin is the same on all parts of one copy of a root.
+	annotationOrigin = "captf.io/copy-of"
 )
 
 // spread returns the data of the Secrets for these files. There is at least one.
@@ -61,6 +63,9 @@ func (p *pass) joinParts(ctx context.Context, first *corev1.Secret) (map[string]
 		part, err := p.Clients.Secrets.Get(ctx, naming.Part(first.Name, i), metav1.GetOptions{})
 		if err != nil {
 			return nil, err
+		}
+		if part.Annotations[annotationOrigin] != first.Annotations[annotationOrigin] {
+			return nil, fmt.Errorf("%s is part of another root: apply again, or delete %s to do without", part.Name, first.Name)
 		}
 		maps.Copy(files, part.Data)
 	}

@@ -32,6 +32,22 @@ func (m *managed) mounts(job *batchv1.Job, want map[string][]byte) {
 	}
 }
 
+// mixParts checks that no destroy starts while a part of the applied root is from another apply.
+func (m *managed) mixParts() {
+	secrets := m.launcher.Clients.Secrets
+	part, err := secrets.Get(m.Context(), naming.Part(naming.AppliedSecret(naming.Suffix(m.object.id)), 1), metav1.GetOptions{})
+	m.must(err)
+	mixed := part.DeepCopy()
+	mixed.Annotations[annotationOrigin], part.ResourceVersion = "another", ""
+	_, err = secrets.Update(m.Context(), mixed, metav1.UpdateOptions{})
+	m.must(err)
+	if s, err := m.launcher.Reconcile(m.Context(), m.spec); err == nil || s.Created != "" {
+		m.Errorf("created %q, error %v", s.Created, err)
+	}
+	_, err = secrets.Update(m.Context(), part, metav1.UpdateOptions{})
+	m.must(err)
+}
+
 // A root in several Secrets is applied, kept for the destroy, and then leaves nothing behind.
 func TestRootInParts(t *testing.T) {
 	m := manage(t)
@@ -49,6 +65,7 @@ func TestRootInParts(t *testing.T) {
 	applied := m.spec.Files
 	m.inputs("other")
 	m.spec.Template.Root, m.spec.Schedule.Deleting, m.kubelet.Resources = "", true, 0
+	m.mixParts()
 	job := m.starts(naming.Destroy)
 	m.mounts(job, applied)
 	if args := job.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--root=/captf/config/root.tar.gz//envs/prod") {

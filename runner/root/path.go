@@ -58,7 +58,11 @@ const delimiters = " \t\r\n\"'`=:;,()[]{}<>|&?"
 
 // addText records the paths in a text.
 func (r *references) addText(text string, isSource bool) {
-	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(delimiters, c) }) {
+	words := strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune(delimiters, c) })
+	if len(words) > 1 && ups(words[0]) > 0 { // it may be one path with spaces
+		words = append(words, text)
+	}
+	for _, word := range words {
 		if ups(word) > 0 {
 			r.paths = append(r.paths, reference{word, isSource || strings.HasPrefix(word, moduleMark)})
 		}

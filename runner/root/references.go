@@ -3,6 +3,7 @@ package root
 import (
 	"bytes"
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -10,31 +11,50 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// Above returns the paths with ../ that the strings of the module in dir name, for a runtime that
-// runs in rootDir. A path with an interpolation ends at the last directory before that. The paths
-// need not exist, and those that are computed in other ways are missing.
-func Above(dir, rootDir string) (paths []string, err error) {
-	names, err := list(dir)
+// Above returns the paths with ../ that the strings of the module in dir may name, for a runtime that
+// runs in rootDir. In each, * stands for an interpolation or is the module's own wildcard. They need not
+// exist, and those that are computed in other ways are missing.
+func Above(dir, rootDir string) (found []Pattern, err error) {
+	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range names {
-		found, err := referencesOf(filepath.Join(dir, name))
+	for _, entry := range entries {
+		name := entry.Name()
+		if !IsConfig(name) && (dir != rootDir || !strings.HasSuffix(strings.TrimSuffix(name, ".json"), ".tfvars")) {
+			continue
+		}
+		references, err := referencesOf(filepath.Join(dir, name))
 		if err != nil {
 			return nil, err
 		}
-		for _, r := range found {
-			base, path := rootDir, strings.TrimPrefix(r.path, moduleMark)
-			if r.ofModule {
-				base = dir
+		for _, r := range references {
+			path := strings.TrimPrefix(strings.TrimPrefix(r.path, moduleMark), "/")
+			if found = append(found, patternOf(dir, path)); !r.ofModule { // fileset may start in either
+				found = append(found, patternOf(rootDir, path))
 			}
-			if known, _, cut := strings.Cut(path, unknownMark); cut {
-				path = known[:strings.LastIndexByte(known, '/')+1]
-			}
-			paths = append(paths, filepath.Join(base, path))
 		}
 	}
-	return paths, nil
+	return found, nil
+}
+
+// Pattern is a path whose end may have wildcards.
+type Pattern struct {
+	Dir  string // the start, which has none
+	Glob string // the rest, as for [fs.Glob]; empty for all that is in Dir
+}
+
+func patternOf(base, path string) Pattern {
+	wild := strings.Index(path, unknownMark)
+	if wild < 0 {
+		return Pattern{Dir: filepath.Join(base, path)}
+	}
+	start := strings.LastIndexByte(path[:wild], '/') + 1
+	glob, _, deep := strings.Cut(path[start:], "**")
+	if deep {
+		glob = glob[:strings.LastIndexByte(glob, '/')+1]
+	}
+	return Pattern{Dir: filepath.Join(base, path[:start]), Glob: strings.TrimSuffix(glob, "/")}
 }
 
 // referencesOf returns the paths in a file that lead upwards, as far as the file can be parsed.
@@ -82,7 +102,12 @@ func (r *references) addBody(body *hclsyntax.Body) {
 			sources[source.Expr] = true
 		}
 	}
-	r.addNode(body, func(n hclsyntax.Node) bool { return sources[n] })
+	hclsyntax.VisitAll(body, func(n hclsyntax.Node) hcl.Diagnostics {
+		if a, ok := n.(*hclsyntax.Attribute); ok && a.Name != "description" && a.Name != "error_message" { // those are prose
+			r.addNode(a.Expr, func(n hclsyntax.Node) bool { return sources[n] })
+		}
+		return nil
+	})
 }
 
 func (r *references) addNode(node hclsyntax.Node, isSource func(hclsyntax.Node) bool) {

@@ -70,6 +70,9 @@ func IsAutoLoaded(name string) bool {
 // LockFile pins the providers of a root.
 const LockFile = ".terraform.lock.hcl"
 
+// IsRead reports whether a runtime reads a file of this name in a root by itself.
+func IsRead(name string) bool { return IsConfig(name) || IsAutoLoaded(name) || name == LockFile }
+
 // IsHidden reports whether a file is left out of a copy of a root: its name starts with a dot, and
 // no runtime reads it by itself.
 func IsHidden(name string) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend"
 	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
 	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/local"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/lock"
@@ -112,7 +113,7 @@ func TestStatesrv(t *testing.T)      { testContract(t, served(t, true)) }
 func TestAnotherServer(t *testing.T) { testContract(t, served(t, false)) }
 
 func TestLocal(t *testing.T) {
-	server, err := local.Serve(t.Context(), local.Home{Dir: t.TempDir(), Name: "a/x"}, "apply", workdir.At(t.TempDir()), console.New(io.Discard, false, slog.DiscardHandler))
+	server, err := local.Serve(t.Context(), local.Home{Home: home.Home{Dir: t.TempDir(), Name: "a/x"}}, "apply", workdir.At(t.TempDir()), console.New(io.Discard, false, slog.DiscardHandler))
 	t.Cleanup(server.Close)
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/barestate"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
@@ -20,10 +20,11 @@ import (
 // wherever it is run, or everything would be created twice: so the search also covers the module's
 // own directory, and those above it and above start.
 func FindHome(start, module string, log *slog.Logger) (Home, error) {
-	own := HomeIn(start, module)
+	own := Home{home.In(start, module)}
 	var found, claims []Home
-	for _, h := range candidates(start, module) {
-		there, err := workdir.Exists(h.stateDir())
+	for _, candidate := range home.Candidates(start, module) {
+		h := Home{candidate}
+		there, err := workdir.Exists(h.StateDir())
 		if err != nil && h != own {
 			log.Warn("a folder that may have a state of this module cannot be searched", "error", err)
 		}
@@ -32,75 +33,48 @@ func FindHome(start, module string, log *slog.Logger) (Home, error) {
 		}
 		found = append(found, h)
 		// An emptied state still shows that runs from here are meant to have their own.
-		if written, _ := workdir.Exists(h.statePath()); h.holds() || written && h == own {
+		if written, _ := workdir.Exists(h.StatePath()); h.Holds() || written && h == own {
 			claims = append(claims, h)
 		}
 	}
-	if noted := notedHome(module); len(claims) == 0 && noted.holds() {
-		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), homeNote(module))
+	if noted := (Home{home.Noted(module)}); len(claims) == 0 && noted.Holds() {
+		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), home.NoteFile(module))
 	}
-	home := slices.Concat(claims, found, []Home{own})[0]
+	chosen := slices.Concat(claims, found, []Home{own})[0]
 	// A directory beside the module may be meant as another environment, with other variables.
-	beside := !slices.Contains(workdir.Upwards(module), start) && !slices.Contains(workdir.Upwards(start), module)
+	beside := !slices.Contains(home.Upwards(module), start) && !slices.Contains(home.Upwards(start), module)
 	switch {
 	case len(claims) > 1:
 		return own, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
-			module, claims[0].stateDir(), claims[1].stateDir())
-	case home.Dir == own.Dir:
-	case beside && home.holds():
-		return own, elsewhere(module, home)
+			module, claims[0].StateDir(), claims[1].StateDir())
+	case chosen.Dir == own.Dir:
+	case beside && chosen.Holds():
+		return own, elsewhere(module, chosen)
 	case beside:
 		return own, nil
 	default:
-		log.Info("the state of this module is in another folder", "state", home.stateDir())
+		log.Info("the state of this module is in another folder", "state", chosen.StateDir())
 	}
-	return home, nil
+	return chosen, nil
 }
 
 func elsewhere(module string, h Home) error {
-	return fmt.Errorf("the state of the module %s is in %s: start the run in %s", module, h.stateDir(), filepath.Dir(h.Dir))
-}
-
-// candidates returns the homes that a module may have, the nearest first.
-func candidates(start, module string) (all []Home) {
-	real, _ := filepath.EvalSymlinks(module)
-	for _, module := range slices.Compact([]string{module, cmp.Or(real, module)}) {
-		for _, dir := range append(workdir.Upwards(start), workdir.Upwards(module)...) {
-			all = append(all, HomeIn(dir, module))
-		}
-	}
-	return all
+	return fmt.Errorf("the state of the module %s is in %s: start the run in %s", module, h.StateDir(), filepath.Dir(h.Dir))
 }
 
 func (h Home) is(other Home) bool {
-	one, _ := os.Stat(h.stateDir())
-	two, _ := os.Stat(other.stateDir())
+	one, _ := os.Stat(h.StateDir())
+	two, _ := os.Stat(other.StateDir())
 	return os.SameFile(one, two)
-}
-
-// holds reports whether the state may have resources.
-func (h Home) holds() bool {
-	holds, err := barestate.HoldsResources(h.statePath())
-	return h.Dir != "" && (holds || err != nil)
-}
-
-func homeNote(module string) string {
-	return filepath.Join(module, workdir.LocalFolder, "elsewhere.json")
-}
-
-func notedHome(module string) (h Home) {
-	data, _ := os.ReadFile(homeNote(module))
-	_ = json.Unmarshal(data, &h)
-	return h
 }
 
 // Note records a home in the module if a search from there would not find it. A module that is not
 // this user's to write goes without.
 func (h Home) Note(module string) {
-	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(candidates(module, module), h) {
+	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(home.Candidates(module, module), h.Home) {
 		data, _ := json.Marshal(h)
-		HomeIn(module, module).Create()
-		_ = os.WriteFile(homeNote(module), data, 0o600)
+		Home{home.In(module, module)}.Create()
+		_ = os.WriteFile(home.NoteFile(module), data, 0o600)
 	}
 }
 
@@ -121,15 +95,15 @@ func (s *Server) CheckForeignState(ctx context.Context, module string) error {
 	if path != "" {
 		return failure.Usagef("%s is a state of this module: a local run would start from an empty one and create everything again; "+
 			"import it with `statesrv push --data %s %s %s`, or move it away",
-			path, filepath.Join(s.shortDir(), statesDir), s.Name, path)
+			path, filepath.Join(s.shortDir(), home.States), s.Name, path)
 	}
 	return nil
 }
 
 // shortDir returns Dir as a person would type it.
 func (h Home) shortDir() string {
-	if own, _ := filepath.Abs(workdir.LocalFolder); own == h.Dir {
-		return workdir.LocalFolder
+	if own, _ := filepath.Abs(home.Folder); own == h.Dir {
+		return home.Folder
 	}
 	return h.Dir
 }

@@ -3,10 +3,7 @@
 package local
 
 import (
-	"cmp"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -15,70 +12,24 @@ import (
 
 	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
 
-// Subdirectories of localDir for states, and for results and related documents.
-const (
-	statesDir  = "state"
-	resultsDir = "results"
-)
+// resultsDir is the subdirectory of a home for results and related documents.
+const resultsDir = "results"
 
-// Home is where the state of a module is.
-type Home struct {
-	Dir  string // the workdir.LocalFolder, absolute
-	Name string // of the state in it
-}
+// Home is where the state of a module is, with what else its runs keep.
+type Home struct{ home.Home }
 
 // Workdir returns the default working directory.
-func (h Home) Workdir() string { return filepath.Join(h.Dir, "work", flat(h.Name)) }
+func (h Home) Workdir() string { return filepath.Join(h.Dir, "work", home.Flat(h.Name)) }
 
 // Journal returns the file of the state's journal.
-func (h Home) Journal() string { return filepath.Join(h.Dir, flat(h.Name)+".journal") }
-
-func (h Home) stateDir() string  { return filepath.Join(h.Dir, statesDir, flat(h.Name)) }
-func (h Home) statePath() string { return filepath.Join(h.stateDir(), "state.tfstate") }
-
-// flat returns the name of a state as a single file name. With a directory for each part of the
-// name, one state could be inside the directory of another.
-func flat(name string) string { return strings.ReplaceAll(name, "/", "%2F") }
-
-// HomeIn returns the home that a module gets if its first run starts in the directory start. Both
-// paths are absolute. For a module below start the name is the relative path, so that modules of the
-// same name have different states. For any other it is the last part of the path and a hash.
-func HomeIn(start, module string) Home {
-	relative, _ := filepath.Rel(start, module)
-	h := Home{Dir: filepath.Join(start, workdir.LocalFolder), Name: filepath.ToSlash(relative)}
-	if relative != "." && filepath.IsLocal(relative) && isPlain(h.Name) {
-		return h
-	}
-	sum := sha256.Sum256([]byte(module))
-	if relative == "." {
-		sum = sha256.Sum256([]byte("."))
-	}
-	h.Name = cmp.Or(plainName(filepath.Base(module)), "module") + "-" + hex.EncodeToString(sum[:4])
-	return h
-}
-
-// isPlain reports whether a path can be the name of a state, and an argument that is not taken for
-// a flag.
-func isPlain(path string) bool {
-	return statesrv.CheckName(path) == nil && !strings.HasPrefix(path, "-")
-}
-
-// plainName turns a file name into a valid name for a state.
-func plainName(s string) string {
-	s = strings.Map(func(r rune) rune {
-		if statesrv.CheckName("x"+string(r)) != nil || r == '/' {
-			return '-'
-		}
-		return r
-	}, s)
-	return strings.TrimLeft(s[:min(len(s), 64)], ".-")
-}
+func (h Home) Journal() string { return filepath.Join(h.Dir, home.Flat(h.Name)+".journal") }
 
 // Create creates the folder, unless it exists, so that git ignores it: a state contains secrets.
 // Whoever writes there next reports a failure.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/report"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/result"
@@ -35,7 +36,7 @@ const resultExt = ".json"
 // to it: what a run reports about unsaved resources must not be overwritten.
 func (r *Results) Open() (err error) {
 	folder := r.Home.shortDir()
-	r.path = filepath.Join(folder, resultsDir, flat(r.Home.Name)+resultExt)
+	r.path = filepath.Join(folder, resultsDir, home.Flat(r.Home.Name)+resultExt)
 	if err := os.MkdirAll(filepath.Dir(r.path), 0o700); err != nil {
 		const or = ", or start the run in another folder"
 		return failure.File(fmt.Errorf("%w: a local run keeps its files in %s", err, folder), "make it writable"+or, "make room on its disk"+or)
@@ -63,7 +64,7 @@ func (r *Results) Close() { _ = r.claimed.Close() } // harmless for nil
 
 // Store returns the place for the run's documents. Those of a result in it are named after that.
 func (r *Results) Store() report.Store {
-	stem := flat(r.Home.Name)
+	stem := home.Flat(r.Home.Name)
 	if r.path != "" {
 		stem = filepath.Base(resultStem(r.path))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/result"
@@ -92,7 +93,7 @@ func TestUnreadResults(t *testing.T) {
 func TestSettledListsGo(t *testing.T) {
 	for _, unsaved := range []*result.Unsaved{nil, {Count: 1}} {
 		dir := filetest.Tree(t, map[string]string{"results/m-changes-1.json": "{}", "m-changes-2.json": "{}"})
-		r := Results{Home: Home{Dir: dir}, lists: []string{dir + "/results/m-changes-1.json", dir + "/m-changes-2.json"}}
+		r := Results{Home: Home{Home: home.Home{Dir: dir}}, lists: []string{dir + "/results/m-changes-1.json", dir + "/m-changes-2.json"}}
 		r.Prune(&result.Result{Unsaved: unsaved})
 		if listed, other := filetest.Exists(r.lists[0]), filetest.Exists(r.lists[1]); listed != (unsaved != nil) || !other {
 			t.Errorf("unsaved = %v: the list is there: %t, that of another place: %t", unsaved, listed, other)

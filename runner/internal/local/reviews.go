@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/review"
 )
 
@@ -18,7 +19,7 @@ const keptReviews = 10
 type Reviews string
 
 // Reviews returns the file of the state's plans.
-func (h Home) Reviews() Reviews { return Reviews(filepath.Join(h.Dir, flat(h.Name)+".plans")) }
+func (h Home) Reviews() Reviews { return Reviews(filepath.Join(h.Dir, home.Flat(h.Name)+".plans")) }
 
 func (f Reviews) read() (all []review.Review) {
 	data, _ := os.ReadFile(string(f))

@@ -19,6 +19,7 @@ import (
 	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
 	"github.com/captf/captf-runner/runner/internal/console"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/lock"
@@ -46,8 +47,8 @@ const localUser = "captf-runner"
 
 // Serve starts the server. Every lock that is requested is noted in work. Close the server even
 // after an error.
-func Serve(ctx context.Context, home Home, op naming.Op, work *workdir.Dir, con *console.Console) (*Server, error) {
-	s, secret := &Server{Home: home, stop: func() {}}, rand.Text()
+func Serve(ctx context.Context, h Home, op naming.Op, work *workdir.Dir, con *console.Console) (*Server, error) {
+	s, secret := &Server{Home: h, stop: func() {}}, rand.Text()
 	con.Secrets.Add(secret)
 	quiet := con.Quiet() // the runtime or this run reports what the server refuses
 	if err := s.openStates(ctx, op, quiet); err != nil {
@@ -67,7 +68,7 @@ func Serve(ctx context.Context, home Home, op naming.Op, work *workdir.Dir, con 
 			con.Error("local state server", "error", err)
 		}
 	})
-	url := "http://" + listener.Addr().String() + "/states/" + flat(s.Name)
+	url := "http://" + listener.Addr().String() + "/states/" + home.Flat(s.Name)
 	values := map[string]string{"address": url, "lock_address": url, "unlock_address": url, "username": localUser, "password": secret}
 	s.Settings, s.Poll, s.Env = &backend.Settings{Values: values}, 200*time.Millisecond, map[string]string{}
 	for key, value := range values {
@@ -78,7 +79,7 @@ func Serve(ctx context.Context, home Home, op naming.Op, work *workdir.Dir, con 
 
 // openStates opens the local states, and repairs what killed runs have damaged.
 func (s *Server) openStates(ctx context.Context, op naming.Op, log *slog.Logger) (err error) {
-	if s.store, err = dir.Open(ctx, filepath.Join(s.Dir, statesDir), dir.Options{}); err != nil {
+	if s.store, err = dir.Open(ctx, filepath.Join(s.Dir, home.States), dir.Options{}); err != nil {
 		return s.stateError(err)
 	}
 	if err := s.checkWritable(); err != nil {
@@ -99,7 +100,7 @@ func (s *Server) openStates(ctx context.Context, op naming.Op, log *slog.Logger)
 
 // checkWritable checks that the state can be saved, before anything runs.
 func (s *Server) checkWritable() error {
-	for _, folder := range []string{filepath.Dir(s.stateDir()), s.stateDir()} { // the second comes with the first version
+	for _, folder := range []string{filepath.Dir(s.StateDir()), s.StateDir()} { // the second comes with the first version
 		// The store removes such files if they are left behind.
 		if err := workdir.CheckWritable(folder, ".tmp-*"); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return s.stateError(err)

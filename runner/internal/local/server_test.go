@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -21,7 +22,7 @@ import (
 // TestLocalStateCannotBeWritten has the directory of one state on a read-only file system, while
 // the directory of all states is writable.
 func TestLocalStateCannotBeWritten(t *testing.T) {
-	l := Home{Dir: t.TempDir(), Name: "a/vpc"}
+	l := Home{Home: home.Home{Dir: t.TempDir(), Name: "a/vpc"}}
 	states := filepath.Join(l.Dir, "state")
 	if err := os.Mkdir(states, 0o700); err != nil {
 		t.Fatal(err)
@@ -29,7 +30,7 @@ func TestLocalStateCannotBeWritten(t *testing.T) {
 	if err := (&Server{Home: l}).checkWritable(); err != nil {
 		t.Errorf("a state that is not there yet: %v", err)
 	}
-	if err := os.Symlink("/sys/kernel", filepath.Join(states, flat(l.Name))); err != nil {
+	if err := os.Symlink("/sys/kernel", filepath.Join(states, home.Flat(l.Name))); err != nil {
 		t.Fatal(err)
 	}
 	if err := (&Server{Home: l}).checkWritable(); err == nil || !strings.Contains(err.Error(), "make the folder "+l.Dir) {
@@ -42,7 +43,7 @@ func TestLocalStateCannotBeWritten(t *testing.T) {
 
 // The error is simulated, because a real disk has room.
 func TestExplainFullDisk(t *testing.T) {
-	s, f := &Server{Home: Home{Dir: "/d"}}, failure.New(result.ReasonBackend, "force-unlock", io.EOF)
+	s, f := &Server{Home: Home{Home: home.Home{Dir: "/d"}}}, failure.New(result.ReasonBackend, "force-unlock", io.EOF)
 	s.fault.Store(new(fmt.Errorf("swap head: %w", syscall.ENOSPC)))
 	if s.Explain(f); f.Reason != result.ReasonDisk || !strings.Contains(f.Error(), "make room on the disk of /d") {
 		t.Errorf("reason %s: %s", f.Reason, f)

@@ -24,7 +24,7 @@ func (s *Server) Summarise(w io.Writer, rep *report.Report) {
 	}
 	last := page.Versions[0]
 	rep.Summarise(w, s.Name, &result.State{Saved: result.SavedNormally, Serial: &last.Serial, Lineage: last.Lineage})
-	fmt.Fprintf(w, "state: %s\n", s.statePath())
+	fmt.Fprintf(w, "state: %s\n", s.StatePath())
 	for _, v := range page.Versions {
 		operation := cmp.Or(strings.ToLower(strings.TrimPrefix(v.Operation, "OperationType")), "without a lock")
 		fmt.Fprintf(w, "  version %d  serial %d  %s  %s  %d bytes\n", v.Number, v.Serial, v.Time.Local().Format(time.DateTime), operation, v.Bytes)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/barestate"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -60,7 +61,7 @@ func stampOf(info fs.FileInfo) stamp {
 
 // mirrorNote returns the file of the record. It exists from when the tree is complete until its
 // changes are written back, by this run or, after a kill, by the next.
-func mirrorNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), workdir.LocalFolder) }
+func mirrorNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), home.Folder) }
 
 func (m mirror) twin(original string) string { return filepath.Join(m.Tree, original) }
 
@@ -106,7 +107,7 @@ func (m *mirror) make(module string) (err error) {
 	}
 	info, err := os.Stat(m.Tree)
 	if err == nil {
-		err = m.link(workdir.Upwards(m.Module)[1:])
+		err = m.link(home.Upwards(m.Module)[1:])
 	}
 	if err != nil {
 		return failure.Workdir(err)
@@ -119,11 +120,11 @@ func (m *mirror) make(module string) (err error) {
 // belongs to a runtime or to this runner. Git would take the links above the module for changes.
 func (m mirror) list(tree, dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(filepath.Join(tree, dir))
-	way := workdir.Upwards(m.Module)
+	way := home.Upwards(m.Module)
 	for _, entry := range entries {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
 		switch {
-		case name == workdir.LocalFolder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
+		case name == home.Folder, name == workdir.ErroredState, slices.Contains(way, path), name == ".git" && slices.Contains(way[1:], dir):
 		case dir == m.Module && (name == ".terraform" || name == root.OverrideName || workdir.IsGenerated(name) || strings.HasPrefix(strings.TrimPrefix(name, "."), barestate.File)):
 		default:
 			paths = append(paths, path)
@@ -223,7 +224,7 @@ func (m mirror) record(path string, original fs.FileInfo, failed error) error {
 // collapse replaces the twins by symbolic links, since a state may hold their absolute paths. It
 // leaves none above what the module refers to: whoever follows links would walk the whole machine.
 func (m mirror) collapse() {
-	way := workdir.Upwards(m.Module)
+	way := home.Upwards(m.Module)
 	for _, dir := range way {
 		paths, _ := m.list(m.Tree, dir)
 		for _, path := range paths {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/root"
 )
 
@@ -42,7 +42,7 @@ func (r *reach) read(path string) {
 // above returns what the module names in the directories above it. The root directory is left out:
 // dev and var are common words.
 func (r *reach) above(m mirror) (named []string) {
-	way := workdir.Upwards(m.Module)
+	way := home.Upwards(m.Module)
 	for level := 1; level <= r.levels && level < len(way)-1; level++ {
 		paths, _ := m.list("", way[level])
 		for _, path := range paths {

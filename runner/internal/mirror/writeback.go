@@ -17,6 +17,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/atomicfile"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
@@ -85,7 +86,7 @@ func (m mirror) isConfig(path string) bool {
 // directory comes before what is in it.
 func (m mirror) changes() (changed, removed []string, err error) {
 	missing := maps.Clone(m.Twins)
-	for dirs := workdir.Upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
+	for dirs := home.Upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
 		paths, err := m.list(m.Tree, dirs[0])
 		if err != nil && !workdir.Absent(err) {
 			return nil, nil, err

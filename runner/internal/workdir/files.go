@@ -11,9 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// LocalFolder is the name of the directory in which local runs keep everything.
-const LocalFolder = ".captf"
-
 // Exists reports whether the path exists. After an error it is not known: do not take the path for
 // missing then, or its content may be overwritten or orphaned.
 func Exists(path string) (bool, error) {
@@ -73,12 +70,4 @@ func CheckWritable(dir, pattern string) error {
 		return err
 	}
 	return errors.Join(file.Close(), os.Remove(file.Name()))
-}
-
-// Upwards returns dir and every directory above it.
-func Upwards(dir string) []string {
-	if parent := filepath.Dir(dir); parent != dir {
-		return append([]string{dir}, Upwards(parent)...)
-	}
-	return []string{dir}
 }

@@ -105,6 +105,8 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed.`
 			return nil
 		},
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+		// The flags after a mistyped operation are not what is wrong.
+		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
 	}
 	for _, a := range about {
 		c.AddCommand(e.newOp(a.op, a.text))

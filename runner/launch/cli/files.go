@@ -1,24 +1,15 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"syscall"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
-
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/barestate"
 	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/inventory"
-	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/runner/folder"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 // maxFile is the maximum size of a file of the root in bytes. A whole Secret holds no more.
@@ -89,23 +80,6 @@ func (e Env) addFolder(found *object, dir string) error {
 		fmt.Fprintf(e.Err, "warning: -f: the configuration names %q as a whole, but the Job gets only what is named inside\n", upload.Omitted)
 	}
 	return nil
-}
-
-// checkBareState refuses the first run of a folder that was applied by hand.
-func checkBareState(ctx context.Context, client kubernetes.Interface, id naming.Object, dir, captf string) error {
-	path, err := barestate.Find(dir)
-	if err != nil {
-		return unread("-f "+dir, err)
-	}
-	if path == "" {
-		return nil
-	}
-	_, err = client.CoreV1().Secrets(id.Namespace).Get(ctx, naming.StateSecret(naming.Suffix(id), 0), metav1.GetOptions{})
-	if !absent.Is(err) {
-		return err
-	}
-	return cmdline.Usagef("%s is a state of this root: the Job would start from an empty one and create everything again; "+
-		"bring it in with `%s state push -n %s %s %s`, or move it away", path, captf, id.Namespace, inventory.Name(id), shell.Quote(path))
 }
 
 func readFile(path string) ([]byte, error) {

@@ -50,7 +50,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		return nil, err
 	}
 	if o.dir != "" {
-		if err := cmp.Or(e.addFolder(found, o.dir), checkBareState(ctx, client, id, o.dir, e.Name())); err != nil {
+		if err := cmp.Or(e.addFolder(found, o.dir), checkInit(o.dir), e.checkLocalState(ctx, client, id, o)); err != nil {
 			return nil, err
 		}
 	}

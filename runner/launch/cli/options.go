@@ -5,6 +5,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -206,6 +207,9 @@ func quantity(name corev1.ResourceName, flag, text string) (corev1.ResourceList,
 	q, err := resource.ParseQuantity(text)
 	if err != nil {
 		return nil, cmdline.Usagef("%s %q: %w", flag, text, err)
+	}
+	if name == corev1.ResourceMemory && strings.HasSuffix(text, "m") {
+		return nil, cmdline.Usagef("%s %q: m means thousandths of a byte here: write %sMi", flag, text, strings.TrimSuffix(text, "m"))
 	}
 	return corev1.ResourceList{name: q}, nil
 }

@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
 func TestUsage(t *testing.T) {
@@ -21,41 +19,41 @@ func TestUsage(t *testing.T) {
 		}
 		return path
 	}
-	byHand := filetest.Tree(t, map[string]string{"main.tf": "", "terraform.tfstate": `{"version":4,"resources":[{}]}`})
 	for want, args := range map[string][]string{
-		"want one object":                                    {"apply"},
-		"--image is missing":                                 {"apply", "tc/prod"},
-		`nothing for an object named "prod"`:                 {"apply", "prod", "--image", "i"},
-		`kind "pod" is unknown`:                              {"apply", "pod/prod", "--image", "i"},
-		"is not a DNS subdomain":                             {"apply", "tc/Prod", "--image", "i"},
-		`--approve "p2:abc"`:                                 term.args("apply", "--approve", "p2:abc"),
-		`--approve "` + strings.Repeat("a1", 32):             term.args("apply", "--approve", strings.Repeat("a1", 32)),
-		`--image "ops/Module:x" is not an image reference`:   {"apply", "tc/prod", "--image", "ops/Module:x"},
-		"-f and --module cannot be combined":                 term.args("apply", "--module", "/m"),
-		"--output-name is for --module":                      term.args("apply", "--output-name", "x"),
-		"the URL has a login":                                {"apply", "tc/prod", "--image", "i", "--root", "git::https://me:pw@example.com/a"},
-		"--backup is missing":                                term.args("restore"),
-		`-o "table"`:                                         term.args("apply", "-o", "table"),
-		`--image-pull-policy "Sometimes"`:                    term.args("apply", "--image-pull-policy", "Sometimes"),
-		`--memory "much"`:                                    term.args("apply", "--memory", "much"),
-		"--lock-timeout 5m0s is not below --deadline 1m0s":   term.args("apply", "--deadline", "1m"),
-		"--deadline 0s, --grace 10m0s: want":                 term.args("apply", "--deadline", "0"),
-		"--deadline 1h0m0s, --grace 0s: want":                term.args("apply", "--grace", "0"),
-		`--module "captf/module": want a path`:               {"apply", "tc/prod", "--image", "i", "--module", "captf/module"},
-		`"tc/prod" is not the name of a Job`:                 {"attach", "tc/prod"},
-		`-o "yaml": want json`:                               {"attach", "job", "-o", "yaml"},
-		"it has no .tf":                                      {"apply", "tc/prod", "--image", "i", "-f", empty},
-		"no such file":                                       {"apply", "tc/prod", "--image", "i", "-f", filepath.Join(empty, "x")},
-		"--var-file":                                         term.args("apply", "--var-file", filepath.Join(empty, "x")),
-		broken("a.tfvars") + ":1":                            {"apply", "tc/prod", "--image", "i", "--var-file", broken("a.tfvars")},
-		broken("b.json") + " is not":                         {"apply", "tc/prod", "--image", "i", "--var-file", broken("b.json")},
-		"want the name of one Job":                           {"attach"},
-		`unknown operation "frob"`:                           {"frob", "tc/prod"},
-		`--image "Bad Image!!"`:                              {"apply", "tc/prod", "--image", "Bad Image!!", "-f", term.dir},
-		"captf state push -n " + term.namespace + " tc/prod": {"apply", "tc/prod", "--image", "i", "-f", byHand},
-		"--root cannot be combined":                          term.args("apply", "--root", "/m"),
-		"for a folder of this machine use -f":                {"apply", "tc/prod", "--image", "i", "--root", "envs/prod"},
-		broken("c.tfvars") + ":1":                            {"apply", "tc/prod", "--image", "i", "-f", term.dir, "--var-file", broken("c.tfvars")},
+		"want one object":                                  {"apply"},
+		"--image is missing":                               {"apply", "tc/prod"},
+		`nothing for an object named "prod"`:               {"apply", "prod", "--image", "i"},
+		`kind "pod" is unknown`:                            {"apply", "pod/prod", "--image", "i"},
+		"is not a DNS subdomain":                           {"apply", "tc/Prod", "--image", "i"},
+		`--approve "p2:abc"`:                               term.args("apply", "--approve", "p2:abc"),
+		`--approve "` + strings.Repeat("a1", 32):           term.args("apply", "--approve", strings.Repeat("a1", 32)),
+		`--image "ops/Module:x" is not an image reference`: {"apply", "tc/prod", "--image", "ops/Module:x"},
+		"-f and --module cannot be combined":               term.args("apply", "--module", "/m"),
+		"--output-name is for --module":                    term.args("apply", "--output-name", "x"),
+		"the URL has a login":                              {"apply", "tc/prod", "--image", "i", "--root", "git::https://me:pw@example.com/a"},
+		"--backup is missing":                              term.args("restore"),
+		`-o "table"`:                                       term.args("apply", "-o", "table"),
+		`--image-pull-policy "Sometimes"`:                  term.args("apply", "--image-pull-policy", "Sometimes"),
+		`--memory "much"`:                                  term.args("apply", "--memory", "much"),
+		"--lock-timeout 5m0s is not below --deadline 1m0s": term.args("apply", "--deadline", "1m"),
+		"--deadline 0s, --grace 10m0s: want":               term.args("apply", "--deadline", "0"),
+		"--deadline 1h0m0s, --grace 0s: want":              term.args("apply", "--grace", "0"),
+		`--module "captf/module": want a path`:             {"apply", "tc/prod", "--image", "i", "--module", "captf/module"},
+		`"tc/prod" is not the name of a Job`:               {"attach", "tc/prod"},
+		`-o "yaml": want json`:                             {"attach", "job", "-o", "yaml"},
+		"it has no .tf":                                    {"apply", "tc/prod", "--image", "i", "-f", empty},
+		"no such file":                                     {"apply", "tc/prod", "--image", "i", "-f", filepath.Join(empty, "x")},
+		"--var-file":                                       term.args("apply", "--var-file", filepath.Join(empty, "x")),
+		broken("a.tfvars") + ":1":                          {"apply", "tc/prod", "--image", "i", "--var-file", broken("a.tfvars")},
+		broken("b.json") + " is not":                       {"apply", "tc/prod", "--image", "i", "--var-file", broken("b.json")},
+		"want the name of one Job":                         {"attach"},
+		`unknown operation "frob"`:                         {"frob", "tc/prod"},
+		`--image "Bad Image!!"`:                            {"apply", "tc/prod", "--image", "Bad Image!!", "-f", term.dir},
+		`unknown operation "paln"`:                         {"paln", "tc/prod", "--image", "i"},
+		"write 512Mi":                                      term.args("apply", "--memory", "512m"),
+		"--root cannot be combined":                        term.args("apply", "--root", "/m"),
+		"for a folder of this machine use -f":              {"apply", "tc/prod", "--image", "i", "--root", "envs/prod"},
+		broken("c.tfvars") + ":1":                          {"apply", "tc/prod", "--image", "i", "-f", term.dir, "--var-file", broken("c.tfvars")},
 	} {
 		term.clear()
 		if code := term.run(args...); code != 2 || !strings.Contains(term.err.String(), want) {
