@@ -47,7 +47,7 @@ type Options struct {
 	PassEnv       []string // names of variables that the runtime gets after all; a final * makes a prefix
 	CLIConfig     string   // file with the runtime's CLI configuration
 
-	Scope       naming.Scope // --target, --replace and --refresh
+	Scope       naming.Scope // --target, --replace, --refresh and --destroy
 	Parallelism int          // maximum number of concurrent changes; 0 leaves it to the runtime
 
 	// An apply saves its state after every resource if the root has a provider that creates something
@@ -61,6 +61,9 @@ type Options struct {
 	InitRetries int           // maximum number of times that init, or the fetch from git, is repeated after a temporary failure
 
 	ForceUnlock string // ID of a lock that the controller found stale
+
+	// AwaitApproval is how long an apply or destroy waits for an answer to its plan; 0 does not ask.
+	AwaitApproval time.Duration
 
 	InputsHash       string // hash of the inputs, as given by the controller
 	GuardDeletes     bool   // apply nothing that deletes or replaces a resource
@@ -76,6 +79,7 @@ type Options struct {
 	Result           string // file for the result
 	RescueDir        string // directory for a state that cannot be saved anywhere else, and for the journal
 	DebugLog         string // file for the runtime's debug log, which may contain credentials
+	FailOnDrift      bool   // the exit code is that of [result.Result.FailingOnDrift]
 	Local            bool   // run without a cluster, with a state server of its own
 	DryRun           bool   // print the steps and run nothing
 
@@ -143,21 +147,30 @@ func (o Options) checkpoints() recovery.Checkpoints {
 }
 
 // needsPlanKey reports whether the run computes or compares a plan hash.
-func (o Options) needsPlanKey() bool { return o.Op == naming.Plan || o.ExpectPlan != "" }
+func (o Options) needsPlanKey() bool {
+	return o.Op == naming.Plan || o.ExpectPlan != "" || o.AwaitApproval > 0
+}
 
 func (o Options) validateApprovals() error {
 	switch {
-	case (o.GuardDeletes || o.ExpectPlan != "") && o.Op != naming.Apply:
-		return failure.Usagef("--guard-deletes and --expect-plan work with --op apply, not %s", o.Op)
+	case o.GuardDeletes && o.Op != naming.Apply:
+		return failure.Usagef("--guard-deletes works with --op apply, not %s", o.Op)
+	case (o.ExpectPlan != "" || o.AwaitApproval != 0) && o.Op != naming.Apply && o.Op != naming.Destroy:
+		return failure.Usagef("--expect-plan and --await-approval work with --op apply and destroy, not %s", o.Op)
+	case o.AwaitApproval < 0:
+		return failure.Usagef("--await-approval %s is negative: leave it out for no question", o.AwaitApproval)
 	case o.ExpectPlan != "" && !runflag.IsPlanHash(o.ExpectPlan):
 		return failure.Usagef("--expect-plan %s is not a plan hash: give the one that --op plan prints, p2:…", o.ExpectPlan)
 	case o.needsPlanKey() && o.PlanKeyFile == "" && !o.Local:
-		return failure.Usagef("--plan-key-file is missing: --op plan and --expect-plan need the key of the plan hash")
+		return failure.Usagef("--plan-key-file is missing: --op plan, --expect-plan and --await-approval need the key of the plan hash")
 	}
 	return nil
 }
 
 func (o Options) validateScope() error {
+	if o.FailOnDrift && o.Op != naming.Drift {
+		return failure.Usagef("--fail-on-drift works with --op drift, not %s", o.Op)
+	}
 	if o.Parallelism < 0 {
 		return failure.Usagef("--parallelism %d is negative: leave it out for the runtime's default", o.Parallelism)
 	}

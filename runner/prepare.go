@@ -45,7 +45,10 @@ func readOptions(s *setup, o *Options) (err error) {
 	s.workdir, s.rescueDir, s.recovery.StopOnUnknown = o.Workdir, o.RescueDir, o.StopOnUnknown
 	s.request = operation.Request{
 		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: o.checkpoints(), PrintDiff: s.host.Terminal,
-		Approval: operation.Approval{GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash},
+		PlanDestroy: o.Scope.Destroy,
+		Approval: operation.Approval{
+			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
+		},
 	}
 	if o.PlanKeyFile != "" {
 		if s.request.PlanKey, err = plan.ReadKey(o.PlanKeyFile); err != nil {
@@ -95,6 +98,10 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() error) (e
 
 // prepareSteps prepares what the steps need, once the root has its backend.
 func prepareSteps(s *setup, o Options) error {
+	if _, asks := s.reviews.(operation.Answers); o.AwaitApproval > 0 && !asks && !o.DryRun {
+		return failure.Usagef("--await-approval takes its answer from a Secret of the Job: it needs --job-name, --job-uid and access to the cluster; " +
+			"elsewhere use --op plan, and then --expect-plan")
+	}
 	mirror, err := o.mirror()
 	if err != nil {
 		return err

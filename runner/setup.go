@@ -104,7 +104,7 @@ func (s *setup) confirmBackend(context.Context) error {
 // settleModules follows init, which installs the modules. A destroy or a restore rebuilds nothing, and
 // is the way out of a root that does not fit.
 func (s *setup) settleModules(context.Context) error {
-	if op := s.request.Op; op != naming.Destroy && op != naming.Restore {
+	if op := s.request.Op; op != naming.Destroy && op != naming.Restore && !s.request.PlanDestroy {
 		var state tfstate.Managed
 		if secrets, ok := s.backend.(backend.Secrets); ok {
 			state = secrets.Managed()
@@ -113,7 +113,14 @@ func (s *setup) settleModules(context.Context) error {
 			return err
 		}
 	}
-	return mirror.Called(s.dir)
+	if s.request.Op == naming.Apply {
+		names, err := s.root.Ephemeral()
+		if err != nil {
+			return err
+		}
+		s.steps.Report.Ephemeral(names)
+	}
+	return cmp.Or(s.root.MarkOutputs(), mirror.Called(s.dir))
 }
 
 // fingerprint names the state, once init has run.

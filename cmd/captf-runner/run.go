@@ -74,6 +74,9 @@ func execute(o runner.Options, signals chan os.Signal, environ []string, stdout,
 	if err != nil {
 		fmt.Fprintf(errOut, "captf-runner: %v\n", err)
 	}
+	if o.FailOnDrift {
+		return res.FailingOnDrift(res.ExitCode())
+	}
 	return res.ExitCode()
 }
 

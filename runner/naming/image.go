@@ -13,3 +13,6 @@ const (
 
 // ModuleCall is the name by which the root that package launch renders calls the module.
 const ModuleCall = "this"
+
+// ModuleOutput is the output of that root which holds all of the module's, if none is named.
+const ModuleOutput = "module"

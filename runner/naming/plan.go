@@ -5,6 +5,9 @@ const (
 	LabelPlan = "captf.io/plan"
 	// AnnotationPlanHash is the hash of the plan in it.
 	AnnotationPlanHash = "captf.io/plan-hash"
+	// AnnotationAnswer answers a Job that waits for an approval of the plan in it. The plan's hash
+	// means yes, and any other text means no.
+	AnnotationAnswer = "captf.io/answer"
 )
 
 // PlanSecret returns the name of the Secret in which a Job keeps its plan for review.

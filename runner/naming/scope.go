@@ -14,6 +14,8 @@ type Scope struct {
 	Replace []string `json:"replace,omitempty"`
 	// SkipRefresh plans from the state, without reading the real resources.
 	SkipRefresh bool `json:"skipRefresh,omitempty"`
+	// Destroy makes a plan show what a destroy would do.
+	Destroy bool `json:"destroy,omitempty"`
 }
 
 // Targeted reports whether the operation leaves resources out. s may be nil.
@@ -27,6 +29,10 @@ func (s *Scope) Validate(op Op) error {
 		return errors.New("--target or --replace is empty: give an address, such as module.network")
 	case s.Targeted() && op == Restore:
 		return errors.New("--target does not work with restore, which replaces the whole state")
+	case s.Destroy && op != Plan:
+		return fmt.Errorf("--destroy works with plan, not %s: the operation destroy carries such a plan out", op)
+	case s.Destroy && len(s.Replace) > 0:
+		return errors.New("--destroy and --replace cannot be combined: a destroy creates nothing")
 	case len(s.Replace) > 0 && op != Apply && op != Plan:
 		return fmt.Errorf("--replace works with apply and plan, not %s", op)
 	case s.SkipRefresh && op != Apply && op != Plan && op != Destroy:

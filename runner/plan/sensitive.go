@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // Sensitive returns the strings and numbers that p marks as sensitive, sorted and without
@@ -27,8 +29,12 @@ func Sensitive(p *tfjson.Plan) []string {
 			found.addResource(d.ResourceChange)
 		}
 	}
-	for _, c := range p.OutputChanges {
-		found.addChange(c)
+	parts := secretParts(p.Config)
+	for name, c := range p.OutputChanges {
+		if c != nil {
+			found.add(c.Before, parts.narrow(name, c.BeforeSensitive))
+			found.add(c.After, parts.narrow(name, c.AfterSensitive))
+		}
 	}
 	for _, a := range p.ActionInvocations {
 		if a != nil {
@@ -36,11 +42,40 @@ func Sensitive(p *tfjson.Plan) []string {
 		}
 	}
 	found.addVariables(p)
-	found.addState(p.PlannedValues)
+	found.addState(p.PlannedValues, parts)
 	if p.PriorState != nil {
-		found.addState(p.PriorState.Values)
+		found.addState(p.PriorState.Values, parts)
 	}
 	return slices.Sorted(maps.Keys(found))
+}
+
+// outputParts has, by the name of an output, the mask of what is really sensitive in it.
+type outputParts map[string]map[string]any
+
+// secretParts returns the mask for naming.ModuleOutput, if that holds the whole called module. It is
+// sensitive only because whoever rendered the root could not know which of the module's outputs are.
+func secretParts(c *tfjson.Config) outputParts {
+	if c == nil || c.RootModule == nil {
+		return nil
+	}
+	output, call := c.RootModule.Outputs[naming.ModuleOutput], c.RootModule.ModuleCalls[naming.ModuleCall]
+	if output == nil || output.Expression == nil || output.Expression.ExpressionData == nil || call == nil || call.Module == nil ||
+		call.CountExpression != nil || call.ForEachExpression != nil || !slices.Equal(output.Expression.References, []string{"module." + naming.ModuleCall}) {
+		return nil
+	}
+	mask := map[string]any{}
+	for name, declared := range call.Module.Outputs {
+		mask[name] = declared == nil || declared.Sensitive
+	}
+	return outputParts{naming.ModuleOutput: mask}
+}
+
+// narrow returns the mask for an output that a plan marks with whole.
+func (parts outputParts) narrow(name string, whole any) any {
+	if mask, known := parts[name]; known && whole == true {
+		return mask
+	}
+	return whole
 }
 
 // secrets is a set of sensitive values.
@@ -71,13 +106,13 @@ func (s secrets) addVariables(p *tfjson.Plan) {
 }
 
 // addState adds what resource changes lack: data sources that were read during planning.
-func (s secrets) addState(v *tfjson.StateValues) {
+func (s secrets) addState(v *tfjson.StateValues, parts outputParts) {
 	if v == nil {
 		return
 	}
-	for _, o := range v.Outputs {
-		if o != nil && o.Sensitive {
-			s.addLeaves(o.Value)
+	for name, o := range v.Outputs {
+		if o != nil {
+			s.add(o.Value, parts.narrow(name, o.Sensitive))
 		}
 	}
 	s.addModule(v.RootModule)

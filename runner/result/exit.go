@@ -12,7 +12,17 @@ const (
 	ExitRetry = 3
 	// ExitPerson means that a person has to intervene.
 	ExitPerson = 4
+	// ExitDrift means that a drift check has found drift. Only --fail-on-drift asks for it.
+	ExitDrift = 5
 )
+
+// FailingOnDrift returns [ExitDrift] in the place of [ExitDone] if the run has found drift, and otherwise code.
+func (r *Result) FailingOnDrift(code int) int {
+	if code == ExitDone && r != nil && r.Drift != nil && r.Drift.Detected {
+		return ExitDrift
+	}
+	return code
+}
 
 // ExitCode returns the exit code for the result, one of the Exit constants. If the state was not
 // saved to its backend, that outweighs everything else. A partial result without an error comes
@@ -54,7 +64,7 @@ func (e *Error) exitCode() int {
 	switch e.Reason {
 	case ReasonUsage:
 		return ExitUsage
-	case ReasonStateDamaged, ReasonStateTooLarge, ReasonRecovery:
+	case ReasonStateDamaged, ReasonStateTooLarge, ReasonRecovery, ReasonDeclined:
 		return ExitPerson
 	case ReasonLocked, ReasonRegistry, ReasonBackend, ReasonDeadline:
 		return ExitRetry

@@ -25,6 +25,9 @@ type Result struct {
 	Steps   []Step  `json:"steps"`
 	// Commit is the commit of a root from git, once that is fetched.
 	Commit string `json:"commit,omitempty"`
+	// Ephemeral names the variables of an apply whose values must not be kept. [AnyVariable] stands
+	// for a list that did not fit.
+	Ephemeral []string `json:"ephemeral,omitempty"`
 	// Targeted is true if the operation was limited to some resources. Its success says nothing
 	// about the others.
 	Targeted bool `json:"targeted,omitempty"`
@@ -56,6 +59,9 @@ type Result struct {
 	// killed.
 	Partial bool `json:"partial,omitempty"`
 }
+
+// AnyVariable in [Result.Ephemeral] says that any variable may be ephemeral.
+const AnyVariable = "*"
 
 // Image describes the module image.
 type Image struct {

@@ -89,6 +89,9 @@ func minimal(r *Result) *Result {
 	m := &Result{Version: r.Version, Op: word(r.Op), Steps: []Step{}, Drift: r.Drift, Partial: r.Partial, Document: short(r.Document, maxName)}
 	m.Runtime.Command, m.Targeted = []string{}, r.Targeted
 	m.Recovery, m.Journal = r.Recovery, short(r.Journal, maxName)
+	if len(r.Ephemeral) > 0 {
+		m.Ephemeral = []string{AnyVariable}
+	}
 	if e := r.Error; e != nil {
 		m.Error = &Error{Kind: Kind(word(string(e.Kind))), Reason: Reason(word(string(e.Reason))), Step: word(e.Step)}
 	}

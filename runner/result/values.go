@@ -11,7 +11,7 @@ const (
 	KindStep Kind = "step"
 	// KindInterrupted: a step failed because the run was told to stop.
 	KindInterrupted Kind = "interrupted"
-	// KindBlocked: the plan deletes or replaces resources, and nobody approved that.
+	// KindBlocked: the plan needs an approval, as one that deletes may, and nobody gave it.
 	KindBlocked Kind = "blocked"
 	// KindPlanChanged: the plan is not the one that was approved.
 	KindPlanChanged Kind = "plan-changed"
@@ -61,6 +61,8 @@ const (
 	ReasonCrashed Reason = "crashed"
 	// ReasonDisk: the disk of the working directory is full.
 	ReasonDisk Reason = "disk"
+	// ReasonDeclined: the run waited for an approval of its plan, and got a no or no answer.
+	ReasonDeclined Reason = "declined"
 	// ReasonUsage: a flag, an operation or a value is invalid.
 	ReasonUsage Reason = "usage"
 )

@@ -24,6 +24,8 @@ type Review struct {
 	Summary string    `json:"summary"`
 	// Commit is that of a root from git.
 	Commit string `json:"commit,omitempty"`
+	// AwaitedUntil is set if the run waits for an answer, and says for how long.
+	AwaitedUntil time.Time `json:"awaitedUntil,omitzero"`
 	// Changes is nil if there were too many to store.
 	Changes []Change `json:"changes"`
 	// Diff is the runtime's own text.

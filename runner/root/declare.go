@@ -115,6 +115,7 @@ func (d *declarations) addVariable(block *hcl.Block, src []byte) hcl.Diagnostics
 	v := d.variables[block.Labels[0]]
 	for _, a := range content.Attributes {
 		v.Sensitive = v.Sensitive || marksSecret(a)
+		v.Ephemeral = v.Ephemeral || a.Name == "ephemeral" && marksSecret(a)
 	}
 	if a := content.Attributes["type"]; a != nil {
 		v.Type = typeText(a.Expr, src)

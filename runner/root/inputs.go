@@ -27,36 +27,45 @@ func (in *Inputs) Add(f VarFile) error {
 	if isJSON(f.Ext()) {
 		return in.addJSON(f)
 	}
+	attributes, err := f.attributes()
+	for name, a := range attributes {
+		in.given.add(name, func() []cty.Value { return constant(a.Expr) })
+	}
+	return err
+}
+
+func (f VarFile) attributes() (hcl.Attributes, error) {
 	if len(f.Content) > maxFileSize || tooDeep(f.Content) {
-		return fmt.Errorf("%s: %w", f.Name, errTooLarge)
+		return nil, fmt.Errorf("%s: %w", f.Name, errTooLarge)
 	}
 	body, diags := parse(f.Content, f.Name)
 	if diags.HasErrors() {
-		return syntaxError(f.Name, diags)
+		return nil, syntaxError(f.Name, diags)
 	}
 	attributes, diags := body.JustAttributes()
 	if diags.HasErrors() {
 		diags[0].Summary = "Unexpected block" // without its name, which may be part of a value
-		return syntaxError(f.Name, diags)
+		return nil, syntaxError(f.Name, diags)
 	}
-	for name, a := range attributes {
-		in.given.add(name, func() []cty.Value { return constant(a.Expr) })
-	}
-	return nil
+	return attributes, nil
 }
 
-// addJSON does without HCL's parser, which takes too much memory for the files that controllers
+// members does without HCL's parser, which takes too much memory for the files that controllers
 // render.
-func (in *Inputs) addJSON(f VarFile) error {
-	var members map[string]json.RawMessage
-	err := json.Unmarshal(f.Content, &members)
+func (f VarFile) members() (members map[string]json.RawMessage, err error) {
+	err = json.Unmarshal(f.Content, &members)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		lines := bytes.Split(f.Content[:max(syntax.Offset-1, 0)], []byte("\n"))
-		return fmt.Errorf("%s is not valid JSON at line %d, column %d", f.Name, len(lines), utf8.RuneCount(lines[len(lines)-1])+1)
+		return nil, fmt.Errorf("%s is not valid JSON at line %d, column %d", f.Name, len(lines), utf8.RuneCount(lines[len(lines)-1])+1)
 	}
 	if err != nil {
-		return fmt.Errorf("%s is not a JSON object", f.Name)
+		return nil, fmt.Errorf("%s is not a JSON object", f.Name)
 	}
+	return members, nil
+}
+
+func (in *Inputs) addJSON(f VarFile) error {
+	members, err := f.members()
 	for name, text := range members {
 		in.given.add(name, func() []cty.Value {
 			var v ctyjson.SimpleJSONValue
@@ -66,7 +75,7 @@ func (in *Inputs) addJSON(f VarFile) error {
 			return []cty.Value{v.Value}
 		})
 	}
-	return nil
+	return err
 }
 
 // syntaxError leaves out the detail of the first error, which may quote the source.

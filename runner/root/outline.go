@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 )
 
-// Outline is what a module manages and calls. It has what either runtime reads, as far as the files
+// Outline is what a module manages, calls and puts out. It has what either runtime reads, as far as the files
 // can be parsed.
 type Outline struct {
 	// Resources has the managed resources, as TYPE.NAME.
@@ -21,11 +21,20 @@ type Outline struct {
 	Moved []string
 	// Imports has the places of the import blocks.
 	Imports []Location
+	// Outputs has the outputs by their names.
+	Outputs map[string]Output
+}
+
+// Output is a declared output.
+type Output struct {
+	Value     string // the expression as it is written; in JSON, the text of its string
+	Sensitive bool
 }
 
 var outlineSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "resource", LabelNames: []string{"type", "name"}},
 	{Type: "module", LabelNames: []string{"name"}},
+	{Type: "output", LabelNames: []string{"name"}},
 	{Type: "moved"},
 	{Type: "removed"},
 	{Type: "import"},
@@ -33,7 +42,7 @@ var outlineSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 
 // ReadOutline reads the configuration files at the top level of dir.
 func ReadOutline(dir string) (Outline, error) {
-	o := Outline{Calls: map[string]string{}}
+	o := Outline{Calls: map[string]string{}, Outputs: map[string]Output{}}
 	names, err := list(dir)
 	if err != nil {
 		return o, fmt.Errorf("module: %w", err)
@@ -61,6 +70,16 @@ func (o *Outline) add(block *hcl.Block, file string, src []byte) {
 	case "module":
 		name := block.Labels[0]
 		o.Calls[name] = cmp.Or(literal(block.Body, "source"), o.Calls[name]) // an override may leave it as it is
+	case "output":
+		output := o.Outputs[block.Labels[0]]
+		content, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "value"}, {Name: "sensitive"}}})
+		if a := content.Attributes["value"]; a != nil {
+			output.Value = typeText(a.Expr, src)
+		}
+		if a := content.Attributes["sensitive"]; a != nil {
+			output.Sensitive = marksSecret(a)
+		}
+		o.Outputs[block.Labels[0]] = output
 	case "import":
 		o.Imports = append(o.Imports, Location{File: file, Line: block.DefRange.Start.Line})
 	default:

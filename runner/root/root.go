@@ -51,6 +51,8 @@ type Location struct {
 type Variable struct {
 	// Sensitive is true if the declaration has sensitive or ephemeral, unless that is clearly false.
 	Sensitive bool
+	// Ephemeral is true if it has ephemeral, in the same sense.
+	Ephemeral bool
 	// Type is the type constraint as it is written, or empty if there is none.
 	Type string
 	// Default has the strings and numbers in the default value, at any depth.

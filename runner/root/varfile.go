@@ -27,6 +27,26 @@ func (f VarFile) Ext() string {
 	return ".tfvars"
 }
 
+// Split returns a file for each variable that f sets, by the variable's name. Its errors are those of
+// [Inputs.Add].
+func (f VarFile) Split() (map[string]VarFile, error) {
+	files := map[string]VarFile{}
+	if isJSON(f.Ext()) {
+		members, err := f.members()
+		delete(members, "//") // a comment
+		for name, value := range members {
+			key, _ := json.Marshal(name) // cannot fail for a string
+			files[name] = VarFile{Name: name + f.Ext(), Content: fmt.Appendf(nil, "{%s:%s}", key, value)}
+		}
+		return files, err
+	}
+	attributes, err := f.attributes()
+	for name, a := range attributes {
+		files[name] = VarFile{Name: name + f.Ext(), Content: fmt.Appendf(nil, "%s\n", a.Range.SliceBytes(f.Content))}
+	}
+	return files, err
+}
+
 // Assign is [Variable.Assign] for NAME=VALUE. Like a runtime, it returns an error if the module
 // declares no such variable.
 func (m *Module) Assign(assignment string) (VarFile, error) {

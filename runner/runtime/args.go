@@ -18,6 +18,7 @@ type Args struct {
 	Replace     []string // for -replace, which only Apply and Plan allow
 	SkipRefresh bool     // -refresh=false, which RefreshOnly does not allow
 	Parallelism int      // 0 leaves it to the runtime
+	PlanDestroy bool     // -destroy, for Plan and ReadablePlan
 }
 
 func (a Args) lockTimeout() string {
@@ -31,6 +32,9 @@ func (a Args) common(command string) []string {
 
 // planning adds the arguments of a step that makes a plan.
 func (a Args) planning(args []string) []string {
+	if a.PlanDestroy {
+		args = append(args, "-destroy")
+	}
 	if a.SkipRefresh {
 		args = append(args, "-refresh=false")
 	}

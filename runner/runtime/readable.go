@@ -34,6 +34,7 @@ const (
 var (
 	diffStart = lazyregexp.New(`^(Note: Objects have changed|Changes to Outputs:|No changes\.|(Terraform|OpenTofu) (used the selected|will (perform|invoke) the|planned the)| {1,2}# )`)
 	reading   = lazyregexp.New(`^(\S.*): (Refreshing state|Reading|Preparing import)\.\.\.`)
+	refreshed = lazyregexp.New(`: Refreshing state\.\.\. \[id=(.*)\]$`)
 	withLine  = lazyregexp.New(`^  with (.*),$`)
 	onLine    = lazyregexp.New(`^  on (.*) line (\d+)(?:, in (.*))?:$`)
 )
@@ -67,7 +68,11 @@ func (r *readable) take(line string) bool {
 		if m == nil {
 			return line == ""
 		}
-		r.event(Event{Type: refreshStart, Message: line, Hook: &Hook{Resource: Resource{Addr: m[1]}}})
+		hook := &Hook{Resource: Resource{Addr: m[1]}}
+		if id := refreshed().FindStringSubmatch(line); id != nil { // the journal tells an old object from its replacement by it
+			hook.IDValue = id[1]
+		}
+		r.event(Event{Type: refreshStart, Message: line, Hook: hook})
 	}
 	return true
 }

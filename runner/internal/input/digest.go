@@ -26,9 +26,8 @@ var (
 func (r *Root) Digest(salt string) string {
 	hash := sha256.New()
 	fmt.Fprintln(hash, salt)
-	tree, _ := root.Installed(r.dir.Root, r.dir.Data()) // InspectModules has reported an error
 	dirs := root.Tree{"": r.dir.Root}
-	maps.Copy(dirs, tree)
+	maps.Copy(dirs, r.tree)
 	for _, call := range slices.Sorted(maps.Keys(dirs)) {
 		paths, _ := workdir.List(dirs[call], "", "")
 		for _, path := range paths {

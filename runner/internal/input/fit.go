@@ -19,14 +19,10 @@ import (
 const prefix = "module." + naming.ModuleCall + "."
 
 // CheckFit returns an error if the root would do with the state what its author cannot have meant,
-// because a root is called as a module or the other way round. It needs what init has installed.
-func (r *Root) CheckFit(state tfstate.Managed) error {
-	tree, err := root.Installed(r.dir.Root, r.dir.Data())
-	if err != nil {
-		return failure.Workdir(err)
-	}
+// because a root is called as a module or the other way round. It follows [Root.InspectModules].
+func (r *Root) CheckFit(state tfstate.Managed) (err error) {
 	var own, called root.Outline
-	dir := tree[naming.ModuleCall]
+	dir := r.tree[naming.ModuleCall]
 	if dir != "" || slices.ContainsFunc(state.Addresses, prefixed) {
 		own, err = root.ReadOutline(r.dir.Root)
 	}

@@ -34,6 +34,7 @@ type Root struct {
 	dir     *workdir.Dir
 	console *console.Console
 	stop    *runtime.Stop
+	tree    root.Tree        // nil until init has run
 	values  root.Inputs      // until the called modules are known
 	runtime *runtime.Runtime // nil until it is needed
 }

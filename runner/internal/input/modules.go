@@ -48,6 +48,7 @@ func (r *Root) InspectModules(ctx context.Context) error {
 	if err != nil {
 		return failure.Workdir(err)
 	}
+	r.tree = tree
 	for _, path := range slices.Sorted(maps.Keys(tree)) {
 		if path == "" {
 			continue

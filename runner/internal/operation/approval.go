@@ -1,8 +1,10 @@
 package operation
 
 import (
+	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/plan"
@@ -14,7 +16,11 @@ import (
 type Approval struct {
 	GuardDeletes                             bool
 	ExpectPlan, InputsHash, AllowDeletesHash string
+	Await                                    time.Duration
 }
+
+// needsPlan reports whether the run saves a plan, and applies that only once it is approved.
+func (a Approval) needsPlan() bool { return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 }
 
 // check returns an error if the plan is not approved. Nothing has been changed at that point.
 func (a Approval) check(s plan.Summary, hash string) *failure.Error {
@@ -46,6 +52,17 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 		}
 	}
 	return f
+}
+
+// orStale returns the failure of a saved plan that the runtime refuses because the state was written
+// since, and any other error as it is.
+func orStale(err error) error {
+	f, failed := errors.AsType[*failure.Error](err)
+	if !failed || !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
+		return err
+	}
+	return &failure.Error{Kind: result.KindPlanChanged, Step: f.Step,
+		Err: errors.New("someone has written the state since the plan was made: nothing was changed; plan again")}
 }
 
 // maxDifferences is how many differences between two plans an error names.

@@ -26,12 +26,16 @@ type Request struct {
 	Op               naming.Op
 	InitRetries      int
 	Approval         Approval
+	PlanDestroy      bool   // a plan is that of a destroy
 	Commit           string // of a root from git
 	PlanKey          []byte // nil if there is none
 	RestoreResources int
 	PrintDiff        bool // a person reads the output, and no log keeps it
 	Checkpoints      recovery.Checkpoints
 }
+
+// destroys reports whether the run makes the plan of a destroy.
+func (r Request) destroys() bool { return r.PlanDestroy || r.Op == naming.Destroy }
 
 var initCommand = step.Command{Name: step.Init, Args: runtime.Args.Init}
 
@@ -41,13 +45,16 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 		return step.Command{Name: name, Args: args, Locks: true, Changes: true}
 	}
 	refresh := step.Command{Name: step.Refresh, Locks: true, Args: runtime.Args.RefreshOnly, Excused: (*runtime.Output).NothingToRefresh}
-	plan := step.Command{Name: step.Plan, Locks: true, Args: func(a runtime.Args) []string { return a.Plan(dir.Plan(), true) }}
-	readable := step.Command{Name: step.Plan, Locks: true, Readable: true, Args: func(a runtime.Args) []string { return a.ReadablePlan(dir.Plan()) }}
+	plan := step.Command{Name: step.Plan, Locks: true, Args: func(a runtime.Args) []string { return r.mode(a).Plan(dir.Plan(), true) }}
+	readable := step.Command{Name: step.Plan, Locks: true, Readable: true, Args: func(a runtime.Args) []string { return r.mode(a).ReadablePlan(dir.Plan()) }}
 	show := step.Command{Name: step.Show, Args: func(a runtime.Args) []string { return a.Show(dir.Plan()) }}
 	push := step.Command{Name: step.StatePush, Locks: true, Args: func(a runtime.Args) []string { return a.StatePush(dir.Restore(), true) }}
-	if r.Approval.GuardDeletes || r.Approval.ExpectPlan != "" {
+	if r.Approval.Await > 0 {
+		plan = readable // a person is going to read it
+	}
+	if r.Approval.needsPlan() {
 		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.
-		return []step.Command{plan, show, change(step.Apply, func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}
+		return []step.Command{plan, show, change(string(r.Op), func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}
 	}
 	return map[naming.Op][]step.Command{
 		naming.Apply:   {change(step.Apply, runtime.Args.Apply)},
@@ -57,6 +64,12 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 		naming.Plan:    {readable, show},
 		naming.Restore: {push, {Name: step.StateList, Args: runtime.Args.StateList}},
 	}[r.Op]
+}
+
+// mode returns the arguments for the run's own plan. Those of a recovery never destroy.
+func (r Request) mode(a runtime.Args) runtime.Args {
+	a.PlanDestroy = r.destroys()
+	return a
 }
 
 // Commands returns all commands of a run in dir, as if each had something to do.
@@ -107,7 +120,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			done[c.Name], err = o.run(ctx, c)
 		}
 		if err != nil {
-			return err
+			return orStale(err)
 		}
 	}
 	if o.Op == naming.Restore {

@@ -43,14 +43,24 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (s plan.S
 	if o.Steps.Report.Plan(doc); err != nil {
 		return s, failure.New(result.ReasonConfig, step.Plan, fmt.Errorf("hash of the plan: %w", err))
 	}
+	changes := planning.Exit.Code != 0
+	if o.Op == naming.Destroy && !changes {
+		return s, nil // also when an approved destroy is repeated, to show that an encrypted state is empty
+	}
 	refusal := o.Approval.check(s, doc.Hash)
-	if refusal == nil && o.Op != naming.Plan {
+	asks := refusal == nil && o.Approval.Await > 0 && changes
+	if refusal == nil && o.Op != naming.Plan && !asks {
 		return s, nil
 	}
 	r := o.describe(shown, doc)
+	if asks {
+		r.AwaitedUntil = r.Time.Add(o.Approval.Await)
+	}
 	r.Diff = o.diff(ctx, planning)
 	doc.Review = o.publish(ctx, r)
-	if o.Steps.Report.Plan(doc); refusal == nil {
+	if o.Steps.Report.Plan(doc); asks {
+		return s, o.awaitAnswer(ctx, doc, r.AwaitedUntil)
+	} else if refusal == nil {
 		return s, nil
 	}
 	if refusal.Kind == result.KindPlanChanged {

@@ -42,7 +42,7 @@ func Select(environ, patterns []string) map[string]string {
 	passed := map[string]string{}
 	for _, pair := range environ {
 		name, value, ok := strings.Cut(pair, "=")
-		if ok && whyBarred(name) == "" && slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) }) {
+		if ok && whyBarred(name) == "" && slices.ContainsFunc(patterns, func(p string) bool { return Match(p, name) }) {
 			passed[name] = value
 		}
 	}
@@ -51,14 +51,15 @@ func Select(environ, patterns []string) map[string]string {
 
 func whyBarred(name string) string {
 	for _, b := range barred {
-		if match(b.pattern, name) {
+		if Match(b.pattern, name) {
 			return b.why
 		}
 	}
 	return ""
 }
 
-func match(pattern, name string) bool {
+// Match reports whether a pattern stands for a name.
+func Match(pattern, name string) bool {
 	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
 		return strings.HasPrefix(name, prefix)
 	}

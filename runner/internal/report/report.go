@@ -115,6 +115,9 @@ func (r *Report) Commit(commit string) {
 	r.Save()
 }
 
+// Ephemeral records the variables whose values must not be kept.
+func (r *Report) Ephemeral(names []string) { r.locked(func() { r.doc.Ephemeral = names }) }
+
 // Version records the version of the runtime.
 func (r *Report) Version(v string) { r.locked(func() { r.doc.Runtime.Version = v }) }
 

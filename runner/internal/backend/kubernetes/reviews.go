@@ -53,3 +53,12 @@ func (s Reviews) Find(ctx context.Context, hash string) *review.Review {
 	}
 	return nil
 }
+
+// Answer returns what a person has answered to this Job's plan, or "" if nobody has yet.
+func (s Reviews) Answer(ctx context.Context) (string, error) {
+	secret, err := s.backend.state.Get(ctx, naming.PlanSecret(s.job))
+	if secret == nil {
+		return "", err
+	}
+	return secret.Annotations[naming.AnnotationAnswer], nil
+}

@@ -1,0 +1,60 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Answers is implemented by the [Reviews] through which a person can answer a run.
+type Answers interface {
+	// Answer returns "" until there is one. The hash of the plan means yes.
+	Answer(context.Context) (string, error)
+}
+
+// The pause between two looks for the answer grows, since an early one comes from a program.
+const (
+	firstLook = 50 * time.Millisecond
+	lastLook  = time.Second
+)
+
+// awaitAnswer returns an error unless a person approves the published plan in time. The lock is free
+// meanwhile: if the state changes, the runtime refuses the saved plan as stale.
+func (o *Operation) awaitAnswer(ctx context.Context, p result.Plan, until time.Time) error {
+	if p.Review == "" {
+		return failure.New(result.ReasonBackend, step.Plan, errors.New("the plan could not be stored, so nobody can approve it: nothing was changed"))
+	}
+	o.Steps.Report.Save()
+	o.Steps.Console.Info("waiting for an approval of the plan", "for at most", o.Approval.Await)
+	for pauses := timeout.Backoff(firstLook, lastLook); ; {
+		answer, err := o.lookForAnswer(ctx)
+		switch {
+		case answer == p.Hash:
+			return nil
+		case answer != "":
+			return declined(errors.New("the plan was declined"))
+		case time.Now().After(until) && err != nil:
+			return declined(fmt.Errorf("the answer could not be read (%w)", err))
+		case time.Now().After(until):
+			return declined(fmt.Errorf("nobody approved the plan within %s", o.Approval.Await))
+		case !timeout.Pause(ctx, o.Steps.Stop, pauses.NextBackOff()):
+			return failure.Interrupted(o.Steps.Stop, step.Plan, "waiting for an approval")
+		}
+	}
+}
+
+func (o *Operation) lookForAnswer(ctx context.Context) (string, error) {
+	ctx, cancel := timeout.BeforeStep(ctx, o.Steps.Stop)
+	defer cancel()
+	return o.Reviews.(Answers).Answer(ctx) // a run that may ask does not start without them
+}
+
+func declined(why error) error {
+	return &failure.Error{Kind: result.KindBlocked, Reason: result.ReasonDeclined, Step: step.Plan, Err: fmt.Errorf("%w: nothing was changed", why)}
+}
