@@ -43,3 +43,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
+  # To say at once that the Job's ServiceAccount is missing.
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    verbs: [get]

@@ -1,14 +1,12 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/agext/levenshtein"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -69,7 +67,7 @@ func (cl *cluster) hint(ctx context.Context, o naming.Object) string {
 	if err := cl.inventory().Exists(ctx); err != nil {
 		return err.Error()
 	}
-	return didYouMean(cl.likely(ctx, o))
+	return didYouMean(cl.inventory().Similar(ctx, o))
 }
 
 // none returns the text for an empty list of an object's things, with a hint if the name may be
@@ -81,7 +79,7 @@ func (cl *cluster) none(ctx context.Context, o naming.Object, n int, text string
 	if there, err := cl.hasAny(ctx, o); there || err != nil {
 		return text
 	}
-	if hint := didYouMean(cl.likely(ctx, o)); hint != "" {
+	if hint := didYouMean(cl.inventory().Similar(ctx, o)); hint != "" {
 		return fmt.Sprintf("%s Nothing exists for %s: %s", text, inventory.Name(o), hint)
 	}
 	return text
@@ -92,31 +90,4 @@ func didYouMean(names []string) string {
 		return ""
 	}
 	return "did you mean " + strings.Join(names, " or ") + "?"
-}
-
-// likely returns the objects in the namespace whose names are similar to o's, best match first. It
-// only serves advice, so if they cannot be read, it returns none.
-func (cl *cluster) likely(ctx context.Context, o naming.Object) []string {
-	all, err := cl.inventory().List(ctx)
-	if err != nil {
-		return nil
-	}
-	var names []string
-	for _, e := range all {
-		if e.Exact() && e.Suffix != naming.Suffix(o) {
-			names = append(names, inventory.Name(e.Object))
-		}
-	}
-	return nearest(inventory.Name(o), names)
-}
-
-// maxLikely is how many names are suggested.
-const maxLikely = 3
-
-// nearest returns the names that differ from name in at most a third of its characters.
-func nearest(name string, all []string) []string {
-	distance := func(other string) int { return levenshtein.Distance(name, other, nil) }
-	near := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return distance(other) > max(2, len(name)/3) })
-	slices.SortStableFunc(near, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
-	return near[:min(len(near), maxLikely)]
 }

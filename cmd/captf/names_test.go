@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/captf/captf-runner/internal/inventory"
 )
 
 func TestNearest(t *testing.T) {
@@ -13,7 +15,7 @@ func TestNearest(t *testing.T) {
 		"tc/prd":       {"tc/prod"},
 		"tc/zzzzzzzzz": {},
 	} {
-		if diff := cmp.Diff(want, nearest(name, all)); diff != "" {
+		if diff := cmp.Diff(want, inventory.Nearest(name, all)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

@@ -85,8 +85,12 @@ func (a *app) unknown(c *cobra.Command, args []string) error {
 // run runs one command line and returns the exit code.
 func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRootCommand()
-	root.SetArgs(args)
-	c, err := root.ExecuteContextC(ctx)
+	c, _, _ := root.Find(args)
+	args, err := withDoubleDashes(root, args)
+	if err == nil {
+		root.SetArgs(append([]string{}, args...)) // for nil, cobra would take those of the process
+		c, err = root.ExecuteContextC(ctx)
+	}
 	if launched, ok := errors.AsType[cli.Exit](err); ok {
 		err = cmdline.Exit(launched)
 	}

@@ -3,6 +3,7 @@
 package bench
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -10,8 +11,16 @@ import (
 	"path/filepath"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/mototest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // awsModule uses a large provider, which makes no request with these settings. The file stands for the
@@ -67,6 +76,42 @@ func BenchmarkAWS(b *testing.B) {
 				measure(b, fresh(j.runner(b)))
 				comparePairs(b, func() *exec.Cmd { return fresh(j.shell(b, tt.typed...)) }, func() *exec.Cmd { return fresh(j.runner(b, "--op", tt.op)) })
 			})
+		}
+	}
+}
+
+// BenchmarkApproval compares a Job that plans, waits for a yes and applies, with a shell that saves a plan
+// and applies it. The yes comes at once. Both start without a data directory.
+func BenchmarkApproval(b *testing.B) {
+	for _, runtime := range tools.Runtimes(b) {
+		b.Run(runtime.Name, func(b *testing.B) {
+			settings, key, jobs := onAPIServer(b), filepath.Join(b.TempDir(), "key"), 0
+			next := func() job {
+				j := newJob(b, runtime.Path, "aws", "kubernetes", settings())
+				if err := errors.Join(os.WriteFile(filepath.Join(j.dir, "made", "action"), []byte("s3:Get"), 0o600), os.WriteFile(key, make([]byte, 32), 0o600)); err != nil {
+					b.Fatal(err)
+				}
+				return j
+			}
+			go approveAll(b.Context(), kubetest.Shared(b).Clientset())
+			comparePairs(b, func() *exec.Cmd { return next().shell(b, "plan -out=saved", "apply saved") }, func() *exec.Cmd {
+				jobs++
+				return next().runner(b, "--await-approval=1m", "--plan-key-file", key, "--job-uid", harness.JobUID, "--job-name", fmt.Sprint("job-", jobs))
+			})
+		})
+	}
+}
+
+// approveAll says yes to every plan. If it fails, the run that waits does too.
+func approveAll(ctx context.Context, client kubernetes.Interface) {
+	plans, err := client.CoreV1().Secrets("").Watch(ctx, metav1.ListOptions{LabelSelector: naming.LabelPlan})
+	if err != nil {
+		return
+	}
+	for e := range plans.ResultChan() {
+		if plan, ok := e.Object.(*corev1.Secret); ok && e.Type == watch.Added {
+			plan.Annotations[naming.AnnotationAnswer] = plan.Annotations[naming.AnnotationPlanHash]
+			_, _ = client.CoreV1().Secrets(plan.Namespace).Update(ctx, plan, metav1.UpdateOptions{})
 		}
 	}
 }

@@ -3,12 +3,12 @@
 package differential
 
 import (
-	"os"
 	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
@@ -27,24 +27,13 @@ func (j *job) launch() (args []string) {
 	created, err := client.BatchV1().Jobs(namespace).Get(ctx, strings.TrimSpace(string(name)), metav1.GetOptions{})
 	check(j.t, err)
 
-	check(j.t, os.RemoveAll(j.path("mounted")))
-	pod := created.Spec.Template.Spec
-	for _, volume := range pod.Volumes {
-		if volume.Projected == nil {
-			continue
-		}
-		for _, source := range volume.Projected.Sources {
-			secret, err := client.CoreV1().Secrets(namespace).Get(ctx, source.Secret.Name, metav1.GetOptions{})
-			check(j.t, err)
-			for file, content := range secret.Data {
-				j.write("mounted/"+file, string(content))
-			}
+	mounted, _, err := jobtest.Mount(ctx, client, created, j.path("pod"))
+	check(j.t, err)
+	config := j.path("pod") + naming.ConfigPath
+	for _, arg := range mounted {
+		if strings.Contains(arg, config) {
+			args = append(args, arg)
 		}
 	}
-	for _, arg := range pod.Containers[0].Args {
-		if strings.Contains(arg, naming.ConfigPath) {
-			args = append(args, strings.Replace(arg, naming.ConfigPath, j.path("mounted"), 1))
-		}
-	}
-	return append(args, "--config", j.path("mounted"))
+	return append(args, "--config", config)
 }

@@ -38,6 +38,8 @@ var followProofs = map[string]func(p *person, t *testing.T) bool{
 	"delete pods":  (*person).stops,
 	"get pods/log": (*person).reads,
 	"list events":  (*person).isWarned,
+
+	"get serviceaccounts": (*person).missesAccount,
 }
 
 // TestEveryRightToLaunchIsNeeded removes each of a controller's permissions in turn: what it is for

@@ -48,8 +48,8 @@ func newPerson(t *testing.T, granted []right) *person {
 	return p
 }
 
-// launch starts an apply, and returns its Job.
-func (p *person) launch(t *testing.T) (job batchv1.Job) {
+// start starts an apply.
+func (p *person) start(t *testing.T, flags ...string) {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "main.tf.json"), []byte("{}"), 0o600))
@@ -59,13 +59,19 @@ func (p *person) launch(t *testing.T) (job batchv1.Job) {
 		Kind:    func(string) (naming.Kind, bool) { return naming.Cluster, true },
 		Poll:    10 * time.Millisecond,
 	})
-	c.SetArgs([]string{"apply", "tc/prod", "--image", "module", "-f", dir})
+	c.SetArgs(append([]string{"apply", "tc/prod", "--image", "module", "-f", dir, "--auto-approve"}, flags...))
 	c.SilenceErrors, c.SilenceUsage = true, true
 	go func() {
 		var exit cli.Exit
 		errors.As(c.ExecuteContext(context.WithoutCancel(t.Context())), &exit)
 		p.code <- exit.Code
 	}()
+}
+
+// launch starts an apply, and returns its Job.
+func (p *person) launch(t *testing.T) (job batchv1.Job) {
+	t.Helper()
+	p.start(t)
 	p.await(t, "has no pod yet")
 	jobs, err := p.admin.BatchV1().Jobs(p.namespace).List(t.Context(), metav1.ListOptions{})
 	must(t, err)
@@ -182,4 +188,10 @@ func (p *person) isWarned(t *testing.T) bool {
 		t.Errorf("exit code %d: events that may not be read are no reason to fail", code)
 	}
 	return p.shows("exceeded quota")
+}
+
+// missesAccount reports whether a launch stops at a ServiceAccount that does not exist.
+func (p *person) missesAccount(t *testing.T) bool {
+	p.start(t, "--service-account", "missing", "--detach")
+	return p.exit(t) == result.ExitFailed
 }

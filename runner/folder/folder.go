@@ -41,6 +41,8 @@ type Upload struct {
 	Files map[string][]byte
 	// Root is the value for launch.Template. It is empty if Files are the folder's own.
 	Root string
+	// Paths has the regular files of this machine that it was made from.
+	Paths []string
 	// Above has what lies outside the folder and was taken along, relative to the folder.
 	Above []string
 	// Omitted has the directories around the folder that its configuration names as a whole. Only
@@ -58,7 +60,7 @@ func Pack(dir string) (Upload, error) {
 	}
 	if found.plain() {
 		files, err := found.contents()
-		return Upload{Files: files, Omitted: found.relative(found.omitted)}, err
+		return Upload{Files: files, Paths: found.files(), Omitted: found.relative(found.omitted)}, err
 	}
 	top := found.top()
 	var compressed limited
@@ -70,7 +72,7 @@ func Pack(dir string) (Upload, error) {
 	}
 	u := Upload{
 		Files: map[string][]byte{}, Root: runflag.InArchive(archive, within(top, found.root)),
-		Above: found.relative(found.above), Omitted: found.relative(found.omitted),
+		Paths: found.files(), Above: found.relative(found.above), Omitted: found.relative(found.omitted),
 	}
 	for part := range slices.Chunk(compressed.Bytes(), partSize) {
 		u.Files[naming.Part(archive, len(u.Files))] = part
@@ -158,8 +160,13 @@ func (l *limited) Write(data []byte) (int, error) {
 	return l.Buffer.Write(data)
 }
 
+// files returns the paths of the regular files, sorted.
+func (t *tree) files() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.entries)), func(path string) bool { return !t.entries[path].Mode().IsRegular() })
+}
+
 func (t *tree) largest(n int) string {
-	paths := slices.DeleteFunc(slices.Sorted(maps.Keys(t.entries)), func(path string) bool { return !t.entries[path].Mode().IsRegular() })
+	paths := t.files()
 	slices.SortStableFunc(paths, func(a, b string) int { return cmp.Compare(t.entries[b].Size(), t.entries[a].Size()) })
 	var names []string
 	for _, path := range paths[:min(n, len(paths))] {

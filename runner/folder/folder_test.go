@@ -117,8 +117,9 @@ func TestPack(t *testing.T) {
 func TestPlainFolderNeedsNoArchive(t *testing.T) {
 	u, err := Pack(filetest.Tree(t, map[string]string{"main.tf": "a", ".terraform.lock.hcl": "b", ".terraform/x": "", ".gitignore": "", "terraform.tfstate": ""}))
 	want := Upload{Files: map[string][]byte{"main.tf": []byte("a"), ".terraform.lock.hcl": []byte("b")}}
-	if diff := cmp.Diff(want, u); diff != "" || err != nil {
-		t.Errorf("error %v (-want +got):\n%s", err, diff)
+	want.Paths = u.Paths
+	if diff := cmp.Diff(want, u); diff != "" || err != nil || len(u.Paths) != 3 {
+		t.Errorf("error %v, paths %q (-want +got):\n%s", err, u.Paths, diff)
 	}
 }
 

@@ -10,78 +10,42 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// annotationModule has the moduleSettings of a root that is to be kept, as JSON.
-const annotationModule = "captf.io/module"
-
-// moduleSettings is the part of a [Template] that belongs to a root: the runtime, and the flags
-// with the role runflag.Root. The rest, such as the credentials, is always today's.
-type moduleSettings struct {
-	Image     string   `json:"image"`
-	Runtime   string   `json:"runtime,omitempty"`
-	CLIConfig string   `json:"cliConfig,omitempty"`
-	VarFiles  []string `json:"varFiles,omitempty"`
-	Vars      []string `json:"vars,omitempty"`
-	Root      string   `json:"root,omitempty"`
-	Module    string   `json:"module,omitempty"`
-}
-
-func (t Template) moduleMark() string {
-	text, _ := json.Marshal(moduleSettings{t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars, t.Root, t.Module}) // cannot fail for strings
-	return string(text)
-}
-
-// withModule returns t with the settings of a moduleMark.
-func (t Template) withModule(mark string) (Template, error) {
-	var m moduleSettings
-	err := json.Unmarshal([]byte(mark), &m)
-	t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars = m.Image, m.Runtime, m.CLIConfig, m.VarFiles, m.Vars
-	t.Root, t.Module = m.Root, m.Module
-	return t, err
-}
-
-// pinned returns a moduleMark with the commit of a result in the place of a branch, which may move on.
-func pinned(mark string, res *result.Result) string {
-	t, err := Template{}.withModule(mark)
-	if err != nil || res == nil || res.Commit == "" {
-		return mark
-	}
-	t.Root = gitsource.Pin(t.Root, res.Commit)
-	return t.moduleMark()
-}
-
-// keepApplied copies the config Secret of a successful apply. The copy has no owner: a foreground
-// deletion would collect it before the destroy that needs it.
+// keepApplied makes the config Secret of a successful apply the applied record. The copy has no owner: a
+// foreground deletion would collect it before the destroy that needs it.
 func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) error {
-	module := config.Annotations[annotationModule]
-	if module == "" || r.verdict() != Succeeded || config.Name != configName(r.Name) {
+	if r.Op != naming.Apply || r.verdict() != Succeeded || config.Name != configName(r.Name) {
 		return nil
 	}
-	if err := p.copyApplied(ctx, pinned(module, r.result()), config); err != nil {
+	if config.Annotations[annotationModule] == "" {
+		return p.removeApplied(ctx) // that of an earlier apply must not pass for this one's
+	}
+	if err := p.copyApplied(ctx, config, r.result()); err != nil {
 		return fmt.Errorf("keep the applied root in secret %s: %w", p.appliedName(), err)
 	}
 	return nil
 }
 
 // copyApplied may leave parts of two roots if it fails, until the booking is repeated.
-func (p *pass) copyApplied(ctx context.Context, module string, config *corev1.Secret) error {
+func (p *pass) copyApplied(ctx context.Context, config *corev1.Secret, res *result.Result) error {
 	marks, err := naming.Labels(p.id)
 	if err != nil {
 		return err
 	}
-	files, err := p.joinParts(ctx, config)
+	record, err := p.readRecord(ctx, config)
 	if err != nil {
 		return err
 	}
-	data, err := spread(files)
+	record.settle(res)
+	data, err := spread(record.Files)
 	if err != nil {
 		return err
 	}
-	for _, part := range inParts(metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: map[string]string{annotationModule: module, annotationOrigin: config.Name}}, data) {
+	annotations := map[string]string{annotationModule: record.mark(), annotationOrigin: config.Name}
+	for _, part := range inParts(metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: annotations}, data) {
 		if _, err := p.putSecret(ctx, part); err != nil {
 			return err
 		}
@@ -89,24 +53,49 @@ func (p *pass) copyApplied(ctx context.Context, module string, config *corev1.Se
 	return p.dropParts(ctx, p.appliedName(), len(data))
 }
 
-// useApplied puts the last applied root and image, if any, in the place of the object's.
-func (p *pass) useApplied(ctx context.Context) error {
+// readRecord reads the applied record, or a config Secret that is to become it.
+func (p *pass) readRecord(ctx context.Context, first *corev1.Secret) (*Record, error) {
+	record := &Record{}
+	err := json.Unmarshal([]byte(first.Annotations[annotationModule]), record)
+	if err == nil {
+		record.Files, err = p.joinParts(ctx, first)
+	}
+	return record, err
+}
+
+// lastApplied returns nil if no apply is recorded.
+func (p *pass) lastApplied(ctx context.Context) (record *Record, err error) {
 	kept, err := p.Clients.Secrets.Get(ctx, p.appliedName(), metav1.GetOptions{})
 	if absent.Is(err) {
-		return nil
+		return nil, nil
 	}
 	if err == nil {
-		p.seen.Template, err = p.seen.Template.withModule(kept.Annotations[annotationModule])
-	}
-	var files map[string][]byte
-	if err == nil {
-		files, err = p.joinParts(ctx, kept)
+		record, err = p.readRecord(ctx, kept)
 	}
 	if err != nil {
-		return fmt.Errorf("read the applied root in secret %s: %w", p.appliedName(), err)
+		return nil, fmt.Errorf("read the applied root in secret %s: %w", p.appliedName(), err)
 	}
-	p.files = fixedFiles(files)
-	return nil
+	return record, nil
+}
+
+// useApplied puts the last applied root and image, if any, in the place of the object's.
+func (p *pass) useApplied(ctx context.Context) error {
+	last, err := p.lastApplied(ctx)
+	if last != nil {
+		p.seen.Template, p.files = last.onto(p.seen.Template), fixedFiles(last.Files)
+	}
+	return err
+}
+
+// complete lets a [Completer] say what to run.
+func (p *pass) complete(ctx context.Context) error {
+	last, err := p.lastApplied(ctx)
+	if err != nil {
+		return err
+	}
+	template, files, err := p.completer.Complete(last, p.seen.State.Summary)
+	p.seen.Template, p.files = template.Defaulted(), fixedFiles(files)
+	return err
 }
 
 func fixedFiles(files map[string][]byte) func(context.Context) (map[string][]byte, error) {
@@ -125,7 +114,13 @@ func (p *pass) appliedName() string { return naming.AppliedSecret(naming.Suffix(
 // usesApplied reports whether what is desired runs with the last applied root instead of today's.
 func (o Observed) usesApplied() bool {
 	d := o.Desired
-	return d.UseApplied && d.Op != naming.Apply && d.Op != naming.Plan && !o.unrecovered()
+	return d.UseApplied && d.Maintains() && !o.unrecovered()
+}
+
+// Maintains reports whether the operation is about what has been applied, as a drift check or a destroy
+// is, and not about a new version of the root.
+func (d Desired) Maintains() bool {
+	return d.Op != naming.Apply && (d.Op != naming.Plan || d.Scope != nil && d.Scope.Destroy)
 }
 
 // unrecovered reports whether what is desired has to search for what a killed apply of today's inputs

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -24,14 +25,15 @@ func filled(word string) (t Template) {
 }
 
 func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
-	mark := filled("THEN").moduleMark()
-	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"],"root":"THEN","module":"THEN"}`; mark != want {
+	mark := filled("THEN").record().mark()
+	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"],"root":"THEN","module":"THEN","runnerImage":"THEN","pullSecrets":["THEN"]}`; mark != want {
 		t.Errorf("the record is %s, want %s", mark, want)
 	}
-	template, err := filled("NOW").withModule(mark)
-	if err != nil {
+	var kept Record
+	if err := json.Unmarshal([]byte(mark), &kept); err != nil {
 		t.Fatal(err)
 	}
+	template := kept.onto(filled("NOW"))
 	args, err := order(t, naming.Destroy, func(o *Order) { o.Template = template.Defaulted() }).args()
 	if err != nil {
 		t.Fatal(err)

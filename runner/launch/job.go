@@ -235,8 +235,16 @@ func (o Order) opArgs() []string {
 	case d.Op == naming.Apply && d.Approval.GuardDeletes:
 		args = append(args, runflag.GuardDeletes.String(), runflag.AllowDeletesHash.Arg(d.Approval.AllowDeletesHash))
 	}
-	if o.Desired.Op == naming.Apply && o.Desired.Approval.ExpectPlan != "" {
-		args = append(args, runflag.ExpectPlan.Arg(o.Desired.Approval.ExpectPlan))
+	if a := o.Desired.Approval; o.approvable() {
+		if a.ExpectPlan != "" {
+			args = append(args, runflag.ExpectPlan.Arg(a.ExpectPlan))
+		}
+		if a.Await > 0 { // not as a variable, which an older runner would ignore and then not ask
+			args = append(args, runflag.AwaitApproval.Arg(fmt.Sprintf("%ds", max(seconds(a.Await), 1))))
+		}
+	}
+	if s := o.Desired.Scope; s != nil && s.Destroy {
+		args = append(args, runflag.Destroy.String())
 	}
 	if o.needsPlanKey() {
 		args = append(args, runflag.PlanKeyFile.Arg(naming.KeyPath+"/"+keyFile))
@@ -246,7 +254,12 @@ func (o Order) opArgs() []string {
 
 // needsPlanKey reports whether the run computes or compares a plan hash.
 func (o Order) needsPlanKey() bool {
-	return o.Desired.Op == naming.Plan || o.Desired.Op == naming.Apply && o.Desired.Approval.ExpectPlan != ""
+	a := o.Desired.Approval
+	return o.Desired.Op == naming.Plan || o.approvable() && (a.ExpectPlan != "" || a.Await > 0)
+}
+
+func (o Order) approvable() bool {
+	return o.Desired.Op == naming.Apply || o.Desired.Op == naming.Destroy
 }
 
 // eventObject returns the flag that makes the runner send its events about the object, or about the

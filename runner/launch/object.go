@@ -2,10 +2,12 @@ package launch
 
 import (
 	"context"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // Object is an object that owns a state. A controller implements it for its own type. The methods
@@ -23,6 +25,15 @@ type Object interface {
 	// Files returns the rendered root (main.tf.json, terraform.tfvars.json and so on) for the
 	// desired operation. It is called only if a Job is about to be created.
 	Files(ctx context.Context) (map[string][]byte, error)
+}
+
+// Completer is an [Object] that takes a part of its settings from earlier runs, as captf launch does.
+type Completer interface {
+	Object
+	// Complete returns what replaces the results of Template and Files. It is called when a Job is due
+	// and all earlier ones are booked. last is nil if no apply is recorded, and now if the state cannot
+	// be read.
+	Complete(last *Record, now *state.Summary) (Template, map[string][]byte, error)
 }
 
 // Desired says what should be done with an object.
@@ -63,8 +74,11 @@ type Approval struct {
 	GuardDeletes bool
 	// AllowDeletesHash is the inputs hash for which deletes are allowed despite GuardDeletes.
 	AllowDeletesHash string
-	// ExpectPlan is the hash of the only plan that may be applied.
+	// ExpectPlan is the hash of the only plan that an apply or destroy may carry out.
 	ExpectPlan string
+	// Await is how long an apply or destroy waits for an answer to its plan, in naming.AnnotationAnswer.
+	// 0 does not ask.
+	Await time.Duration `json:",omitempty"`
 }
 
 // Restore names a backup or rescue set of the object.

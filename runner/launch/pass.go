@@ -17,6 +17,8 @@ type pass struct {
 	id    naming.Object
 	ref   corev1.ObjectReference
 	files func(context.Context) (map[string][]byte, error)
+	// completer is the object, if it is one.
+	completer Completer
 	// schedule chooses what is desired, once the state is known. It is nil if the object does.
 	schedule func(Observed) Next
 	next     Next
@@ -37,6 +39,7 @@ func (l *Launcher) newPass(id naming.Object, ref corev1.ObjectReference, t Templ
 func (l *Launcher) passOver(o Object) *pass {
 	p := l.newPass(o.Identity(), o.Reference(), o.Template(), o.Files)
 	p.seen.Desired = o.Desired()
+	p.completer, _ = o.(Completer)
 	return p
 }
 
@@ -103,7 +106,11 @@ func (p *pass) consultSchedule() {
 
 // chooseInputs settles what a Job would work with: which root, and which copy if it has to restore.
 func (p *pass) chooseInputs(ctx context.Context) error {
-	if p.seen.usesApplied() {
+	if p.completer != nil {
+		if err := p.complete(ctx); err != nil {
+			return err
+		}
+	} else if p.seen.usesApplied() {
 		if err := p.useApplied(ctx); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -18,10 +19,18 @@ type Root struct {
 	Variables map[string]json.RawMessage
 	// Declared names further variables, whose values come from the [Template].
 	Declared []string
-	// Outputs names the module's outputs to keep, which must not be sensitive. Without names all
-	// are kept as one sensitive output, "module", since only the image knows what they are called.
+	// Outputs names the module's outputs to keep. The runner marks those that the module declares
+	// sensitive. Without names all are kept as one sensitive output, naming.ModuleOutput, since only
+	// the image knows what they are called.
 	Outputs []string
+	// SensitiveOutputs names further outputs, which are sensitive whatever the module declares.
+	SensitiveOutputs []string
 }
+
+const (
+	mainFile    = "main.tf.json"
+	wholeModule = "${module." + naming.ModuleCall + "}"
+)
 
 // Files renders the root. Equal roots give equal bytes. It fails if a value is not JSON.
 func (r Root) Files() (map[string][]byte, error) {
@@ -31,18 +40,21 @@ func (r Root) Files() (map[string][]byte, error) {
 		variables[name], call[name] = block{}, "${var."+name+"}"
 	}
 	outputs := block{}
-	for _, name := range r.Outputs {
-		outputs[name] = block{"value": "${module." + naming.ModuleCall + "." + name + "}"}
+	for _, name := range slices.Concat(r.Outputs, r.SensitiveOutputs) {
+		output := block{"value": "${module." + naming.ModuleCall + "." + name + "}"}
+		if outputs[name] = output; slices.Contains(r.SensitiveOutputs, name) {
+			output["sensitive"] = true
+		}
 	}
 	if len(outputs) == 0 {
-		outputs["module"] = block{"value": "${module." + naming.ModuleCall + "}", "sensitive": true}
+		outputs[naming.ModuleOutput] = block{"value": wholeModule, "sensitive": true}
 	}
 	root := block{"terraform": block{"backend": block{"kubernetes": block{}}}, "module": block{naming.ModuleCall: call}, "output": outputs}
 	if len(variables) > 0 {
 		root["variable"] = variables
 	}
 	main, _ := json.MarshalIndent(root, "", "  ") // cannot fail for strings and a bool
-	files := map[string][]byte{"main.tf.json": main}
+	files := map[string][]byte{mainFile: main}
 	if len(r.Variables) > 0 {
 		values, err := json.Marshal(r.Variables)
 		if err != nil {
@@ -51,4 +63,32 @@ func (r Root) Files() (map[string][]byte, error) {
 		files["terraform.tfvars.json"] = values
 	}
 	return files, nil
+}
+
+// RenderedRoot returns the Root that files were rendered from, with all variables as Declared. It
+// returns false for a root that someone has written.
+func RenderedRoot(files map[string][]byte) (r Root, ok bool) {
+	var main struct {
+		Module   map[string]struct{ Source string }
+		Variable map[string]struct{}
+		Output   map[string]struct {
+			Value     string
+			Sensitive bool
+		}
+	}
+	if json.Unmarshal(files[mainFile], &main) != nil {
+		return Root{}, false
+	}
+	r = Root{Source: main.Module[naming.ModuleCall].Source, Declared: slices.Sorted(maps.Keys(main.Variable))}
+	for _, name := range slices.Sorted(maps.Keys(main.Output)) {
+		switch output := main.Output[name]; {
+		case output.Value == wholeModule:
+		case output.Sensitive:
+			r.SensitiveOutputs = append(r.SensitiveOutputs, name)
+		default:
+			r.Outputs = append(r.Outputs, name)
+		}
+	}
+	again, _ := r.Files() // cannot fail without values
+	return r, bytes.Equal(again[mainFile], files[mainFile])
 }

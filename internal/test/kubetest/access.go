@@ -27,7 +27,10 @@ func (*Server) RunnerRules() []rbacv1.PolicyRule {
 	}
 }
 
-// Namespace creates a namespace and returns its name. It is never deleted, because no controller
+// JobAccount is the ServiceAccount that Jobs have by default. In a test's namespace it has no rights.
+const JobAccount = "captf-runner"
+
+// Namespace creates a namespace with [JobAccount], and returns its name. It is never deleted, because no controller
 // runs that could empty it.
 func (s *Server) Namespace(tb testing.TB) string {
 	tb.Helper()
@@ -35,6 +38,10 @@ func (s *Server) Namespace(tb testing.TB) string {
 	made, err := s.client.CoreV1().Namespaces().Create(tb.Context(), namespace, metav1.CreateOptions{})
 	if err != nil {
 		tb.Fatalf("make a namespace: %v", err)
+	}
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: JobAccount}}
+	if _, err := s.client.CoreV1().ServiceAccounts(made.Name).Create(tb.Context(), account, metav1.CreateOptions{}); err != nil {
+		tb.Fatalf("make the ServiceAccount of Jobs: %v", err)
 	}
 	return made.Name
 }

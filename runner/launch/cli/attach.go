@@ -47,7 +47,7 @@ func (e Env) attach(ctx context.Context, name, output string) error {
 	if err != nil {
 		return err
 	}
-	o := &object{id: id}
+	o := &object{id: id} // it takes nothing from the last apply, so it can start no Job
 	if parsed, _ := naming.ParseJob(id, name); parsed.Op == naming.Destroy && len(job.OwnerReferences) == 0 {
 		o.desired = launch.Desired{Op: naming.Destroy, Once: true, Tick: job.Annotations[launch.AnnotationTick], Scope: launch.ScopeOf(job)}
 	}

@@ -72,8 +72,8 @@ var about = []struct {
 	op   naming.Op
 	text string
 }{
-	{naming.Apply, "apply the root; with --approve, only the plan with that hash"},
-	{naming.Plan, "show what an apply would do, and the hash to approve it with"},
+	{naming.Apply, "apply the root; on a terminal, show the plan and ask first"},
+	{naming.Plan, "show what an apply or a destroy would do, and the hash to approve it with"},
 	{naming.Refresh, "read the real infrastructure into the state"},
 	{naming.Drift, "find out how the real infrastructure differs from the root"},
 	{naming.Destroy, "destroy everything, and then remove the state"},
@@ -95,9 +95,12 @@ func New(e Env) *cobra.Command {
 needed. The Job waits for a lock no longer than --lock-timeout. It releases the stale lock of a Job whose pod is gone,
 and no other.
 
+An apply records its image, root, variables and outputs. The other operations take from there what you leave out;
+plan and apply take only the image and the outputs.
+
 OBJECT is written as for every other command. A new state needs KIND/NAME, with tc, tm, tmp or Kind.group as KIND.
 
-Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed.`,
+Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return failed(cmdline.Usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore or attach", args[0]))
@@ -149,7 +152,8 @@ func (e Env) launch(ctx context.Context, o *options, arg string) error {
 		return e.preview(ctx, launcher, object, o.output)
 	}
 	f := e.follower(client, launcher, object)
-	f.detach, f.json = o.detach, o.output == outputJSON
+	f.detach, f.json, f.failOnDrift = o.detach, o.output == outputJSON, o.failOnDrift
+	object.note = func(text string) { f.once("%s", text) }
 	f.mine = func(r launch.Run) bool { return r.Op == o.op && r.Tick == object.desired.Tick }
 	return f.run(ctx)
 }

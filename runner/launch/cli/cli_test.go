@@ -40,7 +40,7 @@ func TestApply(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(config.Data["main.tf.json"]) != "{}" || string(config.Data["var-0.tfvars"]) != "size = 3\n" {
+	if string(config.Data["main.tf.json"]) != "{}" || string(config.Data["var-size.tfvars"]) != "size = 3\n" {
 		t.Errorf("the root is %q", config.Data)
 	}
 	term.end(applied())

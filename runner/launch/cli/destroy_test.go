@@ -16,7 +16,7 @@ import (
 func TestDestroy(t *testing.T) {
 	term := setUp(t)
 	term.must(0, term.args("destroy")...)
-	term.says(term.err, "nothing is left of the state")
+	term.says(term.err, "has no state of tc/prod")
 	if len(term.jobs()) > 0 {
 		t.Error("there was nothing to destroy, and a Job was started")
 	}

@@ -5,50 +5,44 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/folder"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/root"
 )
 
 // maxFile is the maximum size of a file of the root in bytes. A whole Secret holds no more.
 const maxFile = 1 << 20
 
-// cliConfigName is the name of --cli-config among the files. It is hidden, so the runner does not
-// copy it into the root.
-const cliConfigName = ".captf.tfrc"
-
-// files returns the files of the Job except those of -f, and the names of those that contain variables.
-func (o *options) files() (files map[string][]byte, varFiles []string, err error) {
-	given, variables, err := o.variableFiles()
-	if err != nil {
-		return nil, nil, err
+// inputs reads what the flags name.
+func (e Env) inputs(o *options) (in inputs, err error) {
+	if in.Template, err = o.template(); err != nil {
+		return in, err
 	}
-	files = map[string][]byte{}
-	for _, file := range given {
-		files[file.Name], varFiles = file.Content, append(varFiles, file.Name)
-	}
-	if o.cliConfig != "" {
-		if files[cliConfigName], err = readFile(o.cliConfig); err != nil {
-			return nil, nil, unread("--cli-config", err)
+	in.usesRecord = !o.keepNothing
+	in.call = launch.Root{Outputs: o.outputs, SensitiveOutputs: o.sensitive}
+	in.OwnBackend = o.root != "" // only the runner sees that root
+	var module *root.Module
+	if o.dir != "" {
+		if module, err = e.addFolder(&in, o); err != nil {
+			return in, err
 		}
 	}
-	if o.dir != "" || o.root != "" {
-		return files, varFiles, nil
+	if in.variables, err = o.variableFiles(module); err != nil {
+		return in, err
 	}
-	passed, err := o.passedVariables()
-	if err != nil {
-		return nil, nil, err
+	in.VarFiles = slices.Sorted(maps.Keys(in.variables))
+	if o.cliConfig != "" {
+		if in.cliConfig, err = readFile(o.cliConfig); err != nil {
+			return in, unread("--cli-config", err)
+		}
 	}
-	calling, err := launch.Root{Source: o.module, Declared: append(variables, passed...), Outputs: o.outputs}.Files()
-	maps.Copy(files, calling)
-	return files, varFiles, err
-}
-
-// mayHoldSecrets reports whether the files of the root have any of the user's content.
-func (o *options) mayHoldSecrets() bool {
-	return o.dir != "" || len(o.variables) > 0 || o.cliConfig != ""
+	return in, nil
 }
 
 // unread returns the error for a file that a flag names. It is a usage error, unless too many files
@@ -61,25 +55,63 @@ func unread(flag string, err error) error {
 }
 
 // addFolder adds the root of -f, and says what it takes from around it.
-func (e Env) addFolder(found *object, dir string) error {
-	upload, err := folder.Pack(dir)
+func (e Env) addFolder(in *inputs, o *options) (*root.Module, error) {
+	upload, err := folder.Pack(o.dir)
+	var module *root.Module
+	if err == nil {
+		module, err = root.Scan(o.dir)
+	}
 	if err != nil {
-		return unread("-f "+dir, err)
+		return nil, unread("-f "+o.dir, err)
 	}
-	for name, content := range upload.Files {
-		if _, taken := found.files[name]; taken {
-			return cmdline.Usagef("-f: the name %s is needed for a --var or --var-file: rename the file", name)
-		}
-		found.files[name] = content
-	}
-	found.template.Root = upload.Root
+	in.root, in.Root, in.OwnBackend = upload.Files, upload.Root, mayHaveOwnBackend(module, o.dir)
+	in.backend = ownBackendOf(module)
 	if len(upload.Above) > 0 {
 		fmt.Fprintf(e.Err, "-f: the Job also gets %q\n", upload.Above)
 	}
 	if len(upload.Omitted) > 0 {
 		fmt.Fprintf(e.Err, "warning: -f: the configuration names %q as a whole, but the Job gets only what is named inside\n", upload.Omitted)
 	}
-	return nil
+	if file := o.transientIn(upload.Paths, module); file != "" && in.KeepApplied && o.op == naming.Apply {
+		in.KeepApplied = false
+		e.say("warning: -f: this apply is not recorded, so later runs need its flags again: %s would be kept with the folder; move it out, or name it in .terraformignore", file)
+	}
+	return module, nil
+}
+
+// mayHaveOwnBackend reports whether the root may say where its state is. If so, the runner decides.
+func mayHaveOwnBackend(module *root.Module, dir string) bool {
+	if module.Backend == nil {
+		return false
+	}
+	constants, others := module.Backend.Settings(dir)
+	return ownBackendOf(module) != nil || constants["secret_suffix"] != "" || len(others) > 0
+}
+
+// transientIn returns one of the uploaded files that must not be kept: the CLI configuration, or one
+// that sets an ephemeral variable.
+func (o *options) transientIn(uploaded []string, module *root.Module) string {
+	given := func(path, flag string) bool {
+		a, errA := os.Stat(path)
+		b, errB := os.Stat(flag)
+		return errA == nil && errB == nil && os.SameFile(a, b)
+	}
+	for _, path := range uploaded {
+		if given(path, o.cliConfig) {
+			return path
+		}
+		isVarFile := strings.HasSuffix(strings.TrimSuffix(path, ".json"), ".tfvars")
+		if !isVarFile && !slices.ContainsFunc(o.variables, func(v variable) bool { return v.isFile && given(path, v.arg) }) {
+			continue
+		}
+		variables, _ := splitFile(path) // the runtime reports an invalid one, if it reads it
+		for name := range variables {
+			if module.Variables[name].Ephemeral {
+				return path
+			}
+		}
+	}
+	return ""
 }
 
 func readFile(path string) ([]byte, error) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -36,6 +37,9 @@ type ending struct {
 // finish reports how the run ended, and returns its exit code.
 func (f *follower) finish(ctx context.Context, run launch.Run) error {
 	end := ending{Job: run.Name, ExitCode: run.Outcome.ExitCode(), Outcome: *run.Outcome}
+	if f.failOnDrift {
+		end.ExitCode = run.Outcome.Result.FailingOnDrift(end.ExitCode)
+	}
 	var unread error // set if the API server failed, not the state
 	if run.Outcome.Verdict == launch.Succeeded && keepsOutputs(run.Op) {
 		outputs, err := f.outputs(ctx)
@@ -50,7 +54,9 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 	if f.json {
 		_ = cmdline.JSON(f.Out, end, "") // f.Out records the error
 	} else {
-		f.printDiff(ctx, run.Outcome.Result)
+		if f.asked != run.Name {
+			f.printDiff(ctx, run.Outcome.Result)
+		}
 		f.printEnd(run)
 	}
 	if end.ExitCode != result.ExitDone {
@@ -118,7 +124,7 @@ func (f *follower) printEnd(run launch.Run) {
 	if o.Verdict == launch.Succeeded {
 		f.say("%s succeeded%s%s", run.Op, did(o.Result), o.Result.ChecksSummary())
 	} else {
-		f.say("%s: %s (%s): %s", run.Op, o.Verdict, cmp.Or(o.Reason, f.cause(o)), oneLine(o.Message))
+		f.say("%s: %s (%s): %s", run.Op, o.Verdict, cmp.Or(o.Reason, f.cause(o)), f.why(run))
 	}
 	if o.Result == nil && o.Verdict != launch.Succeeded && f.hindrance != "" {
 		f.say("what held it up: %s", f.hindrance)
@@ -130,6 +136,18 @@ func (f *follower) printEnd(run launch.Run) {
 		f.printResult(run, o.Result)
 		f.printState(run, o.Result)
 	}
+}
+
+// why returns why a run failed. If its log was shown, that has the runtime's errors in full, so the
+// runner's last line takes the place of the result's excerpt.
+func (f *follower) why(run launch.Run) string {
+	o := run.Outcome
+	if r := o.Result; r != nil && r.Error != nil && r.Error.Tail == o.Message {
+		if text := f.log.takeLastWord(); text != "" {
+			return strings.TrimPrefix(text, string(run.Op)+": ")
+		}
+	}
+	return oneLine(o.Message)
 }
 
 // oneLine joins the non-empty lines with semicolons.
@@ -148,10 +166,14 @@ func (f *follower) printResult(run launch.Run, r *result.Result) {
 	if r.Commit != "" {
 		f.say("commit: %s", r.Commit)
 	}
-	if r.Plan != nil && (run.Op == naming.Plan || o.Verdict == launch.Blocked || o.Verdict == launch.PlanChanged) {
+	guarded := o.Verdict == launch.Blocked && (r.Error == nil || r.Error.Reason != result.ReasonDeclined)
+	if r.Plan != nil && (run.Op == naming.Plan || guarded || o.Verdict == launch.PlanChanged) {
 		f.printPlan(r.Plan)
 	}
-	if o.Verdict == launch.Blocked {
+	if advice := adviceFor(o.Message); advice != "" {
+		f.say("%s", advice)
+	}
+	if guarded {
 		f.say("to apply it anyway: %s launch plan prints the plan's hash, and %s launch apply --approve HASH without --guard-deletes applies it", f.Name(), f.Name())
 	}
 	if r.Drift != nil && r.Drift.Detected {
@@ -224,4 +246,15 @@ func (f *follower) printChanges(changes []result.Change, truncated bool) {
 	if truncated {
 		f.say("  and more")
 	}
+}
+
+// adviceFor returns the way out of an error that speaks of a flag or a file which launch has written.
+func adviceFor(message string) string {
+	switch {
+	case strings.Contains(message, "flag provided but not defined: -"+runflag.AwaitApproval.Name):
+		return "the runner in this image is too old to ask: name a newer one with --runner-image, or use --auto-approve or --approve HASH"
+	case strings.Contains(message, "Output refers to sensitive values"):
+		return "if that output is from --output-name, name it with --sensitive-output instead"
+	}
+	return ""
 }

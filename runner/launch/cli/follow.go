@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,13 @@ type follower struct {
 	detach   bool
 	attached bool // to an existing Job, without the settings to create another one
 	json     bool
+	// failOnDrift gives drift an exit code of its own.
+	failOnDrift bool
+
+	keyboard *bufio.Reader
+	typed    chan string // gets the line that is being read, if any
+	asked    string      // the Job whose plan has been shown
+	unfit    error       // why no Job may be created
 
 	job  string // name of the run's Job, once it exists
 	over bool   // the Job is booked
@@ -51,14 +59,14 @@ func (e Env) follower(client kubernetes.Interface, l *launch.Launcher, o launch.
 	f := &follower{
 		Env: e, client: client, launcher: l, object: o,
 		log:  &podLog{pods: client.CoreV1().Pods(namespace), out: e.Err},
-		said: map[string]bool{},
+		said: map[string]bool{}, keyboard: bufio.NewReader(e.In),
 	}
-	// Do not create the Job again if someone deletes it.
-	l.Policy = func(context.Context, launch.Order) error {
-		if f.job != "" && !f.over {
+	l.Policy = func(ctx context.Context, order launch.Order) error {
+		if f.job != "" && !f.over { // do not create the Job again if someone deletes it
 			return errDeleted
 		}
-		return nil
+		f.unfit = checkAccount(ctx, client, namespace, order.Template.ServiceAccount)
+		return f.unfit
 	}
 	return f
 }
@@ -66,9 +74,12 @@ func (e Env) follower(client kubernetes.Interface, l *launch.Launcher, o launch.
 // run makes passes until the run has ended. It repeats failed requests: the Job continues
 // regardless.
 func (f *follower) run(ctx context.Context) error {
-	defer f.log.stop()
+	defer f.log.close()
 	for {
 		report, err := f.pass(ctx)
+		if usage, ok := errors.AsType[cmdline.Exit](err); ok { // from Complete
+			return usage
+		}
 		if err != nil && !passing(err) {
 			return err
 		}
@@ -121,15 +132,16 @@ func (f *follower) step(ctx context.Context, r launch.Report) (done bool, err er
 	case r.Created != "":
 		return f.created(r, last), nil
 	case d.Action == launch.Follow:
-		f.follow(ctx, *d.Run, d.Message)
+		if f.follow(ctx, *d.Run, d.Message); f.mine(*d.Run) && f.awaitsAnswer(*d.Run) {
+			return false, f.answer(ctx, *d.Run)
+		}
 	case d.Action == launch.Wait:
 		f.once("%s: %s", d.Reason, d.Message)
 		f.waited = f.waited || d.Reason == string(lease.WaitingForMachineOperations)
 	case d.Action == launch.Refuse:
 		return true, f.refuse(ctx, d, last)
 	case d.Action == launch.Cleanup && r.Gone:
-		f.say("nothing is left of the state")
-		return true, nil
+		return true, f.sayGone(ctx, r)
 	case d.Action == launch.Idle && f.job != "":
 		return true, f.deleted(ctx)
 	}
@@ -165,12 +177,18 @@ func (f *follower) refuse(ctx context.Context, d launch.Decision, last *launch.R
 	} else if d.Message == errDeleted.Error() {
 		return f.deleted(ctx)
 	}
+	if f.unfit != nil {
+		return f.unfit
+	}
 	return Exit{Code: refusal(d.Reason), Err: f.refused(d, f.object)}
 }
 
 // refused returns the error for a refusal, and points to the doctor for problems with the state.
 // The message about a state starts with the reason already, which must not appear twice.
 func (e Env) refused(d launch.Decision, o launch.Object) error {
+	if d.Reason == launch.ReasonInvalidTemplate && strings.Contains(d.Message, ": image is missing") {
+		return errNoImage
+	}
 	err := fmt.Errorf("%s: %s", d.Reason, strings.TrimPrefix(d.Message, d.Reason+": "))
 	if strings.HasPrefix(d.Reason, "State") {
 		return fmt.Errorf("%w; %s doctor %s%s says what to do", err, e.Name(), target(o), clusterFlag(o))

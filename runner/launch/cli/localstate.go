@@ -26,14 +26,13 @@ import (
 // another state it would create everything again.
 
 // checkInit refuses a folder whose .terraform selects another state than its configuration alone does.
-func checkInit(dir string) error {
+func checkInit(dir string, block *root.Backend) error {
 	data := filepath.Join(dir, ".terraform")
 	selected, _ := os.ReadFile(filepath.Join(data, "environment"))
 	if name := strings.TrimSpace(string(selected)); name != "" && name != "default" {
 		return cmdline.Usagef("-f %s has the workspace %q selected, but a Job runs in the workspace default: "+
 			"its state and terraform.workspace would differ; select default if that is what you mean", dir, name)
 	}
-	block := ownBackendOf(dir)
 	text, _ := os.ReadFile(filepath.Join(data, barestate.File))
 	var recorded struct {
 		Backend struct{ Config map[string]json.RawMessage }
@@ -52,9 +51,9 @@ func checkInit(dir string) error {
 	return nil
 }
 
-// ownBackendOf returns the backend block of the root in dir, unless it has none or that is for Secrets.
-func ownBackendOf(dir string) *root.Backend {
-	if module, err := root.Scan(dir); err == nil && module.Backend != nil && module.Backend.Type != "kubernetes" {
+// ownBackendOf returns the backend block of a root, unless it has none or that is for Secrets.
+func ownBackendOf(module *root.Module) *root.Backend {
+	if module.Backend != nil && module.Backend.Type != "kubernetes" {
 		return module.Backend
 	}
 	return nil
@@ -62,7 +61,7 @@ func ownBackendOf(dir string) *root.Backend {
 
 // checkLocalState refuses a folder that the bare runtime or a local run has applied, unless the object's
 // state has taken over from there.
-func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, id naming.Object, o *options) error {
+func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, id naming.Object, o *options, own *root.Backend) error {
 	path, err := localState(o.dir)
 	if err != nil {
 		return unread("-f "+o.dir, err)
@@ -84,7 +83,7 @@ func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, i
 	case err == nil && sum.Resources > 0, err != nil && !errors.Is(err, state.NotFound) && !set.Unfilled():
 		e.say("warning: the Job does not use %s", path)
 		return nil
-	case ownBackendOf(o.dir) != nil:
+	case own != nil:
 		return cmdline.Usagef("%s is a state of this root, which now has a backend: migrate it with init -migrate-state, or move it away", path)
 	}
 	return cmdline.Usagef("%s is a state of this root: the Job would start from an empty one and create everything again; "+

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,11 +24,13 @@ type podLog struct {
 	pods typedcorev1.PodInterface
 	out  io.Writer
 
-	pod    string
-	lines  int // number of lines shown
-	ended  chan struct{}
-	cancel context.CancelFunc
-	mu     sync.Mutex
+	pod   string
+	lines int // number of lines shown
+	// lastWord is the line in which the runner sums up a failure. It is kept for the end of the command.
+	lastWord string
+	ended    chan struct{}
+	cancel   context.CancelFunc
+	mu       sync.Mutex
 }
 
 // follow shows the log of the run's newest pod in the background, and reports whether it has shown
@@ -104,10 +107,36 @@ func (l *podLog) show(n int, line string) {
 		return
 	}
 	l.lines = n
-	if line[len(line)-1] == '\n' {
-		line = line[:len(line)-1]
+	if line = strings.TrimSuffix(line, "\n"); strings.HasPrefix(line, lastWordPrefix) {
+		if line, l.lastWord = l.lastWord, line; line == "" {
+			return
+		}
 	}
 	fmt.Fprintln(l.out, table.Printable(line))
+}
+
+const lastWordPrefix = "captf-runner: "
+
+// takeLastWord returns the runner's own account of its failure, or "" if the log had none.
+func (l *podLog) takeLastWord() (text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	text, l.lastWord = strings.TrimPrefix(l.lastWord, lastWordPrefix), ""
+	return text
+}
+
+// close stops, and shows the last word unless that was taken.
+func (l *podLog) close() {
+	l.stop()
+	if text := l.takeLastWord(); text != "" {
+		fmt.Fprintln(l.out, table.Printable(lastWordPrefix+text))
+	}
+}
+
+// hold keeps the log out of a question, until release is called.
+func (l *podLog) hold() (release func()) {
+	l.mu.Lock()
+	return l.mu.Unlock
 }
 
 // drainTime is how long to wait for the end of a log. The log of a pod whose node is gone may never
@@ -159,7 +188,9 @@ func (f *follower) warnings(ctx context.Context, run launch.Run) (lines []string
 			return lines
 		}
 		for _, e := range list.Items {
-			lines = append(lines, fmt.Sprintf("%s: %s: %s", name, e.Reason, e.Message))
+			if e.Reason != "StepFailed" && e.Reason != "RunFinished" { // the end of the command says that
+				lines = append(lines, fmt.Sprintf("%s: %s: %s", name, e.Reason, e.Message))
+			}
 		}
 	}
 	return lines

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -10,27 +11,47 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // object is an object given on the command line. It does not exist in the API server, so it owns
 // nothing, and events are about its Jobs.
 type object struct {
-	id       naming.Object
-	cluster  string // value of --cluster-name
-	desired  launch.Desired
-	template launch.Template
-	files    map[string][]byte
+	id      naming.Object
+	cluster string // value of --cluster-name
+	desired launch.Desired
+	given   inputs
+	note    func(string) // tells what Complete has done
 }
 
 func (o *object) Identity() naming.Object           { return o.id }
 func (o *object) Reference() corev1.ObjectReference { return corev1.ObjectReference{} }
 func (o *object) Desired() launch.Desired           { return o.desired }
-func (o *object) Template() launch.Template         { return o.template }
-func (o *object) Files(context.Context) (map[string][]byte, error) {
-	return o.files, nil
+func (o *object) Template() launch.Template         { return o.given.Template }
+
+// Files is never needed, since there is Complete.
+func (o *object) Files(context.Context) (map[string][]byte, error) { return nil, errors.ErrUnsupported }
+
+// Complete adds the defaults to what the command line gives.
+func (o *object) Complete(last *launch.Record, now *state.Summary) (launch.Template, map[string][]byte, error) {
+	if !o.given.usesRecord {
+		last = nil
+	}
+	in, notes, err := o.given.withDefaults(last, o.desired.Maintains())
+	if err != nil {
+		return in.Template, nil, err
+	}
+	if last == nil {
+		in = in.keepingOutputs(now)
+	}
+	for _, note := range notes {
+		o.note(note)
+	}
+	return in.job()
 }
 
 // object builds the object from flags and files.
@@ -42,26 +63,25 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err != nil {
 		return nil, err
 	}
-	found := &object{id: id, cluster: o.cluster}
-	if found.template, err = o.template(); err != nil {
+	found := &object{id: id, cluster: o.cluster, note: func(text string) { e.say("%s", text) }}
+	if found.given, err = e.inputs(o); err != nil {
 		return nil, err
 	}
-	if found.files, found.template.VarFiles, err = o.files(); err != nil {
-		return nil, err
-	}
-	if o.dir != "" {
-		if err := cmp.Or(e.addFolder(found, o.dir), checkInit(o.dir), e.checkLocalState(ctx, client, id, o)); err != nil {
+	if own := found.given.backend; o.dir != "" {
+		if err := cmp.Or(checkInit(o.dir, own), e.checkLocalState(ctx, client, id, o, own)); err != nil {
 			return nil, err
 		}
 	}
+	await, err := o.await(e.Terminal)
+	found.given.Deadline += await
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(),
 		// Each command is a run of its own.
 		Tick:     time.Now().UTC().Format(time.RFC3339Nano),
-		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve},
+		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve, Await: await},
 		Restore:  launch.Restore{Set: o.backup, Lineage: o.lineage},
 	}
-	return found, nil
+	return found, err
 }
 
 // checkSecrets checks that the Secrets for the pod exist. Otherwise the pod would not start, and
@@ -75,4 +95,17 @@ func (o *options) checkSecrets(ctx context.Context, client kubernetes.Interface,
 		}
 	}
 	return nil
+}
+
+// checkAccount returns an error if the Job's ServiceAccount is known to be missing. The Job would get no
+// pod until its deadline.
+func checkAccount(ctx context.Context, client kubernetes.Interface, namespace, name string) error {
+	if _, err := client.CoreV1().ServiceAccounts(namespace).Get(ctx, name, metav1.GetOptions{}); !absent.Is(err) {
+		return nil // a launcher need not have the right to look
+	}
+	if err := (inventory.Namespace{Client: client, Name: namespace}).Exists(ctx); err != nil {
+		return err
+	}
+	return fmt.Errorf("namespace %s has no ServiceAccount %s, which the Job runs as: `kubectl apply -n %[1]s -f deploy/rbac.yaml` creates %[3]s with its rights, "+
+		"and --service-account names another", namespace, name, launch.DefaultServiceAccount)
 }

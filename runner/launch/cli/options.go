@@ -5,6 +5,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ type options struct {
 	root      string
 	module    string
 	outputs   []string
+	sensitive []string // further outputs
 	variables []variable
 	passEnv   []string
 	cliConfig string
@@ -59,10 +61,15 @@ type options struct {
 	waitForLock bool
 
 	approve       string
+	autoApprove   bool
+	answerTimeout time.Duration
+	planDestroy   bool
+	failOnDrift   bool
 	guardDeletes  bool
 	checkpoint    bool
 	stopOnUnknown bool
-	keepRoot      bool
+	keepRoot      bool // after a success, for captf debug
+	keepNothing   bool // --keep-root=false
 	backup        string
 	lineage       string
 
@@ -73,13 +80,18 @@ type options struct {
 
 func (o *options) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&o.image, "image", "", "the module `image` (required)")
+	f.StringVar(&o.image, "image", "", "the `image` with the runtime (default: that of the last apply)")
 	f.StringVar(&o.runnerImage, "runner-image", "", "the `image` whose entrypoint is captf-runner (default: the module image)")
-	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of a root module: it goes into Secrets with the local modules that it calls, until launch or attach sees the Job succeed")
+	f.StringVarP(&o.dir, "file", "f", "", "the `directory` of a root module: it goes into Secrets, with the local modules that it calls")
 	f.StringVar(&o.root, "root", "", "the `source` of a root module that runs as it is: a path in the image, or git::URL//DIRECTORY?ref=REF")
-	f.BoolVar(&o.keepRoot, "keep-root", false, "keep the root and its variables after a success too, for captf debug, until the next run ends")
+	f.BoolFunc("keep-root", "also keep this Job's own root for captf debug; with --keep-root=false an apply records nothing, and no earlier record is used", func(text string) (err error) {
+		o.keepRoot, err = strconv.ParseBool(text)
+		o.keepNothing = !o.keepRoot
+		return err
+	})
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f and --root)")
-	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable")
+	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable (default: those of the last apply)")
+	f.StringArrayVar(&o.sensitive, "sensitive-output", nil, "like --output-name, for the `name` of an output that has a secret although the module does not declare it sensitive")
 	o.runtimeFlags(c)
 	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its newest Job, or of its state, copies and leases, or else the name of a TerraformCluster)")
 	f.StringVar(&o.serviceAccount, "service-account", launch.DefaultServiceAccount, "the Job's ServiceAccount")
@@ -96,7 +108,10 @@ func (o *options) flags(c *cobra.Command) {
 	f.BoolVar(&o.detach, "detach", false, "return when the Job exists: attach follows it later")
 	f.BoolVar(&o.dryRun, "dry-run", false, "print the Job as YAML (JSON with -o json), and change nothing")
 	f.StringVarP(&o.output, "output", "o", "", "json prints the outcome, or with --dry-run the Job, as JSON (default: text)")
-	if o.op == naming.Apply || o.op == naming.Destroy {
+	if o.changes() {
+		f.StringVar(&o.approve, "approve", "", "carry out only the plan with this `hash`, which launch plan printed")
+		f.BoolVar(&o.autoApprove, "auto-approve", false, "do not show the plan and ask, although this is a terminal")
+		f.DurationVar(&o.answerTimeout, "answer-timeout", defaultAnswerTimeout, "how long the Job waits for your answer, in addition to --deadline; no answer means no")
 		f.Func("on-unknown", "what to do if the object of a killed create cannot be searched for; the `choice` is continue (default) or stop", func(text string) (err error) {
 			o.stopOnUnknown, err = naming.ParseOnUnknown(text)
 			return err
@@ -104,9 +119,12 @@ func (o *options) flags(c *cobra.Command) {
 	}
 	switch o.op {
 	case naming.Apply:
-		f.StringVar(&o.approve, "approve", "", "apply only the plan with this `hash`, which launch plan printed")
 		f.BoolVar(&o.guardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
+	case naming.Plan:
+		f.BoolVar(&o.planDestroy, "destroy", false, "show what a destroy would do")
+	case naming.Drift:
+		f.BoolVar(&o.failOnDrift, "fail-on-drift", false, "exit with 5 if there is drift")
 	case naming.Restore:
 		f.StringVar(&o.backup, "backup", "", "the `name` of the first Secret of the backup or rescue set (required)")
 		f.StringVar(&o.lineage, "lineage", "", "the backup's `lineage`, to replace a state that has another one")
@@ -133,14 +151,15 @@ func (o *options) runtimeFlags(c *cobra.Command) {
 }
 
 func (o *options) scope() *naming.Scope {
-	return &naming.Scope{Targets: o.targets, Replace: o.replace, SkipRefresh: !o.refresh}
+	return &naming.Scope{Targets: o.targets, Replace: o.replace, SkipRefresh: !o.refresh, Destroy: o.planDestroy}
 }
+
+// changes reports whether the operation changes resources.
+func (o *options) changes() bool { return o.op == naming.Apply || o.op == naming.Destroy }
 
 func (o *options) validate() error {
 	switch {
-	case o.image == "":
-		return cmdline.Usagef("--image is missing: name the module image")
-	case !imageName.MatchString(o.image):
+	case o.image != "" && !imageName.MatchString(o.image):
 		return cmdline.Usagef("--image %q is not an image reference", o.image)
 	case o.runnerImage != "" && !imageName.MatchString(o.runnerImage):
 		return cmdline.Usagef("--runner-image %q is not an image reference", o.runnerImage)
@@ -151,8 +170,12 @@ func (o *options) validate() error {
 	case o.root != "" && !path.IsAbs(o.root) && !gitsource.Is(o.root):
 		return cmdline.Usagef("--root %q: want a path in the image from its root, such as %s, or a source such as %s; for a folder of this machine use -f",
 			o.root, naming.ModulePath, gitsource.Example)
-	case len(o.outputs) > 0 && (o.dir != "" || o.root != ""):
-		return cmdline.Usagef("--output-name is for --module: a root declares its own outputs")
+	case len(o.outputs)+len(o.sensitive) > 0 && (o.dir != "" || o.root != ""):
+		return errOwnOutputs
+	case o.changes() && o.answerTimeout <= 0:
+		return cmdline.Usagef("--answer-timeout %s: want more than 0; --auto-approve does not ask", o.answerTimeout)
+	case o.failOnDrift && (o.detach || o.dryRun):
+		return cmdline.Usagef("--fail-on-drift needs the outcome: leave out --detach and --dry-run")
 	case o.op == naming.Restore && o.backup == "":
 		return cmdline.Usagef("--backup is missing: captf state backups KIND/NAME lists the backups and rescue sets")
 	case o.approve != "" && !runflag.IsPlanHash(o.approve):
@@ -170,24 +193,23 @@ func (o *options) validate() error {
 	if err != nil {
 		return err
 	}
+	template.Image, template.RunnerImage = "later", "later" // they may come from the last apply
 	if err := cmp.Or(cmdline.CheckFormat(o.output, "", outputJSON), template.Validate(), o.scope().Validate(o.op)); err != nil {
 		return cmdline.Usage(err)
 	}
 	return nil
 }
 
+// template returns the settings that the flags give. The rest is in [inputs].
 func (o *options) template() (launch.Template, error) {
 	t := launch.Template{
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
-		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, KeepRoot: o.keepRoot || !o.mayHoldSecrets(),
-		StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module, OwnBackend: o.mayHaveOwnBackend(),
+		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, KeepRoot: o.keepRoot,
+		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module,
 	}
 	if o.cliConfig != "" {
-		t.CLIConfig = cliConfigName
-	}
-	if t.RunnerImage == "" {
-		t.RunnerImage = o.image
+		t.CLIConfig = launch.TransientCLIConfig
 	}
 	for _, name := range o.envFrom {
 		t.EnvFrom = append(t.EnvFrom, corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}})

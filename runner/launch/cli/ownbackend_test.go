@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 func TestFolderMayHaveOwnBackend(t *testing.T) {
@@ -13,12 +15,12 @@ func TestFolderMayHaveOwnBackend(t *testing.T) {
 		`backend "kubernetes" { secret_suffix = "mine" }`: true,
 		`backend "s3" {}`: true,
 	} {
-		o := options{dir: t.TempDir()}
+		o := options{dir: t.TempDir(), op: naming.Plan}
 		if err := os.WriteFile(filepath.Join(o.dir, "main.tf"), []byte("terraform {\n"+block+"\n}\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := o.mayHaveOwnBackend(); got != want {
-			t.Errorf("%q: got %v", block, got)
+		if in, err := (Env{}).inputs(&o); err != nil || in.OwnBackend != want {
+			t.Errorf("%q: got %v, %v", block, in.OwnBackend, err)
 		}
 	}
 }

@@ -1,11 +1,33 @@
 package cli
 
 import (
+	"io"
+	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 func TestOneLine(t *testing.T) {
 	if got, want := oneLine("refused\n\n  To retry:\n\n    push\n"), "refused; To retry:; push"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAnErrorIsToldOnce(t *testing.T) {
+	const cause, advice = "no quota", "a provider refused or failed"
+	failed := launch.Run{Outcome: &launch.Outcome{
+		Verdict: launch.Failed, Reason: "provider", Message: cause, Result: &result.Result{Error: &result.Error{Tail: cause}},
+	}}
+	for log, last := range map[string]string{"": cause, "Error: " + cause + "\ncaptf-runner: " + advice + "\n": advice} {
+		var screen strings.Builder
+		f := &follower{Env: Env{Err: &screen}, log: &podLog{out: &screen}}
+		f.log.copy(io.NopCloser(strings.NewReader(log)))
+		f.printEnd(failed)
+		f.log.close()
+		if text := screen.String(); strings.Count(text, cause) != 1 || strings.Count(text, last) != 1 || !strings.HasSuffix(text, last+"\n") {
+			t.Errorf("with the log %q it prints\n%s", log, text)
+		}
 	}
 }

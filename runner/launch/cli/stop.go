@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
 	"strings"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,24 +19,35 @@ import (
 // ask asks whether to stop the Job. A second interrupt or no answer means no.
 func (f *follower) ask() bool {
 	fmt.Fprintf(f.Err, "\nstop job %s, which saves its state and releases its lock, or only stop watching it? [stop/watch] ", f.job)
-	answers := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(f.In).ReadString('\n')
-		answers <- line
-	}()
-	select {
-	case <-f.Interrupts:
-		fmt.Fprintln(f.Err)
-		return false
-	case line := <-answers:
-		answer := strings.ToLower(strings.TrimSpace(line))
-		stop := answer == "s" || answer == "stop"
-		if !stop && answer != "" && answer != "w" && answer != "watch" {
-			f.say("%q is neither stop nor watch: the job is not stopped", answer)
-		}
-		f.stopped = f.stopped || stop
-		return stop
+	line, answered := f.readLine(nil)
+	answer := strings.ToLower(strings.TrimSpace(line))
+	stop := answer == "s" || answer == "stop"
+	if answered && !stop && answer != "" && answer != "w" && answer != "watch" {
+		f.say("%q is neither stop nor watch: the job is not stopped", answer)
 	}
+	f.stopped = f.stopped || stop
+	return stop
+}
+
+// readLine returns what the person types, or false after an interrupt or once it is too late. A line
+// that comes afterwards answers the next question, so there is only one reader.
+func (f *follower) readLine(late <-chan time.Time) (line string, answered bool) {
+	if f.typed == nil {
+		f.typed = make(chan string, 1)
+		go func(typed chan<- string) {
+			line, _ := f.keyboard.ReadString('\n')
+			typed <- line
+		}(f.typed)
+	}
+	select {
+	case line = <-f.typed:
+		f.typed = nil
+		return line, true
+	case <-f.Interrupts:
+	case <-late:
+	}
+	fmt.Fprintln(f.Err)
+	return "", false
 }
 
 // stopJob deletes the Job's pods, which then end within their grace period. The Job stays, and so

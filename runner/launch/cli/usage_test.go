@@ -26,11 +26,15 @@ func TestCallingRoot(t *testing.T) {
 		return path
 	}
 	o := options{outputs: []string{"url"}, variables: []variable{{write("a.tfvars", "size = 3\n"), true}, {write("b.json", `{"name":"x"}`), true}}}
-	files, varFiles, err := o.files()
+	in, err := Env{}.inputs(&o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"var-0.tfvars", "var-1.tfvars.json"}, varFiles); diff != "" {
+	template, files, err := in.job()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff([]string{"var-name.tfvars.json", "var-size.tfvars"}, template.VarFiles); diff != "" {
 		t.Errorf("variable files (-want +got)\n%s", diff)
 	}
 	var got, want any

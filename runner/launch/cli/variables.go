@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cmdline"
@@ -16,66 +16,73 @@ type variable struct {
 	isFile bool
 }
 
-// variableFiles returns a file for each --var and --var-file, so that no value stands in the Job,
-// and the names of the variables that they set.
-func (o *options) variableFiles() (files []root.VarFile, names []string, err error) {
-	var inputs root.Inputs
-	for i, v := range o.variables {
-		if !v.isFile && o.root != "" {
-			files = append(files, root.VarFile{Name: fmt.Sprintf("var-%d%s", i, runflag.AssignmentExt), Content: []byte(v.arg)})
+// variableFiles returns a file for each variable of --var and --var-file by its name, so that no value
+// stands in the Job. module is that of -f, or nil.
+func (o *options) variableFiles(module *root.Module) (map[string][]byte, error) {
+	last := map[string]root.VarFile{}
+	for _, v := range o.variables {
+		if v.isFile {
+			files, err := splitFile(v.arg)
+			if err != nil {
+				return nil, unread("--var-file", err)
+			}
+			maps.Copy(last, files)
 			continue
 		}
-		flag, file := "--var-file", root.VarFile{Name: v.arg}
-		if v.isFile {
-			if file.Content, err = readFile(v.arg); err == nil {
-				file.Content, err = textfile.Decode(v.arg, file.Content)
-			}
-		} else {
-			flag = "--var"
-			file, err = o.assign(v.arg)
-		}
-		if err == nil {
-			err = inputs.Add(file)
-		}
+		name, file, err := o.assign(v.arg, module)
 		if err != nil {
-			return nil, nil, unread(flag, err)
+			return nil, unread("--var", err)
 		}
-		file.Name = fmt.Sprintf("var-%d%s", i, file.Ext())
-		files = append(files, file)
+		last[name] = file
 	}
-	return files, inputs.Names(), nil
+	files := map[string][]byte{}
+	for name, file := range last {
+		ext := runflag.AssignmentExt
+		if file.Name != ext {
+			ext = file.Ext()
+		}
+		files[runflag.VarFileName(name, ext)] = file.Content
+	}
+	return files, nil
 }
 
-// assign returns the file for a --var. Without -f only the image knows the variable's type, so what
-// looks like a list or a map counts as one.
-func (o *options) assign(assignment string) (root.VarFile, error) {
-	if o.dir != "" {
-		module, err := root.Scan(o.dir)
-		if err != nil {
-			return root.VarFile{}, err
-		}
-		return module.Assign(assignment)
+func splitFile(path string) (map[string]root.VarFile, error) {
+	content, err := readFile(path)
+	if err == nil {
+		content, err = textfile.Decode(path, content)
 	}
-	var guess root.Variable
+	if err != nil {
+		return nil, err
+	}
+	return root.VarFile{Name: path, Content: content}.Split()
+}
+
+// assign returns the file for a --var. Of a root that is not in a folder, only the runner sees the
+// variable's type. For a module not even that does, so what looks like a list or a map counts as one.
+func (o *options) assign(assignment string, module *root.Module) (name string, file root.VarFile, err error) {
 	name, value, _ := strings.Cut(assignment, "=")
-	if strings.HasPrefix(value, "[") || strings.HasPrefix(value, "{") {
-		guess.Type = "any"
+	if module == nil {
+		var guess root.Variable
+		if o.root == "" && (strings.HasPrefix(value, "[") || strings.HasPrefix(value, "{")) {
+			guess.Type = "any"
+		}
+		module = &root.Module{Variables: map[string]root.Variable{name: guess}}
 	}
-	return (&root.Module{Variables: map[string]root.Variable{name: guess}}).Assign(assignment)
+	if file, err = module.Assign(assignment); o.root != "" {
+		file = root.VarFile{Name: runflag.AssignmentExt, Content: []byte(assignment)}
+	}
+	return name, file, err
 }
 
-// passedVariables returns the variables that --pass-env sets. A root that only calls the module has
-// to declare them, or their values would be ignored.
-func (o *options) passedVariables() (names []string, err error) {
-	const prefix = "TF_VAR_"
-	for _, pattern := range o.passEnv {
-		name, isVariable := strings.CutPrefix(pattern, prefix)
-		if start, wild := strings.CutSuffix(pattern, "*"); wild && (isVariable || strings.HasPrefix(prefix, start)) {
-			return nil, cmdline.Usagef("--pass-env %s needs a root of your own (-f): otherwise name each variable, as in --pass-env TF_VAR_region", pattern)
-		}
-		if isVariable {
-			names = append(names, name)
+const varEnvPrefix = "TF_VAR_"
+
+// checkPassedByName refuses a pattern that may match variables. A root that only calls the module has
+// to declare each, or their values would be ignored.
+func checkPassedByName(patterns []string) error {
+	for _, pattern := range patterns {
+		if start, wild := strings.CutSuffix(pattern, "*"); wild && (strings.HasPrefix(start, varEnvPrefix) || strings.HasPrefix(varEnvPrefix, start)) {
+			return cmdline.Usagef("--pass-env %s needs a root of your own (-f): otherwise name each variable, as in --pass-env TF_VAR_region", pattern)
 		}
 	}
-	return names, nil
+	return nil
 }

@@ -1,0 +1,177 @@
+//go:build integration
+
+package launch
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/internal/test/transcript"
+	"github.com/captf/captf-runner/runner/launch/cli"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+func TestMain(m *testing.M) { os.Exit(kubetest.Run(m)) }
+
+// site is a namespace, a folder with a module, and a person who launches tc/prod.
+type site struct {
+	*testing.T
+	client     kubernetes.Interface
+	object     naming.Object
+	kubeconfig string // of the Jobs
+	runtime    string
+	dir        string
+	env        []string // of the pods, beyond that of their Jobs
+
+	// keyboard, if not nil, is a terminal.
+	keyboard io.Reader
+	screen   *transcript.Transcript
+	ran      []batchv1.Job
+	log      string // of the last pod
+}
+
+func newSite(t *testing.T, runtime tools.Runtime, module string) *site {
+	t.Parallel()
+	server := kubetest.Shared(t)
+	s := &site{T: t, client: server.Clientset(), runtime: runtime.Path, dir: t.TempDir()}
+	s.object = naming.Object{Kind: naming.Cluster, Namespace: server.Namespace(t), Name: "prod", Cluster: "prod"}
+	s.kubeconfig = server.Kubeconfig(t, s.object.Namespace, server.RunnerRules())
+	s.write("main.tf", module)
+	return s
+}
+
+func eachRuntime(t *testing.T, module string, test func(*site)) {
+	t.Parallel()
+	for _, runtime := range tools.Runtimes(t) {
+		t.Run(runtime.Name, func(t *testing.T) { test(newSite(t, runtime, module)) })
+	}
+}
+
+func (s *site) check(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *site) write(name, text string) {
+	s.check(os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
+}
+
+// launch runs a command, in which DIR stands for the folder, with the pods of its Jobs. It returns what
+// the command prints for scripts.
+func (s *site) launch(code int, command string, says ...string) string {
+	s.Helper()
+	var out transcript.Transcript
+	s.screen = &transcript.Transcript{}
+	c := cli.New(cli.Env{
+		In: s.keyboard, Terminal: s.keyboard != nil, Out: &out, Err: s.screen, Poll: 20 * time.Millisecond,
+		Connect: func() (kubernetes.Interface, string, error) { return s.client, s.object.Namespace, nil },
+	})
+	words := strings.Fields(strings.ReplaceAll(command, "DIR", s.dir))
+	c.SetArgs(slices.Insert(words, 1, "tc/prod"))
+	c.SilenceErrors, c.SilenceUsage = true, true
+	ctx, ended := context.WithTimeoutCause(s.Context(), 5*time.Minute, errors.New("the command does not end"))
+	var err error
+	go func() { err = c.ExecuteContext(ctx); ended() }()
+	for ctx.Err() == nil {
+		s.runPods()
+		time.Sleep(20 * time.Millisecond)
+	}
+	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
+		s.Fatalf("launch %s: %v\n%s", command, cause, s.screen)
+	}
+	var exit cli.Exit
+	if errors.As(err, &exit) && exit.Err != nil {
+		_, _ = io.WriteString(s.screen, exit.Error())
+	}
+	if exit.Code != code || (err == nil) != (code == 0) {
+		s.Fatalf("launch %s: %v, want exit %d\n%s%s", command, err, code, s.log, s.screen)
+	}
+	for _, text := range says {
+		if !strings.Contains(out.String()+s.screen.String(), text) {
+			s.Errorf("launch %s does not say %q:\n%s%s", command, text, &out, s.screen)
+		}
+	}
+	return strings.TrimSpace(out.String())
+}
+
+// runPods runs the Jobs that have not run yet.
+func (s *site) runPods() {
+	jobs, err := s.client.BatchV1().Jobs(s.object.Namespace).List(s.Context(), metav1.ListOptions{})
+	s.check(err)
+	for _, job := range jobs.Items {
+		if !slices.ContainsFunc(s.ran, func(j batchv1.Job) bool { return j.UID == job.UID }) {
+			s.ran = append(s.ran, job)
+			s.check(jobtest.Kubelet{Client: s.client, Object: s.object}.Run(s.Context(), job.Name, s.runPod(&job)))
+		}
+	}
+}
+
+func (s *site) runPod(job *batchv1.Job) jobtest.End {
+	pod := s.TempDir()
+	args, env, err := jobtest.Mount(s.Context(), s.client, job, pod)
+	s.check(err)
+	args = slices.DeleteFunc(args, func(arg string) bool { return strings.Contains(arg, "in_cluster_config") })
+	message := filepath.Join(pod, "termination-log")
+	cmd := exec.CommandContext(s.Context(), tools.Build(s, "./cmd/captf-runner"), append(args, "--bin", s.runtime, "--result", message,
+		"--backend-config=config_path="+s.kubeconfig, "--config", pod+naming.ConfigPath, "--workdir", pod+naming.WorkPath)...)
+	cmd.Env = slices.Concat(env, s.env, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + pod})
+	log, _ := cmd.CombinedOutput()
+	result, err := os.ReadFile(message)
+	s.check(err)
+	end := jobtest.End{Message: string(result), Code: int32(cmd.ProcessState.ExitCode())}
+	if s.log = string(log); end.Code != 0 {
+		end.Condition = batchv1.JobReasonPodFailurePolicy
+	}
+	return end
+}
+
+// state returns what the state has, or nil if there is none.
+func (s *site) state() *state.Summary {
+	s.Helper()
+	set, err := chunks.API{Secrets: s.client.CoreV1().Secrets(s.object.Namespace)}.Gather(s.Context(), s.object)
+	s.check(err)
+	sum, err := set.Read(false)
+	if errors.Is(err, state.NotFound) {
+		return nil
+	}
+	s.check(err)
+	return sum
+}
+
+// kept returns all that the applied record holds.
+func (s *site) kept() (text string) {
+	secret, err := s.client.CoreV1().Secrets(s.object.Namespace).Get(s.Context(), naming.AppliedSecret(naming.Suffix(s.object)), metav1.GetOptions{})
+	if err != nil {
+		return ""
+	}
+	for name, content := range secret.Data {
+		text += name + "\n" + string(content)
+	}
+	return text
+}
+
+func (s *site) wantResources(n int) {
+	s.Helper()
+	if sum := s.state(); sum == nil && n > 0 || sum != nil && sum.Resources != n {
+		s.Fatalf("want %d resources, the state has %+v\n%s", n, sum, s.screen)
+	}
+}

@@ -1,0 +1,93 @@
+package launch
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/captf/captf-runner/internal/gitsource"
+	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// annotationModule has the [Record] of a root that is to be kept, as JSON.
+const annotationModule = "captf.io/module"
+
+// Record is what [Template.KeepApplied] keeps of an apply: the runtime, and the flags with the role
+// runflag.Root. The rest, such as the credentials, is always today's. Most fields are those of [Template].
+type Record struct {
+	Image     string   `json:"image"`
+	Runtime   string   `json:"runtime,omitempty"`
+	CLIConfig string   `json:"cliConfig,omitempty"`
+	VarFiles  []string `json:"varFiles,omitempty"`
+	Vars      []string `json:"vars,omitempty"`
+	Root      string   `json:"root,omitempty"`
+	Module    string   `json:"module,omitempty"`
+
+	// These say how the image was run. [Desired.UseApplied] takes today's instead.
+	RunnerImage string            `json:"runnerImage,omitempty"`
+	PullPolicy  corev1.PullPolicy `json:"pullPolicy,omitempty"`
+	PullSecrets []string          `json:"pullSecrets,omitempty"`
+
+	// Omitted names the variables that the apply had and the record lacks: those that are ephemeral, and
+	// those from the environment. One of the latter may end in *.
+	Omitted []string `json:"omitted,omitempty"`
+
+	// Files are those of [Object.Files].
+	Files map[string][]byte `json:"-"`
+}
+
+// record returns what is kept of t, without files.
+func (t Template) record() *Record {
+	r := &Record{
+		Image: t.Image, Runtime: t.Runtime, CLIConfig: t.CLIConfig, VarFiles: t.VarFiles, Vars: t.Vars, Root: t.Root, Module: t.Module,
+		RunnerImage: t.RunnerImage, PullPolicy: t.PullPolicy, PullSecrets: t.PullSecrets,
+	}
+	for _, pattern := range t.PassEnv {
+		if name, isVariable := strings.CutPrefix(pattern, "TF_VAR_"); isVariable {
+			r.Omitted = append(r.Omitted, name)
+		}
+	}
+	return r
+}
+
+func (r *Record) mark() string {
+	text, _ := json.Marshal(r) // cannot fail for strings
+	return string(text)
+}
+
+// onto returns t with the root and image of the record.
+func (r *Record) onto(t Template) Template {
+	t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars = r.Image, r.Runtime, r.CLIConfig, r.VarFiles, r.Vars
+	t.Root, t.Module = r.Root, r.Module
+	return t
+}
+
+// settle applies what only the run has found out: the commit replaces a branch, which may move on, and
+// ephemeral variables go. Without a result, any variable may be ephemeral.
+func (r *Record) settle(res *result.Result) {
+	res = cmp.Or(res, &result.Result{Ephemeral: []string{result.AnyVariable}})
+	if res.Commit != "" {
+		r.Root = gitsource.Pin(r.Root, res.Commit)
+	}
+	r.VarFiles = slices.DeleteFunc(r.VarFiles, func(file string) bool {
+		name, single := runflag.VariableOf(file)
+		if !single || !slices.Contains(res.Ephemeral, name) && !slices.Contains(res.Ephemeral, result.AnyVariable) {
+			return false
+		}
+		r.Omitted = append(r.Omitted, name)
+		delete(r.Files, file)
+		return true
+	})
+	if r.CLIConfig == TransientCLIConfig {
+		delete(r.Files, r.CLIConfig)
+		r.CLIConfig = ""
+	}
+}
+
+// TransientCLIConfig is the name for a [Template.CLIConfig] that no [Record] keeps. It is hidden, so the
+// runner does not copy it into the root.
+const TransientCLIConfig = ".captf.tfrc"
