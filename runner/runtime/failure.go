@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/captf/captf-runner/internal/gitsource"
 )
 
 // Failure is the class of a failed step. The values are those reasons of an error in the result
@@ -83,7 +85,11 @@ var noSpace = printed(diskFull)
 var transient = printed(`(?i)text file busy|` +
 	`\b(429|500|502|503|504) (Too Many Requests|Internal Server Error|Bad Gateway|Service Unavailable|Gateway Time-?out)|` +
 	`giving up after \d+ attempt|Client\.Timeout|request canceled while waiting|TLS handshake timeout|i/o timeout|context deadline exceeded|` +
+	`bad response code: (408|429|5\d\d)|no such host|server misbehaving|network is unreachable|no route to host|` +
 	`connection reset|connection refused|unexpected EOF|could not connect to registry|failed to request discovery document`)
+
+// fromGit matches the words with which init quotes git, which has a language of its own.
+var fromGit = printed(`git exited with \d+:`)
 
 // permanent matches the failures of init that repeating cannot fix, whatever else the text says.
 var permanent = printed(`(?is)checksum|does not match any of the|provider registry.{1,200}does not have a provider|no available releases match|is forbidden`)
@@ -139,6 +145,9 @@ func possible(f Failure, provider, changes bool) bool {
 // passes reports whether a failed init is worth repeating.
 func passes(output *Output) bool {
 	all := output.everything(fromRuntime)
+	if at := fromGit().FindStringIndex(all); at != nil {
+		return gitsource.CauseOf(all[at[1]:]) == gitsource.Unanswered
+	}
 	return transient().MatchString(all) && !permanent().MatchString(all)
 }
 

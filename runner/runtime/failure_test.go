@@ -61,6 +61,12 @@ Error message: leases.coordination.k8s.io "lock-tfstate-default-x" is forbidden:
 		{"registry 502", failed, "Error: Failed to query available provider packages\n\nCould not retrieve the list of available versions for provider hashicorp/aws: could not query provider registry for registry.example/hashicorp/aws: the request failed after 2 attempts: 502 Bad Gateway returned from registry.example", FailureRegistry},
 		{"registry time-out", failed, "Error: Failed to install provider\n\nError while installing hashicorp/aws v5: Get \"https://r.example/x\": net/http: request canceled while waiting for connection (Client.Timeout exceeded while awaiting headers)", FailureRegistry},
 		{"registry not found", failed, "Error: Failed to query available provider packages\n\nCould not retrieve the list of available versions for provider r.example/a/b: could not connect to r.example: failed to request discovery document: Get \"https://r.example/.well-known/terraform.json\": dial tcp: lookup r.example: no such host", FailureRegistry},
+		{"git refused, wrapped", failed, gitSaid + "unable to access 'http://g/x.git/': Failed to\nconnect to g port 80 after 0 ms: Couldn't\nconnect to server", FailureRegistry},
+		{"git 503", failed, gitSaid + "unable to access 'http://g/x.git/': The requested URL returned error: 503", FailureRegistry},
+		{"git without a login", failed, gitSaid + "Permission denied (publickey).\nConnection reset by peer", FailureConfig},
+		{"git without the repository", failed, gitSaid + "repository 'http://g/x.git/' not found", FailureConfig},
+		{"archive 503", failed, "Error: Failed to download module\n\nbad response code: 503", FailureRegistry},
+		{"archive 404", failed, "Error: Failed to download module\n\nbad response code: 404", FailureConfig},
 		{"text file busy", failed, "Error: Failed to install provider\n\nfork/exec .terraform/providers/x: text file busy", FailureRegistry},
 		{"checksum", failed, "Error: Failed to install provider\n\nthe current package for r.example/a/b 1.0.0 doesn't match any of the checksums previously recorded; 502 Bad Gateway", FailureConfig},
 		{"provider missing", failed, "Error: Failed to query available provider packages\n\nprovider registry r.example does not have a provider named r.example/a/b", FailureConfig},
@@ -155,3 +161,5 @@ func TestTailOfCrash(t *testing.T) {
 		t.Errorf("tail = %q, want %q", got, want)
 	}
 }
+
+const gitSaid = "Error: Failed to download module\n\nerror downloading 'http://g/x.git': /usr/bin/git exited\nwith 128: Cloning into 'm'...\nfatal: "

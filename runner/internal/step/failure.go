@@ -133,7 +133,7 @@ var advice = map[runtime.Failure]string{
 	runtime.FailureCredentials: "the state server refused the user or the password: " +
 		"correct them in --backend-config or CAPTF_BACKEND_CONFIG, or grant this user access",
 	runtime.FailureQuota:      "raise the quota that the message names, or remove what is not needed",
-	runtime.FailureRegistry:   "a registry did not answer: try again later",
+	runtime.FailureRegistry:   "a registry or the server of a module did not answer: try again later",
 	runtime.FailureBackend:    "the backend could not be reached, try again later",
 	runtime.FailureStateWrite: "the runtime could not save the state in its backend",
 	runtime.FailureKilled:     "the runtime was killed, probably for using too much memory: raise the limit",
