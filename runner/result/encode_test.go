@@ -202,12 +202,12 @@ func TestEncodeStops(t *testing.T) {
 	}
 }
 
-// Lists lose their second half, the tail loses its end, and the steps lose their middle.
+// Lists lose their second half, and the tail and the steps lose their middle.
 func TestEncodeKeeps(t *testing.T) {
-	r := &Result{Error: &Error{Tail: "start " + strings.Repeat("x", 400)}}
+	r := &Result{Error: &Error{Tail: "start " + strings.Repeat("x", 400) + " end"}}
 	r.Image.Ref = strings.Repeat("i", 3700)
 	got := decode(t, Encode(r))
-	if !strings.HasPrefix(got.Error.Tail, "start ") || !strings.HasSuffix(got.Error.Tail, cutMark) {
+	if !strings.HasPrefix(got.Error.Tail, "start ") || !strings.HasSuffix(got.Error.Tail, " end") || strings.Count(got.Error.Tail, "[cut]") != 1 {
 		t.Errorf("tail %q", got.Error.Tail)
 	}
 

@@ -29,10 +29,10 @@ func cutTail(r *Result) bool {
 		return false
 	}
 	limit := len(r.Error.Tail) - tailBite
-	if limit <= len(cutMark) {
+	if limit <= len(gapMark) {
 		limit = 0 // a mark alone is of no use
 	}
-	r.Error.Tail = Cut(r.Error.Tail, limit)
+	r.Error.Tail = Abridge(r.Error.Tail, limit)
 	return true
 }
 

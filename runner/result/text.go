@@ -35,6 +35,24 @@ func Cut(s string, limit int) string {
 	return s[:boundary(s, limit-len(cutMark))] + cutMark
 }
 
+// gapMark stands for the middle of a string that was abridged.
+const gapMark = " … [cut] … "
+
+// Abridge is like [Cut], but keeps the start and the end of s. A script or a chain of wrapped errors
+// says first what was tried, and last what went wrong.
+func Abridge(s string, limit int) string {
+	room := limit - len(gapMark)
+	if len(s) <= limit || room <= 0 {
+		return Cut(s, limit)
+	}
+	start := boundary(s, room/2)
+	end := len(s) - (room - start)
+	for end < len(s) && !utf8.RuneStart(s[end]) {
+		end++
+	}
+	return s[:start] + gapMark + s[end:]
+}
+
 // boundary returns the last rune boundary of s at or before i.
 func boundary(s string, i int) int {
 	for i > 0 && !utf8.RuneStart(s[i]) {

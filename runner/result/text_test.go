@@ -66,6 +66,19 @@ func TestTailOfLongText(t *testing.T) {
 	}
 }
 
+func TestAbridge(t *testing.T) {
+	text := "start " + strings.Repeat("a日ü😀", 20) + " end"
+	for limit := range len(text) + 2 {
+		got := Abridge(text, limit)
+		if len(got) > limit || !utf8.ValidString(got) || (got == text) != (limit >= len(text)) {
+			t.Errorf("limit %d: %q", limit, got)
+		}
+		if limit >= 32 && (!strings.HasPrefix(got, "start ") || !strings.HasSuffix(got, " end")) {
+			t.Errorf("limit %d: %q lacks an end", limit, got)
+		}
+	}
+}
+
 func FuzzText(f *testing.F) {
 	f.Add("\x1b[31mError\x1b[0m", 10)
 	f.Add("日本語\xff\x1b]0;", 7)

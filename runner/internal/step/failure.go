@@ -41,7 +41,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	class := classOf(o, stopped)
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
-	f.Tail, f.Resources = out.Tail(), failedResources(out)
+	f.Tail, f.Resources = r.tail(class, out), failedResources(out)
 	if out.RefusedOwnRefresh() {
 		f.Tail = hint + "\n" + f.Tail
 	}
