@@ -57,8 +57,9 @@ func (d Dialect) marshal(r *Result) []byte {
 		Drift *drift   `json:"drift"`
 	}{Result: r}
 	if p := r.Plan; p != nil {
-		sorted := slices.Clone(p.Resources)
-		slices.SortFunc(sorted, func(a, b Change) int { return strings.Compare(a.Address, b.Address) })
+		sorted := slices.SortedFunc(slices.Values(p.Resources), byAddress)
+		slices.SortStableFunc(sorted, byAction) // the action decides which ones fit, but CAPTF has them by address
+		slices.SortFunc(sorted[:min(len(sorted), captfPlanned)], byAddress)
 		doc.Plan = &plan{*p, texts(sorted, captfPlanned, Change.labelled)}
 		doc.Plan.Truncated = p.Truncated || len(sorted) > captfPlanned
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // MaxDiff is the size in bytes at which a diff is cut.
@@ -26,7 +28,7 @@ type Review struct {
 	Commit string `json:"commit,omitempty"`
 	// Changes is nil if there were too many to store.
 	Changes []Change `json:"changes"`
-	// Diff is the runtime's own text.
+	// Diff is the runtime's own text, after the list of [WithLosses].
 	Diff string `json:"diff,omitempty"`
 }
 
@@ -75,6 +77,21 @@ func Cut(diff string, onlyStart bool) string {
 		return diff
 	}
 	return diff[:strings.LastIndexByte(diff[:min(len(diff), MaxDiff)], '\n')+1] + "\n" + CutNotice
+}
+
+// WithLosses puts the resources that a plan deletes or replaces before its diff. The runtime orders a
+// diff by address, so they may be anywhere in it, or past the cut.
+func WithLosses(diff string, changes []Change) string {
+	var list strings.Builder
+	for _, c := range changes {
+		if result.Destroys(c.Action) && !strings.HasPrefix(c.Address, "output.") {
+			fmt.Fprintf(&list, "  - %s (%s)\n", c.Address, c.Action)
+		}
+	}
+	if list.Len() == 0 {
+		return diff
+	}
+	return Cut("This plan deletes or replaces:\n"+list.String()+"\n"+diff, false)
 }
 
 // Differences says, by address, how a plan differs from the approved one. Both must have the same key.

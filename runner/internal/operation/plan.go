@@ -3,6 +3,7 @@ package operation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -48,7 +49,7 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (s plan.S
 		return s, nil
 	}
 	r := o.describe(shown, doc)
-	r.Diff = o.diff(ctx, planning)
+	r.Diff = review.WithLosses(o.diff(ctx, planning), r.Changes)
 	doc.Review = o.publish(ctx, r)
 	if o.Steps.Report.Plan(doc); refusal == nil {
 		return s, nil
@@ -80,6 +81,7 @@ func (o *Operation) describe(shown *tfjson.Plan, doc result.Plan) review.Review 
 	for i, c := range changes {
 		changes[i].Address = o.Steps.Console.Secrets.Address(c.Address)
 	}
+	slices.SortStableFunc(changes, func(a, b review.Change) int { return result.CompareActions(a.Action, b.Action) })
 	return review.Review{Time: time.Now().UTC(), Hash: doc.Hash, KeyID: plan.KeyID(o.PlanKey), Summary: doc.Summary(), Commit: o.Commit, Changes: changes}
 }
 
@@ -131,5 +133,6 @@ func changesOf(s plan.Summary) []result.Change {
 	for i, c := range s.Resources {
 		changes[i] = result.Change{Address: c.Address, Action: c.Action, AlsoImported: c.AlsoImported, AlsoMoved: c.AlsoMoved}
 	}
+	slices.SortStableFunc(changes, func(a, b result.Change) int { return result.CompareActions(a.Action, b.Action) })
 	return changes
 }

@@ -1,0 +1,22 @@
+package result
+
+import "strings"
+
+// Destroys reports whether an action of a [Change] deletes an object.
+func Destroys(action string) bool { return action == "delete" || action == "replace" }
+
+// CompareActions orders the actions that delete an object before all others. Every list of planned
+// changes is in this order, so that a short one still says what would be lost.
+func CompareActions(a, b string) int {
+	switch {
+	case Destroys(a) == Destroys(b):
+		return 0
+	case Destroys(a):
+		return -1
+	}
+	return 1
+}
+
+func byAction(a, b Change) int { return CompareActions(a.Action, b.Action) }
+
+func byAddress(a, b Change) int { return strings.Compare(a.Address, b.Address) }
