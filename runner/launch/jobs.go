@@ -108,7 +108,9 @@ func jobEvidence(job *batchv1.Job) Evidence {
 		case c.Type == batchv1.JobComplete:
 			e.Complete = true
 		case c.Type == batchv1.JobFailed:
-			e.Message = c.Message
+			if c.Reason != batchv1.JobReasonBackoffLimitExceeded { // the limit is 0, so that is no cause
+				e.Message = c.Message
+			}
 			e.Deadline = c.Reason == batchv1.JobReasonDeadlineExceeded
 			e.ExitCode, e.Disrupted = fromPolicy(c)
 		}

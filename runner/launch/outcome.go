@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -36,6 +37,7 @@ const (
 	ReasonDisruption = "disruption" // the pod was evicted, preempted or drained
 	ReasonPodLost    = "pod-lost"   // the pod is gone without leaving a result
 	ReasonNodeLost   = "node-lost"  // the pod's node went down
+	ReasonEvicted    = "evicted"    // the kubelet ended or refused the pod, usually for exceeding a storage limit
 	ReasonKilled     = "killed"
 	ReasonUnreadable = "result-unreadable"
 )
@@ -73,14 +75,14 @@ func (o Outcome) Counts() bool {
 	return o.Verdict == Failed || o.Recoverable() || o.Verdict == Interrupted && o.Reason == string(result.ReasonDeadline)
 }
 
-// ExitCode returns the exit code of captf-runner run for this outcome. If the run was killed for
-// exceeding its memory limit, that is [result.ExitFailed], whatever its result says: it would be
+// ExitCode returns the exit code of captf-runner run for this outcome. If the run was ended for
+// exceeding a limit, that is [result.ExitFailed], whatever its result says: it would be
 // killed again.
 func (o Outcome) ExitCode() int {
 	switch {
 	case o.Verdict == Succeeded:
 		return result.ExitDone
-	case o.Reason == ReasonOOMKilled:
+	case o.Reason == ReasonOOMKilled, o.Reason == ReasonEvicted:
 		return result.ExitFailed
 	}
 	if code := o.Result.ExitCode(); o.Result != nil && code != result.ExitDone {
@@ -110,6 +112,10 @@ type Evidence struct {
 	// NodeLost is true if the kubelet does not know how the container ended, for example because
 	// the node was rebooted.
 	NodeLost bool
+	// Evicted is true if the kubelet has evicted the pod. Without Disrupted, the cause is the pod's own.
+	Evicted bool
+	// PodMessage is what the kubelet says about the end of the pod.
+	PodMessage string
 	// Document is the encoded result, as read from Source.
 	Document []byte
 	Source   Source
@@ -148,7 +154,7 @@ func (e Evidence) conclude() Outcome {
 		return o
 	}
 	o.Verdict, o.Reason, o.Message = fromResult(res)
-	if o.Verdict == "" {
+	if o.Verdict == "" || o.Verdict == Interrupted && e.overLimit() {
 		return e.killed(o)
 	}
 	if o.Verdict == Interrupted && o.Reason == "" && e.Deadline {
@@ -220,19 +226,25 @@ func place(s *result.State) string {
 	return s.Where
 }
 
+// overLimit reports whether the pod was evicted for a cause that the next one would have too. The runner
+// may have had the time to report that as an interruption.
+func (e Evidence) overLimit() bool { return e.Evicted && !e.Disrupted }
+
 // killed returns the outcome for a runner that was killed.
 //
 // The run failed if the next attempt is likely to end in the same way, or if nothing suggests
-// otherwise: the memory limit is still the same, and whatever killed the runner while its pod lived
+// otherwise: the limits are still the same, and whatever killed the runner while its pod lived
 // may still be there. The next attempt then waits. The run was interrupted if the pod was ended
 // from outside: evicted, preempted, drained, deleted, or gone with its node. The next attempt then
 // starts at once. The deadline is in between: it interrupts, but counts, see [Outcome.Counts].
 func (e Evidence) killed(o Outcome) Outcome {
-	o.Message = e.Message
+	o.Message = cmp.Or(strings.TrimSpace(e.PodMessage), e.Message)
 	switch {
 	case e.OOMKilled:
 		o.Verdict, o.Reason = Failed, ReasonOOMKilled
 		o.Message = "the container used more memory than its limit: raise the limit"
+	case e.overLimit():
+		o.Verdict, o.Reason = Failed, ReasonEvicted
 	case e.Deadline:
 		o.Verdict, o.Reason = Interrupted, string(result.ReasonDeadline)
 	case e.Disrupted:
@@ -243,11 +255,36 @@ func (e Evidence) killed(o Outcome) Outcome {
 		o.Verdict, o.Reason = Interrupted, ReasonPodLost
 	default:
 		o.Verdict, o.Reason = Failed, ReasonKilled
+		o.Message = strings.Trim(e.exitText()+"; "+o.Message, "; ")
 	}
+	o.Message = cmp.Or(o.Message, unexplained[o.Reason])
 	if e.Changes != "" {
 		o.Message = strings.TrimLeft(o.Message+"; its planned changes are listed in the ConfigMap "+e.Changes, "; ")
 	}
 	return o
+}
+
+// unexplained has the messages for the ends of which Kubernetes has said nothing more.
+var unexplained = map[string]string{
+	ReasonDisruption: "the pod was evicted, preempted or drained",
+	ReasonNodeLost:   "the node has lost the container",
+	ReasonPodLost:    "the pod is gone",
+}
+
+// signals has the names of the signals that usually end a process. The numbers are those of Linux, whatever
+// system the launcher runs on.
+var signals = map[int]string{1: "SIGHUP", 2: "SIGINT", 3: "SIGQUIT", 4: "SIGILL", 6: "SIGABRT", 7: "SIGBUS", 9: "SIGKILL", 11: "SIGSEGV", 13: "SIGPIPE", 15: "SIGTERM"}
+
+// exitText says how the runner's process ended, if that is known. After a signal, the exit code of a
+// container is 128 and its number.
+func (e Evidence) exitText() string {
+	if e.ExitCode == nil {
+		return ""
+	}
+	if name := signals[*e.ExitCode-128]; name != "" {
+		return fmt.Sprintf("the runner was ended by %s (exit code %d)", name, *e.ExitCode)
+	}
+	return fmt.Sprintf("the runner ended with exit code %d", *e.ExitCode)
 }
 
 // withoutResult returns the outcome according to the exit code, if there is one.
@@ -256,7 +293,7 @@ func (e Evidence) withoutResult(o Outcome, err error) Outcome {
 	case e.Complete:
 		o.Verdict = Succeeded
 		return o
-	case e.ExitCode == nil || *e.ExitCode > result.ExitPerson || *e.ExitCode < 0:
+	case e.ExitCode == nil || *e.ExitCode > result.ExitPerson || *e.ExitCode < 0, *e.ExitCode == result.ExitRetry && e.overLimit():
 		return e.killed(o)
 	}
 	o.Reason, o.Message = ReasonUnreadable, err.Error()

@@ -181,6 +181,21 @@ func TestPassNodeRebooted(t *testing.T) {
 	}
 }
 
+// The next pod would exceed its storage limit too, whether or not the runner had time for a result.
+func TestPassEvictedForItsLimit(t *testing.T) {
+	const said = "Pod ephemeral local storage usage exceeds the total limit of containers 1Mi."
+	for _, end := range []jobtest.End{
+		{Code: 137, Reason: "ContainerStatusUnknown"},
+		{Code: 3, Message: `{"version":1,"op":"apply","error":{"kind":"interrupted","step":"apply"}}`},
+	} {
+		f := setUp(t)
+		end.Evicted, end.Condition = said+" ", batchv1.JobReasonBackoffLimitExceeded
+		if o := f.finish(f.start(), end).Outcome; o.Reason != ReasonEvicted || o.Message != said || !o.Counts() || o.ExitCode() != 1 {
+			t.Errorf("exit %d: outcome %+v", end.Code, o)
+		}
+	}
+}
+
 // When the deadline passes, the pod is deleted. The result comes from the ConfigMap if the runner
 // left one, or else from the Job's condition.
 func TestPassDeadline(t *testing.T) {

@@ -62,6 +62,7 @@ func (r *Run) add(pod *corev1.Pod) {
 	e.PodThere, e.Pod, e.Source = true, pod.Name, SourcePod
 	e.ExitCode, e.OOMKilled, e.NodeLost, e.Document = nil, false, false, nil
 	e.Disrupted = e.Disrupted || disrupted(pod)
+	e.Evicted, e.PodMessage = pod.Status.Reason == "Evicted", pod.Status.Message
 	e.readContainers(pod, r.container())
 }
 

@@ -44,6 +44,7 @@ type End struct {
 	Serial    int    // serial of the state that the Job writes; 0 for no state
 	Outputs   string // outputs of that state, as JSON
 	Disrupted bool
+	Evicted   string // the message of the kubelet, if it has evicted the pod
 }
 
 // The two usual outcomes.
@@ -101,6 +102,9 @@ func (k Kubelet) endPod(ctx context.Context, pod *corev1.Pod, e End) error {
 	if e.Code != 0 {
 		pod.Status.Phase = corev1.PodFailed
 	}
+	if e.Evicted != "" {
+		pod.Status.Reason, pod.Status.Message = "Evicted", e.Evicted
+	}
 	if e.Disrupted {
 		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue})
 	}
@@ -117,6 +121,9 @@ func (k Kubelet) endJob(ctx context.Context, job *batchv1.Job, e End) error {
 		message := ""
 		if e.Condition == batchv1.JobReasonPodFailurePolicy {
 			message = fmt.Sprintf("Container runner for pod %s/%s-x1y2z failed with exit code %d matching FailJob rule at index 0", job.Namespace, job.Name, e.Code)
+		}
+		if e.Condition == batchv1.JobReasonBackoffLimitExceeded {
+			message = "Job has reached the specified backoff limit"
 		}
 		return batchv1.JobCondition{Type: t, Status: corev1.ConditionTrue, Reason: e.Condition, Message: message, LastTransitionTime: at}
 	}

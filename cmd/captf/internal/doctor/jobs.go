@@ -156,6 +156,8 @@ func (s Observed) afterFailure(r launch.Run, o launch.Outcome) string {
 		return s.Kubectl + " get rolebinding -n " + s.Object.Namespace + " -o wide"
 	case string(result.ReasonQuota):
 		return s.Kubectl + " describe quota -n " + s.Object.Namespace
+	case launch.ReasonEvicted:
+		return fmt.Sprintf("%s describe job -n %s %s, and raise the limit that the message names", s.Kubectl, s.Object.Namespace, r.Name)
 	case launch.ReasonOOMKilled:
 		return fmt.Sprintf("%s describe job -n %s %s, and raise the memory limit", s.Kubectl, s.Object.Namespace, r.Name)
 	}
