@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -11,9 +13,11 @@ import (
 
 	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // target returns the object and its namespace as a person would type them.
@@ -75,6 +79,38 @@ func (f *follower) printState(run launch.Run, r *result.Result) {
 	default:
 		f.say("the state is not saved (%s) %s: %s doctor %s says what to do", s.Saved, s.Where, f.Name(), target(f.object))
 	}
+}
+
+// withoutSaved returns the run without the unsaved resources that its checkpoints have saved after all. A
+// runner that was killed lists everything that it had begun. A state that cannot be read proves nothing.
+func (f *follower) withoutSaved(ctx context.Context, run launch.Run) launch.Run {
+	if r := run.Outcome.Result; r == nil || !r.Partial || r.Unsaved == nil {
+		return run
+	}
+	stored := f.stored(ctx)
+	if stored.Instances == nil {
+		return run
+	}
+	outcome, res, unsaved := *run.Outcome, *run.Outcome.Result, *run.Outcome.Result.Unsaved
+	unsaved.Resources = slices.DeleteFunc(slices.Clone(unsaved.Resources), func(u result.UnsavedResource) bool {
+		return u.Action == "delete" || u.ID != "" && stored.Has(u.Address, u.ID) // the next refresh finds how far a delete got
+	})
+	unsaved.Count -= len(res.Unsaved.Resources) - len(unsaved.Resources)
+	res.Unsaved, outcome.Result, run.Outcome = &unsaved, &res, &outcome
+	return run
+}
+
+// stored returns the object's state, or a zero one if it cannot be read.
+func (f *follower) stored(ctx context.Context) (stored tfstate.File) {
+	set, err := chunks.API{Secrets: f.launcher.Clients.Secrets, Leases: f.launcher.Clients.Leases}.Gather(ctx, f.object.Identity())
+	if err != nil {
+		return stored
+	}
+	if content, err := set.Source(false).Open(); err == nil {
+		data, _ := io.ReadAll(content) // a part of a state does not parse
+		stored, _ = tfstate.Parse(data)
+	}
+	return stored
 }
 
 // errDeleted prevents a new Job from being created after someone deleted the one that is followed.

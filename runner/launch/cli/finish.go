@@ -51,7 +51,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 		_ = cmdline.JSON(f.Out, end, "") // f.Out records the error
 	} else {
 		f.printDiff(ctx, run.Outcome.Result)
-		f.printEnd(run)
+		f.printEnd(f.withoutSaved(ctx, run))
 	}
 	if end.ExitCode != result.ExitDone {
 		return Exit{Code: end.ExitCode}
