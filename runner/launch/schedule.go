@@ -86,7 +86,7 @@ func (s Schedule) apply(o Observed) Next {
 		return Next{Desired: o.Desired}
 	}
 	plan := run.plan()
-	if plan == nil || plan.Hash != s.ApprovedPlan && changes(plan) > 0 {
+	if plan == nil || plan.Hash != s.ApprovedPlan && !plan.Empty() {
 		return Next{Desired: o.Desired, Unapproved: run}
 	}
 	apply.Approval.ExpectPlan = plan.Hash
@@ -112,10 +112,6 @@ func (r Run) plan() *result.Plan {
 		return res.Plan
 	}
 	return nil
-}
-
-func changes(p *result.Plan) int {
-	return p.Create + p.Update + p.Replace + p.Delete + p.OutputChanges + p.Import + p.Move + p.Forget + p.Actions
 }
 
 // periodic counts each interval from the last run that did the same work: an apply leaves no drift,

@@ -61,3 +61,8 @@ func listCounts(counts []count) string {
 	}
 	return strings.Join(parts, ", ")
 }
+
+// Empty reports whether the plan changes nothing, so that it needs no approval.
+func (p Plan) Empty() bool {
+	return p.Create+p.Update+p.Replace+p.Delete+p.OutputChanges+p.Import+p.Move+p.Forget+p.Actions == 0
+}

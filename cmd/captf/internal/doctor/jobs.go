@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// ofJobs covers the last Job, all running ones, and those whose state is still not saved.
+// ofJobs covers the last Job, all running ones, those whose state is still not saved, and what checks and
+// plans have left to do.
 func (s Observed) ofJobs() []Finding {
 	if len(s.Runs) == 0 {
 		return []Finding{{Level: Fine, Text: "none"}}
@@ -25,7 +26,7 @@ func (s Observed) ofJobs() []Finding {
 			all = append(all, s.ended(r))
 		}
 	}
-	return all
+	return append(all, s.ofOpenWork()...)
 }
 
 // running is the finding for an unfinished Job.

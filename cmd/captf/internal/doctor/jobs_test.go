@@ -1,12 +1,15 @@
 package doctor
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 func TestDoctorRemembersAnUnsavedStateUntilARestore(t *testing.T) {
@@ -30,6 +33,34 @@ func TestDoctorRemembersAnUnsavedStateUntilARestore(t *testing.T) {
 		}
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
+		}
+	}
+}
+
+func TestDoctorNotesDriftAndAnOpenPlan(t *testing.T) {
+	run := func(op naming.Op, verdict launch.Verdict, res result.Result) launch.Run {
+		return launch.Run{Name: string(op), Job: naming.Job{Op: op}, Finished: true, Outcome: &launch.Outcome{Verdict: verdict, Result: &res}}
+	}
+	drift := run(naming.Drift, launch.Succeeded, result.Result{Drift: &result.Drift{Detected: true, Update: 1}})
+	noDrift := run(naming.Drift, launch.Succeeded, result.Result{Drift: &result.Drift{}})
+	plan := run(naming.Plan, launch.Succeeded, result.Result{Plan: &result.Plan{Hash: "p2:1", Delete: 1}})
+	empty := run(naming.Plan, launch.Succeeded, result.Result{Plan: &result.Plan{}})
+	apply, failed := run(naming.Apply, launch.Succeeded, result.Result{}), run(naming.Apply, launch.Failed, result.Result{})
+	for name, c := range map[string]struct {
+		runs []launch.Run
+		want []string
+	}{
+		"drift, then a refresh":   {[]launch.Run{apply, drift, run(naming.Refresh, launch.Succeeded, result.Result{})}, []string{"found drift"}},
+		"drift, a failed apply":   {[]launch.Run{drift, plan, failed}, []string{"found drift"}},
+		"drift that is gone":      {[]launch.Run{drift, noDrift}, nil},
+		"a plan, then a check":    {[]launch.Run{plan, noDrift}, []string{"waits for approval"}},
+		"a plan, then no changes": {[]launch.Run{plan, empty}, nil},
+		"both":                    {[]launch.Run{drift, plan}, []string{"found drift", "hash p2:1"}},
+		"both, applied":           {[]launch.Run{drift, plan, apply}, nil},
+	} {
+		notes := slices.DeleteFunc(Observed{Runs: c.runs}.ofJobs(), func(f Finding) bool { return f.Level != Note })
+		if !slices.EqualFunc(notes, c.want, func(f Finding, want string) bool { return strings.Contains(f.Text, want) }) {
+			t.Errorf("%s: notes %v, want %q", name, notes, c.want)
 		}
 	}
 }
