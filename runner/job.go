@@ -51,7 +51,7 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if s.places.Earlier, err = s.dir.KeptStates(); err != nil {
 		return err
 	}
-	return prepareSteps(s, o)
+	return prepareSteps(ctx, s, o)
 }
 
 // prepareConfig makes the root of --config or --root, with a backend block.

@@ -56,7 +56,7 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 		return err
 	}
 	if o.DryRun {
-		return prepareSteps(s, o)
+		return prepareSteps(ctx, s, o)
 	}
 	if o.needsPlanKey() && s.request.PlanKey == nil {
 		if s.request.PlanKey, err = home.PlanKey(); err != nil {
@@ -151,7 +151,7 @@ func (p *project) serve(ctx context.Context, o Options) error {
 	p.reviews, p.request.PrintDiff = server.Reviews(), true
 	p.recovery.UseFile(server.Journal())
 	p.places = rescue.Places{Lasting: true, Fault: server.Fault, Earlier: states, Handled: p.results.Forget}
-	if err := prepareSteps(p.setup, o); err != nil {
+	if err := prepareSteps(ctx, p.setup, o); err != nil {
 		return err
 	}
 	if o.Config == "" {

@@ -94,12 +94,12 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() error) (e
 }
 
 // prepareSteps prepares what the steps need, once the root has its backend.
-func prepareSteps(s *setup, o Options) error {
+func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	mirror, err := o.mirror()
 	if err != nil {
 		return err
 	}
-	mirrored, err := s.root.WriteCLIConfig(mirror)
+	mirrored, err := s.root.WriteCLIConfig(ctx, mirror)
 	if err != nil {
 		return err
 	}
