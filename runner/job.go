@@ -120,6 +120,12 @@ type job struct{ *setup }
 func (j job) state() string                 { return j.settings.String() }
 func (job) recovered(context.Context) error { return nil }
 
+// doubt only warns: the environment of a pod may be set for something else.
+func (j job) doubt(err error) error {
+	j.steps.Console.Warn(err.Error())
+	return nil
+}
+
 func (j job) conclude(err error, end func(error) error) (*result.Result, error) {
 	err = end(err)
 	res, unwritten := j.steps.Report.Finish()

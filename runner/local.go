@@ -181,6 +181,8 @@ func (p *project) hints(defaultResult bool) failure.Hints {
 
 func (p *project) state() string { return p.results.Home.Name }
 
+func (p *project) doubt(err error) error { return failure.Usagef("%w", err) }
+
 func (p *project) recovered(ctx context.Context) error {
 	p.dirs.Tidy(ctx, p.server, true)
 	p.results.Settle(ctx, p.server)

@@ -103,7 +103,7 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
-	if s.steps.Runtime, err = s.root.Runtime(s.settings.Env); err != nil {
+	if s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env); err != nil {
 		return err
 	}
 	s.steps.Report.Runtime(s.steps.Runtime, mirrored)

@@ -67,6 +67,7 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 		s.controller.recovered,
 		s.root.InspectModules,
 		s.settleModules,
+		s.checkCluster,
 		op.Recover,
 		op.Run,
 	))

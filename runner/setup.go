@@ -56,6 +56,8 @@ type controller interface {
 	state() string
 	// recovered is called once the stale lock is released and the states of earlier runs are pushed.
 	recovered(context.Context) error
+	// doubt returns an error if the run must stop because it may not do what its environment meant.
+	doubt(error) error
 	// conclude calls end with the error of the run, and then [report.Report.Finish].
 	conclude(err error, end func(error) error) (*result.Result, error)
 }
@@ -114,6 +116,14 @@ func (s *setup) settleModules(context.Context) error {
 		}
 	}
 	return mirror.Called(s.dir)
+}
+
+// checkCluster follows init, which installs the providers. A restore starts none.
+func (s *setup) checkCluster(context.Context) error {
+	if err := s.root.CheckCluster(); err != nil && s.request.Op != naming.Restore {
+		return s.controller.doubt(err)
+	}
+	return nil
 }
 
 // fingerprint names the state, once init has run.

@@ -177,11 +177,12 @@ resource "random_id" "a" {
 `
 	on(t, newest, files, func(t *testing.T, p project) {
 		p.Env = append(p.Env, "HOME="+p.Dir, "TF_PLUGIN_CACHE_DIR="+p.Files,
-			"TF_WORKSPACE=barred", "TF_CLI_ARGS_apply=barred", "TF_HTTP_UPDATE_METHOD=barred", "TF_DATA_DIR=barred", "KUBE_HOST=barred")
+			"TF_WORKSPACE=barred", "TF_CLI_ARGS_apply=barred", "TF_HTTP_UPDATE_METHOD=barred", "TF_DATA_DIR=barred", "KUBE_CTX=passed")
 		p.Must(t, 0, "apply", "--pass-env", "*")
 		seen, err := os.ReadFile(p.Dir + "/seen")
 		must(t, err)
 		has(t, string(seen), "HOME="+p.Dir+"\n")
+		has(t, string(seen), "KUBE_CTX=passed\n")
 		lacks(t, string(seen), "barred", "CAPTF_")
 		if cached, _ := filepath.Glob(p.Files + "/*/hashicorp/random"); len(cached) != 1 {
 			t.Errorf("the plugin cache has %v", cached)

@@ -29,7 +29,7 @@ func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
 		set["TF_LOG"], set["TF_LOG_PATH"] = "DEBUG", r.DebugLog
 	}
 	maps.Copy(set, collectorSettings(r.Environ, memoryRoom(os.DirFS("/"))))
-	passed := passenv.Select(r.Environ, r.PassEnv)
+	passed := passenv.Select(r.Environ, r.PassEnv, r.backend)
 	maps.Copy(set, passed)
 	maps.Copy(set, backendEnv)
 	env := runtime.NewEnviron(r.Environ, set)
@@ -47,6 +47,10 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 		log.Warn("dropped environment variables that would change the run", "names", dropped)
 	}
 	for _, name := range dropped {
+		if name == "TF_WORKSPACE" {
+			log.Warn("TF_WORKSPACE is dropped, so the run uses the same state whatever it says: " +
+				"give each environment a state of its own, in a local run with --state NAME")
+		}
 		if loss := lostWith(name, module); loss != "" {
 			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/console"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/redact"
 	"github.com/captf/captf-runner/runner/root"
@@ -34,6 +35,7 @@ type Root struct {
 	dir     *workdir.Dir
 	console *console.Console
 	stop    *runtime.Stop
+	backend string           // its type, empty until that is known
 	values  root.Inputs      // until the called modules are known
 	runtime *runtime.Runtime // nil until it is needed
 }
@@ -45,8 +47,12 @@ func Read(ctx context.Context, from Sources, dir *workdir.Dir, con *console.Cons
 }
 
 // Runtime gives the root its variables, and returns the runtime in its clean environment, to which
-// the backend adds backendEnv.
-func (r *Root) Runtime(backendEnv map[string]string) (*runtime.Runtime, error) {
+// a backend of this type adds backendEnv.
+func (r *Root) Runtime(backend string, backendEnv map[string]string) (*runtime.Runtime, error) {
+	if err := passenv.CheckBackend(r.PassEnv, backend); err != nil && backend != "" { // init explains a root whose backend cannot be read
+		return nil, failure.Usagef("--pass-env: %w", err)
+	}
+	r.backend = backend
 	env := r.environ(backendEnv)
 	if err := r.collectVariables(env.Vars); err != nil {
 		return nil, err

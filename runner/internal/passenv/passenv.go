@@ -13,7 +13,6 @@ var barred = []struct{ pattern, why string }{
 	{"TF_WORKSPACE", "it would switch to another state"},
 	{"TF_CLI_ARGS*", "it would rewrite the steps: use --var, --target and the like"},
 	{"TF_HTTP_*", "it would redirect the backend: use --backend-config"},
-	{"KUBE_*", "it would redirect the backend: use --backend-config, and configure a provider in its block"},
 	{"TF_CLOUD_*", "it would redirect the backend"},
 	{"TF_DATA_DIR", "that directory says where the state is: use --workdir"},
 	{"TF_CLI_CONFIG_FILE", "use --cli-config"},
@@ -37,12 +36,32 @@ func Check(patterns []string) error {
 	return nil
 }
 
-// Select returns the variables of environ, which is in the form of os.Environ, that are passed.
-func Select(environ, patterns []string) map[string]string {
+// kube matches the variables that providers for Kubernetes share with the backend kubernetes.
+const kube = "KUBE_*"
+
+// Redirects reports whether a variable would redirect a backend of this type, which is empty if it is
+// not known.
+func Redirects(name, backend string) bool {
+	return match(kube, name) && (backend == "kubernetes" || backend == "")
+}
+
+// CheckBackend returns an error if a pattern matches only what would redirect this type of backend.
+func CheckBackend(patterns []string, backend string) error {
+	for _, pattern := range patterns {
+		if Redirects(pattern, backend) {
+			return fmt.Errorf("%s cannot be passed, because it would redirect the backend kubernetes: use --backend-config, and configure a provider in its block", pattern)
+		}
+	}
+	return nil
+}
+
+// Select returns the variables of environ, which is in the form of os.Environ, that are passed with
+// this type of backend.
+func Select(environ, patterns []string, backend string) map[string]string {
 	passed := map[string]string{}
 	for _, pair := range environ {
 		name, value, ok := strings.Cut(pair, "=")
-		if ok && whyBarred(name) == "" && slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) }) {
+		if ok && whyBarred(name) == "" && !Redirects(name, backend) && slices.ContainsFunc(patterns, func(p string) bool { return match(p, name) }) {
 			passed[name] = value
 		}
 	}
