@@ -24,9 +24,10 @@ import (
 // project stands in for the controller of a local run.
 type project struct {
 	*setup
-	results local.Results
-	dirs    local.Workdirs
-	server  *local.Server // nil unless the run is ready for its first step
+	results   local.Results
+	dirs      local.Workdirs
+	workspace local.Workspace
+	server    *local.Server // nil unless the run is ready for its first step
 }
 
 // prepareLocal prepares a run on the http backend, with a state server of its own.
@@ -52,6 +53,9 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 	if err := readOptions(s, &o); err != nil {
 		return err
 	}
+	if err := p.guardWorkspace(o); err != nil {
+		return err
+	}
 	if err := p.prepareRoot(ctx, o); err != nil {
 		return err
 	}
@@ -69,6 +73,9 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 // localDefaults finds the module's state, and replaces the default paths of the image contract by
 // those for a local run.
 func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
+	if err := home.CheckEnv(o.State); err != nil { // before it becomes part of a path
+		return h, fmt.Errorf("--state: %w", err)
+	}
 	if there, _ := workdir.Exists(DefaultBin); !there && slices.Equal(o.Bin, []string{DefaultBin}) {
 		o.Bin = findRuntime()
 	}
@@ -77,11 +84,16 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 	}
 	start, errStart := os.Getwd()
 	module, errModule := filepath.Abs(o.Module)
-	if h.Home, err = home.In(start, module), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
-		h, err = local.FindHome(start, module, log)
+	if h.Home, err = home.In(start, module).Of(o.State), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
+		h, err = local.FindHome(start, module, o.State, log)
 	}
 	if o.Workdir == DefaultWorkdir {
 		o.Workdir = h.Workdir()
+	} else if o.Workdir != "" {
+		o.Workdir = home.EnvDir(o.Workdir, o.State) // it may hold an unsaved state, which no other may get
+	}
+	if err == nil {
+		h.WarnIfNew(start, module, log)
 	}
 	if err == nil && !o.DryRun {
 		h.Create()
@@ -179,20 +191,21 @@ func (p *project) hints(defaultResult bool) failure.Hints {
 	}
 }
 
-func (p *project) state() string { return p.results.Home.Name }
+func (p *project) state() string { return p.results.Home.Title() }
 
 func (p *project) doubt(err error) error { return failure.Usagef("%w", err) }
 
 func (p *project) recovered(ctx context.Context) error {
 	p.dirs.Tidy(ctx, p.server, true)
 	p.results.Settle(ctx, p.server)
-	return nil
+	return p.claimWorkspace()
 }
 
 func (p *project) conclude(err error, end func(error) error) (*result.Result, error) {
 	if f, ok := errors.AsType[*failure.Error](err); ok && f.Step == step.ForceUnlock && p.results.State() != "" {
 		f.Err = fmt.Errorf("%w; the state of an earlier run is in %s", f.Err, p.steps.Hints.Whereabouts(result.SavedLost, p.results.State()))
 	}
+	p.settleWorkspace(err)
 	if p.dir != nil {
 		stuck := p.dirs.WriteBack(false, p.steps.Console.Logger)
 		if stuck != nil && err != nil {

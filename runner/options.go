@@ -77,6 +77,7 @@ type Options struct {
 	RescueDir        string // directory for a state that cannot be saved anywhere else, and for the journal
 	DebugLog         string // file for the runtime's debug log, which may contain credentials
 	Local            bool   // run without a cluster, with a state server of its own
+	State            string // with Local, the name of one of several states of the module
 	DryRun           bool   // print the steps and run nothing
 
 	Dialect result.Dialect // the form of the result; a local run ignores it
@@ -182,6 +183,9 @@ func (o Options) validateRestore() error {
 }
 
 func (o Options) validateLocal() error {
+	if !o.Local && o.State != "" {
+		return failure.Usagef("--state works with --local: otherwise --backend-config chooses the state")
+	}
 	if o.Local && o.Root != "" {
 		return failure.Usagef("--local runs --module as the root: leave out --root")
 	}

@@ -74,6 +74,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.Var((*dialectFlag)(&o.Dialect), "dialect", "the `name` of the contract with the controller: native or captf, the default if this program is called runner")
 	f.StringVar(&o.DebugLog, "debug-log", "", "the `file` for the runtime's debug log, which may contain credentials")
 	f.BoolVar(&o.Local, "local", false, "run without a cluster: the state is kept under ./.captf, --module is any root module")
+	f.StringVar(&o.State, "state", "", "with --local, the `name` of an environment that has a state of its own, such as prod")
 	f.BoolVar(&o.DryRun, "dry-run", false, "print the steps and run nothing")
 	return f
 }

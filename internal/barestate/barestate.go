@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/captf/captf-runner/internal/envelope"
@@ -17,8 +18,9 @@ import (
 // File is the name of such a state.
 const File = "terraform.tfstate"
 
-// Find returns the first state of any workspace that may hold resources, or "" if there is none.
-func Find(root string) (string, error) {
+// Find returns the first state of any workspace that may hold resources, or "" if there is none. That
+// of the preferred workspace comes first.
+func Find(root, preferred string) (string, error) {
 	workspaces := filepath.Join(root, File+".d")
 	entries, err := os.ReadDir(workspaces)
 	if err != nil && !absent(err) {
@@ -26,7 +28,11 @@ func Find(root string) (string, error) {
 	}
 	files := []string{filepath.Join(root, File)}
 	for _, workspace := range entries {
-		files = append(files, filepath.Join(workspaces, workspace.Name(), File))
+		at := len(files)
+		if workspace.Name() == preferred {
+			at = 0
+		}
+		files = slices.Insert(files, at, filepath.Join(workspaces, workspace.Name(), File))
 	}
 	for _, path := range files {
 		if holds, err := HoldsResources(path); holds || err != nil {

@@ -43,7 +43,7 @@ func TestUnreadForeignState(t *testing.T) {
 		t.Errorf("a state that cannot be read: %v", err)
 	}
 	filetest.AsNobody(func() {
-		if found, err := Find(module); !errors.Is(err, fs.ErrPermission) {
+		if found, err := Find(module, ""); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("workspaces that cannot be listed: %q, %v", found, err)
 		}
 	})

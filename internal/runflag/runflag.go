@@ -68,6 +68,7 @@ var (
 	RestoreChunks    = define("restore-chunks", Duty)
 	RestoreResources = define("restore-resources", Duty)
 	Result           = define("result", Duty)
+	State            = define("state", Duty)
 	StopTimeout      = define("stop-timeout", Duty)
 )
 

@@ -75,7 +75,7 @@ func shifted(state []string, own, called root.Outline) (from, to string) {
 }
 
 func (r *Root) checkBareState(state tfstate.Managed) error {
-	path, err := barestate.Find(r.Origin)
+	path, err := barestate.Find(r.Origin, "")
 	if err != nil {
 		return failure.Module(err)
 	}

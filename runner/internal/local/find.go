@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -16,13 +17,13 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
 
-// FindHome returns the home of a module for a run that starts in start. A module has one state from
+// FindHome returns the home of a module in an environment for a run that starts in start. It has one state from
 // wherever it is run, or everything would be created twice: so the search also covers the module's
 // own directory, and those above it and above start.
-func FindHome(start, module string, log *slog.Logger) (Home, error) {
-	own := Home{home.In(start, module)}
+func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
+	own := Home{home.In(start, module).Of(env)}
 	var found, claims []Home
-	for _, candidate := range home.Candidates(start, module) {
+	for _, candidate := range home.Candidates(start, module, env) {
 		h := Home{candidate}
 		there, err := workdir.Exists(h.StateDir())
 		if err != nil && h != own {
@@ -37,8 +38,8 @@ func FindHome(start, module string, log *slog.Logger) (Home, error) {
 			claims = append(claims, h)
 		}
 	}
-	if noted := (Home{home.Noted(module)}); len(claims) == 0 && noted.Holds() {
-		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), home.NoteFile(module))
+	if noted := (Home{home.Noted(module, env)}); len(claims) == 0 && noted.Holds() {
+		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), home.NoteFile(module, env))
 	}
 	chosen := slices.Concat(claims, found, []Home{own})[0]
 	// A directory beside the module may be meant as another environment, with other variables.
@@ -58,8 +59,23 @@ func FindHome(start, module string, log *slog.Logger) (Home, error) {
 	return chosen, nil
 }
 
+// WarnIfNew says so if a run starts from nothing although the module has states of other names: the name
+// may be misspelt or forgotten.
+func (h Home) WarnIfNew(start, module string, log *slog.Logger) {
+	if written, _ := workdir.Exists(h.StatePath()); written {
+		return
+	}
+	var others []string
+	for _, other := range home.Holding(start, module) {
+		others = append(others, cmp.Or(other.Env, home.Default))
+	}
+	if len(others) > 0 {
+		log.Warn("this run starts from an empty state, and --state chooses one of the module's others", "state", cmp.Or(h.Env, home.Default), "others", others)
+	}
+}
+
 func elsewhere(module string, h Home) error {
-	return fmt.Errorf("the state of the module %s is in %s: start the run in %s", module, h.StateDir(), filepath.Dir(h.Dir))
+	return fmt.Errorf("the state of the module %s is in %s: start the run in %s", module, h.StateDir(), filepath.Dir(h.Top()))
 }
 
 func (h Home) is(other Home) bool {
@@ -71,10 +87,10 @@ func (h Home) is(other Home) bool {
 // Note records a home in the module if a search from there would not find it. A module that is not
 // this user's to write goes without.
 func (h Home) Note(module string) {
-	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(home.Candidates(module, module), h.Home) {
+	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(home.Candidates(module, module, h.Env), h.Home) {
 		data, _ := json.Marshal(h)
-		Home{home.In(module, module)}.Create()
-		_ = os.WriteFile(home.NoteFile(module), data, 0o600)
+		Home{home.In(module, module).Of(h.Env)}.Create()
+		_ = os.WriteFile(home.NoteFile(module, h.Env), data, 0o600)
 	}
 }
 
@@ -88,7 +104,7 @@ func (s *Server) CheckForeignState(ctx context.Context, module string) error {
 	if len(page.Versions) > 0 {
 		return nil
 	}
-	path, err := barestate.Find(module)
+	path, err := barestate.Find(module, s.Home.Env)
 	if err != nil {
 		return failure.Module(err)
 	}
@@ -102,8 +118,8 @@ func (s *Server) CheckForeignState(ctx context.Context, module string) error {
 
 // shortDir returns Dir as a person would type it.
 func (h Home) shortDir() string {
-	if own, _ := filepath.Abs(home.Folder); own == h.Dir {
-		return home.Folder
+	if own, _ := filepath.Abs(home.Folder); own == h.Top() {
+		return home.EnvDir(home.Folder, h.Env)
 	}
 	return h.Dir
 }

@@ -25,6 +25,14 @@ const resultsDir = "results"
 // Home is where the state of a module is, with what else its runs keep.
 type Home struct{ home.Home }
 
+// Title names the state in messages.
+func (h Home) Title() string {
+	if h.Env == "" {
+		return h.Name
+	}
+	return h.Name + " (" + h.Env + ")"
+}
+
 // Workdir returns the default working directory.
 func (h Home) Workdir() string { return filepath.Join(h.Dir, "work", home.Flat(h.Name)) }
 
@@ -34,17 +42,20 @@ func (h Home) Journal() string { return filepath.Join(h.Dir, home.Flat(h.Name)+"
 // Create creates the folder, unless it exists, so that git ignores it: a state contains secrets.
 // Whoever writes there next reports a failure.
 func (h Home) Create() {
-	if os.Mkdir(h.Dir, 0o700) == nil {
-		_ = os.WriteFile(filepath.Join(h.Dir, ".gitignore"), []byte("*\n"), 0o600)
+	if os.Mkdir(h.Top(), 0o700) == nil {
+		_ = os.WriteFile(filepath.Join(h.Top(), ".gitignore"), []byte("*\n"), 0o600)
+	}
+	if _, foreign := dir.Foreign(h.Top()); !foreign && h.Env != "" {
+		_ = os.MkdirAll(h.Dir, 0o700)
 	}
 }
 
 // CheckOwner returns an error if root would write into the folder of another user, who could not
 // read the files later.
 func (h Home) CheckOwner() error {
-	if uid, foreign := dir.Foreign(h.Dir); foreign {
+	if uid, foreign := dir.Foreign(h.Top()); foreign {
 		return fmt.Errorf("%s belongs to the user with ID %[2]d, whose next run could not read what root writes there: "+
-			"run this as that user, with sudo -u '#%[2]d'", h.Dir, uid)
+			"run this as that user, with sudo -u '#%[2]d'", h.Top(), uid)
 	}
 	return nil
 }

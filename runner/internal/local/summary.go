@@ -19,11 +19,11 @@ const shownVersions = 5
 func (s *Server) Summarise(w io.Writer, rep *report.Report) {
 	page, err := s.states.Versions(context.Background(), s.Name, 0, shownVersions)
 	if err != nil || len(page.Versions) == 0 {
-		rep.Summarise(w, s.Name, nil)
+		rep.Summarise(w, s.Title(), nil)
 		return
 	}
 	last := page.Versions[0]
-	rep.Summarise(w, s.Name, &result.State{Saved: result.SavedNormally, Serial: &last.Serial, Lineage: last.Lineage})
+	rep.Summarise(w, s.Title(), &result.State{Saved: result.SavedNormally, Serial: &last.Serial, Lineage: last.Lineage})
 	fmt.Fprintf(w, "state: %s\n", s.StatePath())
 	for _, v := range page.Versions {
 		operation := cmp.Or(strings.ToLower(strings.TrimPrefix(v.Operation, "OperationType")), "without a lock")

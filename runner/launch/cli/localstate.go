@@ -63,7 +63,7 @@ func ownBackendOf(dir string) *root.Backend {
 // checkLocalState refuses a folder that the bare runtime or a local run has applied, unless the object's
 // state has taken over from there.
 func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, id naming.Object, o *options) error {
-	path, err := localState(o.dir)
+	path, err := localState(o.dir, id.Name)
 	if err != nil {
 		return unread("-f "+o.dir, err)
 	}
@@ -91,13 +91,14 @@ func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, i
 		"bring it in with `%s`, or move it away", path, push)
 }
 
-func localState(dir string) (string, error) {
-	if path, err := barestate.Find(dir); path != "" || err != nil {
+// localState prefers a state that is named like the object.
+func localState(dir, name string) (string, error) {
+	if path, err := barestate.Find(dir, name); path != "" || err != nil {
 		return path, err
 	}
 	start, err := os.Getwd()
 	if err == nil {
 		dir, err = filepath.Abs(dir)
 	}
-	return home.State(start, dir), err
+	return home.State(start, dir, name), err
 }

@@ -23,6 +23,7 @@ func TestFolderThatWasRunBefore(t *testing.T) {
 	}{
 		"by hand":                 {file: "prod/terraform.tfstate", code: 2, says: "captf state push -n"},
 		"by a local run":          {file: ".captf/state/prod/state.tfstate", code: 2, says: "captf state push -n"},
+		"by a run with --state":   {file: ".captf/env/dev/state/prod/state.tfstate", code: 2, says: "env/dev/state/prod"},
 		"only planned since":      {file: "prod/terraform.tfstate", serial: 6, code: 2, says: "create everything again"},
 		"pushed":                  {file: "prod/terraform.tfstate", serial: 5, has: 1, says: "warning: the Job does not use"},
 		"applied after the push":  {file: "prod/terraform.tfstate", serial: 4, has: 1, code: 2, says: "(serial 5, not 4)"},
