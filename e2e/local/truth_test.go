@@ -1,0 +1,109 @@
+//go:build integration
+
+package local
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/review"
+)
+
+const withFiles = "variable \"files\" {}\n"
+
+func TestModuleServerRefusesTheConnection(t *testing.T) {
+	t.Parallel()
+	closed := httptest.NewServer(nil)
+	closed.Close()
+	f := harness.New(t, tools.Runtimes(t)[0], harness.NewLocal)
+	f.Write(t, "main.tf", withFiles+fmt.Sprintf(`module "m" { source = "git::%s/m.git" }`, closed.URL))
+	o := f.Must(t, result.ExitRetry, "apply", "--init-retries", "1")
+	if o.Result.Error.Reason != result.ReasonRegistry || o.Result.Steps[0].Attempts != 2 {
+		t.Errorf("want two attempts at a registry\n%s", o)
+	}
+}
+
+func TestLastWordsOfScripts(t *testing.T) {
+	t.Parallel()
+	f := harness.New(t, tools.Runtimes(t)[0], harness.NewLocal)
+	f.Write(t, "script.sh", `for i in $(seq 40); do echo "line $i of what the script prints"; done; echo "the cause of $1" >&2; exit 1`)
+	f.Write(t, "main.tf", withFiles+`resource "terraform_data" "a" {
+  count = 2
+  provisioner "local-exec" { command = "sh script.sh ${count.index}" }
+}`)
+	wantSaid(t, f.Must(t, result.ExitFailed, "apply").Result.Error.Tail, "'sh script.sh 0'", "the cause of 0", "'sh script.sh 1'", "the cause of 1")
+}
+
+func TestBrokenCLIConfig(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewLocal)
+		f.Write(t, "main.tf", withFiles)
+		for text, place := range map[string]string{
+			"provider_installation {\n  direct {}\n":                "my.tfrc:3",
+			"credentials \"a.test\" {\n  token = \"hunter2-xyz\"\n": "my.tfrc:3",
+			"provider_installation {\n  filesystem_miror {}\n}\n":   "my.tfrc:2",
+			"{\n\"credentials\": ]":                                 "line 2",
+		} {
+			harness.Overwrite(t, filepath.Join(f.Dir, "my.tfrc"), text)
+			o := f.Must(t, result.ExitUsage, "apply", "--cli-config", "my.tfrc")
+			if wantSaid(t, o.LastLine(), place); o.Steps() != "" || strings.Contains(o.String(), "hunter2") {
+				t.Errorf("want no step and no secret\n%s", o)
+			}
+		}
+		harness.Overwrite(t, filepath.Join(f.Dir, "my.tfrc"), `plugin_cache_dir = "/no/such/folder"`)
+		f.Must(t, 0, "apply", "--cli-config", "my.tfrc")
+	})
+}
+
+func TestDeletePastTheCut(t *testing.T) {
+	t.Parallel()
+	f := harness.New(t, tools.Runtimes(t)[0], harness.NewLocal)
+	f.Write(t, "main.tf", withFiles+`resource "terraform_data" "z" {}`)
+	f.Must(t, 0, "apply")
+	f.Write(t, "main.tf", withFiles+`resource "terraform_data" "a" {
+  count = 100
+  input = join("\n", [for i in range(60) : format("%0100d", i)])
+}`)
+	o := f.Must(t, 0, "plan")
+	list, diff, _ := strings.Cut(o.Stdout, "terraform_data.a[0]")
+	if !strings.Contains(list, "- terraform_data.z (delete)") || !strings.Contains(diff, review.CutNotice) {
+		t.Errorf("want the delete, and then a diff that is cut: %.1000s", o.Stdout)
+	}
+	if p := o.Result.Plan; !p.Truncated || p.Resources[0].Address != "terraform_data.z" {
+		t.Errorf("want a short list that starts with the delete: %+v", p)
+	}
+}
+
+// The provider is never configured, since the root has no resource of it.
+func TestVariableThatChoosesACluster(t *testing.T) {
+	t.Parallel()
+	const root = withFiles + `terraform {
+  required_providers { kubernetes = { source = "hashicorp/kubernetes" } }
+}
+resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "printf %s \"$KUBE_CTX\" > ${var.files}/context" }
+}`
+	prepare := func(backend func(*testing.T, *harness.Fixture) harness.Backend) *harness.Fixture {
+		f := harness.New(t, tools.Runtimes(t)[0], backend)
+		f.Mirror, f.Env = tools.Providers(t), append(f.Env, "KUBE_CTX=staging")
+		f.Write(t, "main.tf", root)
+		return f
+	}
+	f := prepare(harness.NewLocal)
+	wantSaid(t, f.Must(t, result.ExitUsage, "apply").LastLine(), "KUBE_CTX", "--pass-env 'KUBE_*'")
+	wantExisting(t, f)
+	f.Must(t, 0, "apply", "--pass-env", "KUBE_*")
+	harness.WantFile(t, filepath.Join(f.Files, "context"), "staging")
+
+	job := prepare(harness.Backends["kubernetes"])
+	wantSaid(t, job.Must(t, result.ExitUsage, "apply", "--pass-env", "KUBE_CTX").LastLine(), "redirect the backend")
+	wantSaid(t, job.Must(t, 0, "apply", "--pass-env", "*").Stderr, "does not get KUBE_CTX")
+	harness.WantFile(t, filepath.Join(job.Files, "context"), "")
+}
