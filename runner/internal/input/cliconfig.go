@@ -69,6 +69,8 @@ func (r *Root) checkCLIConfig(ctx context.Context, config []byte) error {
 	place := r.CLIConfig
 	if m := position().FindStringSubmatch(text); m != nil {
 		place += ":" + m[1]
+	} else if strings.HasSuffix(text, "got: EOF") { // older versions give no position for it
+		place += fmt.Sprintf(":%d", bytes.Count(config, []byte("\n"))+1)
 	}
 	return failure.Usagef("--cli-config %s: %s: correct the file, which the runtime would ignore in whole or in part", place, strings.TrimSuffix(text, "."))
 }

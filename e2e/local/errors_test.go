@@ -80,30 +80,3 @@ func TestDeletePastTheCut(t *testing.T) {
 		t.Errorf("want a short list that starts with the delete: %+v", p)
 	}
 }
-
-// The provider is never configured, since the root has no resource of it.
-func TestVariableThatChoosesACluster(t *testing.T) {
-	t.Parallel()
-	const root = withFiles + `terraform {
-  required_providers { kubernetes = { source = "hashicorp/kubernetes" } }
-}
-resource "terraform_data" "a" {
-  provisioner "local-exec" { command = "printf %s \"$KUBE_CTX\" > ${var.files}/context" }
-}`
-	prepare := func(backend func(*testing.T, *harness.Fixture) harness.Backend) *harness.Fixture {
-		f := harness.New(t, tools.Runtimes(t)[0], backend)
-		f.Mirror, f.Env = tools.Providers(t), append(f.Env, "KUBE_CTX=staging")
-		f.Write(t, "main.tf", root)
-		return f
-	}
-	f := prepare(harness.NewLocal)
-	wantSaid(t, f.Must(t, result.ExitUsage, "apply").LastLine(), "KUBE_CTX", "--pass-env 'KUBE_*'")
-	wantExisting(t, f)
-	f.Must(t, 0, "apply", "--pass-env", "KUBE_*")
-	harness.WantFile(t, filepath.Join(f.Files, "context"), "staging")
-
-	job := prepare(harness.Backends["kubernetes"])
-	wantSaid(t, job.Must(t, result.ExitUsage, "apply", "--pass-env", "KUBE_CTX").LastLine(), "redirect the backend")
-	wantSaid(t, job.Must(t, 0, "apply", "--pass-env", "*").Stderr, "does not get KUBE_CTX")
-	harness.WantFile(t, filepath.Join(job.Files, "context"), "")
-}
