@@ -51,7 +51,7 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if s.places.Earlier, err = s.dir.KeptStates(); err != nil {
 		return err
 	}
-	return prepareSteps(s, o)
+	return prepareSteps(ctx, s, o)
 }
 
 // prepareConfig makes the root of --config or --root, with a backend block.
@@ -119,6 +119,12 @@ type job struct{ *setup }
 
 func (j job) state() string                 { return j.settings.String() }
 func (job) recovered(context.Context) error { return nil }
+
+// doubt only warns: the environment of a pod may be set for something else.
+func (j job) doubt(err error) error {
+	j.steps.Console.Warn(err.Error())
+	return nil
+}
 
 func (j job) conclude(err error, end func(error) error) (*result.Result, error) {
 	err = end(err)

@@ -97,7 +97,7 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() error) (e
 }
 
 // prepareSteps prepares what the steps need, once the root has its backend.
-func prepareSteps(s *setup, o Options) error {
+func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if _, asks := s.reviews.(operation.Answers); o.AwaitApproval > 0 && !asks && !o.DryRun {
 		return failure.Usagef("--await-approval takes its answer from a Secret of the Job: it needs --job-name, --job-uid and access to the cluster; " +
 			"elsewhere use --op plan, and then --expect-plan")
@@ -106,11 +106,11 @@ func prepareSteps(s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
-	mirrored, err := s.root.WriteCLIConfig(mirror)
+	mirrored, err := s.root.WriteCLIConfig(ctx, mirror)
 	if err != nil {
 		return err
 	}
-	if s.steps.Runtime, err = s.root.Runtime(s.settings.Env); err != nil {
+	if s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env); err != nil {
 		return err
 	}
 	s.steps.Report.Runtime(s.steps.Runtime, mirrored)

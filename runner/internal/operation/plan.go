@@ -3,6 +3,7 @@ package operation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -56,7 +57,7 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (s plan.S
 	if asks {
 		r.AwaitedUntil = r.Time.Add(o.Approval.Await)
 	}
-	r.Diff = o.diff(ctx, planning)
+	r.Diff = review.WithLosses(o.diff(ctx, planning), r.Changes)
 	doc.Review = o.publish(ctx, r)
 	if o.Steps.Report.Plan(doc); asks {
 		return s, o.awaitAnswer(ctx, doc, r.AwaitedUntil)
@@ -90,6 +91,7 @@ func (o *Operation) describe(shown *tfjson.Plan, doc result.Plan) review.Review 
 	for i, c := range changes {
 		changes[i].Address = o.Steps.Console.Secrets.Address(c.Address)
 	}
+	slices.SortStableFunc(changes, func(a, b review.Change) int { return result.CompareActions(a.Action, b.Action) })
 	return review.Review{Time: time.Now().UTC(), Hash: doc.Hash, KeyID: plan.KeyID(o.PlanKey), Summary: doc.Summary(), Commit: o.Commit, Changes: changes}
 }
 
@@ -141,5 +143,6 @@ func changesOf(s plan.Summary) []result.Change {
 	for i, c := range s.Resources {
 		changes[i] = result.Change{Address: c.Address, Action: c.Action, AlsoImported: c.AlsoImported, AlsoMoved: c.AlsoMoved}
 	}
+	slices.SortStableFunc(changes, func(a, b result.Change) int { return result.CompareActions(a.Action, b.Action) })
 	return changes
 }

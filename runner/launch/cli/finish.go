@@ -57,7 +57,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 		if f.asked != run.Name {
 			f.printDiff(ctx, run.Outcome.Result)
 		}
-		f.printEnd(run)
+		f.printEnd(f.withoutSaved(ctx, run))
 	}
 	if end.ExitCode != result.ExitDone {
 		return Exit{Code: end.ExitCode}

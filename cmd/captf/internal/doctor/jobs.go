@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// ofJobs covers the last Job, all running ones, and those whose state is still not saved.
+// ofJobs covers the last Job, all running ones, those whose state is still not saved, and what checks and
+// plans have left to do.
 func (s Observed) ofJobs() []Finding {
 	if len(s.Runs) == 0 {
 		return []Finding{{Level: Fine, Text: "none"}}
@@ -25,7 +26,7 @@ func (s Observed) ofJobs() []Finding {
 			all = append(all, s.ended(r))
 		}
 	}
-	return all
+	return append(all, s.ofOpenWork()...)
 }
 
 // running is the finding for an unfinished Job.
@@ -156,6 +157,8 @@ func (s Observed) afterFailure(r launch.Run, o launch.Outcome) string {
 		return s.Kubectl + " get rolebinding -n " + s.Object.Namespace + " -o wide"
 	case string(result.ReasonQuota):
 		return s.Kubectl + " describe quota -n " + s.Object.Namespace
+	case launch.ReasonEvicted:
+		return fmt.Sprintf("%s describe job -n %s %s, and raise the limit that the message names", s.Kubectl, s.Object.Namespace, r.Name)
 	case launch.ReasonOOMKilled:
 		return fmt.Sprintf("%s describe job -n %s %s, and raise the memory limit", s.Kubectl, s.Object.Namespace, r.Name)
 	}
