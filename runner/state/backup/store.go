@@ -44,22 +44,23 @@ func (s Store) now() time.Time {
 // incomplete ones, see [Set.Complete]. The error is that of [naming.Object.Validate] or of the API
 // server.
 func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
+	rescueLabels := labels.Set{naming.LabelRescue: "true"} // a runner does not label its rescue sets with the suffix
+	return s.list(ctx, object, backupLabels(naming.Suffix(object)), rescueLabels)
+}
+
+func (s Store) list(ctx context.Context, object naming.Object, selectors ...labels.Set) ([]Set, error) {
 	if err := object.Validate(); err != nil {
 		return nil, fmt.Errorf("list backups: %w", err)
 	}
-	suffix := naming.Suffix(object)
 	var all []corev1.Secret
-	for _, selector := range []labels.Set{
-		backupLabels(suffix),
-		{naming.LabelRescue: "true"}, // a runner does not label its rescue sets with the suffix
-	} {
+	for _, selector := range selectors {
 		found, err := page.Secrets(ctx, s.Secrets, selector.String(), math.MaxInt)
 		if err != nil {
 			return nil, fmt.Errorf("list backups of %s: list secrets: %w", object, err)
 		}
 		all = append(all, found...)
 	}
-	return sets(suffix, all), nil
+	return sets(naming.Suffix(object), all), nil
 }
 
 func backupLabels(suffix string) labels.Set {
@@ -104,7 +105,7 @@ const Abandoned = 15 * time.Minute
 // ones older than [Abandoned]. It never removes a rescue set. It returns the names of the removed
 // sets, also if it fails halfway.
 func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (removed []string, err error) {
-	all, err := s.List(ctx, object)
+	all, err := s.list(ctx, object, backupLabels(naming.Suffix(object)))
 	if err != nil {
 		return nil, fmt.Errorf("prune: %w", err)
 	}

@@ -3,7 +3,9 @@ package chunks
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -35,6 +37,8 @@ type Adoption struct {
 	// Relabel makes the adoption replace labels that have another value than the backend looks for.
 	// Missing labels are always added.
 	Relabel bool
+	// Lock is the lock Lease if the caller has just read it, which spares a request. It may be nil.
+	Lock *coordinationv1.Lease
 }
 
 // Adopted says what an adoption did.
@@ -44,6 +48,9 @@ type Adopted struct {
 	// Left is the name of the lock Lease if it was not written because the lock is held: the write
 	// could make the holder fail to release it.
 	Left string
+	// Set is the state as the adoption has left it, which spares gathering it again. It is nil if
+	// someone else has changed a Secret meanwhile, or if a chunk was hidden.
+	Set *Set
 }
 
 // Adopt makes the object an owner of every chunk and of the lock Lease, adds the labels by which
@@ -61,11 +68,14 @@ func (a API) Adopt(ctx context.Context, set *Set, want Adoption) (Adopted, error
 	if err != nil {
 		return done, fmt.Errorf("adopt the state of %s: %w", set.Object, err)
 	}
-	for _, secret := range set.all() {
-		changed, err := a.adoptSecret(ctx, p, secret)
+	after := &Set{Object: set.Object, Found: slices.Clone(set.Found), Hidden: slices.Clone(set.Hidden)}
+	current := len(set.Hidden) == 0
+	for _, secret := range after.all() {
+		changed, moved, err := a.adoptSecret(ctx, p, secret)
 		if err != nil {
 			return done, fmt.Errorf("adopt the state of %s: %w", set.Object, err)
 		}
+		current = current && !moved
 		if changed {
 			done.Changed = append(done.Changed, secret.Name)
 		}
@@ -73,11 +83,16 @@ func (a API) Adopt(ctx context.Context, set *Set, want Adoption) (Adopted, error
 	if err := a.adoptLease(ctx, p, &done); err != nil {
 		return done, fmt.Errorf("adopt the state of %s: %w", set.Object, err)
 	}
+	if current {
+		done.Set = after
+	}
 	return done, nil
 }
 
-func (a API) adoptSecret(ctx context.Context, p plan, secret *corev1.Secret) (changed bool, err error) {
-	hash := ""
+// adoptSecret replaces *gathered by what it has written. moved is true if someone else has changed
+// the Secret since it was gathered.
+func (a API) adoptSecret(ctx context.Context, p plan, gathered *corev1.Secret) (changed, moved bool, err error) {
+	secret, hash := gathered, ""
 	if secret.Name == p.base {
 		hash = p.want.InputsHash
 	}
@@ -90,30 +105,35 @@ func (a API) adoptSecret(ctx context.Context, p plan, secret *corev1.Secret) (ch
 		if err != nil || patch == nil {
 			return permanent(err)
 		}
-		_, err = a.Secrets.Patch(ctx, secret.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		written, err := a.Secrets.Patch(ctx, secret.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 		if apierrors.IsConflict(err) {
+			moved = true
 			if secret, err = reread(ctx, a.Secrets.Get, secret); err == nil {
 				err = errMoved
 			}
 		}
-		changed = err == nil
+		if changed = err == nil; changed {
+			*gathered = *written
+		}
 		return err
 	})
 	if absent.Is(err) && secret.Name != p.base {
-		return false, nil // the state shrank
+		return false, true, nil // the state shrank
 	}
 	if err != nil {
-		return false, fmt.Errorf("patch secret %s: %w", secret.Name, err)
+		return false, moved, fmt.Errorf("patch secret %s: %w", secret.Name, err)
 	}
-	return changed, nil
+	return changed, moved, nil
 }
 
 func (a API) adoptLease(ctx context.Context, p plan, done *Adopted) error {
 	name := naming.LockLease(p.suffix)
-	err := retry(ctx, func() error {
-		lease, err := a.Leases.Get(ctx, name, metav1.GetOptions{})
-		if err != nil {
-			return permanent(err)
+	lease := p.want.Lock
+	err := retry(ctx, func() (err error) {
+		if lease == nil {
+			if lease, err = a.Leases.Get(ctx, name, metav1.GetOptions{}); err != nil {
+				return permanent(err)
+			}
 		}
 		if id := lease.Spec.HolderIdentity; id != nil && *id != "" && !p.want.LockIsStale {
 			done.Left = name
@@ -126,6 +146,7 @@ func (a API) adoptLease(ctx context.Context, p plan, done *Adopted) error {
 		_, err = a.Leases.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
 		switch {
 		case apierrors.IsConflict(err):
+			lease = nil
 			return errMoved
 		case err == nil:
 			done.Changed = append(done.Changed, name)

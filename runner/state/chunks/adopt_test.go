@@ -73,7 +73,7 @@ func TestAdopt(t *testing.T) {
 		adopt := func(want chunks.Adoption, changed ...string) {
 			t.Helper()
 			done, err := c.api.Adopt(t.Context(), c.gather(t), want)
-			if diff := cmp.Diff(chunks.Adopted{Changed: changed}, done); diff != "" || err != nil {
+			if diff := cmp.Diff(chunks.Adopted{Changed: changed, Set: c.gather(t)}, done); diff != "" || err != nil {
 				t.Errorf("error %v, changes (-want +got):\n%s", err, diff)
 			}
 		}
