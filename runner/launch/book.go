@@ -93,6 +93,9 @@ func (p *pass) prune(ctx context.Context) error {
 		if err != nil && !absent.Is(err) && !apierrors.IsConflict(err) {
 			return fmt.Errorf("delete job %s: %w", r.Name, err)
 		}
+		if p.view != nil {
+			p.view.known.deleted = append(p.view.known.deleted, r.UID)
+		}
 	}
 	return nil
 }

@@ -13,13 +13,16 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
+// noLockVersion is the version of a lock Lease that does not exist.
+const noLockVersion = "none"
+
 // Decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
 // book finished Jobs, leave a running Job alone, and then everything that prevents a new one.
 func Decide(o Observed) Decision {
 	if d := first(o, bookkeeping, following, resting, needingSecrets, cleaning, doubting, waiting); d != nil {
 		return *d
 	}
-	d := Decision{Action: Start, Reason: ReasonDue, Message: o.due(), Attempt: o.attempt(), LockVersion: "none"}
+	d := Decision{Action: Start, Reason: ReasonDue, Message: o.due(), Attempt: o.attempt(), LockVersion: noLockVersion}
 	if o.Lock != nil {
 		d.LockVersion = o.Lock.Lock.Version()
 		if o.Lock.Verdict == lock.Stale {

@@ -82,6 +82,7 @@ const (
 	lockAfter    = 15 * time.Second
 	podAfter     = 5 * time.Second
 	leaseAfter   = 10 * time.Second // a waiting cluster has to ask every lease.Grace/2
+	calledAfter  = 5 * time.Minute  // the watch calls an object whose turn has come
 	changedAfter = time.Second
 )
 

@@ -7,8 +7,10 @@
 //
 // A pass reads what the API server knows ([Observed]), makes one decision with a pure
 // function ([Decide]), carries it out, and returns a [Report] that says when the next pass is due.
-// It keeps nothing in memory: if a controller is killed between any two requests and started again,
+// No result depends on its memory: if a controller is killed between any two requests and started again,
 // or if two controllers work on the same object, no second Job is created and no result is lost.
+//
+// A controller of many objects calls [Launcher.Watch] first, which spares passes their lists.
 //
 // [NewJob] only builds a Job and needs no API server. docs/controller.md is the guide.
 package launch

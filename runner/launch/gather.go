@@ -22,14 +22,13 @@ func (p *pass) gatherRuns(ctx context.Context) (err error) {
 	if own := p.Clients.Namespace; own != "" && own != p.id.Namespace {
 		return fmt.Errorf("the clients are for namespace %s: create a launcher for the object's namespace", own)
 	}
-	if p.seen.Runs, err = p.Clients.runs(ctx, p.id, LabelOp); err != nil {
-		return err
-	}
-	if err := p.Clients.addPods(ctx, p.id, p.seen.Runs); err != nil {
-		return err
+	if p.view != nil {
+		p.seen.Runs, err = p.view.runs(ctx, p.id)
+	} else if p.seen.Runs, err = p.Clients.runs(ctx, p.id, LabelOp); err == nil {
+		err = p.Clients.addPods(ctx, p.id, p.seen.Runs)
 	}
 	p.seen.Now = p.now()
-	return nil
+	return err
 }
 
 func (p *pass) gatherLock(ctx context.Context) error {

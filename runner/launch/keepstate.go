@@ -21,11 +21,11 @@ func (p *pass) keepState(ctx context.Context, r *Run) error {
 	if r.Op == naming.Plan {
 		return nil
 	}
-	if err := p.adopt(ctx, r); err != nil {
-		return err
-	}
 	var err error
 	if p.set, err = p.chunks().Gather(ctx, p.id); err != nil {
+		return err
+	}
+	if err := p.adopt(ctx, r); err != nil {
 		return err
 	}
 	if err := p.annotateState(ctx, r.stateAnnotations()); err != nil || r.Outcome.Untouched {
@@ -56,20 +56,23 @@ func (p *pass) pruneBackups(ctx context.Context) error {
 	return err
 }
 
-// adopt makes the object an owner of the state that a run wrote.
+// adopt makes the object an owner of the state that a run wrote, and keeps p.set up to date.
 func (p *pass) adopt(ctx context.Context, r *Run) error {
-	if !mutates(r.Op) || r.ends() || r.Outcome.Untouched || p.owner(r).UID == "" {
+	if !mutates(r.Op) || r.ends() || r.Outcome.Untouched || p.owner(r).UID == "" || len(p.set.Found) == 0 {
 		return nil
 	}
-	set, err := p.chunks().Gather(ctx, p.id)
-	if err != nil || len(set.Found) == 0 {
-		return err
-	}
-	_, err = p.chunks().Adopt(ctx, set, p.adoption(p.owner(r)))
-	if errors.Is(err, state.Mislabelled) { // the next pass reports this; booking must not wait for a person
+	done, err := p.chunks().Adopt(ctx, p.set, p.adoption(p.owner(r)))
+	switch {
+	case errors.Is(err, state.Mislabelled): // the next pass reports this; booking must not wait for a person
 		p.log().Warn("the state could not be adopted", "object", p.id.String(), "job", r.Name, "error", err)
 		return nil
+	case err != nil:
+		return err
+	case done.Set != nil:
+		p.set = done.Set
+		return nil
 	}
+	p.set, err = p.chunks().Gather(ctx, p.id)
 	return err
 }
 
@@ -83,7 +86,7 @@ func (p *pass) owner(r *Run) corev1.ObjectReference {
 
 func (p *pass) adoption(ref corev1.ObjectReference) chunks.Adoption {
 	owner := chunks.Owner{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, UID: ref.UID}
-	return chunks.Adoption{Owner: owner, LockIsStale: p.lockIsStale()}
+	return chunks.Adoption{Owner: owner, LockIsStale: p.lockIsStale(), Lock: p.lockLease}
 }
 
 func (p *pass) lockIsStale() bool { return p.seen.Lock != nil && p.seen.Lock.Verdict == lock.Stale }

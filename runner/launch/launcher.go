@@ -3,8 +3,11 @@ package launch
 import (
 	"context"
 	"log/slog"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/captf/captf-runner/runner/launch/internal/queue"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -19,8 +22,8 @@ const KeepJobs = 10
 // minKeep is enough Jobs to compute the longest backoff.
 const minKeep = 6
 
-// Launcher makes passes over the objects of one namespace. It keeps no state, so any number of
-// launchers may work at the same time.
+// Launcher makes passes over the objects of one namespace. No result depends on its memory, so any
+// number of launchers may work at the same time. Use one for all workers of a process, and do not copy it.
 type Launcher struct {
 	Clients Clients
 	// WaitForForeignLock makes passes wait while someone other than the object's Jobs holds the
@@ -33,13 +36,20 @@ type Launcher struct {
 	// Keep is how many booked Jobs of each operation are kept: 0 means [KeepJobs], and values below
 	// 6 mean 6.
 	Keep int
-	// MaxRunning is how many Jobs may run in the namespace at once; 0 means any number. Passes that
-	// overlap do not see each other's Jobs, so n workers may exceed it by n-1.
+	// MaxRunning is how many Jobs may run in the namespace at once; 0 means any number. The object
+	// that has waited longest starts next. Both hold for all passes of one launcher; n launchers may
+	// exceed the limit by n-1.
 	MaxRunning int
 	// Now is the clock. If it is nil, time.Now is used.
 	Now func() time.Time
 	// Log receives problems that are neither errors nor events. If it is nil, they are dropped.
 	Log *slog.Logger
+
+	watch    atomic.Pointer[watch] // nil without [Launcher.Watch]
+	patience time.Duration         // with the watch; 0 means defaultPatience
+	queue    queue.Queue
+	// admitting is held from counting the free slots until one is taken.
+	admitting sync.Mutex
 }
 
 // Recorder records what happens during passes. Its methods may be called concurrently.
@@ -113,8 +123,7 @@ func (r Report) Last(d Desired) *Run {
 // often as desired. An error names the object and the step. What was done before the error stays,
 // and the next pass continues from there.
 func (l *Launcher) Pass(ctx context.Context, o Object) (Report, error) {
-	p := l.passOver(o)
-	err := p.run(ctx)
+	p, err := l.attempt(ctx, func() *pass { return l.passOver(o) }, nothingLearnt())
 	return p.report, err
 }
 
@@ -122,6 +131,9 @@ func (p *pass) run(ctx context.Context) error {
 	d, err := p.deliberate(ctx)
 	if err != nil {
 		return p.wrap("gather", err)
+	}
+	if p.view != nil && needsLiveLists(d.Action) {
+		return errUnproven
 	}
 	p.decide(d)
 	switch d.Action {
@@ -135,6 +147,9 @@ func (p *pass) run(ctx context.Context) error {
 		err = p.cleanup(ctx)
 	case Wait:
 		p.waits(ctx)
+	}
+	if err == nil {
+		p.leaveQueue()
 	}
 	return p.wrap(string(p.report.Decision.Action), err)
 }
@@ -179,10 +194,10 @@ func (l *Launcher) gate() lease.Gate {
 	return lease.Gate{Leases: l.Clients.Leases, Jobs: l.Clients.Holder, Now: l.Now}
 }
 
-func (l *Launcher) chunks() chunks.API {
-	return chunks.API{Secrets: l.Clients.Secrets, Leases: l.Clients.Leases}
+func (p *pass) chunks() chunks.API {
+	return chunks.API{Secrets: p.Clients.Secrets, Leases: p.Clients.Leases}
 }
 
-func (l *Launcher) backups() backup.Store {
-	return backup.Store{Secrets: l.Clients.Secrets, Now: l.Now}
+func (p *pass) backups() backup.Store {
+	return backup.Store{Secrets: p.Clients.Secrets, Now: p.Now}
 }

@@ -40,11 +40,11 @@ func (f *fixture) loseState(document string) {
 	if _, err := secrets.Update(f.Context(), base, metav1.UpdateOptions{}); err != nil {
 		f.Fatal(err)
 	}
-	set, err := f.launcher.chunks().Gather(f.Context(), f.object.id)
+	set, err := f.launcher.passOver(f.object).chunks().Gather(f.Context(), f.object.id)
 	if err != nil {
 		f.Fatal(err)
 	}
-	if _, _, err := f.launcher.backups().Take(f.Context(), set); err != nil {
+	if _, _, err := f.launcher.passOver(f.object).backups().Take(f.Context(), set); err != nil {
 		f.Fatal(err)
 	}
 	if err := secrets.Delete(f.Context(), base.Name, metav1.DeleteOptions{}); err != nil {

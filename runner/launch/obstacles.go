@@ -10,13 +10,15 @@ import (
 // These decisions overrule that of [Decide]. They are about what other launchers do meanwhile, so
 // their facts are only read, or only show, while the pass acts.
 
-// crowded applies if limit Jobs of the namespace are running.
-func crowded(o Observed, running, limit int) *Decision {
-	if limit <= 0 || running < limit {
-		return nil
-	}
-	return &Decision{Action: Wait, Reason: ReasonTooManyJobs, After: leaseAfter,
+// crowded is the decision if the object has to wait for one of limit slots. Without a watch to call
+// it, it has to ask well within queue.Turn.
+func crowded(o Observed, limit int, watched bool) Decision {
+	d := Decision{Action: Wait, Reason: ReasonTooManyJobs, After: leaseAfter,
 		Message: fmt.Sprintf("%s is due, but the namespace is at its limit of running jobs (%d)", o.Desired.Op, limit)}
+	if watched {
+		d.After = calledAfter
+	}
+	return d
 }
 
 // leased is the decision if other Jobs hold a lease that the pass needs.

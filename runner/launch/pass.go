@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/runner/naming"
@@ -14,6 +15,10 @@ import (
 // pass is one pass over one object.
 type pass struct {
 	*Launcher
+	// Clients are the launcher's, except that with a view the lists of Secrets come from that.
+	Clients Clients
+	view    *view // nil if all lists are live
+
 	id    naming.Object
 	ref   corev1.ObjectReference
 	files func(context.Context) (map[string][]byte, error)
@@ -25,13 +30,17 @@ type pass struct {
 
 	seen Observed
 	set  *chunks.Set // nil while a Job is active
+	// lockLease is the lock Lease as a booking has read it, if it has.
+	lockLease *coordinationv1.Lease
 	// written has the config Secrets of the Job that is being created.
 	written []*corev1.Secret
-	report  Report
+	// unanswered is true if that Job may exist although the pass has not seen it.
+	unanswered bool
+	report     Report
 }
 
 func (l *Launcher) newPass(id naming.Object, ref corev1.ObjectReference, t Template, files func(context.Context) (map[string][]byte, error)) *pass {
-	return &pass{Launcher: l, id: id, ref: ref, files: files, seen: Observed{
+	return &pass{Launcher: l, Clients: l.Clients, id: id, ref: ref, files: files, seen: Observed{
 		Object: id, Template: t.Defaulted(), WaitForForeignLock: l.WaitForForeignLock, Ownerless: ref.UID == "",
 	}}
 }

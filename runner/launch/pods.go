@@ -38,11 +38,16 @@ func (c Clients) addPods(ctx context.Context, o naming.Object, runs []Run) error
 	}
 	for i := range list.Items {
 		pod := &list.Items[i]
-		if r := byJob[pod.Labels[batchv1.JobNameLabel]]; r != nil && pod.Labels[batchv1.ControllerUidLabel] == string(r.UID) {
+		if r := byJob[pod.Labels[batchv1.JobNameLabel]]; r != nil && r.made(pod) {
 			r.add(pod)
 		}
 	}
 	return nil
+}
+
+// made reports whether the pod is of this Job, and not of an earlier one with its name.
+func (r *Run) made(pod *corev1.Pod) bool {
+	return pod.Labels[batchv1.ControllerUidLabel] == string(r.UID)
 }
 
 // add adds a pod. The pods of a Job may come in any order: the newest one says how the run ended.

@@ -22,9 +22,11 @@ const (
 )
 
 // Two controllers work on one object and are killed at random points, 200 times. There is never
-// more than one active Job, and each is booked once. The kubelet is simulated.
+// more than one active Job, and each is booked once. The kubelet is simulated. For half of the
+// objects, the controllers take their lists from a watch.
 func TestTwoControllers(t *testing.T) {
 	namespace := kubetest.Shared(t).Namespace(t)
+	watched := newFixture(t, kubetest.Shared(t).Clientset(), namespace, "").watchFor(defaultPatience).watch.Load()
 	for n := range raceObjects {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
@@ -32,7 +34,7 @@ func TestTwoControllers(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(n), 1))
 			for round := range raceRounds {
 				f.object.desired.InputsHash = fmt.Sprintf("h2:%d", round)
-				f.race(random, round)
+				f.race(random, round, []*watch{nil, watched}[n%2])
 				if t.Failed() {
 					t.Fatalf("round %d", round)
 				}
@@ -43,7 +45,7 @@ func TestTwoControllers(t *testing.T) {
 
 // race is one round: both controllers run until they die or nothing is due, then a third one
 // finishes what is left.
-func (f *fixture) race(random *rand.Rand, round int) {
+func (f *fixture) race(random *rand.Rand, round int, w *watch) {
 	f.Helper()
 	ctx, stop := context.WithCancel(f.Context())
 	var kubelet sync.WaitGroup
@@ -56,7 +58,9 @@ func (f *fixture) race(random *rand.Rand, round int) {
 		lives := random.IntN(70)
 		both.Go(func() {
 			m, client := newMortal(f, lives, false)
-			f.reconcile(&Launcher{Clients: NewClients(client, f.object.id.Namespace)}, m, func(r Run) {
+			l := &Launcher{Clients: NewClients(client, f.object.id.Namespace)}
+			l.watch.Store(w)
+			f.reconcile(l, m, func(r Run) {
 				mu.Lock()
 				defer mu.Unlock()
 				booked[r.Name]++

@@ -78,19 +78,21 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	}
 	hash := s.inputsHash()
 	s.Template.KeepApplied, s.Template.KeepRoot = true, true
+	var booked []Run
 	newPass := func() *pass {
 		p := l.newPass(id, s.Owner, s.Template, fixedFiles(s.Files))
+		p.report.Booked = booked
 		p.schedule = func(o Observed) Next { return s.Schedule.Next(o, hash) }
 		return p
 	}
-	if p := newPass(); p.idle(ctx) {
+	if p := newPass(); l.watch.Load() == nil && p.idle(ctx) { // with a watch, no pass needs a list for that
+		p.leaveQueue()
 		return p.status(ctx), nil
 	}
-	var booked []Run
+	known := nothingLearnt()
 	for n := 1; ; n++ {
-		p := newPass()
-		p.report.Booked = booked
-		if err := p.run(ctx); err != nil {
+		p, err := l.attempt(ctx, newPass, known)
+		if err != nil {
 			return Status{Report: p.report, Conditions: notStarted(p.seen, p.report, err)}, err
 		}
 		if !p.report.Again || n == passesAtOnce {
@@ -104,7 +106,7 @@ func (p *pass) status(ctx context.Context) Status {
 	if p.report.Again {
 		p.report.Again, p.report.After = false, changedAfter
 	}
-	if p.report.Decision.Action == Follow {
+	if p.report.Decision.Action == Follow && !p.view.showsNoState(ctx, p.id) {
 		p.peek(ctx)
 	}
 	s := Status{Report: p.report, Conditions: conditions(p.seen, p.report.Decision)}

@@ -91,6 +91,7 @@ func (p *pass) untouched(ctx context.Context, r *Run) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("get lease %s: %w", name, err)
 	}
+	p.lockLease = held
 	return lock.FromLease(held).Version() == r.LockVersion, nil
 }
 
@@ -101,6 +102,7 @@ func (p *pass) annotate(ctx context.Context, r *Run, key, value string) error {
 	if err != nil {
 		return fmt.Errorf("annotate job %s with %s: %w", r.Name, key, orMoved(err))
 	}
+	p.watch.Load().wrote(job)
 	r.ResourceVersion = job.ResourceVersion
 	return nil
 }

@@ -46,7 +46,7 @@ func refusedForGood(err error) bool {
 	}
 }
 
-// takeBack cleans up after a Job that was refused, so that the next one need not wait for the
+// takeBack cleans up after a Job that was refused or called off, so that the next one need not wait for the
 // leases and the rendered root does not stay. It keeps what another launcher of the same Job has
 // written since or may rely on.
 func (p *pass) takeBack(ctx context.Context, a lease.Admission) {

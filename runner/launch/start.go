@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -38,14 +39,14 @@ func (p *pass) start(ctx context.Context) error {
 			return nil
 		}
 	}
-	running, err := p.countRunning(ctx)
-	if err != nil {
+	switch taken, err := p.takeSlot(ctx, order.Name); {
+	case err != nil:
 		return err
-	}
-	if d := crowded(p.seen, running, p.MaxRunning); d != nil {
-		p.postpone(*d)
+	case !taken:
+		p.postpone(crowded(p.seen, p.MaxRunning, p.watch.Load() != nil))
 		return nil
 	}
+	defer p.releaseSlot(order.Name)
 	return p.launch(ctx, order, job, config)
 }
 
@@ -61,19 +62,29 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, config
 		p.postpone(leased(admitted.Reason, admitted.Jobs))
 		return nil
 	}
-	runs, err := p.Clients.runs(ctx, p.id, LabelOp)
-	if err != nil {
-		return err
-	}
-	if d := overtaken(p.seen, runs); d != nil {
-		p.decide(*d)
-		return nil
+	if !p.view.untried(p.seen, p.report.Decision) {
+		runs, err := p.Clients.runs(ctx, p.id, LabelOp)
+		if err != nil {
+			return err
+		}
+		if d := overtaken(p.seen, runs); d != nil {
+			if !slices.ContainsFunc(runs, func(r Run) bool { return !r.Booked }) { // otherwise the lease stands for that run
+				p.takeBack(ctx, admitted)
+			}
+			p.decide(*d)
+			return nil
+		}
 	}
 	if err = orMoved(p.chunks().Claim(ctx, p.set)); err == nil {
 		err = p.prepare(ctx, order, config)
 	}
 	if errors.Is(err, errMoved) {
 		p.decide(outdated("the state"))
+		return nil
+	}
+	if err == nil && p.view != nil && !p.view.secrets.confirm(ctx) { // prepare has written the config Secret
+		p.takeBack(ctx, admitted)
+		p.decide(outdated("the object's secrets"))
 		return nil
 	}
 	if err == nil {
@@ -112,6 +123,7 @@ func (o Observed) order(owner corev1.ObjectReference, d Decision, configParts in
 // from what it does: the answer to an earlier request was lost.
 func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job) error {
 	made, err := p.Clients.Jobs.Create(ctx, job, metav1.CreateOptions{})
+	p.unanswered = err != nil && !refusedForGood(err)
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		p.report.After = changedAfter
@@ -119,6 +131,7 @@ func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job) error {
 	case err != nil:
 		return fmt.Errorf("create job %s: %w", job.Name, err)
 	}
+	p.watch.Load().wrote(made)
 	p.report.Created, p.report.After = made.Name, followAfter
 	p.ownConfig(ctx, made)
 	run, _ := runOf(p.id, made)
