@@ -47,3 +47,5 @@ go test -run '^$' -bench Read -benchtime 10x -count 1 ./runner/statesrv
 go test -tags integration -run '^$' -bench Sweep -benchtime 3x -count 1 ./runner/launch
 # An idle reconcile of the reference controller, among 100 and 1,000 objects.
 go test -C examples/controller -tags integration -bench Idle -benchtime 2000x -count 1
+# The whole controller on a fleet of new objects.
+go test -C examples/controller -tags integration -bench First -benchtime 1x -count 1 -timeout 1h

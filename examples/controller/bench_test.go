@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -35,7 +36,9 @@ func BenchmarkIdle(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			var requests atomic.Int64
-			r := startCounted(b, &requests)
+			mgr, r := newCounted(b, &requests, 0)
+			start(b, mgr)
+			must(b, r.launcher.Watch(b.Context(), mgr.GetConfig(), func(corev1.ObjectReference) {}))
 			all := populate(b, r, n)
 			requests.Store(0)
 			for i := 0; b.Loop(); i++ {
@@ -58,20 +61,23 @@ func (c counter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return c.next.RoundTrip(r)
 }
 
-// startCounted returns a reconciler that nothing calls, with the cache of a running manager.
-func startCounted(b *testing.B, requests *atomic.Int64) *reconciler {
+// newCounted returns a manager in a new namespace, and a reconciler that nothing calls.
+func newCounted(b *testing.B, requests *atomic.Int64, maxRunning int) (ctrl.Manager, *reconciler) {
 	server := kubetest.Shared(b)
 	config := server.Config()
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return counter{next, requests} })
 	_, err := envtest.InstallCRDs(config, envtest.CRDInstallOptions{Paths: []string{"deploy/crd.yaml"}})
 	must(b, err)
-	mgr, r, err := newManager(config, options{namespace: server.Namespace(b), runnerImage: "runner", metricsAddress: "0"})
+	mgr, r, err := newManager(config, options{namespace: server.Namespace(b), runnerImage: "runner", metricsAddress: "0", maxRunning: maxRunning})
 	must(b, err)
+	return mgr, r
+}
+
+func start(b *testing.B, mgr ctrl.Manager) {
 	stopped := make(chan error)
 	go func() { stopped <- mgr.Start(b.Context()) }()
 	b.Cleanup(func() { must(b, <-stopped) })
 	mgr.GetCache().WaitForCacheSync(b.Context())
-	return r
 }
 
 // populate applies one Workspace, and gives the others states like its own, which is much faster.

@@ -3,20 +3,24 @@
 package main
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"log/slog"
 	"os"
 
 	"github.com/go-logr/logr"
-	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/metrics"
@@ -24,7 +28,7 @@ import (
 
 type options struct {
 	namespace, runnerImage, metricsAddress string
-	maxRunning                             int
+	maxRunning, workers                    int
 }
 
 func main() {
@@ -33,6 +37,7 @@ func main() {
 	flag.StringVar(&o.runnerImage, "runner-image", "localhost/captf-runner:dev", "the image of captf-runner")
 	flag.StringVar(&o.metricsAddress, "metrics-address", "0", "where to serve /metrics, such as :8080; 0 for nowhere")
 	flag.IntVar(&o.maxRunning, "max-running", 10, "how many Jobs may run at once; 0 for any number")
+	flag.IntVar(&o.workers, "workers", 4, "how many Workspaces are reconciled at once")
 	flag.Parse()
 	ctrl.SetLogger(logr.FromSlogHandler(slog.Default().Handler()))
 	if err := run(o); err != nil {
@@ -53,10 +58,24 @@ func run(o options) error {
 	counted := metrics.New()
 	ctrlmetrics.Registry.MustRegister(counted)
 	r.launcher.Metrics = counted
-	if err := ctrl.NewControllerManagedBy(mgr).For(&Workspace{}).Owns(&batchv1.Job{}, builder.OnlyMetadata).Complete(r); err != nil {
+	if err := register(mgr, r, o.workers); err != nil {
 		return err
 	}
 	return mgr.Start(ctrl.SetupSignalHandler())
+}
+
+// register reconciles a Workspace when it changes, and when the launcher asks for it: its Job has
+// ended, or a slot is free.
+func register(mgr ctrl.Manager, r *reconciler, workers int) error {
+	due := source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
+		return r.launcher.Watch(ctx, mgr.GetConfig(), func(o corev1.ObjectReference) {
+			if o.GroupVersionKind() == groupVersion.WithKind("Workspace") {
+				queue.Add(ctrl.Request{NamespacedName: types.NamespacedName{Namespace: o.Namespace, Name: o.Name}})
+			}
+		})
+	})
+	return ctrl.NewControllerManagedBy(mgr).For(&Workspace{}).WatchesRawSource(due).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, SkipNameValidation: new(true)}).Complete(r)
 }
 
 // newManager elects no leader: launchers that work on the same object still start one Job.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -55,7 +54,6 @@ type WorkspaceList struct {
 func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	s.AddKnownTypes(groupVersion, &Workspace{}, &WorkspaceList{})
-	s.AddKnownTypes(batchv1.SchemeGroupVersion, &batchv1.Job{})
 	metav1.AddToGroupVersion(s, groupVersion)
 	return s
 }

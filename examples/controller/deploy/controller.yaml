@@ -11,10 +11,10 @@ metadata:
 rules:
   - {apiGroups: [example.captf.io], resources: [workspaces], verbs: [list, watch, patch]}
   - {apiGroups: [example.captf.io], resources: [workspaces/status], verbs: [update]}
-  # The rest is captf-launch, plus a watch on Jobs, less the list of Leases, which only Cluster API's kinds need.
+  # The rest is captf-launch, plus watches on Jobs, pods and Secrets, less the list of Leases, which only Cluster API's kinds need.
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, watch, create, patch, delete]}
-  - {apiGroups: [""], resources: [pods], verbs: [get, list]}
-  - {apiGroups: [""], resources: [secrets], verbs: [get, list, create, update, patch, delete]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
   - {apiGroups: [""], resources: [configmaps], verbs: [get]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, patch, delete]}
   - {apiGroups: [""], resources: [events], verbs: [create]}
