@@ -64,7 +64,11 @@ func real(t *testing.T, of tools.Runtime) content {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return withRuntime(map[string]string{"tofu": OpenTofu, "terraform": Terraform}[of.Name], string(binary))
+	c := withRuntime(map[string]string{"tofu": OpenTofu, "terraform": Terraform}[of.Name], string(binary))
+	if loader := loaderOf(bytes.NewReader(binary)); loader != "" {
+		c.files[loader[1:]] = entry{mode: 0o755}
+	}
+	return c
 }
 
 func withRuntime(kind, binary string) content {

@@ -43,6 +43,7 @@ func (i *Image) Check(ctx context.Context, run bool) (all []Finding) {
 	if !Failed(module) {
 		all = append(all, i.checkProviders(version.kind)...)
 	}
+	all = append(all, i.checkProviderLoaders()...)
 	all = append(all, i.checkReadable()...)
 	all = append(all, i.checkShadowed()...)
 	all = append(all, i.checkWork()...)
@@ -137,7 +138,7 @@ func (i *Image) checkReadable() []Finding {
 
 // needed returns the permissions that a run needs.
 func needed(name string, mode fs.FileMode) fs.FileMode {
-	program := strings.HasPrefix(path.Base(name), "terraform-provider-") && !strings.HasSuffix(name, ".zip")
+	program := isProvider(name) && !strings.HasSuffix(name, ".zip")
 	if mode.IsDir() || program {
 		return 0o005
 	}

@@ -24,6 +24,8 @@ type Image struct {
 	Files map[string]File
 	// dir contains copies of the module's files and of the runtime, under the same paths.
 	dir string
+	// loaders has the ELF loader that a file asks for, by its path without links.
+	loaders map[string]string
 }
 
 // File is a file, directory or link in an image.
@@ -60,7 +62,7 @@ func look(opened v1.Image, dir string) (*Image, error) {
 	}
 	i := &Image{
 		OS: config.OS, Arch: config.Architecture, User: config.Config.User, Labels: config.Config.Labels,
-		Files: map[string]File{}, dir: dir,
+		Files: map[string]File{}, dir: dir, loaders: map[string]string{},
 	}
 	if err := i.read(opened, wanted); err != nil {
 		return nil, err
@@ -90,8 +92,8 @@ func (i *Image) read(opened v1.Image, want func(name string) bool) error {
 			f.Link = path.Clean("/" + header.Linkname)
 		}
 		i.Files[name] = f
-		if header.Typeflag == tar.TypeReg && want(name) {
-			if err := writeFile(filepath.Join(i.dir, name), r, 0o700); err != nil {
+		if header.Typeflag == tar.TypeReg {
+			if err := i.readFile(name, r, want(name)); err != nil {
 				return err
 			}
 		}
@@ -99,5 +101,5 @@ func (i *Image) read(opened v1.Image, want func(name string) bool) error {
 }
 
 // wanted reports whether a check reads the content of this file, apart from links that lead
-// elsewhere. For providers, the names are enough.
+// elsewhere. For providers, the names and loaders are enough.
 func wanted(name string) bool { return name == naming.RuntimePath || below(name, naming.ModulePath) }

@@ -28,6 +28,7 @@ const startTimeout = 30 * time.Second
 
 func (i *Image) checkRuntime(ctx context.Context, run bool) (v runtimeVersion, found []Finding) {
 	name, f, ok := i.resolve(naming.RuntimePath)
+	noLoader := i.checkLoader("runtime", name)
 	switch {
 	case !ok:
 		return v, []Finding{bad("runtime", "%s is missing: copy tofu or terraform there", naming.RuntimePath)}
@@ -35,6 +36,8 @@ func (i *Image) checkRuntime(ctx context.Context, run bool) (v runtimeVersion, f
 		return v, []Finding{bad("runtime", "%s is not a regular file", name)}
 	case f.Mode.Perm()&0o005 != 0o005:
 		return v, []Finding{bad("runtime", "%s has mode %o: a Job runs as a different user than its owner; chmod 755", name, f.Mode.Perm())}
+	case noLoader != nil: // it would start here, with the loader of this machine
+		return v, noLoader
 	case !run:
 		return v, []Finding{good("runtime", "%s (not started)", name)}
 	case i.OS != runtime.GOOS || i.Arch != runtime.GOARCH:
