@@ -39,6 +39,8 @@ type Options struct {
 	Providers string    // filesystem mirror of providers; only the default may be missing
 	Workdir   string    // writable working directory
 
+	ProviderCache string // directory in which runs share the providers that they download
+
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
 	BackendConfig []string // key=value pairs
 	OwnBackend    bool     // a root with another backend keeps it, although BackendConfig names Secrets
@@ -205,6 +207,9 @@ func (o Options) validateLocal() error {
 	if o.Root != "" && o.Module != "" && o.Module != DefaultModule {
 		return failure.Usagef("--root %s names its modules itself: leave out --module", o.Root)
 	}
+	if o.Local && o.ProviderCache != "" {
+		return failure.Usagef("--local keeps its providers in its working directory: leave out --provider-cache")
+	}
 	if o.Local && o.OwnBackend {
 		return failure.Usagef("--local keeps the state itself: leave out --own-backend")
 	}
@@ -224,7 +229,7 @@ func (o Options) validateEvents() error {
 
 // absolute makes the paths that the steps use absolute, because they run in another directory.
 func (o Options) absolute() (Options, error) {
-	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog}
+	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.ProviderCache, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog}
 	o.Bin = slices.Clone(o.Bin)
 	if len(o.Bin) > 0 && strings.ContainsRune(o.Bin[0], filepath.Separator) { // otherwise it is a name on PATH
 		paths = append(paths, &o.Bin[0])

@@ -110,6 +110,9 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
+	if err := offerProviders(s, o, mirrored); err != nil {
+		return err
+	}
 	if s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env); err != nil {
 		return err
 	}

@@ -65,6 +65,7 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	err := inOrder(ctx, append(opening,
 		saver.PushEarlier,
 		s.controller.recovered,
+		s.keepProviders,
 		s.root.InspectModules,
 		s.settleModules,
 		s.checkCluster,

@@ -18,6 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/mirror"
 	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/providercache"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/report"
 	"github.com/captf/captf-runner/runner/internal/rescue"
@@ -40,7 +41,8 @@ type setup struct {
 	root       *input.Root
 	settings   *backend.Settings
 	backend    backend.Backend
-	own        *ownBackend // nil unless the root keeps its own backend
+	own        *ownBackend          // nil unless the root keeps its own backend
+	providers  *providercache.Cache // nil without --provider-cache
 	staleLock  string
 	rescueDir  string
 	recovery   recovery.Recovery

@@ -33,10 +33,11 @@ resource "terraform_data" "it" {
   input = "${var.dir} ${count.index}"
 }
 `,
-	"large": `resource "terraform_data" "it" { count = 2000 }`,
-	"aws":   awsModule,
-	"cloud": mototest.Stack,
-	"200":   `resource "terraform_data" "it" { count = 200 }`,
+	"large":      `resource "terraform_data" "it" { count = 2000 }`,
+	"aws":        awsModule,
+	"aws-unused": "terraform {\n  required_providers {\n    aws = {}\n  }\n}\n",
+	"cloud":      mototest.Stack,
+	"200":        `resource "terraform_data" "it" { count = 200 }`,
 	"provider": `
 terraform {
   required_providers {
@@ -56,7 +57,7 @@ resource "probe_file" "it" {
 func newJob(b *testing.B, runtime, module, backend string, settings []string) job {
 	b.Helper()
 	j := job{dir: b.TempDir(), runtime: runtime, settings: settings, mirror: tools.Mirror(b)}
-	if module == "aws" || module == "cloud" {
+	if strings.HasPrefix(module, "aws") || module == "cloud" {
 		j.mirror = tools.AWS(b)
 	}
 	j.env = []string{

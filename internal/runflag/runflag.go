@@ -67,6 +67,7 @@ var (
 	OnUnknown        = define("on-unknown", Duty)
 	Op               = define("op", Duty)
 	PlanKeyFile      = define("plan-key-file", Duty)
+	ProviderCache    = define("provider-cache", Duty)
 	RescueDir        = define("rescue-dir", Duty)
 	RestoreChunks    = define("restore-chunks", Duty)
 	RestoreResources = define("restore-resources", Duty)

@@ -9,6 +9,7 @@ const (
 	WorkPath      = "/captf/work"      // writable scratch space
 	BinPath       = "/captf/bin"       // where the init container copies the runner
 	KeyPath       = "/captf/key"       // mount point of the key for plan hashes
+	CachePath     = "/captf/cache"     // mount point of the provider cache
 )
 
 // ModuleCall is the name by which the root that package launch renders calls the module.

@@ -9,10 +9,30 @@ import (
 
 var lockedProvider = lazyregexp.New(`(?m)^provider "([^"]+)"`)
 
+// LockFile returns the root's dependency lock file.
+func (d *Dir) LockFile() string { return filepath.Join(d.Root, ".terraform.lock.hcl") }
+
+// Installed returns the directory into which init installs providers.
+func (d *Dir) Installed() string { return filepath.Join(d.Data(), "providers") }
+
+// Offered returns the directory for the links into a provider cache.
+func (d *Dir) Offered() string { return filepath.Join(d.Path, ".cached-providers") }
+
+// forgetCache removes an earlier run's links into a provider cache. Init would unpack a download through them.
+func (d *Dir) forgetCache() error {
+	if _, err := os.Lstat(d.Offered()); err != nil {
+		return nil
+	}
+	if err := os.RemoveAll(d.Installed()); err != nil {
+		return err
+	}
+	return os.RemoveAll(d.Offered())
+}
+
 // Providers returns the sources of the providers that init has installed, such as
 // registry.terraform.io/hashicorp/aws.
 func (d *Dir) Providers() (sources []string) {
-	text, _ := os.ReadFile(filepath.Join(d.Root, ".terraform.lock.hcl")) // a root without providers has none
+	text, _ := os.ReadFile(d.LockFile()) // a root without providers has none
 	for _, m := range lockedProvider().FindAllSubmatch(text, -1) {
 		sources = append(sources, string(m[1]))
 	}
