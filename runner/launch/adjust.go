@@ -17,27 +17,42 @@ func (t Template) adjust(job *batchv1.Job) error {
 	}
 	before := job.DeepCopy()
 	t.Adjust(job)
+	if err := checkFixed(before, job); err != nil {
+		return fmt.Errorf("job template: Adjust %w", err)
+	}
+	return nil
+}
+
+// checkFixed returns an error if job differs from before in something that passes rely on.
+func checkFixed(before, job *batchv1.Job) error {
 	was, is := fixed(before), fixed(job)
 	for i := range was {
 		if !equality.Semantic.DeepEqual(was[i].value, is[i].value) {
-			return fmt.Errorf("job template: Adjust changed %s: leave it as it is", was[i].name)
+			return fmt.Errorf("changed %s: leave it as it is", was[i].name)
 		}
 	}
-	for _, meta := range []struct {
-		name    string
-		was, is map[string]string
-	}{
-		{"labels of the Job", before.Labels, job.Labels},
-		{"annotations of the Job", before.Annotations, job.Annotations},
-		{"labels of the pod", before.Spec.Template.Labels, job.Spec.Template.Labels},
-	} {
+	for _, meta := range marks(before, job) {
 		kept := maps.Clone(meta.is)
 		maps.DeleteFunc(kept, func(key, _ string) bool { _, ours := meta.was[key]; return !ours })
 		if !maps.Equal(kept, meta.was) {
-			return fmt.Errorf("job template: Adjust changed %s: it may only add some", meta.name)
+			return fmt.Errorf("changed %s: it may only add some", meta.name)
 		}
 	}
 	return nil
+}
+
+// markChange has labels or annotations that passes read, before and after a change.
+type markChange struct {
+	name    string
+	was, is map[string]string
+}
+
+func marks(before, job *batchv1.Job) []markChange {
+	return []markChange{
+		{"labels of the Job", before.Labels, job.Labels},
+		{"annotations of the Job", before.Annotations, job.Annotations},
+		{"labels of the pod", before.Spec.Template.Labels, job.Spec.Template.Labels},
+	}
 }
 
 type part struct {

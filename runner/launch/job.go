@@ -21,6 +21,8 @@ const (
 	RunnerContainer = "runner" // name of the container that runs captf-runner
 	runnerPath      = naming.BinPath + "/captf-runner"
 	keyFile         = "key"
+	workVolume      = "work"
+	cacheVolume     = "provider-cache"
 )
 
 // Order describes a Job to create.
@@ -49,10 +51,13 @@ type Order struct {
 
 // NewJob builds a Job. It returns the error of [Template.Validate] or of naming.Object.Validate, or
 // an error if the order is incomplete, the name is not that of a Job of the object, or
-// Template.Adjust changed something that it must not.
+// Template.Patch or Template.Adjust changed something that it must not.
 func NewJob(o Order) (*batchv1.Job, error) {
 	o.Template = o.Template.Defaulted()
 	job, err := o.job()
+	if err == nil {
+		err = o.Template.patch(job)
+	}
 	if err == nil {
 		err = o.Template.adjust(job)
 	}
@@ -66,6 +71,10 @@ func (o Order) job() (*batchv1.Job, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
+	return o.build()
+}
+
+func (o Order) build() (*batchv1.Job, error) {
 	owned, err := labels(o.Object)
 	if err != nil {
 		return nil, err
@@ -209,6 +218,9 @@ func (o Order) args() ([]string, error) {
 	add(runflag.PassEnv, t.PassEnv...)
 	if t.CLIConfig != "" {
 		add(runflag.CLIConfig, naming.ConfigPath+"/"+t.CLIConfig)
+	}
+	if t.ProviderCache != "" {
+		add(runflag.ProviderCache, naming.CachePath)
 	}
 	if t.Parallelism > 0 {
 		add(runflag.Parallelism, strconv.Itoa(t.Parallelism))

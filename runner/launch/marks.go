@@ -8,6 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
+// markPrefix starts the names of the labels and annotations below.
+const markPrefix = "captf.io/"
+
 // Labels of Jobs, their pods and their config Secrets, in addition to the labels of the owner.
 const (
 	LabelOp     = "captf.io/op"        // the operation

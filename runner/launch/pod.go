@@ -16,12 +16,12 @@ const (
 	envPod       = "POD_NAME"
 )
 
-// podAnnotations keeps the autoscaler from interrupting a change to save a node.
+// podAnnotations keeps the cluster autoscaler and Karpenter from interrupting a change to save a node.
 func (o Order) podAnnotations() map[string]string {
 	if !mutates(o.Desired.Op) {
 		return nil
 	}
-	return map[string]string{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false"}
+	return map[string]string{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"}
 }
 
 func (o Order) pod(args []string) corev1.PodSpec {
@@ -43,6 +43,9 @@ func (o Order) pod(args []string) corev1.PodSpec {
 		}},
 		Containers: []corev1.Container{o.container(args)},
 	}
+	if t.ProviderCache != "" { // or the kubelet changes the group of every file in it, for every pod
+		spec.SecurityContext.FSGroupChangePolicy = new(corev1.FSGroupChangeOnRootMismatch)
+	}
 	for _, name := range t.PullSecrets {
 		spec.ImagePullSecrets = append(spec.ImagePullSecrets, corev1.LocalObjectReference{Name: name})
 	}
@@ -53,11 +56,14 @@ func (o Order) container(args []string) corev1.Container {
 	t := o.Template
 	mounts := []corev1.VolumeMount{
 		{Name: "bin", MountPath: naming.BinPath, ReadOnly: true},
-		{Name: "work", MountPath: naming.WorkPath},
+		{Name: workVolume, MountPath: naming.WorkPath},
 		{Name: "config", MountPath: naming.ConfigPath, ReadOnly: true},
 	}
 	if o.needsPlanKey() {
 		mounts = append(mounts, corev1.VolumeMount{Name: "key", MountPath: naming.KeyPath, ReadOnly: true})
+	}
+	if t.ProviderCache != "" {
+		mounts = append(mounts, corev1.VolumeMount{Name: cacheVolume, MountPath: naming.CachePath})
 	}
 	return corev1.Container{
 		Name: RunnerContainer, Image: t.Image, ImagePullPolicy: t.PullPolicy,
@@ -97,12 +103,16 @@ func fromField(name, path string) corev1.EnvVar {
 
 func (o Order) volumes() []corev1.Volume {
 	empty := corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}
-	volumes := []corev1.Volume{{Name: "bin", VolumeSource: empty}, {Name: "work", VolumeSource: empty}, {Name: "config", VolumeSource: o.config()}}
+	volumes := []corev1.Volume{{Name: "bin", VolumeSource: empty}, {Name: workVolume, VolumeSource: empty}, {Name: "config", VolumeSource: o.config()}}
 	if o.needsPlanKey() {
 		key := corev1.SecretVolumeSource{
 			SecretName: o.Template.PlanKey, DefaultMode: new(int32(0o440)), Items: []corev1.KeyToPath{{Key: keyFile, Path: keyFile}},
 		}
 		volumes = append(volumes, corev1.Volume{Name: "key", VolumeSource: corev1.VolumeSource{Secret: &key}})
+	}
+	if claim := o.Template.ProviderCache; claim != "" {
+		source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}
+		volumes = append(volumes, corev1.Volume{Name: cacheVolume, VolumeSource: source})
 	}
 	return volumes
 }

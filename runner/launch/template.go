@@ -8,6 +8,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
@@ -104,6 +105,13 @@ type Template struct {
 	// OwnBackend lets a root that declares another backend than kubernetes keep its state there. It is
 	// only for objects without a UID, and is implied once a Job has done so.
 	OwnBackend bool
+	// ProviderCache names a PersistentVolumeClaim on which Jobs share the providers that they download.
+	// Any number of Jobs may use it at once.
+	ProviderCache string
+	// Patch is a strategic merge patch for the Job, in YAML or JSON, as kubectl patch takes it. It is
+	// applied before Adjust and has the same limits. Nor may it add to the pod's containers, except init
+	// containers, or change the images, variables, mounts and volumes that are there, except volume "work".
+	Patch []byte
 	// Adjust may change the finished Job in ways that have no field here, such as tolerations, a
 	// node selector, a sidecar, volumes or more labels.
 	//
@@ -135,7 +143,7 @@ func (t Template) Defaulted() Template {
 }
 
 // Validate returns an error if no Job can be built from t: an image is missing, or a value is
-// unknown or out of range. The lock timeout must be less than the deadline.
+// unknown or out of range, or the patch is bad. The lock timeout must be less than the deadline.
 func (t Template) Validate() error {
 	t = t.Defaulted()
 	switch lock := *t.LockTimeout; {
@@ -159,6 +167,8 @@ func (t Template) Validate() error {
 		return fmt.Errorf("job template: root and module are both set: a root names its modules itself")
 	case t.Root != "" && !path.IsAbs(t.Root) && !t.uploaded() && !gitsource.Is(t.Root):
 		return fmt.Errorf("job template: root %q is not a path in the image from its top, such as %s", t.Root, naming.ModulePath)
+	case t.ProviderCache != "" && len(validation.IsDNS1123Subdomain(t.ProviderCache)) > 0:
+		return fmt.Errorf("job template: provider cache %q is not the name of a PersistentVolumeClaim", t.ProviderCache)
 	case t.Parallelism < 0:
 		return fmt.Errorf("job template: parallelism %d is negative", t.Parallelism)
 	}
@@ -171,7 +181,7 @@ func (t Template) Validate() error {
 	if err := passenv.CheckBackend(t.PassEnv, "kubernetes"); err != nil && !t.OwnBackend { // otherwise only the runner knows the backend
 		return fmt.Errorf("job template: pass-env: %w", err)
 	}
-	return nil
+	return t.tryPatch()
 }
 
 // uploaded reports whether Root is an archive among the object's files.

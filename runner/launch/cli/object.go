@@ -84,7 +84,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	return found, err
 }
 
-// checkSecrets checks that the Secrets for the pod exist. Otherwise the pod would not start, and
+// checkSecrets checks that the Secrets and the claim for the pod exist. Otherwise the pod would not start, and
 // the Job would wait until its deadline.
 func (o *options) checkSecrets(ctx context.Context, client kubernetes.Interface, namespace string) error {
 	for flag, names := range map[string][]string{"--env-from-secret": o.envFrom, "--image-pull-secret": o.pullSecrets} {
@@ -94,7 +94,7 @@ func (o *options) checkSecrets(ctx context.Context, client kubernetes.Interface,
 			}
 		}
 	}
-	return nil
+	return o.checkClaim(ctx, client, namespace)
 }
 
 // checkAccount returns an error if the Job's ServiceAccount is known to be missing. The Job would get no

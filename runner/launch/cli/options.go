@@ -40,6 +40,9 @@ type options struct {
 	runtime        string
 	memory, cpu    string
 	envFrom        []string
+	providerCache  string
+	patchFile      string
+	patch          []byte // its content, once that is read
 
 	dir       string
 	root      string
@@ -101,6 +104,8 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringArrayVar(&o.envFrom, "env-from-secret", nil, "the `name` of a Secret with variables for the providers, or the login for git; repeatable")
 	f.StringVar(&o.memory, "memory", "", "the memory limit, such as 1Gi")
 	f.StringVar(&o.cpu, "cpu", "", "the CPU request, such as 500m")
+	f.StringVar(&o.providerCache, "provider-cache", "", "the `name` of a PersistentVolumeClaim on which Jobs share the providers that they download")
+	f.StringVar(&o.patchFile, "job-patch", "", "a `file` with a strategic merge patch for the Job: tolerations, a node selector, labels, volumes, storage limits")
 	f.DurationVar(&o.lockTimeout, "lock-timeout", launch.DefaultLockTimeout, "how long the Job waits for the lock")
 	f.DurationVar(&o.deadline, "deadline", launch.DefaultDeadline, "how long the Job may take")
 	f.DurationVar(&o.grace, "grace", launch.DefaultGrace, "how long a Job that is told to stop may take to save its state")
@@ -214,7 +219,11 @@ func (o *options) template() (launch.Template, error) {
 	for _, name := range o.envFrom {
 		t.EnvFrom = append(t.EnvFrom, corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}})
 	}
+	t.ProviderCache = o.providerCache
 	var err error
+	if t.Patch, err = o.readPatch(); err != nil {
+		return t, err
+	}
 	if t.Resources.Limits, err = quantity(corev1.ResourceMemory, "--memory", o.memory); err != nil {
 		return t, err
 	}

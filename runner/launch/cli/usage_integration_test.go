@@ -50,6 +50,10 @@ func TestUsage(t *testing.T) {
 		`unknown operation "frob"`:                         {"frob", "tc/prod"},
 		`--image "Bad Image!!"`:                            {"apply", "tc/prod", "--image", "Bad Image!!", "-f", term.dir},
 		`unknown operation "paln"`:                         {"paln", "tc/prod", "--image", "i"},
+		`unknown field "spec.tolerations"`:                 term.args("apply", "--job-patch", term.write("a.yaml", "spec: {tolerations: []}")),
+		"want one YAML or JSON object":                     term.args("apply", "--job-patch", term.write("b.yaml", "")),
+		"--job-patch":                                      term.args("apply", "--job-patch", filepath.Join(empty, "x")),
+		"is not the name of a PersistentVolumeClaim":       term.args("apply", "--provider-cache", "/cache"),
 		"write 512Mi":                                      term.args("apply", "--memory", "512m"),
 		"--root cannot be combined":                        term.args("apply", "--root", "/m"),
 		"for a folder of this machine use -f":              {"apply", "tc/prod", "--image", "i", "--root", "envs/prod"},
@@ -60,6 +64,8 @@ func TestUsage(t *testing.T) {
 			t.Errorf("captf launch %v: exit code %d, want 2 and %q:\n%s", args, code, want, term.err)
 		}
 	}
+	term.must(1, term.args("apply", "--provider-cache", "missing")...)
+	term.says(term.err, `--provider-cache: persistentvolumeclaims "missing" not found`)
 	if len(term.jobs()) > 0 {
 		t.Error("a Job was started")
 	}

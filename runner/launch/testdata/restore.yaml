@@ -39,6 +39,7 @@ spec:
     metadata:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        karpenter.sh/do-not-disrupt: "true"
       labels:
         captf.infrastructure.cluster.x-k8s.io/owner-kind: TerraformMachine
         captf.infrastructure.cluster.x-k8s.io/owner-name: worker
