@@ -2,8 +2,9 @@
 # base-images.sh gives the engine in DOCKER_HOST stand-ins for the base images of the Dockerfiles, so that tests need no
 # registry. Run `images.sh all` first.
 #
-#   localhost/test-runtimes   the pinned tofu and terraform
-#   localhost/test-go         a shell and this machine's Go, with the dependencies downloaded and compiled
+#   localhost/test-runtimes       the pinned tofu and terraform
+#   localhost/test-distribution   the files of distribution.sh, without the user that the Dockerfiles add
+#   localhost/test-go             a shell and this machine's Go, with the dependencies downloaded and compiled
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
@@ -28,5 +29,6 @@ go_files() {
 }
 
 tar -C "dist/$(go env GOARCH)" -c bin usr | /usr/bin/docker import - localhost/test-runtimes
+tar -C "dist/stock/$(go env GOARCH)/distribution" -c --exclude ./etc/passwd --exclude ./etc/group . | /usr/bin/docker import - localhost/test-distribution
 go_files | sort -u | cut -c2- | tar -C / -c --dereference --no-recursion -T - |
 	/usr/bin/docker import -c "ENV PATH=$goroot/bin:/usr/bin:/bin GOCACHE=$cache GOMODCACHE=$modules GOPROXY=off" - localhost/test-go

@@ -39,6 +39,14 @@ stage_rest() {
 	chmod -R u=rwX,go=rX "$dir"
 }
 
+# stage_stock has the same for the stock images, which get the newest runtimes.
+stage_stock() {
+	local dir=dist/stock/$native
+	scripts/distribution.sh "$dir/distribution"
+	install -D .tools/bin/tofu "$dir/usr/local/bin/tofu"
+	install -D .tools/bin/terraform "$dir/bin/terraform"
+}
+
 image() { .tools/bin/image --stages dist "$@"; }
 
 runner_image() { # LAYOUT PLATFORMS
@@ -61,8 +69,10 @@ all() { # LAYOUT
 	runner_image "$1" "linux/$native"
 	image -f deploy/statesrv/Dockerfile -t "localhost/statesrv:$tag" -o "$1" .
 	for runtime in opentofu terraform; do
-		local base=localhost/captf-$runtime:$tag
-		image -f "images/$runtime/Dockerfile" -t "$base" --build-arg "RUNNER=localhost/captf-runner:$tag" -o "$1" .
+		# The examples are built on the bare image, to show that a run needs nothing else.
+		local base=localhost/captf-$runtime-bare:$tag common=(-f "images/$runtime/Dockerfile" --build-arg "RUNNER=localhost/captf-runner:$tag" -o "$1")
+		image "${common[@]}" -t "localhost/captf-$runtime:$tag" --stages dist/stock .
+		image "${common[@]}" -t "$base" --target bare .
 		image -f images/examples/bare/Dockerfile -t "localhost/captf-example-bare-$runtime:$tag" --build-arg "BASE=$base" -o "$1" images/examples/bare
 		image -f images/examples/mirror/Dockerfile -t "localhost/captf-example-mirror-$runtime:$tag" --build-arg "BASE=$base" -o "$1" .
 	done
@@ -74,6 +84,6 @@ all() { # LAYOUT
 case ${1:-} in
 dist) shift; stage "${@:-$native}" ;;
 runner) stage "${archs[@]}"; archive "$2" ;;
-all) stage "$native"; stage_rest; all "$2" ;;
+all) stage "$native"; stage_rest; stage_stock; all "$2" ;;
 *) say "usage: images.sh dist [ARCH...] | runner FILE | all DIR"; exit 2 ;;
 esac

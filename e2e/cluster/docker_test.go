@@ -44,7 +44,8 @@ func TestDocker(t *testing.T) {
 	withDocker(t, "scripts/base-images.sh")
 	build := func(tag string, args ...string) {
 		docker(t, append([]string{"build", "--network=none", "-t", tag, "--build-arg=COMMIT=c0ffee",
-			"--build-arg=GO_IMAGE=localhost/test-go", "--build-arg=RUNTIME_IMAGE=localhost/test-runtimes"}, args...)...)
+			"--build-arg=GO_IMAGE=localhost/test-go", "--build-arg=RUNTIME_IMAGE=localhost/test-runtimes",
+			"--build-arg=DISTRIBUTION=localhost/test-distribution", "--build-arg=PACKAGES="}, args...)...)
 	}
 	build("localhost/captf-runner:dev", ".")
 	build("localhost/statesrv:dev", "-f", "deploy/statesrv/Dockerfile", ".")
@@ -56,6 +57,10 @@ func TestDocker(t *testing.T) {
 	for _, runtime := range runtimes {
 		base, example := "localhost/captf-"+runtime+":dev", "localhost/captf-example-mirror-"+runtime+":dev"
 		build(base, "images/"+runtime)
+		build("localhost/captf-"+runtime+"-bare:dev", "--target", "bare", "images/"+runtime)
+		if out := docker(t, "run", "--rm", "--entrypoint=sh", base, "-c", "id && ssh -V"); !strings.Contains(out, "uid=65532(captf) gid=65532(captf)") {
+			t.Errorf("the user of %s: %s", base, out)
+		}
 		build(example, "-f", "images/examples/mirror/Dockerfile", "--build-arg", "BASE="+base, ".")
 		t.Run(runtime+"/local", func(t *testing.T) { dockerLocal(t, runtime, example) })
 		t.Run(runtime+"/kubeconfig", func(t *testing.T) { dockerKubeconfig(t, runtime, example) })

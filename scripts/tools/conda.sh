@@ -12,8 +12,8 @@
 #   CAPTF_TOOLS_CACHE   the cache directory (default: captf-runner/tools in the user's cache directory)
 set -euo pipefail
 
-# Oldest first. The oldest go into images, which have no dynamic loader: the newest need one, and Terraform after 1.5.7
-# is under the BUSL.
+# Oldest first. The oldest go into the bare images, which have no dynamic loader: the newest need one, and go into the
+# stock images. Terraform after 1.5.7 is under the BUSL, so those are for tests only.
 terraform_versions=(1.5.7 1.10.3 1.15.5)
 tofu_versions=(1.9.1 1.11.5)
 providers=(random=3.9.0 tls=4.3.0 local=2.9.0 time=0.14.0 external=2.4.0 archive=2.8.0 kubernetes=3.1.0)

@@ -39,7 +39,10 @@ func (k Key) KnownAs(address string) string {
 }
 
 // SSH serves the repositories to the owner of one key, and returns the server's address.
-func (r Repos) SSH(host, user Key) string {
+func (r Repos) SSH(host, user Key) string { return r.SSHOn("127.0.0.1", host, user) }
+
+// SSHOn is SSH on another address of this machine.
+func (r Repos) SSHOn(ip string, host, user Key) string {
 	config := &ssh.ServerConfig{PublicKeyCallback: func(_ ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permissions, error) {
 		if !bytes.Equal(key.Marshal(), user.signer.PublicKey().Marshal()) {
 			return nil, errors.New("unknown key")
@@ -47,7 +50,7 @@ func (r Repos) SSH(host, user Key) string {
 		return nil, nil
 	}}
 	config.AddHostKey(host.signer)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
 	if err != nil {
 		r.t.Fatal(err)
 	}

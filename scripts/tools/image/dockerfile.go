@@ -47,7 +47,7 @@ func (v variables) declare(c instructions.ArgCommand, given variables) {
 	}
 }
 
-// build builds the last stage of a Dockerfile for one platform.
+// build builds the target or the last stage of a Dockerfile for one platform.
 func build(r request, store *store, platform v1.Platform) (v1.Image, error) {
 	text, err := os.ReadFile(r.dockerfile)
 	if err != nil {
@@ -65,6 +65,13 @@ func build(r request, store *store, platform v1.Platform) (v1.Image, error) {
 		return nil, errors.New("want one stage, or --stages for the earlier ones")
 	}
 	last := stages[len(stages)-1]
+	if r.target != "" {
+		i, ok := instructions.HasStage(stages, r.target)
+		if !ok {
+			return nil, fmt.Errorf("no stage %s", r.target)
+		}
+		last = stages[i]
+	}
 	given := variables{"TARGETOS": platform.OS, "TARGETARCH": platform.Architecture, "TARGETPLATFORM": platform.String()}
 	maps.Copy(given, r.args)
 	global := variables{}
@@ -168,7 +175,10 @@ func (s *stage) copy(c *instructions.CopyCommand) error {
 	}
 	l := layer{context: s.context}
 	if c.From != "" {
-		l.context = s.earlier
+		l.context = filepath.Join(s.earlier, c.From)
+		if _, err := os.Stat(l.context); err != nil {
+			l.context = s.earlier
+		}
 	}
 	if err := l.own(c.Chown); err != nil {
 		return err

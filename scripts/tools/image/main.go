@@ -1,8 +1,9 @@
 // Command image builds images from Dockerfiles without a container engine, if their last stage only
 // copies files and sets the configuration. It adds the image to an OCI layout. The same files always
-// give the same bytes. Earlier stages are not run: with --stages DIR, COPY --from reads DIR/ARCH.
+// give the same bytes. Earlier stages are not run: with --stages DIR, COPY --from reads
+// DIR/ARCH/STAGE, or DIR/ARCH for a stage without such a folder.
 //
-//	image [-f Dockerfile] [--build-arg KEY=VALUE]... [--platform OS/ARCH[,OS/ARCH]...] -t REF -o LAYOUT CONTEXT
+//	image [-f Dockerfile] [--target STAGE] [--build-arg KEY=VALUE]... [--platform OS/ARCH[,OS/ARCH]...] -t REF -o LAYOUT CONTEXT
 //
 // The layout is a directory. `tar -C LAYOUT -cf FILE .` turns it into an archive for `ctr images
 // import`. The image named in a FROM is looked up in the same layout.
@@ -29,6 +30,7 @@ func main() {
 // request is the parsed command line.
 type request struct {
 	dockerfile string
+	target     string
 	context    string
 	stages     string
 	ref        string
@@ -61,6 +63,7 @@ func parse(arguments []string) (request, error) {
 	platforms := "linux/" + runtime.GOARCH
 	f := flag.NewFlagSet("image", flag.ContinueOnError)
 	f.StringVar(&r.dockerfile, "f", "Dockerfile", "the `file` to build")
+	f.StringVar(&r.target, "target", "", "the `stage` to build (default: the last)")
 	f.StringVar(&r.stages, "stages", "", "the `folder` with the files of earlier stages, in one folder for each architecture")
 	f.StringVar(&r.ref, "t", "", "the image's `name`")
 	f.StringVar(&r.layout, "o", "", "the OCI layout, a `folder`; made if it is not there")
