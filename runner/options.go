@@ -208,7 +208,7 @@ func (o Options) validateLocal() error {
 		return failure.Usagef("--root %s names its modules itself: leave out --module", o.Root)
 	}
 	if o.Local && o.ProviderCache != "" {
-		return failure.Usagef("--local keeps its providers in its working directory: leave out --provider-cache")
+		return failure.Usagef("--provider-cache is for Jobs: leave it out with --local")
 	}
 	if o.Local && o.OwnBackend {
 		return failure.Usagef("--local keeps the state itself: leave out --own-backend")

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/internal/test/mirrortest"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -76,5 +77,5 @@ func (j job) initTime(b *testing.B, flags ...string) cost {
 	if err != nil || r.Steps[0].Name != "init" {
 		b.Fatalf("%v: %s", err, document)
 	}
-	return cost{wall: 1000 * float64(r.Steps[0].Seconds)}
+	return cost{wall: milliseconds(time.Duration(r.Steps[0].Seconds))}
 }

@@ -129,3 +129,16 @@ func TestProviderCache(t *testing.T) {
 		downloads("from those again", 0)
 	})
 }
+
+func TestProviderCacheThatCannotBeUsed(t *testing.T) {
+	on(t, newestTofu, "", func(t *testing.T, p project) {
+		c := newCached(t)
+		f, flags := c.job(t, p.Runtime, mirrortest.Config(c.url))
+		has(t, f.Must(t, 2, "refresh", append(flags, "--provider-cache", "my.tfrc")...).Stderr, "not a directory")
+		filetest.Put(t, filepath.Join(c.dir, "incoming"), "") // so not even root can add anything
+		has(t, f.Must(t, 0, "refresh", flags...).Stderr, "not added to the provider cache")
+		f.Write(t, "terraform.d/plugins/README", "")
+		f.Write(t, "../my.tfrc", fmt.Sprintf("host \"example.test\" {\n  services = { \"providers.v1\" = %q }\n}\n", c.url+"/registry/"))
+		has(t, f.Must(t, 2, "refresh", flags...).Stderr, "would hide the providers")
+	})
+}
