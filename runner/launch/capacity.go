@@ -24,39 +24,39 @@ func (p *pass) takeSlot(ctx context.Context, job string) (bool, error) {
 	if p.MaxRunning <= 0 {
 		return true, nil
 	}
-	p.admitting.Lock()
-	defer p.admitting.Unlock()
+	p.memory().admitting.Lock()
+	defer p.memory().admitting.Unlock()
 	free, err := p.freeSlots(ctx, job)
 	if err != nil {
 		return false, err
 	}
 	ref := p.ref
 	ref.Namespace = p.id.Namespace
-	defer p.watch.Load().nudge() // a slot may have come free since the count
-	return p.queue.Ask(p.id, ref, job, free, p.now()), nil
+	defer p.watching().nudge() // a slot may have come free since the count
+	return p.memory().queue.Ask(p.id, ref, job, free, p.now()), nil
 }
 
 // releaseSlot ends the reservation. From here on the Job itself counts, if there is one.
 func (p *pass) releaseSlot(job string) {
 	if p.MaxRunning > 0 && p.unanswered {
-		p.queue.Expire(job, p.now().Add(unansweredFor))
+		p.memory().queue.Expire(job, p.now().Add(unansweredFor))
 		return
 	}
-	p.queue.Release(job)
-	p.watch.Load().nudge()
+	p.memory().queue.Release(job)
+	p.watching().nudge()
 }
 
 // leaveQueue gives up the object's place, unless it still waits for a slot.
 func (p *pass) leaveQueue() {
-	if p.report.Decision.Reason != ReasonTooManyJobs && p.queue.Leave(p.id) {
-		p.watch.Load().nudge()
+	if p.report.Decision.Reason != ReasonTooManyJobs && p.memory().queue.Leave(p.id) {
+		p.watching().nudge()
 	}
 }
 
 // freeSlots counts the slots that no Job other than own has or has reserved. It reads the reservations
 // first: one that ends meanwhile is counted, whether or not its Job is seen.
 func (l *Launcher) freeSlots(ctx context.Context, own string) (int, error) {
-	taken := l.queue.Starting(l.now())
+	taken := l.memory().queue.Starting(l.now())
 	running, err := l.running(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("count the running jobs: %w", err)
@@ -67,7 +67,7 @@ func (l *Launcher) freeSlots(ctx context.Context, own string) (int, error) {
 
 // running returns the names of the namespace's Jobs that have not finished.
 func (l *Launcher) running(ctx context.Context) (names []string, err error) {
-	if w := l.watch.Load(); w != nil {
+	if w := l.watching(); w != nil {
 		if jobs, ok := w.jobs.Select(ctx, apilabels.SelectorFromSet(apilabels.Set{labelRunning: "true"})); ok {
 			for _, job := range jobs {
 				names = append(names, job.Name)

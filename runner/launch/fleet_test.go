@@ -96,7 +96,7 @@ func (w *watching) hold(t testing.TB, resource string) (release func()) {
 // catchUp waits until the watch shows every object that exists.
 func (m *managed) catchUp() {
 	m.Helper()
-	w, ctx, clients := m.launcher.watch.Load(), m.Context(), NewClients(m.client, m.object.id.Namespace)
+	w, ctx, clients := m.launcher.watching(), m.Context(), NewClients(m.client, m.object.id.Namespace)
 	jobs, err := clients.Jobs.List(ctx, metav1.ListOptions{})
 	m.must(err)
 	for _, job := range jobs.Items {
@@ -238,6 +238,16 @@ func TestWaitingObjectsAreCalledInOrder(t *testing.T) {
 	m.must(w.Clients.Jobs.Delete(t.Context(), job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}))
 	w.awaitWake(t, "newer")
 	newer.starts(naming.Apply)
+}
+
+func TestCopyOfALauncherIsOnItsOwn(t *testing.T) {
+	m, there := manage(t), setUp(t)
+	m.watch().MaxRunning = 1
+	m.starts(naming.Apply)
+	m.sibling("waits").comesTo(ReasonTooManyJobs)
+	copied := *m.launcher
+	copied.Clients, there.launcher = there.launcher.Clients, &copied
+	there.start()
 }
 
 func TestMaxRunningHoldsForManyWorkers(t *testing.T) {

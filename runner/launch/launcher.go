@@ -3,11 +3,8 @@ package launch
 import (
 	"context"
 	"log/slog"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/captf/captf-runner/runner/launch/internal/queue"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -23,7 +20,8 @@ const KeepJobs = 10
 const minKeep = 6
 
 // Launcher makes passes over the objects of one namespace. No result depends on its memory, so any
-// number of launchers may work at the same time. Use one for all workers of a process, and do not copy it.
+// number of launchers may work at the same time. Use one for all workers of a process: a copy
+// has its own queue for [Launcher.MaxRunning], and no watch.
 type Launcher struct {
 	Clients Clients
 	// WaitForForeignLock makes passes wait while someone other than the object's Jobs holds the
@@ -45,11 +43,8 @@ type Launcher struct {
 	// Log receives problems that are neither errors nor events. If it is nil, they are dropped.
 	Log *slog.Logger
 
-	watch    atomic.Pointer[watch] // nil without [Launcher.Watch]
-	patience time.Duration         // with the watch; 0 means defaultPatience
-	queue    queue.Queue
-	// admitting is held from counting the free slots until one is taken.
-	admitting sync.Mutex
+	mem      *memory
+	patience time.Duration // with the watch; 0 means defaultPatience
 }
 
 // Recorder records what happens during passes. Its methods may be called concurrently.

@@ -26,7 +26,7 @@ const (
 // objects, the controllers take their lists from a watch.
 func TestTwoControllers(t *testing.T) {
 	namespace := kubetest.Shared(t).Namespace(t)
-	watched := newFixture(t, kubetest.Shared(t).Clientset(), namespace, "").watchFor(defaultPatience).watch.Load()
+	watched := newFixture(t, kubetest.Shared(t).Clientset(), namespace, "").watchFor(defaultPatience).watching()
 	for n := range raceObjects {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
@@ -59,7 +59,7 @@ func (f *fixture) race(random *rand.Rand, round int, w *watch) {
 		both.Go(func() {
 			m, client := newMortal(f, lives, false)
 			l := &Launcher{Clients: NewClients(client, f.object.id.Namespace)}
-			l.watch.Store(w)
+			l.memory().watch.Store(w)
 			f.reconcile(l, m, func(r Run) {
 				mu.Lock()
 				defer mu.Unlock()

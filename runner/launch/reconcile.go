@@ -85,7 +85,7 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 		p.schedule = func(o Observed) Next { return s.Schedule.Next(o, hash) }
 		return p
 	}
-	if p := newPass(); l.watch.Load() == nil && p.idle(ctx) { // with a watch, no pass needs a list for that
+	if p := newPass(); l.watching() == nil && p.idle(ctx) { // with a watch, no pass needs a list for that
 		p.leaveQueue()
 		return p.status(ctx), nil
 	}

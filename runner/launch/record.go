@@ -102,7 +102,7 @@ func (p *pass) annotate(ctx context.Context, r *Run, key, value string) error {
 	if err != nil {
 		return fmt.Errorf("annotate job %s with %s: %w", r.Name, key, orMoved(err))
 	}
-	p.watch.Load().wrote(job)
+	p.watching().wrote(job)
 	r.ResourceVersion = job.ResourceVersion
 	return nil
 }

@@ -43,7 +43,7 @@ func (p *pass) start(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !taken:
-		p.postpone(crowded(p.seen, p.MaxRunning, p.watch.Load() != nil))
+		p.postpone(crowded(p.seen, p.MaxRunning, p.watching() != nil))
 		return nil
 	}
 	defer p.releaseSlot(order.Name)
@@ -131,7 +131,7 @@ func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job) error {
 	case err != nil:
 		return fmt.Errorf("create job %s: %w", job.Name, err)
 	}
-	p.watch.Load().wrote(made)
+	p.watching().wrote(made)
 	p.report.Created, p.report.After = made.Name, followAfter
 	p.ownConfig(ctx, made)
 	run, _ := runOf(p.id, made)

@@ -22,7 +22,7 @@ var errUnproven = errors.New("the watch is no sufficient basis")
 
 // attempt runs a pass, with the watch if there is one. known is shared by the passes of one call.
 func (l *Launcher) attempt(ctx context.Context, newPass func() *pass, known *learnt) (*pass, error) {
-	if w := l.watch.Load(); w != nil {
+	if w := l.watching(); w != nil {
 		p := newPass()
 		p.view = &view{watch: w, known: known, secrets: newWatchedSecrets(l.Clients.Secrets, w.secrets, p.id, known.secrets)}
 		p.Clients.Secrets = p.view.secrets

@@ -53,7 +53,7 @@ func (l *Launcher) Watch(ctx context.Context, config *rest.Config, wake func(obj
 	ctx, stop := context.WithCancel(ctx)
 	w := &watch{wake: wake, nudged: make(chan struct{}, 1)}
 	err := w.open(ctx, l, config)
-	if err == nil && !l.watch.CompareAndSwap(nil, w) {
+	if err == nil && !l.memory().watch.CompareAndSwap(nil, w) {
 		err = errors.New("the launcher is watching already")
 	}
 	if err != nil {
@@ -63,7 +63,7 @@ func (l *Launcher) Watch(ctx context.Context, config *rest.Config, wake func(obj
 	go func() {
 		defer stop()
 		l.callWaiting(ctx, w)
-		l.watch.Store(nil)
+		l.memory().watch.Store(nil)
 	}()
 	return nil
 }
@@ -146,7 +146,7 @@ func (l *Launcher) callWaiting(ctx context.Context, w *watch) {
 		case <-w.nudged:
 		case <-time.After(callEvery):
 		}
-		if l.queue.Len() == 0 {
+		if l.memory().queue.Len() == 0 {
 			continue
 		}
 		free, err := l.freeSlots(ctx, "")
@@ -154,7 +154,7 @@ func (l *Launcher) callWaiting(ctx context.Context, w *watch) {
 			l.log().Warn("the objects that wait for a slot could not be called", "error", err)
 			continue
 		}
-		for _, object := range l.queue.Call(free, l.now()) {
+		for _, object := range l.memory().queue.Call(free, l.now()) {
 			w.wake(object)
 		}
 	}
