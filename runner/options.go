@@ -114,6 +114,9 @@ func (o Options) Validate() error {
 
 // validateRoot comes before every message that quotes the root, which must not have a password.
 func (o Options) validateRoot() error {
+	if !gitsource.Is(o.Root) && o.Op == naming.Fetch {
+		return failure.Usagef("--op fetch finds the commit of a root from git: name one with --root")
+	}
 	if !gitsource.Is(o.Root) {
 		return nil
 	}

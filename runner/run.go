@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -51,6 +52,9 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	}
 	if o.DryRun {
 		return s.finish(printCommands(s), "")
+	}
+	if o.Op == naming.Fetch { // preparing the root has done that
+		return s.finish(nil, "")
 	}
 	s.steps.Console.Notify("RunStarted", string(o.Op))
 	locks := locking.New(s.backend, s.steps, s.realStaleLock())

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -42,14 +43,7 @@ spec:
 // through its life. The judge is the folder with the module's files.
 func TestReferenceController(t *testing.T) {
 	t.Parallel()
-	w := workspace{newSubject(t, "opentofu"), t}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Log(w.logs(t), w.kubectl("get", "workspaces", "-o", "yaml"))
-		}
-	})
-	w.kubectl("apply", "-f", deploy(t, "rbac.yaml"), "-f", filepath.Join(tools.Root(t), "examples", "controller", "deploy"))
-	w.kubectl("wait", "--for=condition=Established", "crd/workspaces.example.captf.io")
+	w := newWorkspace(t)
 
 	t.Log("create")
 	kubectlIn(t, filesWorkspace, "-n", w.object.Namespace, "apply", "-f", "-")
@@ -105,10 +99,34 @@ func TestReferenceController(t *testing.T) {
 	w.wantNoDenial()
 }
 
-// workspace is the object of that test.
+// workspace is an object of a namespace with a controller.
 type workspace struct {
 	*subject
-	t *testing.T
+	t    *testing.T
+	name string
+}
+
+// deploying keeps two tests from creating the CRD at once.
+var deploying sync.Mutex
+
+// newWorkspace deploys the controller, for the Workspace "files".
+func newWorkspace(t *testing.T) workspace {
+	w := workspace{newSubject(t, "opentofu"), t, "files"}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(w.logs(t), w.kubectl("get", "workspaces", "-o", "yaml"))
+		}
+	})
+	deploying.Lock()
+	defer deploying.Unlock()
+	w.kubectl("apply", "-f", deploy(t, "rbac.yaml"), "-f", filepath.Join(tools.Root(t), "examples", "controller", "deploy"))
+	w.kubectl("wait", "--for=condition=Established", "crd/workspaces.example.captf.io")
+	return w
+}
+
+func (w workspace) named(name string) workspace {
+	w.name = name
+	return w
 }
 
 func (w workspace) kubectl(args ...string) string {
@@ -117,11 +135,11 @@ func (w workspace) kubectl(args ...string) string {
 }
 
 func (w workspace) get(path string) string {
-	return w.kubectl("get", "workspace/files", "-o", "jsonpath="+path)
+	return w.kubectl("get", "workspace/"+w.name, "-o", "jsonpath="+path)
 }
 
 func (w workspace) change(spec string) {
-	w.kubectl("patch", "workspace/files", "--type=merge", "-p", `{"spec":`+spec+`}`)
+	w.kubectl("patch", "workspace/"+w.name, "--type=merge", "-p", `{"spec":`+spec+`}`)
 }
 
 // await waits until a condition of the current generation has text in its reason or message.

@@ -48,10 +48,12 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	}
 	w.Status.Applied = w.Status.Applied || meta.IsStatusConditionTrue(status.Conditions, launch.ConditionReady)
 	if outputs := status.Outputs(); outputs != nil {
-		w.Status.Outputs = outputs
+		w.Status.Outputs = w.Spec.shown(outputs)
 	}
-	if w.Status.Plan = ""; status.Plan != nil {
+	if status.Plan != nil {
 		w.Status.Plan = status.Plan.Hash
+	} else if meta.FindStatusCondition(status.Conditions, launch.ConditionReady) != nil {
+		w.Status.Plan = ""
 	}
 	if !equality.Semantic.DeepEqual(before.Status, w.Status) {
 		if unsaved := r.Status().Update(ctx, w); !apierrors.IsConflict(unsaved) { // a newer version brings us back

@@ -1,7 +1,11 @@
 package main
 
 import (
+	"cmp"
+	"encoding/json"
+	"maps"
 	"slices"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -10,21 +14,39 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
+const defaultFetchEvery = 5 * time.Minute
+
 // launchSpec translates a Workspace for the launcher.
-func (w *Workspace) launchSpec(runnerImage string) (launch.Spec, error) {
+func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error) {
 	s := w.Spec
-	files, err := launch.Root{Variables: s.Variables, Outputs: s.Outputs}.Files()
-	return launch.Spec{
-		Owner:    corev1.ObjectReference{APIVersion: groupVersion.String(), Kind: "Workspace", Namespace: w.Namespace, Name: w.Name, UID: w.UID},
-		Files:    files,
-		Template: launch.Template{Image: s.Image, RunnerImage: runnerImage, EnvFrom: s.envFrom(), Adjust: s.mountClaim},
-		Schedule: launch.Schedule{
-			Deleting: w.DeletionTimestamp != nil, Applied: w.Status.Applied,
-			// During a foreground deletion the garbage collector would delete each new Job.
-			Paused:     s.Paused || slices.Contains(w.Finalizers, metav1.FinalizerDeleteDependents),
-			DriftEvery: s.DriftEvery.Duration, Remediate: s.Remediate, Review: s.Review, ApprovedPlan: s.ApprovedPlan,
+	spec = launch.Spec{
+		Owner: corev1.ObjectReference{APIVersion: groupVersion.String(), Kind: "Workspace", Namespace: w.Namespace, Name: w.Name, UID: w.UID},
+		Template: launch.Template{
+			Image: s.Image, RunnerImage: runnerImage, Root: s.Root, EnvFrom: s.envFrom(), ServiceAccount: s.ServiceAccount,
+			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Resources: s.Resources, Adjust: s.place,
 		},
-	}, err
+		Schedule: launch.Schedule{
+			Applied: w.Status.Applied, Paused: s.Paused, OnDelete: s.DeletionPolicy, Review: s.Review, ApprovedPlan: s.ApprovedPlan,
+			DriftEvery: s.DriftEvery.Duration, Remediate: s.Remediate, FetchEvery: cmp.Or(s.FetchEvery, &metav1.Duration{Duration: defaultFetchEvery}).Duration,
+		}.For(w),
+		VariablesFrom: s.VariablesFrom, OutputsTo: s.OutputsSecret,
+	}
+	if s.Root != "" {
+		spec.Variables = s.Variables
+		return spec, nil
+	}
+	root := launch.Root{Variables: s.Variables, Outputs: s.Outputs}
+	for _, v := range s.VariablesFrom {
+		root.Declared = append(root.Declared, v.Name)
+	}
+	spec.Files, err = root.Files()
+	return spec, err
+}
+
+// shown returns those of the outputs that belong into the status.
+func (s WorkspaceSpec) shown(outputs map[string]json.RawMessage) map[string]json.RawMessage {
+	maps.DeleteFunc(outputs, func(name string, _ json.RawMessage) bool { return !slices.Contains(s.Outputs, name) })
+	return outputs
 }
 
 func (s WorkspaceSpec) envFrom() []corev1.EnvFromSource {
@@ -34,11 +56,13 @@ func (s WorkspaceSpec) envFrom() []corev1.EnvFromSource {
 	return []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: s.EnvSecret}}}}
 }
 
-func (s WorkspaceSpec) mountClaim(job *batchv1.Job) {
-	if s.VolumeClaim == "" {
+// place adds to a Job what a launch.Template has no field for.
+func (s WorkspaceSpec) place(job *batchv1.Job) {
+	pod := &job.Spec.Template.Spec
+	if pod.NodeSelector, pod.Tolerations = s.NodeSelector, s.Tolerations; s.VolumeClaim == "" {
 		return
 	}
-	pod, claim := &job.Spec.Template.Spec, &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.VolumeClaim}
+	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.VolumeClaim}
 	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: claim}})
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: "/captf/data"})
 }

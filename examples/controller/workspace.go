@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -34,6 +35,19 @@ type WorkspaceSpec struct {
 	Review       launch.Review              `json:"review,omitempty"`
 	ApprovedPlan string                     `json:"approvedPlan,omitempty"`
 	Paused       bool                       `json:"paused,omitempty"`
+
+	Root           string                  `json:"root,omitempty"`
+	FetchEvery     *metav1.Duration        `json:"fetchEvery,omitempty"`
+	VariablesFrom  []launch.VariableSource `json:"variablesFrom,omitempty"`
+	OutputsSecret  string                  `json:"outputsSecret,omitempty"`
+	DeletionPolicy launch.Deletion         `json:"deletionPolicy,omitempty"`
+
+	ServiceAccount string                      `json:"serviceAccount,omitempty"`
+	PullSecrets    []string                    `json:"pullSecrets,omitempty"`
+	ProviderCache  string                      `json:"providerCache,omitempty"`
+	Resources      corev1.ResourceRequirements `json:"resources,omitzero"`
+	NodeSelector   map[string]string           `json:"nodeSelector,omitempty"`
+	Tolerations    []corev1.Toleration         `json:"tolerations,omitempty"`
 }
 
 // WorkspaceStatus is for people: decisions read only Applied.
@@ -58,11 +72,13 @@ func newScheme() *runtime.Scheme {
 	return s
 }
 
-// DeepCopy shares only the bytes of JSON values, which nothing changes in place.
+// DeepCopy goes through JSON for the spec, so that a new field cannot be forgotten.
 func (w *Workspace) DeepCopy() *Workspace {
 	c := *w
 	w.ObjectMeta.DeepCopyInto(&c.ObjectMeta)
-	c.Spec.Variables, c.Spec.Outputs = maps.Clone(w.Spec.Variables), slices.Clone(w.Spec.Outputs)
+	spec, _ := json.Marshal(w.Spec) // it was read from JSON
+	c.Spec = WorkspaceSpec{}
+	_ = json.Unmarshal(spec, &c.Spec)
 	c.Status.Conditions, c.Status.Outputs = slices.Clone(w.Status.Conditions), maps.Clone(w.Status.Outputs)
 	return &c
 }

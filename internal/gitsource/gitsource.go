@@ -124,6 +124,12 @@ func (s Source) String() string {
 	return text
 }
 
+// Pinned reports whether a source in git names a commit, which cannot move.
+func Pinned(root string) bool {
+	s, err := Parse(root)
+	return err == nil && (len(s.Ref) == 40 || len(s.Ref) == 64) && strings.Trim(s.Ref, "0123456789abcdef") == ""
+}
+
 // Pin returns a source in git with the commit in the place of its ref. Without a commit, and for any
 // other root, it returns root.
 func Pin(root, commit string) string {

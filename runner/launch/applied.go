@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -82,9 +83,24 @@ func (p *pass) lastApplied(ctx context.Context) (record *Record, err error) {
 func (p *pass) useApplied(ctx context.Context) error {
 	last, err := p.lastApplied(ctx)
 	if last != nil {
+		err = p.replenish(ctx, last)
 		p.seen.Template, p.files = last.onto(p.seen.Template), fixedFiles(last.Files)
 	}
 	return err
+}
+
+// replenish gives a record today's values for the variables that it has left out.
+func (p *pass) replenish(ctx context.Context, last *Record) error {
+	for _, file := range p.seen.Template.VarFiles {
+		if name, single := runflag.VariableOf(file); single && slices.Contains(last.Omitted, name) {
+			files, err := p.files(ctx)
+			if err != nil {
+				return err
+			}
+			last.VarFiles, last.Files[file] = append(last.VarFiles, file), files[file]
+		}
+	}
+	return nil
 }
 
 // complete lets a [Completer] say what to run.
@@ -120,7 +136,7 @@ func (o Observed) usesApplied() bool {
 // Maintains reports whether the operation is about what has been applied, as a drift check or a destroy
 // is, and not about a new version of the root.
 func (d Desired) Maintains() bool {
-	return d.Op != naming.Apply && (d.Op != naming.Plan || d.Scope != nil && d.Scope.Destroy)
+	return d.Op != naming.Apply && d.Op != naming.Fetch && (d.Op != naming.Plan || d.Scope != nil && d.Scope.Destroy)
 }
 
 // unrecovered reports whether what is desired has to search for what a killed apply of today's inputs

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,6 +19,7 @@ import (
 const (
 	ConditionReady   = "Ready"   // the inputs are applied, and the state can be trusted
 	ConditionDrifted = "Drifted" // the last check found that an apply would change something
+	ConditionFetched = "Fetched" // the last look at the branch of a root from git has worked
 )
 
 // Reasons of conditions, besides those of decisions.
@@ -28,20 +30,31 @@ const (
 	ReasonDrift      = "DriftDetected"
 	ReasonNoDrift    = "NoDrift"
 	ReasonNotChecked = "NotChecked"
+	ReasonFetched    = "Fetched"
+	ReasonNoOutputs  = "OutputsNotWritten"
 )
 
 // conditions returns those that the pass knows something about.
 func conditions(o Observed, d Decision) []metav1.Condition {
 	switch {
-	case d.Action == Book, d.Action == Follow && checks(d.Run.Op):
+	case d.Action == Book, d.Action == Follow && (checks(d.Run.Op) || d.Run.Op == naming.Fetch):
 		return nil
+	case d.Action != Follow && o.Desired.Op == naming.Fetch: // it says nothing about the apply
+		if d.Action != Refuse && o.lastFailure() == nil {
+			return nil
+		}
+		return []metav1.Condition{pending(ConditionFetched, metav1.ConditionFalse, o, d)}
 	case d.Action == Follow && d.Run.Op == naming.Plan && d.Run.Owner.UID == "": // a plan by hand
 		return nil
 	case d.Action == Follow:
 		o.Desired = Desired{Op: d.Run.Op, InputsHash: d.Run.InputsHash, Tick: d.Run.Tick}
 		return []metav1.Condition{pending(ConditionReady, metav1.ConditionFalse, o, d)}
 	}
-	return []metav1.Condition{ready(o, d), drifted(o, d)}
+	all := []metav1.Condition{ready(o, d), drifted(o, d)}
+	if head := cmp.Or(o.History[naming.Fetch].Commit, o.History[naming.Apply].Commit); head != "" {
+		all = append(all, newCondition(ConditionFetched, metav1.ConditionTrue, ReasonFetched, "the root is at commit "+head))
+	}
+	return all
 }
 
 // readable returns the StateReadable condition. An unreadable state comes first, then a foreign
@@ -63,7 +76,7 @@ func checks(op naming.Op) bool { return op == naming.Drift || op == naming.Refre
 
 func ready(o Observed, d Decision) metav1.Condition {
 	applied := checks(o.Desired.Op) || o.Desired.Op == naming.Apply && o.done()
-	if !applied {
+	if !applied || d.Reason == ReasonNoVariables {
 		return pending(ConditionReady, metav1.ConditionFalse, o, d)
 	}
 	if reason, bad := untrusted(o); bad {
@@ -112,7 +125,7 @@ func (o Observed) lastFailure() *Run {
 
 // notStarted returns the conditions after a pass that failed, for example over a quota.
 func notStarted(o Observed, r Report, err error) []metav1.Condition {
-	if r.Decision.Action != Start || r.Created != "" || checks(o.Desired.Op) {
+	if r.Decision.Action != Start || r.Created != "" || checks(o.Desired.Op) || o.Desired.Op == naming.Fetch {
 		return nil
 	}
 	return []metav1.Condition{newCondition(ConditionReady, metav1.ConditionFalse, ReasonNotCreated, err.Error())}

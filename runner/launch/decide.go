@@ -95,8 +95,12 @@ func resting(o Observed) *Decision {
 	switch {
 	case o.Desired.Paused:
 		return &Decision{Action: Idle, Reason: ReasonPaused, Message: "the object is paused"}
+	case o.State.Orphaned && o.Disowning:
+		return &Decision{Action: Repair, Reason: ReasonKept, Message: "the state is to outlive the object"}
 	case o.State.Orphaned:
 		return &Decision{Action: Repair, Reason: ReasonOrphaned, Message: "chunks of the state have no owner"}
+	case o.Desired.Release:
+		return releasing(o)
 	case o.Desired.Op == "":
 		return &Decision{Action: Idle, Reason: ReasonNothingDesired}
 	case !o.Desired.ends() && o.done():
@@ -129,18 +133,27 @@ func doubting(o Observed) *Decision {
 	if bad {
 		return refuse(string(reason), "%v", o.State.Err)
 	}
-	if r := o.unsaved(); r != nil && o.Desired.Op != naming.Plan {
-		wayOut := "restore it, or delete the job once the state is correct"
-		if result.TooLarge(r.Outcome.Message) {
-			wayOut = "it is too large for a Secret: make it smaller or store it elsewhere, then delete the job"
-		}
-		return refuse(ReasonStateUnsaved, "job %s could not save the state in its backend: %s: %s", r.Name, wayOut, r.Outcome.whereabouts())
+	if d := stateUnsaved(o); d != nil && o.Desired.Op != naming.Plan {
+		return d
 	}
 	if r := newest(o.ofDesired()); r != nil && r.Approval == o.Desired.Approval.mark() &&
 		(r.verdict() == Blocked || r.verdict() == PlanChanged) {
 		return refuse(ReasonNeedsApproval, "job %s: %s", r.Name, r.Outcome.Message)
 	}
 	return nil
+}
+
+// stateUnsaved applies while a run's state is not in the backend, and only a person can put it there.
+func stateUnsaved(o Observed) *Decision {
+	r := o.unsaved()
+	if r == nil {
+		return nil
+	}
+	wayOut := "restore it, or delete the job once the state is correct"
+	if result.TooLarge(r.Outcome.Message) {
+		wayOut = "it is too large for a Secret: make it smaller or store it elsewhere, then delete the job"
+	}
+	return refuse(ReasonStateUnsaved, "job %s could not save the state in its backend: %s: %s", r.Name, wayOut, r.Outcome.whereabouts())
 }
 
 // chunked reports whether the state needs several Secrets. Those left by a shrinking write do not

@@ -18,10 +18,12 @@ const (
 	Follow Action = "Follow"
 	// Start: a Job has to be created, if its leases are available.
 	Start Action = "Start"
-	// Repair: chunks of the state have lost their owner reference.
+	// Repair: chunks of the state have lost their owner reference, or have one that they must not.
 	Repair Action = "Repair"
 	// Cleanup: everything is destroyed, and the state can be deleted.
 	Cleanup Action = "Cleanup"
+	// Release: the state has no owner, so the object can go and leave it.
+	Release Action = "Release"
 	// Wait: an operation is due but cannot start yet.
 	Wait Action = "Wait"
 	// Refuse: an operation is due, but a person has to do something first.
@@ -61,6 +63,8 @@ const (
 	ReasonPaused           = "Paused"
 	ReasonOrphaned         = "StateHasNoOwner"
 	ReasonDestroyed        = "Destroyed"
+	ReasonKept             = "Kept"
+	ReasonNoVariables      = "WaitingForVariables"
 	ReasonInvalidTemplate  = "InvalidTemplate"
 	ReasonChunkedState     = "ChunkedStateNeedsTerraform"
 	ReasonBackingOff       = "BackingOff"

@@ -184,6 +184,7 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		w.MaxRunning = 10
 		m.wholeApply(m.catchUp)
 		want := []string{
+			"POST leases",                                                                                                // the witness
 			"GET leases lock", "GET secrets tfstate", "POST leases", "POST secrets", "POST jobs", "PATCH secrets w0e946", // the start
 			"GET leases lock", "PATCH jobs w0e946", // the outcome
 			"GET secrets tfstate", "GET secrets tfstate", "PATCH secrets tfstate", "PATCH leases lock", "PATCH secrets tfstate", // the state
@@ -207,7 +208,7 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		requests, client := newMortal(t, 1<<20, false)
 		m.launcher = &Launcher{Clients: NewClients(client, m.object.id.Namespace), MaxRunning: 10}
 		m.wholeApply(func() {})
-		if got, lists := since(requests, 0); len(got) != 44 || lists != 16 {
+		if got, lists := since(requests, 0); len(got) != 45 || lists != 16 {
 			t.Errorf("the first apply takes %d requests, %d of them lists: %q", len(got), lists, got)
 		}
 	})

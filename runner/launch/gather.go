@@ -65,10 +65,11 @@ func (p *pass) gatherCopies(ctx context.Context) error {
 	return err
 }
 
-// orphaned reports whether a chunk of the state lacks an owner reference to the object.
+// orphaned reports whether a chunk of the state lacks an owner reference to the object, or has one
+// that it must not.
 func (p *pass) orphaned() bool {
 	for i := range p.set.Found {
-		if _, ok := naming.StatePart(naming.Suffix(p.id), p.set.Found[i].Name); ok && !ownedBy(&p.set.Found[i], p.ref.UID) {
+		if _, ok := naming.StatePart(naming.Suffix(p.id), p.set.Found[i].Name); ok && ownedBy(&p.set.Found[i], p.ref.UID) == p.seen.Disowning {
 			return true
 		}
 	}

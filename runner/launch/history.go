@@ -18,7 +18,7 @@ import (
 )
 
 // History has the last success of each operation but plan. It is kept in annotations of the state,
-// because anyone may delete a finished Job. An apply removes the drift check before it.
+// because anyone may delete a finished Job. An apply removes the drift check and the fetch before it.
 type History map[naming.Op]Success
 
 // Success is what remains of a run that succeeded.
@@ -29,6 +29,7 @@ type Success struct {
 	Tick       string        `json:"tick,omitempty"`
 	Scope      *naming.Scope `json:"scope,omitempty"`
 	Drift      *result.Drift `json:"drift,omitempty"`
+	Commit     string        `json:"commit,omitempty"`
 }
 
 func historyKey(op naming.Op) string { return "captf.io/last-" + string(op) }
@@ -85,12 +86,12 @@ func (r Run) stateAnnotations() map[string]string {
 	s := Success{Job: r.Name, At: r.FinishedAt.UTC(), InputsHash: r.InputsHash, Tick: r.Tick, Scope: r.Scope}
 	if res := r.result(); res != nil {
 		res, _ = result.Decode(result.Encode(res)) // one from a ConfigMap may not fit into an annotation
-		s.Drift = res.Drift
+		s.Drift, s.Commit = res.Drift, res.Commit
 	}
 	text, _ := json.Marshal(s) // cannot fail for these types
 	all[historyKey(r.Op)] = string(text)
 	if r.Op == naming.Apply {
-		all[historyKey(naming.Drift)] = ""
+		all[historyKey(naming.Drift)], all[historyKey(naming.Fetch)] = "", ""
 	}
 	return all
 }

@@ -86,7 +86,7 @@ func (p *pass) owner(r *Run) corev1.ObjectReference {
 
 func (p *pass) adoption(ref corev1.ObjectReference) chunks.Adoption {
 	owner := chunks.Owner{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, UID: ref.UID}
-	return chunks.Adoption{Owner: owner, LockIsStale: p.lockIsStale(), Lock: p.lockLease}
+	return chunks.Adoption{Owner: owner, LockIsStale: p.lockIsStale(), Lock: p.lockLease, Disown: p.seen.Disowning}
 }
 
 func (p *pass) lockIsStale() bool { return p.seen.Lock != nil && p.seen.Lock.Verdict == lock.Stale }
@@ -128,7 +128,7 @@ func (p *pass) repair(ctx context.Context) error {
 		return err
 	}
 	p.report.Again = true
-	if e == nil { // the chunk without an owner is gone by now
+	if e == nil || p.seen.Disowning { // without an event, the chunk that had no owner is gone by now
 		return nil
 	}
 	return p.send(ctx, Run{}, p.set.Found[0].ResourceVersion, *e)

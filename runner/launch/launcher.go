@@ -140,6 +140,8 @@ func (p *pass) run(ctx context.Context) error {
 		err = p.repair(ctx)
 	case Cleanup:
 		err = p.cleanup(ctx)
+	case Release:
+		p.report.Gone = true
 	case Wait:
 		p.waits(ctx)
 	}

@@ -15,6 +15,8 @@ type memory struct {
 	queue queue.Queue
 	// admitting is held from counting the free slots until one is taken.
 	admitting sync.Mutex
+	// witnessed has the UIDs of the objects whose witness is known to exist.
+	witnessed sync.Map
 }
 
 // remembering guards the field mem of every launcher.

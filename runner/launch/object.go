@@ -52,6 +52,9 @@ type Desired struct {
 	Once bool
 	// Paused prevents new Jobs. A Job that is already running continues and is booked.
 	Paused bool
+	// Release lets the object go without a destroy, once no Job runs. It goes with an empty Op, and only
+	// a [Schedule] asks for it.
+	Release bool
 	// Applied is true if the object has been applied before. If there is no state then, it is lost.
 	Applied bool
 	// UseApplied gives a destroy, refresh, drift check or restore the root and image that

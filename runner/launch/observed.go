@@ -19,6 +19,8 @@ type Observed struct {
 	Template Template
 	// Ownerless is true if the object has no UID. It cannot own its state then, and has no History.
 	Ownerless bool
+	// Disowning is true if the object must not own its state, which is to outlive it.
+	Disowning bool
 	// Runs has the object's existing Jobs, oldest first.
 	Runs []Run
 	// Lock is the verdict on the state's lock. It is nil while a Job is active or not booked.
@@ -52,7 +54,8 @@ type StateView struct {
 	Strays, Recovering bool
 	// Searchable is true if the next apply or destroy looks for an object that was being created.
 	Searchable bool
-	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one.
+	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one. With
+	// [Observed.Disowning] it is true if a chunk has one.
 	Orphaned bool
 
 	// Encrypted is true for an encrypted state, even if Err names something worse.

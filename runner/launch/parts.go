@@ -57,7 +57,8 @@ func inParts(first metav1.ObjectMeta, data []map[string][]byte) (parts []*corev1
 
 // joinParts returns the files of a Secret and its further parts.
 func (p *pass) joinParts(ctx context.Context, first *corev1.Secret) (map[string][]byte, error) {
-	files := maps.Clone(first.Data)
+	files := map[string][]byte{}
+	maps.Copy(files, first.Data)
 	count, _ := strconv.Atoi(first.Annotations[naming.AnnotationParts])
 	for i := 1; i < count; i++ {
 		part, err := p.Clients.Secrets.Get(ctx, naming.Part(first.Name, i), metav1.GetOptions{})

@@ -3,8 +3,10 @@ package launch
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,11 +28,25 @@ type Spec struct {
 	Files    map[string][]byte
 	Template Template // KeepApplied and KeepRoot are always on
 	Schedule Schedule
+	// Variables and VariablesFrom give the root's variables values, and a change makes an apply due.
+	// Nothing but a deletion starts while a source is missing. Sources are read again every
+	// [SourceInterval].
+	Variables     map[string]json.RawMessage
+	VariablesFrom []VariableSource
+	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
+	// It has a key for each, with a string as it is and any other value as JSON.
+	OutputsTo string
+
+	// salt keeps those who may only read Jobs from guessing a secret by the inputs hash.
+	salt []string
 }
+
+// SourceInterval is the longest Status.After of an object with VariablesFrom or OutputsTo.
+const SourceInterval = 30 * time.Second
 
 func (s Spec) inputsHash() string {
 	t := s.Template
-	flags := slices.Concat(t.VarFiles, t.Vars)
+	flags := slices.Concat(t.VarFiles, t.Vars, s.salt)
 	if t.Root != "" {
 		flags = append(flags, runflag.Source.Arg(t.Root))
 	}
@@ -44,10 +60,10 @@ type Status struct {
 	// State is set while a Job runs, too, unless the Job is just writing it. Runs may be empty
 	// if nothing is due.
 	Report
-	// Conditions has Ready and Drifted, for meta.SetStatusCondition. One that is missing stays as
+	// Conditions has Ready, Drifted and Fetched, for meta.SetStatusCondition. One that is missing stays as
 	// it was.
 	Conditions []metav1.Condition
-	// Plan is the plan that waits for approval, or nil.
+	// Plan is the plan that waits for approval, or nil. It says nothing unless there is a Ready condition.
 	Plan *result.Plan
 }
 
@@ -76,27 +92,70 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	if s.Owner.UID == "" {
 		return Status{}, fmt.Errorf("launch %s: the owner has no UID", id)
 	}
-	hash := s.inputsHash()
+	s, lacking, err := l.resolve(ctx, s)
+	if err != nil {
+		err = fmt.Errorf("launch %s: %w", id, err)
+		return Status{Conditions: []metav1.Condition{newCondition(ConditionReady, metav1.ConditionFalse, ReasonNotCreated, err.Error())}}, err
+	}
+	p, err := l.passes(ctx, id, s, lacking)
+	if err != nil {
+		return Status{Report: p.report, Conditions: notStarted(p.seen, p.report, err)}, err
+	}
+	status := p.status(ctx)
+	if len(s.VariablesFrom) > 0 || s.OutputsTo != "" {
+		status.After = sooner(status.After, SourceInterval)
+	}
+	ready := slices.IndexFunc(status.Conditions, func(c metav1.Condition) bool { return c.Type == ConditionReady && c.Status == metav1.ConditionTrue })
+	if s.OutputsTo != "" && ready >= 0 {
+		if err := p.writeOutputs(ctx, s.OutputsTo); err != nil {
+			status.Conditions[ready] = newCondition(ConditionReady, metav1.ConditionFalse, ReasonNoOutputs, fmt.Sprintf("Secret %s: %v", s.OutputsTo, err))
+		}
+	}
+	return status, nil
+}
+
+// resolve completes a spec by what is not on the object. lacking says why a variable has no value.
+func (l *Launcher) resolve(ctx context.Context, s Spec) (_ Spec, lacking, err error) {
 	s.Template.KeepApplied, s.Template.KeepRoot = true, true
+	if s, err = l.Clients.withVariables(ctx, s); errors.As(err, new(lackingError)) {
+		lacking = err
+	} else if err != nil {
+		return s, nil, err
+	}
+	if !s.Schedule.Deleting {
+		return s, lacking, l.watchForOrphaning(ctx, s.Owner)
+	}
+	orphaned, err := l.wasOrphaned(ctx, s.Owner)
+	if orphaned {
+		s.Schedule.OnDelete = DeletionKeep
+	}
+	return s, nil, err // a destroy has the variables that were applied
+}
+
+// passes makes passes until one has nothing more to do at once, and returns that one.
+func (l *Launcher) passes(ctx context.Context, id naming.Object, s Spec, lacking error) (*pass, error) {
+	hash := s.inputsHash()
+	s.Schedule.Paused = s.Schedule.Paused || lacking != nil
 	var booked []Run
 	newPass := func() *pass {
 		p := l.newPass(id, s.Owner, s.Template, fixedFiles(s.Files))
-		p.report.Booked = booked
-		p.schedule = func(o Observed) Next { return s.Schedule.Next(o, hash) }
+		p.report.Booked, p.seen.Disowning = booked, !s.Schedule.OnDelete.destroysAtOnce()
+		p.schedule = func(o Observed) Next {
+			next := s.Schedule.Next(o, hash)
+			next.lacking = lacking
+			return next
+		}
 		return p
 	}
 	if p := newPass(); l.watching() == nil && p.idle(ctx) { // with a watch, no pass needs a list for that
 		p.leaveQueue()
-		return p.status(ctx), nil
+		return p, nil
 	}
 	known := nothingLearnt()
 	for n := 1; ; n++ {
 		p, err := l.attempt(ctx, newPass, known)
-		if err != nil {
-			return Status{Report: p.report, Conditions: notStarted(p.seen, p.report, err)}, err
-		}
-		if !p.report.Again || n == passesAtOnce {
-			return p.status(ctx), nil
+		if err != nil || !p.report.Again || n == passesAtOnce {
+			return p, err
 		}
 		booked = p.report.Booked
 	}

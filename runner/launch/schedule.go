@@ -14,8 +14,11 @@ import (
 // Schedule says when an object's operations are due. The zero value applies whenever the inputs
 // change, and does nothing else.
 type Schedule struct {
-	// Deleting destroys everything, with the root and image that were applied last.
+	// Deleting does what OnDelete says. A destroy has the root and image that were applied last.
+	// [Schedule.For] sets it.
 	Deleting bool
+	// OnDelete is the deletion policy. An orphaning deletion always keeps.
+	OnDelete Deletion
 	// Applied says that the object has been Ready. Keep it in the status: a missing state then counts as
 	// lost even if Jobs and backups are gone too.
 	Applied bool
@@ -24,6 +27,9 @@ type Schedule struct {
 	// DriftEvery and RefreshEvery are the times between drift checks and between refreshes; 0 means
 	// never. Each object adds up to a tenth, so that objects created together spread out.
 	DriftEvery, RefreshEvery time.Duration
+	// FetchEvery is the time between two looks at the branch or tag of a root from git; 0 means never.
+	// A new commit makes an apply due.
+	FetchEvery time.Duration
 	// Remediate applies again when a check finds drift.
 	Remediate bool
 	// Review says which applies wait for a person.
@@ -49,22 +55,30 @@ type Next struct {
 	After time.Duration
 	// Unapproved is the plan run that waits for a person, or nil.
 	Unapproved *Run
+
+	// lacking says why Desired is paused although the object is not.
+	lacking error
 }
 
 // Next returns what is due for an object with these inputs: a destroy, else an apply or its plan,
-// else a drift check, else a refresh. It is a pure function, and ignores o.Desired.
+// else a look at the branch, else a drift check, else a refresh. It is a pure function, and ignores o.Desired.
 func (s Schedule) Next(o Observed, inputsHash string) (next Next) {
 	o.Desired = Desired{Op: naming.Apply, InputsHash: inputsHash}
 	if check := o.History[naming.Drift]; s.Remediate && check.drifted() {
 		o.Desired.Tick = check.nextTick()
 	}
+	if applied, head := o.History[naming.Apply], o.History[naming.Fetch].Commit; head != "" && head != applied.Commit {
+		o.Desired.Tick += applied.nextTick() + head
+	}
 	switch {
 	case s.Deleting:
-		next.Desired = Desired{Op: naming.Destroy, InputsHash: inputsHash, UseApplied: true}
+		next = s.deletion(o)
 	case !o.done():
-		next = s.apply(o)
+		if next = s.apply(o); next.Unapproved != nil { // the next commit may be the answer to the plan
+			next = s.fetching(o, next, Success{Job: next.Unapproved.Name, At: next.Unapproved.FinishedAt})
+		}
 	default:
-		next = s.periodic(o)
+		next = s.fetching(o, s.periodic(o), o.History[naming.Apply])
 	}
 	next.Desired.Paused, next.Desired.Applied = s.Paused, s.Applied
 	return next
@@ -77,7 +91,13 @@ func (s Schedule) apply(o Observed) Next {
 		apply.Approval.GuardDeletes = s.Review == ReviewDeletes
 		return Next{Desired: apply}
 	}
-	o.Desired.Op = naming.Plan
+	return s.afterReview(o, Desired{Op: naming.Plan, InputsHash: apply.InputsHash, Tick: apply.Tick})
+}
+
+// afterReview returns the planning, and the change in o.Desired once its plan is approved.
+func (s Schedule) afterReview(o Observed, planning Desired) Next {
+	change := o.Desired
+	o.Desired = planning
 	if last := o.lastWriter(); last != nil { // it outdates every plan before it
 		o.Desired.Tick += string(last.UID)
 	}
@@ -89,8 +109,33 @@ func (s Schedule) apply(o Observed) Next {
 	if plan == nil || plan.Hash != s.ApprovedPlan && !plan.Empty() {
 		return Next{Desired: o.Desired, Unapproved: run}
 	}
-	apply.Approval.ExpectPlan = plan.Hash
-	return Next{Desired: apply}
+	change.Approval.ExpectPlan = plan.Hash
+	return Next{Desired: change}
+}
+
+// fetching returns a look at the root's branch if that is due, and otherwise next. last is a run that has
+// fetched it too.
+func (s Schedule) fetching(o Observed, next Next, last Success) Next {
+	if root := o.Template.Root; s.FetchEvery <= 0 || s.Paused || !gitsource.Is(root) || gitsource.Pinned(root) {
+		return next
+	}
+	if own := o.History[naming.Fetch]; !own.At.Before(last.At) {
+		last = own
+	}
+	left := last.At.Add(s.FetchEvery + jitter(o.Object, s.FetchEvery)).Sub(o.Now)
+	if left <= 0 {
+		return Next{Desired: Desired{Op: naming.Fetch, InputsHash: o.Desired.InputsHash, Tick: last.nextTick()}}
+	}
+	next.After = sooner(next.After, left)
+	return next
+}
+
+// sooner returns the shorter of two waits, of which the first may be 0 for none.
+func sooner(after, other time.Duration) time.Duration {
+	if after == 0 {
+		return other
+	}
+	return min(after, other)
 }
 
 // blocked reports whether the guard has stopped what is desired since that last succeeded.
@@ -131,8 +176,8 @@ func (s Schedule) periodic(o Observed) Next {
 			// A branch may have moved on to a commit that nobody has approved, although the inputs are the same.
 			pin := gitsource.Is(o.Template.Root)
 			return Next{Desired: Desired{Op: task.op, InputsHash: o.Desired.InputsHash, Tick: last.nextTick(), UseApplied: pin}}
-		case next.After == 0 || left < next.After:
-			next.After = left
+		default:
+			next.After = sooner(next.After, left)
 		}
 	}
 	return next
@@ -149,6 +194,9 @@ func jitter(o naming.Object, every time.Duration) time.Duration {
 
 // refine adds what the schedule knows to the decision that nothing is due.
 func (n Next) refine(d Decision) Decision {
+	if d.Reason == ReasonPaused && n.lacking != nil {
+		return Decision{Action: Wait, Reason: ReasonNoVariables, Message: n.lacking.Error(), After: leaseAfter}
+	}
 	if d.Reason != ReasonDone {
 		return d
 	}

@@ -111,7 +111,7 @@ func (v *view) showsNoState(ctx context.Context, o naming.Object) bool {
 
 // needsLiveLists reports whether an action changes the state's Secrets without a check that would
 // show that the watch was behind. A start has one, see [watchedSecrets.confirm].
-func needsLiveLists(a Action) bool { return a == Cleanup || a == Repair }
+func needsLiveLists(a Action) bool { return a == Cleanup || a == Repair || a == Release }
 
 // untried reports whether no Job can have done anything for the object, even one that the watch has
 // missed: there is neither a lock Lease nor a state, and both were read live. A Job that has got

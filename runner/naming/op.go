@@ -17,10 +17,11 @@ const (
 	Drift   Op = "drift"
 	Plan    Op = "plan"
 	Restore Op = "restore"
+	Fetch   Op = "fetch" // only finds the commit of a root from git
 )
 
 // Ops returns all operations.
-func Ops() []Op { return []Op{Apply, Destroy, Refresh, Drift, Plan, Restore} }
+func Ops() []Op { return []Op{Apply, Destroy, Refresh, Drift, Plan, Restore, Fetch} }
 
 // ParseOp returns the operation named s. If there is none, the error lists the known operations.
 func ParseOp(s string) (Op, error) {

@@ -54,7 +54,8 @@ func (r *Root) collectVariables(environ []string) error {
 // add notes the values in a file. Secrets in JSON are also hidden as they are written: a runtime
 // normalises Unicode and numbers, but a program that has the same secret from elsewhere does not.
 func (r *Root) add(file root.VarFile) error {
-	r.console.Secrets.Add(redact.FromVariables(file.Content, r.sensitive)...)
+	hidden := strings.HasSuffix(file.Name, runflag.HiddenMark+file.Ext())
+	r.console.Secrets.Add(redact.FromVariables(file.Content, func(name string) bool { return hidden || r.sensitive(name) })...)
 	return r.values.Add(file)
 }
 

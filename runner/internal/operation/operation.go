@@ -74,6 +74,9 @@ func (r Request) mode(a runtime.Args) runtime.Args {
 
 // Commands returns all commands of a run in dir, as if each had something to do.
 func (r Request) Commands(dir *workdir.Dir, staleLock string) []step.Command {
+	if r.Op == naming.Fetch {
+		return nil
+	}
 	all := []step.Command{initCommand}
 	if staleLock != "" {
 		all = append(all, step.Command{Name: step.ForceUnlock, Args: func(a runtime.Args) []string { return a.ForceUnlock(staleLock) }})

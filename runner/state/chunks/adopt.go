@@ -37,6 +37,8 @@ type Adoption struct {
 	// Relabel makes the adoption replace labels that have another value than the backend looks for.
 	// Missing labels are always added.
 	Relabel bool
+	// Disown removes the object's owner reference instead, so that the state outlives it.
+	Disown bool
 	// Lock is the lock Lease if the caller has just read it, which spares a request. It may be nil.
 	Lock *coordinationv1.Lease
 }

@@ -70,6 +70,9 @@ func (p plan) owners(have []metav1.OwnerReference) ([]metav1.OwnerReference, boo
 	o := p.want.Owner
 	own := metav1.OwnerReference{APIVersion: o.APIVersion, Kind: o.Kind, Name: o.Name, UID: o.UID}
 	others := slices.DeleteFunc(slices.Clone(have), func(r metav1.OwnerReference) bool { return r.UID == o.UID || p.sameObject(r) })
+	if p.want.Disown {
+		return others, len(others) < len(have)
+	}
 	if len(others) == len(have)-1 && slices.Contains(have, own) {
 		return nil, false
 	}

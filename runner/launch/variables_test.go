@@ -1,0 +1,138 @@
+//go:build integration
+
+package launch
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+func (m *managed) data(secret string) map[string]string {
+	m.Helper()
+	s, err := m.launcher.Clients.Secrets.Get(m.Context(), secret, metav1.GetOptions{})
+	m.must(err)
+	data := map[string]string{}
+	for key, value := range s.Data {
+		data[key] = string(value)
+	}
+	return data
+}
+
+func (m *managed) wantVariable(job *batchv1.Job, name, value string) {
+	m.Helper()
+	if got, want := m.data(configName(job.Name))["var-"+name+".hidden.tfvars.json"], `{"`+name+`":`+value+`}`; got != want {
+		m.Errorf("the Job gets %s, want %s", got, want)
+	}
+	if text, _ := json.Marshal(job); strings.Contains(string(text), strings.Trim(value, `"`)) {
+		m.Errorf("the Job shows %s", value)
+	}
+}
+
+func TestOneObjectFeedsAnother(t *testing.T) {
+	net := manage(t)
+	app := net.sibling("app")
+	app.spec.VariablesFrom = []VariableSource{{Name: "address", Secret: "net", Key: "ip"}, {Name: "zones", ConfigMap: "settings", JSON: true}}
+	if s := app.comesTo(ReasonNoVariables); s.After == 0 {
+		t.Error("it does not look again")
+	}
+	app.shows(ConditionReady, "False WaitingForVariables: variable address: Secret net does not exist yet")
+
+	net.spec.OutputsTo = "net"
+	net.run(naming.Apply, jobtest.Succeeded)
+	net.comesTo(ReasonDone)
+	if diff := cmp.Diff(map[string]string{"ip": "10.0.0.1", "key": "x"}, net.data("net")); diff != "" {
+		t.Errorf("outputs (-want +got)\n%s", diff)
+	}
+
+	maps := app.client.CoreV1().ConfigMaps(app.object.id.Namespace)
+	settings, err := maps.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "settings"}, Data: map[string]string{"zones": "[north"}}, metav1.CreateOptions{})
+	app.must(err)
+	if s := app.comesTo(ReasonNoVariables); strings.Contains(s.Decision.Message, "north") {
+		t.Errorf("it quotes the value: %s", s.Decision.Message)
+	}
+	for _, zones := range []string{`["north"]`, `["south"]`} {
+		settings.Data["zones"] = zones
+		settings, err = maps.Update(t.Context(), settings, metav1.UpdateOptions{})
+		app.must(err)
+		job := app.starts(naming.Apply)
+		app.wantVariable(job, "address", `"10.0.0.1"`)
+		app.wantVariable(job, "zones", zones)
+		app.end(job, reports(`"ephemeral":["address"]`))
+		app.comesTo(ReasonDone)
+	}
+
+	// The record has the zones but not the address, which is ephemeral.
+	app.must(maps.Delete(t.Context(), "settings", metav1.DeleteOptions{}))
+	app.spec.Schedule.Deleting = true
+	job := app.starts(naming.Destroy)
+	app.wantVariable(job, "zones", `["south"]`)
+	app.wantVariable(job, "address", `"10.0.0.1"`)
+}
+
+func TestOutputsLeaveAnotherSecretAlone(t *testing.T) {
+	m := applied(t)
+	_, err := m.launcher.Clients.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "login"}, StringData: map[string]string{"a": "b"}}, metav1.CreateOptions{})
+	m.must(err)
+	m.spec.OutputsTo = "login"
+	m.comesTo(ReasonDone)
+	if m.shows(ConditionReady, "False OutputsNotWritten: Secret login"); m.data("login")["a"] != "b" {
+		t.Error("it was overwritten")
+	}
+}
+
+func TestOutputsKeepTheirTypes(t *testing.T) {
+	data, keys := outputData(map[string]state.Output{naming.ModuleOutput: {Value: []byte(`{"list": [1, "a"], "none": null, "text": "[1]"}`)}})
+	from := source{metav1.ObjectMeta{Annotations: map[string]string{AnnotationJSONKeys: strings.Join(keys, " ")}}, data}
+	for name, want := range map[string]string{"list": `[1,"a"]`, "none": "null", "text": `"[1]"`} {
+		if got, err := from.value(VariableSource{Name: name}); string(got) != want {
+			t.Errorf("%s arrives as %s, want %s: %v", name, got, want, err)
+		}
+	}
+}
+
+func TestNewCommitMakesAnApplyDue(t *testing.T) {
+	m := manage(t)
+	m.spec.Files, m.spec.Template.Root, m.spec.Schedule.FetchEvery = nil, "git::https://example.com/infra.git?ref=main", time.Minute
+	// Each fetch is due by the clock, and has ended by a later one.
+	fetches := func(end jobtest.End) {
+		time.Sleep(time.Second) // successes are ordered by the second
+		m.ahead = time.Hour
+		m.run(naming.Fetch, end)
+		m.ahead = 0
+	}
+	m.run(naming.Apply, reports(`"commit":"one"`))
+	if after := m.comesTo(ReasonDone).After; after == 0 || after > 2*time.Minute {
+		t.Errorf("it looks again after %s", after)
+	}
+	fetches(reports(`"commit":"one"`))
+	m.comesTo(ReasonDone)
+
+	m.spec.Schedule.Review = ReviewAll
+	for _, commit := range []string{"rejected", "two"} {
+		fetches(reports(`"commit":"` + commit + `"`))
+		m.run(naming.Plan, reports(`"plan":{"hash":"p2:`+commit+`","create":1}`))
+		m.comesTo(ReasonNeedsApproval)
+		m.shows(ConditionReady, "False ApprovalNeeded: p2:"+commit)
+	}
+	m.spec.Schedule.ApprovedPlan = "p2:two"
+	m.run(naming.Apply, reports(`"commit":"two"`))
+	m.comesTo(ReasonDone)
+	m.shows(ConditionFetched, "True Fetched: two")
+
+	m.ahead = time.Hour
+	m.run(naming.Fetch, jobtest.Failed)
+	m.starts(naming.Fetch)
+	m.comesTo(ReasonRunning)
+	m.shows(ConditionReady, "True Applied")
+}
