@@ -153,7 +153,7 @@ func (p *project) serve(ctx context.Context, o Options) error {
 		return err
 	}
 	if stale != nil && p.staleLock == "" {
-		p.steps.Console.Warn("an earlier run left the state locked: releasing its lock first", "holder", stale.String())
+		p.steps.Console.Info("an earlier run left the state locked: releasing its lock first", "holder", stale.String())
 		p.staleLock = stale.ID
 	}
 	if inherited := p.results.State(); inherited != "" && !slices.Contains(states, inherited) {

@@ -19,6 +19,8 @@ import (
 type objectFlags struct {
 	suffix  string
 	cluster string
+	// mayBeNew is true for a command that can give an object its first state.
+	mayBeNew bool
 }
 
 func (f *objectFlags) flags(c *cobra.Command) {
@@ -32,7 +34,7 @@ func (f *objectFlags) args(_ *cobra.Command, args []string) error {
 	case len(args) > 1:
 		return cmdline.Usagef("want one OBJECT, got %d arguments", len(args))
 	case len(args) == 0 && f.suffix == "":
-		return cmdline.Usagef("want OBJECT, such as tc/NAME, or --suffix")
+		return cmdline.Usagef("want OBJECT, such as prod, or --suffix")
 	case len(args) == 1 && f.suffix != "":
 		return cmdline.Usagef("want OBJECT or --suffix, got both")
 	}
@@ -57,7 +59,12 @@ func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*clust
 	if err != nil {
 		return nil, naming.Object{}, err
 	}
-	o, err := cl.inventory().Find(ctx, t)
+	var o naming.Object
+	if f.mayBeNew {
+		o, _, err = cl.inventory().FindOrNew(ctx, t)
+	} else {
+		o, err = cl.inventory().Find(ctx, t)
+	}
 	if t.Suffix != "" && errors.As(err, new(inventory.NoMatch)) {
 		err = cmp.Or(cl.ownerless(ctx, t.Suffix), err)
 	}

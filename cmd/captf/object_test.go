@@ -3,6 +3,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -56,6 +58,22 @@ func TestDoctorAndLaunchMeanTheSame(t *testing.T) {
 	p.run(t, "launch", "plan", "app", "--image", "module").want(t, 4, "captf doctor Workspace.example.com/app -n ")
 }
 
+func TestNameAloneStartsAState(t *testing.T) {
+	t.Parallel()
+	c := stored(t, *statetest.New(t, kubetest.Shared(t)), naming.Cluster, "prod")
+	p := launcher(t, c)
+	p.run(t, "doctor", "prdo").want(t, 1, `nothing for an object named "prdo"`)
+	p.run(t, "launch", "destroy", "prdo").want(t, 0, "nothing was destroyed", "did you mean tc/prod?")
+	p.run(t, "launch", "plan", "prdo", "--image", "module", "--dry-run").want(t, 0, "prdo has no state yet", "did you mean tc/prod?", "captf-c-prdo-plan")
+
+	file := filepath.Join(t.TempDir(), "terraform.tfstate")
+	if err := os.WriteFile(file, []byte(`{"version":4,"terraform_version":"1.9.0","serial":3,"lineage":"moved-in","resources":[]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p.run(t, "state", "push", "staging", file).want(t, 0, "tc/staging now has")
+	p.run(t, "state", "show", "staging").want(t, 0, "moved-in")
+}
+
 func TestLaunchDoesNotGuess(t *testing.T) {
 	t.Parallel()
 	server := kubetest.Shared(t)
@@ -71,7 +89,6 @@ func TestLaunchDoesNotGuess(t *testing.T) {
 	}{
 		{"app", "write one of Workspace.example.com/app, Workspace.other.io/app", 2, 2},
 		{"workspace/app", `"app" is ambiguous`, 2, 2},
-		{"typo", `nothing for an object named "typo"`, 1, 2},
 		{"workspace/torn", `nothing for an object of kind workspace named "torn"`, 1, 2},
 		{"td/app", `kind "td" is unknown`, 2, 2},
 		{"tfstate-default-0000000000000000-m", "has the suffix 0000000000000000-m", 1, 2},

@@ -24,11 +24,11 @@ type pushFlags struct {
 }
 
 func (a *app) newStatePushCommand() *cobra.Command {
-	flags := &pushFlags{}
+	flags := &pushFlags{objectFlags: objectFlags{mayBeNew: true}}
 	c := &cobra.Command{
 		Use: "push OBJECT FILE", Short: "Make a file the state of an object",
 		Long: `Make a file the state of an object, under its lock and with the labels that its Jobs look for. FILE is a
-terraform.tfstate or what state pull prints; - is standard input. A new object needs KIND/NAME. The present state is
+terraform.tfstate or what state pull prints; - is standard input. The present state is
 backed up first, and if it may have resources, it is replaced only with --force.`,
 		ValidArgsFunction: func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 1 {

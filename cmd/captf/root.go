@@ -36,9 +36,9 @@ func (a *app) newRootCommand() *cobra.Command {
 		Long: `Show and repair what is stored for an object whose Terraform or OpenTofu runs in Jobs: its state, the lock on
 it, the leases of its Jobs, and copies to restore from. Begin with: ` + a.name + ` doctor OBJECT
 
-OBJECT is KIND/NAME with KIND one of TerraformCluster (tc), TerraformMachine (tm) and TerraformMachinePool
-(tmp), or any other as Kind.group. An object that has a state can also be written as for kubectl (workspace/app), as
-NAME alone if only one object has that name, or as the name of the state's Secret or lock Lease.
+OBJECT is the name of a state, such as prod. If objects of several kinds have that name, write KIND/NAME as for
+kubectl (workspace/app). The kinds of the Cluster API provider are tc, tm and tmp, and a state that you start with a
+name alone is of the kind tc. The name of the state's Secret or lock Lease works too.
 
 The kubectl flags that select a cluster and a user work here, too.
 

@@ -63,6 +63,9 @@ type launched struct {
 func (l *launcher) begin(t *testing.T, op string, more ...string) *launched {
 	t.Helper()
 	done := &launched{code: make(chan int, 1)}
+	if op == "apply" || op == "destroy" {
+		more = append(more, "--auto-approve") // the terminal is for Ctrl-C
+	}
 	c := cli.New(cli.Env{
 		Name: func() string { return "captf" }, In: strings.NewReader("stop\n"), Out: &done.out, Err: &done.log, Terminal: true, Interrupts: l.interrupts,
 		Connect: func() (kubernetes.Interface, string, error) { return l.client, l.object.Namespace, nil },

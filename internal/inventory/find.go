@@ -46,6 +46,16 @@ func (n Namespace) Find(ctx context.Context, t Target) (naming.Object, error) {
 	return o, err
 }
 
+// FindOrNew is [Namespace.Find] for a command that may start a state. A name alone that fits nothing is
+// then a new object of the default kind.
+func (n Namespace) FindOrNew(ctx context.Context, t Target) (o naming.Object, isNew bool, err error) {
+	o, err = n.Find(ctx, t)
+	if isNew = errors.As(err, new(NoMatch)) && t == (Target{Name: t.Name}); isNew {
+		o, err = n.Find(ctx, Target{Kind: naming.Cluster, Name: t.Name})
+	}
+	return o, isNew, err
+}
+
 // byName picks the only object that has the name, and the kind if the target spells one. It
 // compares suffixes, because a long name does not fit into its label.
 func (n Namespace) byName(all []*Entry, t Target) (naming.Object, error) {
@@ -66,7 +76,7 @@ func (n Namespace) byName(all []*Entry, t Target) (naming.Object, error) {
 		if t.Resource != "" {
 			what += " of kind " + t.Resource
 		}
-		return naming.Object{}, NoMatch{fmt.Errorf("namespace %s has nothing for %s named %q: write KIND/NAME with tc, tm, tmp or Kind.group, or list what exists with %s state ls",
+		return naming.Object{}, NoMatch{fmt.Errorf("namespace %s has nothing for %s named %q: %s state ls lists what exists",
 			n.Name, what, t.Name, n.Captf)}
 	case 1:
 		return found, nil

@@ -98,7 +98,7 @@ and no other.
 An apply records its image, root, variables and outputs. The other operations take from there what you leave out;
 plan and apply take only the image and the outputs.
 
-OBJECT is written as for every other command. A new state needs KIND/NAME, with tc, tm, tmp or Kind.group as KIND.
+OBJECT is the name of the state, such as prod. The first plan or apply creates it.
 
 Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -123,7 +123,7 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   string(op) + " OBJECT",
 		Short: text,
-		Args:  oneArg("one object, such as tc/NAME"),
+		Args:  oneArg("one OBJECT, such as prod"),
 		RunE:  e.command(func(ctx context.Context, e Env, object string) error { return e.launch(ctx, o, object) }),
 	}
 	o.flags(c)

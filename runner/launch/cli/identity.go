@@ -10,8 +10,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// identity returns the object that an argument and the value of --cluster-name refer to.
-func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster string) (naming.Object, error) {
+// identity returns the object that an argument and the value of --cluster-name refer to. mayStart is
+// true for an operation that gives a new object its first state.
+func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster string, mayStart bool) (naming.Object, error) {
 	if e.Kind != nil {
 		kind, name, found := strings.Cut(arg, "/")
 		k, known := e.Kind(kind)
@@ -24,13 +25,18 @@ func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster 
 	if err != nil {
 		return naming.Object{}, err
 	}
-	id, err := in.Find(ctx, t)
+	id, isNew, err := in.FindOrNew(ctx, t)
 	switch {
 	case errors.As(err, new(inventory.NoMatch)):
-		return id, cmdline.Usage(err) // a new state needs its kind
+		return id, cmdline.Usage(err)
 	case err != nil:
 		return id, err
-	case t.Kind == "":
+	case isNew && mayStart:
+		e.say("%s has no state yet, and starts with an empty one", arg)
+		if similar := in.Similar(ctx, id); len(similar) > 0 {
+			e.say("warning: did you mean %s?", strings.Join(similar, " or "))
+		}
+	case t.Kind == "" && (t.Name != arg || id.Kind != naming.Cluster):
 		e.say("%s is %s", arg, inventory.Name(id))
 	}
 	id.Cluster = cluster

@@ -59,7 +59,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	id, err := e.identity(ctx, inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}, arg, o.cluster)
+	id, err := e.identity(ctx, inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan)
 	if err != nil {
 		return nil, err
 	}
