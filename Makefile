@@ -70,7 +70,7 @@ lint: ## gofmt, go vet, staticcheck, and the API against the releases and the ne
 bench: tools ## measure the runner against what it replaces
 	scripts/bench.sh
 
-demo: captf-runner statesrv ## an apply that is killed, its recovery, drift, a plan and destroy, on this machine
+demo: captf-runner ## an apply that is killed, its recovery, drift, a plan and destroy, on this machine
 	scripts/demo.sh
 
 image: ## write the runner's image for amd64 and arm64 to dist/captf-runner.oci.tar

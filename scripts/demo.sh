@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # demo.sh shows what captf-runner does, on this machine and without a cluster: an apply that is killed, its
-# recovery, drift, a plan, destroy, and the history that is left. It uses the tofu or terraform on PATH. If
+# recovery, a drift check, a plan and a destroy. It uses the tofu or terraform on PATH. If
 # there is none, it gets the pinned OpenTofu first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -23,37 +23,34 @@ say() { printf '\n=== %s\n' "$*"; }
 runner=("$project/bin/captf-runner" run --local --module demo --providers "$project/.tools/mirror")
 run() { "${runner[@]}" "$@"; }
 
-say "apply, and SIGKILL for the runner and all it started, after the first file"
+# Without checkpoints the file is in no state at the kill, as after one that comes between two saves.
+say "Apply. Once the first file exists, the runner and all that it has started are killed."
 touch files/hold
-"${runner[@]}" --op apply &
+"${runner[@]}" --op apply --checkpoint=false &
+killed=$!
+disown # or the shell would report the kill
 until [ -s files/group ]; do
-	kill -0 $!
+	kill -0 $killed
 	sleep 0.1
 done
 sleep 1
-kill -KILL -- $! "-$(cat files/group)"
-wait $! || true
+kill -KILL -- $killed "-$(cat files/group)"
+while kill -0 $killed 2>/dev/null; do sleep 0.1; done
 rm files/hold files/group
 
-say "the next apply releases the lock, keeps that file, and makes only the second"
+say "Apply again. This run releases the lock, imports the first file, and creates only the rest."
 run --op apply
-ls files
 
-say "somebody changes one file and removes the other: drift"
+say "Somebody changes one file and removes the other. A drift check finds both."
 echo "goodbye" >files/greeting.txt
 rm files/copy.txt
 run --op drift
 
-say "what an apply would do about it"
+say "A plan shows what an apply would do about that."
 run --op plan
 
-say "destroy"
+say "Destroy."
 run --op destroy
-ls -A files
+rmdir files # fails if anything is left
 
-say "what is left: every version of the state, and who wrote it"
-"$project/bin/statesrv" history --data .captf/state demo
-
-say "the result document of the last run"
-cat .captf/results/demo.json
-echo
+printf '\nThe killed apply left no lock and no stray file. To do the same in a cluster, read docs/tutorial.md.\n'

@@ -20,7 +20,7 @@ func TestUsage(t *testing.T) {
 		{"version -o json", 0, `"version":`},
 		{"lok", 2, `unknown command "captf lok": captf -h lists the commands`},
 		{"lock shw", 2, `unknown command "captf lock shw": captf lock -h lists the commands`},
-		{"lock show", 2, "want OBJECT, such as tc/NAME, or --suffix"},
+		{"lock show", 2, "want OBJECT, such as prod, or --suffix"},
 		{"lock show a b", 2, "want one OBJECT, got 2 arguments"},
 		{"lock show tm/a --suffix b", 2, "want OBJECT or --suffix, got both"},
 		{"lock show t_d/a", 2, `kind "t_d" is unknown`},
