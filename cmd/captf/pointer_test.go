@@ -25,5 +25,6 @@ func TestRuntimesFailOnAPointer(t *testing.T) {
 			t.Errorf("%s has built on the pointer: error %v", runtime.Name, err)
 		}
 		operator(t, c).run(t, "doctor", "tm/worker-0").want(t, 0, `its root's own backend "s3"`)
+		operator(t, c).run(t, "output", "tm/worker-0").want(t, 1, `"s3"`, "only the runtime can read")
 	}
 }

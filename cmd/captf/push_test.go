@@ -102,6 +102,7 @@ state { method = method.aes_gcm.m }`
 	p.run(t, "state", "push", "tm/worker-0", "-", "--cluster-name", "prod").want(t, 0, "encrypted")
 	p.in = stateWith("other", "x")
 	p.run(t, "state", "push", "tm/worker-0", "-").want(t, 1, "may have resources", "--force")
+	operator(t, c).run(t, "output", "tm/worker-0").want(t, 1, "encrypted", "only the runtime can read")
 	wantTrusted(t, c)
 	initAsJob(t, c, tofu, module, encryption).Must(t, "plan", "-detailed-exitcode")
 }

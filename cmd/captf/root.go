@@ -56,6 +56,7 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 	root.AddCommand(
 		a.newLaunchCommand(),
 		a.newPlanCommand(),
+		a.newOutputCommand(),
 		a.newDoctorCommand(),
 		a.newDebugCommand(),
 		a.newLockCommand(),

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/convert"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/hclvalue"
+	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// outputFlags are the flags of captf output.
+type outputFlags struct {
+	sourceFlags
+	output
+	raw, json bool
+}
+
+func (a *app) newOutputCommand() *cobra.Command {
+	f := &outputFlags{}
+	c := &cobra.Command{
+		Use: "output OBJECT [NAME]", Short: "Print the outputs in a state, as terraform output does",
+		Long: `Print the outputs in a state, as terraform output does. No Job is started. Only the list in text hides
+sensitive values: NAME, --raw and -o json print them.
+
+If the only output is ` + naming.ModuleOutput + `, as after a launch without --output-name, NAME may be one of its members.`,
+		ValidArgsFunction: a.completeObject,
+		RunE:              func(c *cobra.Command, args []string) error { return a.printOutputs(c.Context(), f, args) },
+	}
+	f.objectFlags.flags(c)
+	f.output.flags(c)
+	c.Flags().BoolVar(&f.raw, "raw", false, "print a string, number or bool as it is, without quotes and without a newline")
+	c.Flags().BoolVar(&f.json, "json", false, "the same as -o json")
+	return c
+}
+
+// split checks the command line, and returns the arguments that name the object and the output.
+func (f *outputFlags) split(args []string) (object, name []string, err error) {
+	if name = args; f.suffix == "" && len(args) > 0 {
+		object, name = args[:1], args[1:]
+	}
+	switch {
+	case len(name) > 1:
+		err = cmdline.Usagef("want OBJECT and at most one NAME, got %d arguments", len(args))
+	case f.raw && (f.json || f.format != ""), f.json && f.format == asYAML:
+		err = cmdline.Usagef("--raw, --json and -o each choose a format: give one")
+	case f.raw && len(name) == 0:
+		err = cmdline.Usagef("--raw needs the NAME of one output")
+	default:
+		err = f.args(nil, object)
+	}
+	return object, name, err
+}
+
+func (a *app) printOutputs(ctx context.Context, f *outputFlags, args []string) error {
+	object, name, err := f.split(args)
+	if err != nil {
+		return err
+	}
+	if f.json {
+		f.format = asJSON
+	}
+	outputs, err := a.readOutputs(ctx, &f.sourceFlags, object)
+	if err != nil {
+		return err
+	}
+	if len(name) == 0 {
+		return a.listOutputs(&f.output, outputs)
+	}
+	value, err := findOutput(outputs, name[0])
+	if err != nil {
+		return err
+	}
+	if f.format == asYAML {
+		return a.print(&f.output, ctyjson.SimpleJSONValue{Value: value}, nil)
+	}
+	text, err := f.text(value)
+	if err != nil {
+		return fmt.Errorf("output %q: %w", name[0], err)
+	}
+	_, err = io.WriteString(a.streams.Out, text)
+	return err
+}
+
+func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []string) (map[string]state.Output, error) {
+	doc, err := a.openObject(ctx, which, object)
+	var sum *state.Summary
+	if err == nil {
+		defer doc.Close()
+		sum, err = state.ReadJSON(doc)
+	}
+	if errors.Is(err, state.Encrypted) || errors.Is(err, state.Elsewhere) {
+		return nil, fmt.Errorf("%w; only the runtime can read its outputs: run its output command in the root", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return sum.Outputs, nil
+}
+
+// text returns one value in the chosen format.
+func (f *outputFlags) text(value cty.Value) (string, error) {
+	switch {
+	case f.format == asJSON:
+		text, err := ctyjson.Marshal(value, value.Type())
+		return string(text) + "\n", err
+	case !f.raw:
+		return hclvalue.Text(value) + "\n", nil
+	case value.IsNull():
+		return "", errors.New("it is null, which --raw cannot print: use -o json")
+	}
+	text, err := convert.Convert(value, cty.String)
+	if err != nil {
+		return "", fmt.Errorf("--raw prints a string, a number or a bool, and this is of type %s: use -o json", value.Type().FriendlyName())
+	}
+	return text.AsString(), nil
+}
+
+func (a *app) listOutputs(format *output, outputs map[string]state.Output) error {
+	type view struct {
+		Sensitive bool            `json:"sensitive"`
+		Type      json.RawMessage `json:"type"`
+		Value     json.RawMessage `json:"value"`
+	}
+	views := map[string]view{}
+	for name, o := range outputs {
+		views[name] = view{o.Sensitive, o.Type, o.Value}
+	}
+	return a.print(format, views, func() error {
+		var text strings.Builder
+		for _, name := range slices.Sorted(maps.Keys(outputs)) {
+			value, err := valueOf(outputs[name])
+			if err != nil {
+				return fmt.Errorf("output %q: %w", name, err)
+			}
+			shown := "<sensitive>"
+			if !outputs[name].Sensitive {
+				shown = hclvalue.Text(value)
+			}
+			fmt.Fprintf(&text, "%s = %s\n", name, shown)
+		}
+		if members := moduleMembers(outputs); len(members) > 0 {
+			fmt.Fprintln(a.streams.ErrOut, "NAME may be one of the module's outputs:", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
+		} else if len(outputs) == 0 {
+			fmt.Fprintln(a.streams.ErrOut, "the state has no outputs")
+		}
+		_, err := io.WriteString(a.streams.Out, text.String())
+		return err
+	})
+}
+
+func findOutput(outputs map[string]state.Output, name string) (cty.Value, error) {
+	if o, found := outputs[name]; found {
+		return valueOf(o)
+	}
+	members := moduleMembers(outputs)
+	if value, found := members[name]; found {
+		return value, nil
+	}
+	names := slices.Concat(slices.Sorted(maps.Keys(outputs)), slices.Sorted(maps.Keys(members)))
+	return cty.NilVal, fmt.Errorf("the state has no output %q: it has %q", name, names)
+}
+
+// moduleMembers returns the outputs of a module whose root has kept them all in one.
+func moduleMembers(outputs map[string]state.Output) map[string]cty.Value {
+	whole, err := valueOf(outputs[naming.ModuleOutput])
+	if len(outputs) != 1 || err != nil || whole.IsNull() || !whole.Type().IsObjectType() {
+		return nil
+	}
+	return whole.AsValueMap()
+}
+
+func valueOf(o state.Output) (cty.Value, error) {
+	t, err := ctyjson.UnmarshalType(o.Type)
+	if err != nil {
+		return cty.NilVal, err
+	}
+	return ctyjson.Unmarshal(o.Value, t)
+}
