@@ -106,7 +106,7 @@ func connect(s *setup, o Options) error {
 	s.recovery.Use(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
-		s.reviews = cluster.Reviews(o.JobName, o.JobUID)
+		s.reviews, s.attachments = cluster.Reviews(o.JobName, o.JobUID), cluster.Attachments(o.JobName, o.JobUID)
 	}
 	if about, err := kubernetes.ParseEventObject(o.EventObject); err == nil {
 		con.SendEvents(cluster.Events(about, o.JobName))

@@ -161,6 +161,7 @@ func (p *project) serve(ctx context.Context, o Options) error {
 	}
 	p.backend, p.settings.Env = server, server.Env
 	p.reviews, p.request.PrintDiff = server.Reviews(), true
+	p.request.Backup = server.Backup
 	p.recovery.UseFile(server.Journal())
 	p.places = rescue.Places{Lasting: true, Fault: server.Fault, Earlier: states, Handled: p.results.Forget}
 	if err := prepareSteps(ctx, p.setup, o); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/passenv"
@@ -49,7 +50,7 @@ type Options struct {
 	PassEnv       []string // names of variables that the runtime gets after all; a final * makes a prefix
 	CLIConfig     string   // file with the runtime's CLI configuration
 
-	Scope       naming.Scope // --target, --replace, --refresh and --destroy
+	Scope       naming.Scope // --target, --replace, --refresh, --destroy, and the command after --
 	Parallelism int          // maximum number of concurrent changes; 0 leaves it to the runtime
 
 	// An apply saves its state after every resource if the root has a provider that creates something
@@ -86,6 +87,10 @@ type Options struct {
 	State            string // with Local, the name of one of several states of the module
 	DryRun           bool   // print the steps and run nothing
 
+	PlanJSON       string // file for the runtime's JSON of the plan, which contains secrets
+	AttachPlanJSON bool   // keep that JSON in Secrets of the Job
+	BackedUp       bool   // exec makes no copy of the state that BackendConfig names
+
 	Dialect result.Dialect // the form of the result; a local run ignores it
 }
 
@@ -93,7 +98,7 @@ type Options struct {
 // other. The error names the flag and says what to do.
 func (o Options) Validate() error {
 	if o.Op == "" {
-		return failure.Usagef("--op is missing: use one of %v", naming.Ops())
+		return failure.Usagef("--op is missing: use one of %v, or exec", naming.Ops())
 	}
 	if _, err := naming.ParseOp(string(o.Op)); err != nil {
 		return failure.Usagef("--op: %w", err)
@@ -177,6 +182,15 @@ func (o Options) validateScope() error {
 	if o.FailOnDrift && o.Op != naming.Drift {
 		return failure.Usagef("--fail-on-drift works with --op drift, not %s", o.Op)
 	}
+	if (o.PlanJSON != "" || o.AttachPlanJSON) && o.Op != naming.Plan {
+		return failure.Usagef("--plan-json and --attach-plan-json work with --op plan, not %s", o.Op)
+	}
+	if o.BackedUp && o.Op != naming.Exec {
+		return failure.Usagef("--backed-up works with --op exec, not %s", o.Op)
+	}
+	if _, err := statecmd.Of(o.Op, &o.Scope); err != nil {
+		return failure.Usagef("%w", err)
+	}
 	if o.Parallelism < 0 {
 		return failure.Usagef("--parallelism %d is negative: leave it out for the runtime's default", o.Parallelism)
 	}
@@ -232,7 +246,7 @@ func (o Options) validateEvents() error {
 
 // absolute makes the paths that the steps use absolute, because they run in another directory.
 func (o Options) absolute() (Options, error) {
-	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.ProviderCache, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog}
+	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.ProviderCache, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog, &o.PlanJSON}
 	o.Bin = slices.Clone(o.Bin)
 	if len(o.Bin) > 0 && strings.ContainsRune(o.Bin[0], filepath.Separator) { // otherwise it is a name on PATH
 		paths = append(paths, &o.Bin[0])

@@ -126,14 +126,15 @@ func (b *ownBackend) checkVacant(ctx context.Context) error {
 }
 
 // point records where the state is before anything writes it, unless the object has another one. It
-// follows init, before which not all settings are known. A plan binds the object to nothing.
+// follows init, before which not all settings are known. A plan, or a command that only reads, binds the
+// object to nothing.
 func (b *ownBackend) point(ctx context.Context) error {
 	place, err := b.readPlace(ctx, b.cluster)
 	if err != nil {
 		return err
 	}
 	kind, location := b.settings.Kind, b.fingerprint()
-	if err := b.cluster.CheckOwn(place, kind, location); err != nil || b.request.Op == naming.Plan {
+	if err := b.cluster.CheckOwn(place, kind, location); err != nil || b.request.Op == naming.Plan || b.request.Op == naming.Exec && !b.request.Exec.Edits {
 		return err
 	}
 	ctx, cancel := timeout.BeforeStep(ctx, b.steps.Stop)

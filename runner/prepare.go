@@ -1,10 +1,12 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/operation"
@@ -27,7 +29,7 @@ func refusal(err error) error {
 // readOptions returns an error if something is wrong with the options or the image. It makes the
 // paths in o absolute.
 func readOptions(s *setup, o *Options) (err error) {
-	if err := o.Validate(); err != nil {
+	if err := cmp.Or(o.Validate(), o.clearPlanJSON()); err != nil {
 		return err
 	}
 	if *o, err = o.absolute(); err != nil {
@@ -50,6 +52,7 @@ func readOptions(s *setup, o *Options) (err error) {
 			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
 		},
 	}
+	s.request.Exec, _ = statecmd.Of(o.Op, &o.Scope) // the options are valid
 	if o.PlanKeyFile != "" {
 		if s.request.PlanKey, err = plan.ReadKey(o.PlanKeyFile); err != nil {
 			return failure.Usagef("--plan-key-file: %w", err)
@@ -101,6 +104,9 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if _, asks := s.reviews.(operation.Answers); o.AwaitApproval > 0 && !asks && !o.DryRun {
 		return failure.Usagef("--await-approval takes its answer from a Secret of the Job: it needs --job-name, --job-uid and access to the cluster; " +
 			"elsewhere use --op plan, and then --expect-plan")
+	}
+	if err := cmp.Or(s.choosePlanJSON(o), s.chooseBackup(o)); err != nil {
+		return err
 	}
 	mirror, err := o.mirror()
 	if err != nil {

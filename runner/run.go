@@ -42,6 +42,15 @@ type Host struct {
 // code is [result.Result.ExitCode]. If the run failed, Run also returns an error, which explains
 // the failure in full for the log and contains no secrets.
 func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
+	res, err := run(ctx, o, host)
+	if err != nil {
+		_ = o.clearPlanJSON() // the run has its error already
+	}
+	return res, err
+}
+
+func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
+	_ = o.clearPlanJSON() // in case the run is killed early; readOptions reports the error
 	s, prepare := newSetup(ctx, o, host), prepareJob
 	defer s.close()
 	if o.Local {

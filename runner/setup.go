@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/console"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
@@ -33,23 +35,24 @@ import (
 
 // setup has the parts of a run, as far as they are prepared. It never leaves this package.
 type setup struct {
-	host       Host
-	steps      *step.Runner
-	controller controller
-	workdir    string // the one that was asked for; dir may be a temporary one
-	dir        *workdir.Dir
-	root       *input.Root
-	settings   *backend.Settings
-	backend    backend.Backend
-	own        *ownBackend          // nil unless the root keeps its own backend
-	providers  *providercache.Cache // nil without --provider-cache
-	staleLock  string
-	rescueDir  string
-	recovery   recovery.Recovery
-	places     rescue.Places
-	reviews    operation.Reviews
-	request    operation.Request
-	closers    []func()
+	host        Host
+	steps       *step.Runner
+	controller  controller
+	workdir     string // the one that was asked for; dir may be a temporary one
+	dir         *workdir.Dir
+	root        *input.Root
+	settings    *backend.Settings
+	backend     backend.Backend
+	own         *ownBackend          // nil unless the root keeps its own backend
+	providers   *providercache.Cache // nil without --provider-cache
+	staleLock   string
+	rescueDir   string
+	recovery    recovery.Recovery
+	places      rescue.Places
+	reviews     operation.Reviews
+	attachments *kubernetes.Attachments // nil outside a Job
+	request     operation.Request
+	closers     []func()
 }
 
 // controller is what the starter of a run does around it. That of a Job does it from outside.
@@ -105,10 +108,10 @@ func (s *setup) confirmBackend(context.Context) error {
 	return s.settings.Confirm(s.root.Module, s.dir)
 }
 
-// settleModules follows init, which installs the modules. A destroy or a restore rebuilds nothing, and
-// is the way out of a root that does not fit.
+// settleModules follows init, which installs the modules. A destroy, a restore or an edit rebuilds
+// nothing, and is the way out of a root that does not fit.
 func (s *setup) settleModules(context.Context) error {
-	if op := s.request.Op; op != naming.Destroy && op != naming.Restore && !s.request.PlanDestroy {
+	if op := s.request.Op; op != naming.Destroy && s.startsProviders() && !s.request.PlanDestroy {
 		var state tfstate.Managed
 		if secrets, ok := s.backend.(backend.Secrets); ok {
 			state = secrets.Managed()
@@ -127,12 +130,17 @@ func (s *setup) settleModules(context.Context) error {
 	return cmp.Or(s.root.MarkOutputs(), mirror.Called(s.dir))
 }
 
-// checkCluster follows init, which installs the providers. A restore starts none.
+// checkCluster follows init, which installs the providers.
 func (s *setup) checkCluster(context.Context) error {
-	if err := s.root.CheckCluster(); err != nil && s.request.Op != naming.Restore {
+	if err := s.root.CheckCluster(); err != nil && s.startsProviders() {
 		return s.controller.doubt(err)
 	}
 	return nil
+}
+
+// startsProviders is false for a run that only works on the state.
+func (s *setup) startsProviders() bool {
+	return s.request.Op != naming.Restore && (s.request.Op != naming.Exec || s.request.Exec.Name == statecmd.Import)
 }
 
 // fingerprint names the state, once init has run.

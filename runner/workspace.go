@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/naming"
@@ -20,16 +21,16 @@ func (p *project) guardWorkspace(o Options) (err error) {
 	case !p.workspace.Switched() || o.ExpectPlan != "":
 	case o.Op == naming.Apply:
 		p.request.Approval.GuardDeletes = true
-	case o.Op == naming.Destroy:
+	case o.Op == naming.Destroy, p.request.Exec.Edits:
 		return &failure.Error{Kind: result.KindBlocked, Err: p.workspace.Refusal()}
 	}
 	return nil
 }
 
-// claimWorkspace comes before an apply, which may be killed after it has created something. One that
-// has switched must get past its guard first.
+// claimWorkspace comes before an apply or an import, which may be killed after it has added something.
+// One that has switched must get past its guard first.
 func (p *project) claimWorkspace() error {
-	if p.request.Op != naming.Apply || p.workspace.Switched() {
+	if p.request.Op != naming.Apply && p.request.Exec.Name != statecmd.Import || p.workspace.Switched() {
 		return nil
 	}
 	return p.workspace.Record()

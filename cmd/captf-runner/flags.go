@@ -21,7 +21,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.SetOutput(io.Discard) // the caller prints the error, once
 	f.Usage = func() {}
 
-	f.Var((*opFlag)(&o.Op), "op", "the `operation`: apply, destroy, refresh, drift, plan, restore or fetch")
+	f.Var((*opFlag)(&o.Op), "op", "the `operation`: apply, destroy, refresh, drift, plan, restore, fetch, or exec with a command of the runtime after --")
 	f.Var(newList(&o.Bin, runner.DefaultBin), "bin", "the tofu or terraform `binary`, a path or a name on PATH; repeat the flag for each further argument")
 	f.StringVar(&o.Module, "module", runner.DefaultModule, "the module's `directory`")
 	f.StringVar(&o.Config, "config", runner.DefaultConfig, "the `directory` of the rendered root")
@@ -58,6 +58,9 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	seconds(f, &o.AwaitApproval, "await-approval", 0, "the `time` that an apply or destroy waits for an answer to its plan, in the Secret <job name>-plan; no answer means no")
 	f.BoolVar(&o.FailOnDrift, "fail-on-drift", false, "with --op drift: exit with 5 if there is drift")
 	f.StringVar(&o.PlanKeyFile, "plan-key-file", "", "the `file` with the key of plan hashes, at least 32 bytes")
+	f.StringVar(&o.PlanJSON, "plan-json", "", "with --op plan: the `file` for the runtime's own JSON of the plan, which holds secrets; a run that fails leaves none")
+	f.BoolVar(&o.AttachPlanJSON, "attach-plan-json", false, "with --op plan: keep that JSON, with its secrets, in the Secret <job name>-plan-json")
+	f.BoolVar(&o.BackedUp, "backed-up", false, "with --op exec: you have a backup of the state that --backend-config names, so the run makes none")
 	f.IntVar(&o.RestoreChunks, "restore-chunks", 0, "the `number` of chunks in the folder restore of --config")
 	f.IntVar(&o.RestoreResources, "restore-resources", 0, "the `number` of managed resources that the backup had: unless it is 0, an empty list after the restore is a failure")
 	f.StringVar(&o.EventObject, "event-object", "", "`apiVersion/kind/namespace/name/uid` of the object to send events about")
@@ -85,13 +88,16 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 
 // parseFlags reads the environment first, then the arguments, which take precedence. It continues
 // after an error, so that --op and --result take effect wherever they are, and returns the first
-// error.
+// error. It leaves what follows a -- in f.Args.
 func parseFlags(f *flag.FlagSet, args, environ []string) error {
 	err := parseEnv(f, environ)
 	for len(args) > 0 {
 		wrong := f.Parse(args)
 		if errors.Is(wrong, flag.ErrHelp) {
 			return wrong
+		}
+		if parsed := args[:len(args)-f.NArg()]; wrong == nil && len(parsed) > 0 && parsed[len(parsed)-1] == "--" {
+			break
 		}
 		args = f.Args()
 		if wrong == nil && len(args) > 0 {
@@ -227,7 +233,7 @@ func (s *secondsFlag) Set(text string) error {
 }
 
 func printUsage(f *flag.FlagSet, out io.Writer) {
-	fmt.Fprintln(out, "usage: captf-runner run --op OPERATION [flags]")
+	fmt.Fprintln(out, "usage: captf-runner run --op OPERATION [flags] [-- COMMAND...]")
 	fmt.Fprintln(out, "\nEvery flag can also be set in the environment, as CAPTF_ plus its name; a repeatable one as lines\nor a JSON array of strings. An empty variable counts as unset.")
 	f.VisitAll(func(fl *flag.Flag) {
 		name, help := flag.UnquoteUsage(fl)

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/captf/captf-runner/internal/planjson"
 	"github.com/captf/captf-runner/runner"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -39,6 +40,7 @@ func runOperation(program string, args, environ []string, stdout, stderr io.Writ
 	case err != nil:
 		return refuse(o, err, stderr)
 	}
+	o.Scope.Command = flags.Args()
 	return execute(translate(o), signals, environ, stdout, stderr)
 }
 
@@ -84,6 +86,9 @@ func execute(o runner.Options, signals chan os.Signal, environ []string, stdout,
 // the Job reads.
 func refuse(o runner.Options, err error, stderr io.Writer) int {
 	fmt.Fprintf(stderr, "captf-runner run: %v (captf-runner run -h lists the flags)\n", err)
+	if o.PlanJSON != "" && !o.DryRun {
+		_ = planjson.Clear(o.PlanJSON) // the run has its error already
+	}
 	if o.DryRun || o.Local && o.Result == runner.DefaultResult {
 		return result.ExitUsage
 	}

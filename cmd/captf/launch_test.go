@@ -61,3 +61,10 @@ func TestLaunch(t *testing.T) {
 	p.run(t, "launch", "attach", job).want(t, 0, "destroy succeeded")
 	p.run(t, "state", "ls").want(t, 0)
 }
+
+func TestExecKeepsTheFlagsOfItsCommand(t *testing.T) {
+	t.Parallel()
+	launch := []string{"launch", "exec", "tc/prod", "-n", kubetest.Shared(t).Namespace(t), "--image", "module", "-dry-run", "--", "state", "rm"}
+	admin(t).run(t, append(launch, "-dry-run", "a.b")...).want(t, 0, "--op=exec", "- -dry-run")
+	admin(t).run(t, append(launch, "-state=other", "a.b")...).want(t, 2, "does not pass -state")
+}

@@ -131,7 +131,7 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	s.check(err)
 	args = slices.DeleteFunc(args, func(arg string) bool { return strings.Contains(arg, "in_cluster_config") })
 	message := filepath.Join(pod, "termination-log")
-	cmd := exec.CommandContext(s.Context(), tools.Build(s, "./cmd/captf-runner"), append(args, "--bin", s.runtime, "--result", message,
+	cmd := exec.CommandContext(s.Context(), tools.Build(s, "./cmd/captf-runner"), slices.Insert(args, flagsEnd(args), "--bin", s.runtime, "--result", message,
 		"--backend-config=config_path="+s.kubeconfig, "--config", pod+naming.ConfigPath, "--workdir", pod+naming.WorkPath)...)
 	cmd.Env = slices.Concat(env, s.env, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + pod})
 	log, _ := cmd.CombinedOutput()
@@ -143,6 +143,9 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	}
 	return end
 }
+
+// flagsEnd returns the index of the -- before the command of an exec, or else the length.
+func flagsEnd(args []string) int { return slices.Index(append(slices.Clone(args), "--"), "--") }
 
 // state returns what the state has, or nil if there is none.
 func (s *site) state() *state.Summary {

@@ -46,7 +46,9 @@ var (
 	Workdir       = define("workdir", Input)
 
 	AllowDeletesHash = define("allow-deletes-hash", Duty)
+	AttachPlanJSON   = define("attach-plan-json", Duty)
 	AwaitApproval    = define("await-approval", Duty)
+	BackedUp         = define("backed-up", Duty)
 	Checkpoint       = define("checkpoint", Duty)
 	Deadline         = define("deadline", Duty)
 	DebugLog         = define("debug-log", Duty)
@@ -66,6 +68,7 @@ var (
 	LockTimeout      = define("lock-timeout", Duty)
 	OnUnknown        = define("on-unknown", Duty)
 	Op               = define("op", Duty)
+	PlanJSON         = define("plan-json", Duty)
 	PlanKeyFile      = define("plan-key-file", Duty)
 	ProviderCache    = define("provider-cache", Duty)
 	RescueDir        = define("rescue-dir", Duty)

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -109,6 +110,9 @@ func (o Order) validate() error {
 	if err := o.Desired.Scope.Validate(o.Desired.Op); err != nil {
 		return err
 	}
+	if _, err := statecmd.Of(o.Desired.Op, o.Desired.Scope); err != nil {
+		return err
+	}
 	if o.Desired.Op == naming.Restore && len(o.Chunks) == 0 {
 		return fmt.Errorf("restore has no backup")
 	}
@@ -194,7 +198,7 @@ func (o Order) args() ([]string, error) {
 	add := func(flag runflag.Flag, values ...string) {
 		for _, value := range values {
 			if value != "" {
-				args = append(args, flag.Arg(strings.ReplaceAll(value, "$", "$$")))
+				args = append(args, flag.Arg(escape(value)))
 			}
 		}
 	}
@@ -239,11 +243,20 @@ func (o Order) args() ([]string, error) {
 	return append(args, o.opArgs()...), nil
 }
 
+func escape(value string) string { return strings.ReplaceAll(value, "$", "$$") }
+
 func (o Order) opArgs() []string {
 	var args []string
 	switch d := o.Desired; {
 	case d.Op == naming.Restore:
 		args = append(args, runflag.RestoreChunks.Arg(strconv.Itoa(len(o.Chunks))), runflag.RestoreResources.Arg(strconv.Itoa(o.Resources)))
+	case d.Op == naming.Exec:
+		args = append(args, runflag.BackedUp.String(), "--")
+		for _, arg := range d.Scope.Command {
+			args = append(args, escape(arg))
+		}
+	case d.Op == naming.Plan && d.AttachPlanJSON:
+		args = append(args, runflag.AttachPlanJSON.String())
 	case d.Op == naming.Apply && d.Approval.GuardDeletes:
 		args = append(args, runflag.GuardDeletes.String(), runflag.AllowDeletesHash.Arg(d.Approval.AllowDeletesHash))
 	}

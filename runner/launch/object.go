@@ -67,8 +67,10 @@ type Desired struct {
 	// Scope limits the operation to targets, replaces resources or skips the refresh; it may be nil.
 	// An operation with targets or replacements is due once for each InputsHash, Tick and Scope. Only
 	// the last success outlives its Job, so remove the scope when it is done. A targeted apply or
-	// destroy leaves the state with [PartialInputs], and never ends the object.
+	// destroy leaves the state with [PartialInputs], and never ends the object. For exec it has the command.
 	Scope *naming.Scope
+	// AttachPlanJSON makes a plan keep the runtime's JSON, which holds secrets, in Secrets of its Job.
+	AttachPlanJSON bool
 }
 
 // Approval is what a person has approved.

@@ -18,7 +18,7 @@ const (
 
 // podAnnotations keeps the cluster autoscaler and Karpenter from interrupting a change to save a node.
 func (o Order) podAnnotations() map[string]string {
-	if !mutates(o.Desired.Op) {
+	if !o.Desired.writes() {
 		return nil
 	}
 	return map[string]string{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"}

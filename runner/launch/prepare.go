@@ -50,7 +50,7 @@ func (p *pass) config(o Order, data []map[string][]byte) ([]*corev1.Secret, erro
 // held and the Job does not exist yet, so an existing config Secret was left behind by a launcher
 // that died.
 func (p *pass) prepare(ctx context.Context, o Order, config []*corev1.Secret) error {
-	if mutates(o.Desired.Op) && !p.seen.State.Unfilled {
+	if o.Desired.writes() && !p.seen.State.Unfilled {
 		if err := p.backUp(ctx, &Run{Name: o.Name}, false); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -36,3 +37,11 @@ func (d Desired) ends() bool { return d.Op == naming.Destroy && !d.Scope.Targete
 
 // ends reports whether the run is a destroy of everything.
 func (r Run) ends() bool { return r.Op == naming.Destroy && !r.Scope.Targeted() }
+
+// writes reports whether what is desired changes resources or edits the state. An edit is otherwise like
+// a refresh: it leaves the inputs hash alone, or a controller would apply between two edits that belong
+// together, and create again what the first has removed.
+func (d Desired) writes() bool {
+	c, _ := statecmd.Of(d.Op, d.Scope) // no Job runs an invalid one
+	return mutates(d.Op) || c.Edits
+}

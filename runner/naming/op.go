@@ -18,17 +18,18 @@ const (
 	Plan    Op = "plan"
 	Restore Op = "restore"
 	Fetch   Op = "fetch" // only finds the commit of a root from git
+	Exec    Op = "exec"  // runs [Scope.Command]
 )
 
-// Ops returns all operations.
+// Ops returns the operations that a root is enough for: all but [Exec], which needs a command.
 func Ops() []Op { return []Op{Apply, Destroy, Refresh, Drift, Plan, Restore, Fetch} }
 
 // ParseOp returns the operation named s. If there is none, the error lists the known operations.
 func ParseOp(s string) (Op, error) {
-	if op := Op(s); slices.Contains(Ops(), op) {
+	if op := Op(s); op == Exec || slices.Contains(Ops(), op) {
 		return op, nil
 	}
-	return "", fmt.Errorf("operation %q is unknown: use one of %v", s, Ops())
+	return "", fmt.Errorf("operation %q is unknown: use one of %v, or exec", s, Ops())
 }
 
 // The values of --on-unknown.

@@ -16,6 +16,8 @@ type Scope struct {
 	SkipRefresh bool `json:"skipRefresh,omitempty"`
 	// Destroy makes a plan show what a destroy would do.
 	Destroy bool `json:"destroy,omitempty"`
+	// Command has the arguments of the runtime for exec, such as state, rm and an address.
+	Command []string `json:"command,omitempty"`
 }
 
 // Targeted reports whether the operation leaves resources out. s may be nil.
@@ -29,6 +31,10 @@ func (s *Scope) Validate(op Op) error {
 		return errors.New("--target or --replace is empty: give an address, such as module.network")
 	case s.Targeted() && op == Restore:
 		return errors.New("--target does not work with restore, which replaces the whole state")
+	case len(s.Command) > 0 && op != Exec:
+		return fmt.Errorf("a command after -- works with exec, not %s", op)
+	case s.Targeted() && op == Exec:
+		return errors.New("--target does not work with exec, whose command names its addresses")
 	case s.Destroy && op != Plan:
 		return fmt.Errorf("--destroy works with plan, not %s: the operation destroy carries such a plan out", op)
 	case s.Destroy && len(s.Replace) > 0:

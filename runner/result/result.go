@@ -116,6 +116,8 @@ type Plan struct {
 	Actions       int    `json:"actions,omitempty"`
 	// Review names the Secret with the diff, in the Job's namespace.
 	Review string `json:"review,omitempty"`
+	// JSON is "sha256:" and the digest of the runtime's JSON for this plan, if the run has kept that.
+	JSON string `json:"json,omitempty"`
 	// Resources may be shorter than the counts say; then Truncated is true.
 	Resources []Change `json:"resources,omitempty"`
 	Truncated bool     `json:"truncated,omitempty"`

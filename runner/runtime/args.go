@@ -21,13 +21,14 @@ type Args struct {
 	PlanDestroy bool     // -destroy, for Plan and ReadablePlan
 }
 
-func (a Args) lockTimeout() string {
+// LockTimeoutFlag returns the flag for a command that may wait for the lock.
+func (a Args) LockTimeoutFlag() string {
 	return "-lock-timeout=" + strconv.FormatInt(int64(a.LockTimeout/time.Second), 10) + "s"
 }
 
 // common returns the arguments of every step that may wait for the lock.
 func (a Args) common(command string) []string {
-	return []string{command, "-input=false", "-no-color", a.lockTimeout()}
+	return []string{command, "-input=false", "-no-color", a.LockTimeoutFlag()}
 }
 
 // planning adds the arguments of a step that makes a plan.
@@ -115,7 +116,7 @@ func (a Args) ForceUnlock(id string) []string {
 // StatePush writes the state in file to the backend, under the lock. With force, which only a
 // restore uses, serial and lineage are not compared.
 func (a Args) StatePush(file string, force bool) []string {
-	args := []string{"state", "push", a.lockTimeout()}
+	args := []string{"state", "push", a.LockTimeoutFlag()}
 	if force {
 		args = append(args, "-force")
 	}
@@ -129,7 +130,7 @@ func (a Args) Import(address, id string) []string {
 
 // ProbeLock takes the lock and releases it, and changes nothing.
 func (a Args) ProbeLock() []string {
-	return []string{"state", "rm", "-dry-run", "-no-color", a.lockTimeout(), "captf_nothing.probe"}
+	return []string{"state", "rm", "-dry-run", "-no-color", a.LockTimeoutFlag(), "captf_nothing.probe"}
 }
 
 // StatePull prints the state. It takes no lock.

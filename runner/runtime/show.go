@@ -20,6 +20,11 @@ import (
 func (r *Runtime) ShowPlan(ctx context.Context, file string) (*tfjson.Plan, Exit, *Output, error) {
 	shown := file + ".json"
 	defer os.Remove(shown) // it contains every input
+	return r.ShowPlanIn(ctx, file, shown)
+}
+
+// ShowPlanIn is like [Runtime.ShowPlan], but leaves the JSON in the file shown, which the caller removes.
+func (r *Runtime) ShowPlanIn(ctx context.Context, file, shown string) (*tfjson.Plan, Exit, *Output, error) {
 	exit, output, err := r.captureFile(ctx, Args{}.Show(file), shown)
 	if err != nil || exit.Code != 0 {
 		return nil, exit, output, err

@@ -43,7 +43,7 @@ func (w Workspace) Switched() bool { return w.applied != "" && w.applied != w.se
 // Refusal returns why a run that has switched deletes nothing.
 func (w Workspace) Refusal() error {
 	return fmt.Errorf("the last apply was meant for the workspace %q and this run for %q, but all workspaces share one state, "+
-		"whose resources this run would delete: nothing was changed; give each environment a state of its own with --state NAME, "+
+		"whose resources this run would delete or edit: nothing was changed; give each environment a state of its own with --state NAME, "+
 		"or set TF_WORKSPACE as it was if you mean these resources", w.applied, w.selected)
 }
 

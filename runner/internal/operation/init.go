@@ -32,6 +32,10 @@ func (o *Operation) Init(ctx context.Context) error {
 			out, err = o.initWithRetries(ctx)
 		}
 	}
+	if o.needsNoProviders(out) {
+		o.Steps.Console.Warn("init could not install every provider, which state replace-provider does not need")
+		return nil
+	}
 	// Asking for the version takes half as long as init. The last line of init proves that the program
 	// is a runtime, and a runtime prints its version when it plans or applies.
 	proven := err == nil && o.Op != naming.Restore && strings.Contains(out.Output.Text(), " has been successfully initialized!")

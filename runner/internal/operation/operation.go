@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/recovery"
@@ -32,6 +33,9 @@ type Request struct {
 	RestoreResources int
 	PrintDiff        bool // a person reads the output, and no log keeps it
 	Checkpoints      recovery.Checkpoints
+	PlanJSON         []Keep // each gets the JSON of the plan
+	Exec             statecmd.Command
+	Backup           Backup // before Exec edits the state; nil if the caller has one
 }
 
 // destroys reports whether the run makes the plan of a destroy.
@@ -49,6 +53,7 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	readable := step.Command{Name: step.Plan, Locks: true, Readable: true, Args: func(a runtime.Args) []string { return r.mode(a).ReadablePlan(dir.Plan()) }}
 	show := step.Command{Name: step.Show, Args: func(a runtime.Args) []string { return a.Show(dir.Plan()) }}
 	push := step.Command{Name: step.StatePush, Locks: true, Args: func(a runtime.Args) []string { return a.StatePush(dir.Restore(), true) }}
+	exec := step.Command{Name: step.Exec, Locks: r.Exec.Locks, Args: func(a runtime.Args) []string { return r.Exec.Args(a.LockTimeoutFlag()) }}
 	if r.Approval.Await > 0 {
 		plan = readable // a person is going to read it
 	}
@@ -61,6 +66,7 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 		naming.Destroy: {change("destroy", runtime.Args.Destroy)},
 		naming.Refresh: {refresh},
 		naming.Drift:   {plan, refresh},
+		naming.Exec:    {exec},
 		naming.Plan:    {readable, show},
 		naming.Restore: {push, {Name: step.StateList, Args: runtime.Args.StateList}},
 	}[r.Op]
@@ -98,7 +104,7 @@ type Operation struct {
 
 // Recover deals with what killed runs have left, once it is this run's turn.
 func (o *Operation) Recover(ctx context.Context) error {
-	if o.Op == naming.Restore {
+	if o.Op == naming.Restore || o.Op == naming.Exec && !o.Exec.Edits {
 		return nil
 	}
 	if err := o.Locks.Queue(ctx, o.commands(o.Dir)[0].Name); err != nil {
@@ -110,8 +116,11 @@ func (o *Operation) Recover(ctx context.Context) error {
 // Run runs the commands that follow init and force-unlock.
 func (o *Operation) Run(ctx context.Context) (err error) {
 	commands, done := o.commands(o.Dir), map[string]step.Outcome{}
-	if o.Op == naming.Drift {
+	switch o.Op {
+	case naming.Drift:
 		return o.drift(ctx, commands[0], commands[1])
+	case naming.Exec:
+		return o.exec(ctx, commands[0])
 	}
 	for _, c := range commands {
 		switch c.Planned = o.approved.Resources; {

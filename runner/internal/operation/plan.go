@@ -29,22 +29,20 @@ type Reviews interface {
 
 // review reads the saved plan and reports it. It returns an error unless the plan is approved.
 func (o *Operation) review(ctx context.Context, planning step.Outcome) (s plan.Summary, err error) {
-	shown := &tfjson.Plan{}
-	if planning.Exit.Code != 0 {
-		if shown, err = o.Steps.ShowPlan(ctx, o.Dir.Plan()); err != nil {
-			return s, err
-		}
+	changes := planning.Exit.Code != 0
+	shown, digest, err := o.show(ctx, changes)
+	if err != nil {
+		return s, err
 	}
 	s = plan.Summarise(shown)
 	doc := result.Plan{
 		Create: s.Create, Update: s.Update, Replace: s.Replace, Delete: s.Delete, OutputChanges: s.OutputChanges,
-		Import: s.Import, Move: s.Move, Forget: s.Forget, Actions: s.Actions, Resources: changesOf(s),
+		Import: s.Import, Move: s.Move, Forget: s.Forget, Actions: s.Actions, Resources: changesOf(s), JSON: digest,
 	}
 	doc.Hash, err = o.hash(shown)
 	if o.Steps.Report.Plan(doc); err != nil {
 		return s, failure.New(result.ReasonConfig, step.Plan, fmt.Errorf("hash of the plan: %w", err))
 	}
-	changes := planning.Exit.Code != 0
 	if o.Op == naming.Destroy && !changes {
 		return s, nil // also when an approved destroy is repeated, to show that an encrypted state is empty
 	}

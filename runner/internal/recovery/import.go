@@ -34,7 +34,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 			aside = doc.SetAside(occupied)
 		})
 		if err == nil {
-			state, err = r.pull(ctx) // a push picks its own serial
+			state, err = r.Pull(ctx) // a push picks its own serial
 		}
 	}
 	var moves bool

@@ -43,7 +43,7 @@ func (r *Recovery) reclaim(ctx context.Context, state tfstate.File, run RunFunc)
 		if t, failed, err = r.importOffers(ctx, state, stored, run); err != nil {
 			break
 		}
-		if state, err = r.pull(ctx); err != nil { // a push picks its own serial
+		if state, err = r.Pull(ctx); err != nil { // a push picks its own serial
 			break
 		}
 		if stored, err = storedOf(state, finder.Types); err == nil && round < maxRounds {

@@ -80,7 +80,7 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run RunFunc) error
 	if err := r.pushRescued(ctx, j); err != nil {
 		return err
 	}
-	state, err := r.pull(ctx)
+	state, err := r.Pull(ctx)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (r *Recovery) Restored(ctx context.Context, run RunFunc) error {
 	if err != nil || !j.Pending() {
 		return err
 	}
-	state, err := r.pull(ctx)
+	state, err := r.Pull(ctx)
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// pull returns the state in the backend.
-func (r *Recovery) pull(ctx context.Context) (tfstate.File, error) {
+// Pull returns the state in the backend.
+func (r *Recovery) Pull(ctx context.Context) (tfstate.File, error) {
 	if err := r.Locks.Check(ctx, step.StatePull); err != nil {
 		return tfstate.File{}, err
 	}
@@ -56,7 +56,7 @@ func (r *Recovery) push(ctx context.Context, state tfstate.File) error {
 
 // edit changes the state in the backend.
 func (r *Recovery) edit(ctx context.Context, change func(*tfstate.Document)) error {
-	state, err := r.pull(ctx)
+	state, err := r.Pull(ctx)
 	if err != nil {
 		return err
 	}

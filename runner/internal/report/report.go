@@ -151,6 +151,9 @@ func (r *Report) Journaled(where string) {
 	}
 }
 
+// NoRecovery takes back what was recorded of a recovery.
+func (r *Report) NoRecovery() { r.locked(func() { r.doc.Recovery = nil }) }
+
 // Plan records a saved plan.
 func (r *Report) Plan(p result.Plan) { r.locked(func() { r.doc.Plan = &p }) }
 

@@ -3,6 +3,7 @@ package step
 import (
 	"context"
 	"fmt"
+	"os"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
@@ -20,9 +21,15 @@ func (r *Runner) Do(name string, do func() error) error {
 }
 
 // ShowPlan reads a saved plan, and hides what it marks as sensitive.
-func (r *Runner) ShowPlan(ctx context.Context, file string) (shown *tfjson.Plan, err error) {
+func (r *Runner) ShowPlan(ctx context.Context, file string) (*tfjson.Plan, error) {
+	defer os.Remove(file + ".json") // it contains every input
+	return r.ShowPlanIn(ctx, file, file+".json")
+}
+
+// ShowPlanIn is like [Runner.ShowPlan], but leaves the JSON in the file document.
+func (r *Runner) ShowPlanIn(ctx context.Context, file, document string) (shown *tfjson.Plan, err error) {
 	err = r.Do(Show, func() error {
-		read, exit, output, err := r.Runtime.ShowPlan(ctx, file)
+		read, exit, output, err := r.Runtime.ShowPlanIn(ctx, file, document)
 		r.Report.Step(Show, exit, 1)
 		switch shown = read; {
 		case shown != nil:

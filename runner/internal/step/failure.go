@@ -64,8 +64,10 @@ func classOf(o Outcome, stopped bool) runtime.Failure {
 		return runtime.FailureBackend
 	case overdue:
 		return runtime.FailureLocked
-	case o.Name == StatePush && class == runtime.FailureStateWrite && Forbidden().MatchString(o.Output.Text()):
-		return runtime.FailureRBAC // in a restore, no new state can be lost
+	case (o.Name == StatePush || o.Name == Exec) && class == runtime.FailureStateWrite && Forbidden().MatchString(o.Output.Text()):
+		return runtime.FailureRBAC // in a restore or an edit, no new state can be lost
+	case o.Name == Exec && class == runtime.FailureStateWrite:
+		return runtime.FailureBackend
 	default:
 		return class
 	}
@@ -147,6 +149,8 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 		return "the API server rejected the token, which may have expired: give the run a valid one"
 	case o.Output.RefusedOwnRefresh():
 		return RefreshBug(o.Output)
+	case class == runtime.FailureConfig && o.Name == Exec:
+		return "correct the command or the root: the command state list prints the whole address of each resource"
 	case class == runtime.FailureConfig && o.Name == Init:
 		return cmp.Or(r.Hints.Init, advice[class])
 	}

@@ -32,6 +32,7 @@ const (
 	LockProbe    = "lock-probe"
 	ImportPlan   = "import-plan"
 	Import       = "import"
+	Exec         = "exec"
 	Graph        = "graph"
 	Schema       = "providers-schema"
 	Query        = "query"

@@ -78,6 +78,7 @@ var about = []struct {
 	{naming.Drift, "find out how the real infrastructure differs from the root"},
 	{naming.Destroy, "destroy everything, and then remove the state"},
 	{naming.Restore, "put a backup or a rescue set in the state's place"},
+	{naming.Exec, "run import, state rm, state mv or the like, after a backup"},
 }
 
 // New returns the command launch with a subcommand for each operation.
@@ -103,7 +104,7 @@ OBJECT is the name of the state, such as prod. The first plan or apply creates i
 Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return failed(cmdline.Usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore or attach", args[0]))
+				return failed(cmdline.Usagef("unknown operation %q: use apply, plan, refresh, drift, destroy, restore, exec or attach", args[0]))
 			}
 			return nil
 		},
@@ -126,6 +127,9 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 		Args:  oneArg("one OBJECT, such as prod"),
 		RunE:  e.command(func(ctx context.Context, e Env, object string) error { return e.launch(ctx, o, object) }),
 	}
+	if op == naming.Exec {
+		o.takeCommand(c)
+	}
 	o.flags(c)
 	return c
 }
@@ -136,6 +140,9 @@ func oneArg(what string) cobra.PositionalArgs {
 
 // launch runs one operation.
 func (e Env) launch(ctx context.Context, o *options, arg string) error {
+	if err := o.clearPlanJSON(); err != nil {
+		return err
+	}
 	client, namespace, err := e.Connect()
 	if err != nil {
 		return err
@@ -153,6 +160,7 @@ func (e Env) launch(ctx context.Context, o *options, arg string) error {
 	}
 	f := e.follower(client, launcher, object)
 	f.detach, f.json, f.failOnDrift = o.detach, o.output == outputJSON, o.failOnDrift
+	f.planJSON = o.planJSON
 	object.note = func(text string) { f.once("%s", text) }
 	f.mine = func(r launch.Run) bool { return r.Op == o.op && r.Tick == object.desired.Tick }
 	return f.run(ctx)

@@ -36,6 +36,11 @@ type ending struct {
 
 // finish reports how the run ended, and returns its exit code.
 func (f *follower) finish(ctx context.Context, run launch.Run) error {
+	if f.planJSON != "" && run.Outcome.Verdict == launch.Succeeded {
+		if err := f.savePlanJSON(ctx, run); err != nil { // before the hash is printed, which a script would approve
+			return fmt.Errorf("--plan-json: the JSON of job %s: %w; plan again", run.Name, err)
+		}
+	}
 	end := ending{Job: run.Name, ExitCode: run.Outcome.ExitCode(), Outcome: *run.Outcome}
 	if f.failOnDrift {
 		end.ExitCode = run.Outcome.Result.FailingOnDrift(end.ExitCode)
@@ -59,6 +64,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 		}
 		f.printEnd(f.withoutSaved(ctx, run))
 	}
+	f.printBackup(ctx, run)
 	if end.ExitCode != result.ExitDone {
 		return Exit{Code: end.ExitCode}
 	}
@@ -253,6 +259,9 @@ func adviceFor(message string) string {
 	switch {
 	case strings.Contains(message, "flag provided but not defined: -"+runflag.AwaitApproval.Name):
 		return "the runner in this image is too old to ask: name a newer one with --runner-image, or use --auto-approve or --approve HASH"
+	case strings.Contains(message, "flag provided but not defined: -"+runflag.BackedUp.Name),
+		strings.Contains(message, "flag provided but not defined: -"+runflag.AttachPlanJSON.Name):
+		return "the runner in this image is too old for exec and --plan-json: name a newer one with --runner-image"
 	case strings.Contains(message, "Output refers to sensitive values"):
 		return "if that output is from --output-name, name it with --sensitive-output instead"
 	}

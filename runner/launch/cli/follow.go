@@ -36,6 +36,7 @@ type follower struct {
 	json     bool
 	// failOnDrift gives drift an exit code of its own.
 	failOnDrift bool
+	planJSON    string // the file of --plan-json
 
 	keyboard *bufio.Reader
 	typed    chan string // gets the line that is being read, if any

@@ -25,7 +25,8 @@ type object struct {
 	cluster string // value of --cluster-name
 	desired launch.Desired
 	given   inputs
-	note    func(string) // tells what Complete has done
+	note    func(string)   // tells what Complete has done
+	before  *state.Summary // the state that the Job starts from; nil if it is not known
 }
 
 func (o *object) Identity() naming.Object           { return o.id }
@@ -42,10 +43,10 @@ func (o *object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		last = nil
 	}
 	in, notes, err := o.given.withDefaults(last, o.desired.Maintains())
-	if err != nil {
+	if err = cmp.Or(err, checkDestination(o.desired, in)); err != nil {
 		return in.Template, nil, err
 	}
-	if last == nil {
+	if o.before = now; last == nil {
 		in = in.keepingOutputs(now)
 	}
 	for _, note := range notes {
@@ -75,7 +76,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	await, err := o.await(e.Terminal)
 	found.given.Deadline += await
 	found.desired = launch.Desired{
-		Op: o.op, Once: true, Scope: o.scope(),
+		Op: o.op, Once: true, Scope: o.scope(), AttachPlanJSON: o.planJSON != "",
 		// Each command is a run of its own.
 		Tick:     time.Now().UTC().Format(time.RFC3339Nano),
 		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve, Await: await},

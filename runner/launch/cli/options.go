@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -75,6 +76,8 @@ type options struct {
 	keepNothing   bool // --keep-root=false
 	backup        string
 	lineage       string
+	planJSON      string
+	command       []string // of exec
 
 	detach bool
 	dryRun bool
@@ -128,6 +131,7 @@ func (o *options) flags(c *cobra.Command) {
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
 	case naming.Plan:
 		f.BoolVar(&o.planDestroy, "destroy", false, "show what a destroy would do")
+		f.StringVar(&o.planJSON, "plan-json", "", "the `file` for the runtime's own JSON of the plan, which holds secrets; a plan that fails leaves none")
 	case naming.Drift:
 		f.BoolVar(&o.failOnDrift, "fail-on-drift", false, "exit with 5 if there is drift")
 	case naming.Restore:
@@ -156,7 +160,7 @@ func (o *options) runtimeFlags(c *cobra.Command) {
 }
 
 func (o *options) scope() *naming.Scope {
-	return &naming.Scope{Targets: o.targets, Replace: o.replace, SkipRefresh: !o.refresh, Destroy: o.planDestroy}
+	return &naming.Scope{Targets: o.targets, Replace: o.replace, SkipRefresh: !o.refresh, Destroy: o.planDestroy, Command: o.command}
 }
 
 // changes reports whether the operation changes resources.
@@ -181,6 +185,8 @@ func (o *options) validate() error {
 		return cmdline.Usagef("--answer-timeout %s: want more than 0; --auto-approve does not ask", o.answerTimeout)
 	case o.failOnDrift && (o.detach || o.dryRun):
 		return cmdline.Usagef("--fail-on-drift needs the outcome: leave out --detach and --dry-run")
+	case o.planJSON != "" && o.detach:
+		return cmdline.Usagef("--plan-json needs the outcome: leave out --detach")
 	case o.op == naming.Restore && o.backup == "":
 		return cmdline.Usagef("--backup is missing: captf state backups KIND/NAME lists the backups and rescue sets")
 	case o.approve != "" && !runflag.IsPlanHash(o.approve):
@@ -193,6 +199,9 @@ func (o *options) validate() error {
 		return cmdline.Usagef("--lock-timeout %s is not below --deadline %s: the Job could wait for the lock until it is killed", o.lockTimeout, o.deadline)
 	case !slices.Contains([]string{"", "Always", "IfNotPresent", "Never"}, o.pullPolicy):
 		return cmdline.Usagef("--image-pull-policy %q: want Always, IfNotPresent or Never", o.pullPolicy)
+	}
+	if _, err := statecmd.Of(o.op, o.scope()); err != nil {
+		return cmdline.Usage(err)
 	}
 	template, err := o.template()
 	if err != nil {

@@ -30,6 +30,9 @@ func (r *Replay) repeats(name, spelling string) bool {
 func (r *Replay) inputs(args []string) (flags []string) {
 	keep := false // also decides about a value that follows its flag
 	for _, arg := range args {
+		if arg == "--" { // the command of an exec follows
+			break
+		}
 		if name, _, _ := strings.Cut(arg, "="); strings.HasPrefix(name, "-") {
 			keep = r.repeats(strings.TrimLeft(name, "-"), name)
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 func TestPlanFlagsKeepOnlyInputs(t *testing.T) {
-	args := "/runner run --op destroy --var a=1 --force-unlock id --guard-deletes -target=x.y --job-name=j --new secret --backend-config=in_cluster_config=true"
+	args := "/runner run --op destroy --var a=1 --force-unlock id --guard-deletes -target=x.y --job-name=j --new secret --backend-config=in_cluster_config=true -- state rm -dry-run a.b"
 	want := "--var a=1 -target=x.y --backend-config=config_path=/captf/access/kubeconfig"
 	var r Replay
 	if got := strings.Join(r.inputs(strings.Fields(args)), " "); got != want {

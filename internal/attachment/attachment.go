@@ -1,0 +1,61 @@
+// Package attachment is the format of a document that a run keeps in Secrets of its Job: one gzip stream,
+// cut into parts that are named by naming.Part.
+package attachment
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// Key is the key of a part in its Secret.
+const Key = "gzip"
+
+const (
+	partSize = 900 << 10
+	maxParts = 16 // which keeps one Job from filling etcd
+)
+
+// ErrTooLarge means that a document needs too many Secrets.
+var ErrTooLarge = errors.New("too large for the Secrets of a Job")
+
+// PlanJSON returns the name of the first Secret with the JSON of a Job's plan.
+func PlanJSON(job string) string { return job + "-plan-json" }
+
+// Backup returns the name of the first Secret with the state that a Job found before it edited it.
+func Backup(job string) string { return job + "-backup" }
+
+// Split returns the parts of a document.
+func Split(document []byte) ([][]byte, error) {
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
+	_, _ = z.Write(document) // a buffer takes everything
+	_ = z.Close()
+	if compressed.Len() > maxParts*partSize {
+		return nil, fmt.Errorf("%w: %d bytes when compressed, and the limit is %d", ErrTooLarge, compressed.Len(), maxParts*partSize)
+	}
+	return slices.Collect(slices.Chunk(compressed.Bytes(), partSize)), nil
+}
+
+// Join is the inverse of [Split]. part returns nil after the last one.
+func Join(part func(n int) ([]byte, error)) ([]byte, error) {
+	var compressed bytes.Buffer
+	for n := range maxParts {
+		data, err := part(n)
+		if err != nil {
+			return nil, err
+		}
+		if data == nil {
+			break
+		}
+		compressed.Write(data)
+	}
+	z, err := gzip.NewReader(&compressed)
+	if err != nil {
+		return nil, fmt.Errorf("it is missing or damaged: %w", err)
+	}
+	return io.ReadAll(z)
+}

@@ -1,0 +1,23 @@
+package local
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/internal/home"
+)
+
+// Backup says how to get the present state back. It copies nothing, because the server keeps every version.
+func (s *Server) Backup(ctx context.Context, _ func() ([]byte, error)) (where string, err error) {
+	if !s.Holds() {
+		return "", nil
+	}
+	page, err := s.states.Versions(ctx, s.Name, 0, 1)
+	if err != nil || len(page.Versions) == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("version %d: statesrv restore --data %s %s --version %[1]d",
+		page.Versions[0].Number, shell.Quote(filepath.Join(s.Dir, home.States)), shell.Quote(s.Name)), nil
+}
