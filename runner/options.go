@@ -98,7 +98,7 @@ type Options struct {
 // other. The error names the flag and says what to do.
 func (o Options) Validate() error {
 	if o.Op == "" {
-		return failure.Usagef("--op is missing: use one of %v, or exec", naming.Ops())
+		return failure.Usagef("--op is missing: use one of %v, exec or fetch", naming.Ops())
 	}
 	if _, err := naming.ParseOp(string(o.Op)); err != nil {
 		return failure.Usagef("--op: %w", err)

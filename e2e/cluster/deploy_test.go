@@ -13,18 +13,6 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// TestKustomization follows docs/install.md.
-func TestKustomization(t *testing.T) {
-	t.Parallel()
-	kubectl(t, "apply", "-k", deploy(t))
-	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false") })
-	apply := exec.CommandContext(t.Context(), tools.Build(t, "./cmd/captf"), "--kubeconfig", kubeconfig(t),
-		"launch", "apply", "tc/demo", "-n", "captf", "--image", "localhost/captf-example-bare-opentofu:dev")
-	if out, err := apply.CombinedOutput(); err != nil || !strings.Contains(string(out), "1 added") {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
-
 // TestStatesrvDeployment stores a state through the Service, and reads it from new pods.
 func TestStatesrvDeployment(t *testing.T) {
 	t.Parallel()

@@ -185,7 +185,7 @@ func TestExampleState(t *testing.T) {
 	var nightly batchv1.CronJob
 	readExample(t, "drift-cronjob", &nightly)
 	specs := map[string]batchv1.JobSpec{"drift-cronjob": nightly.Spec.JobTemplate.Spec}
-	for _, op := range []naming.Op{naming.Apply, naming.Destroy, naming.Refresh, naming.Drift, naming.Plan, naming.Restore} {
+	for _, op := range naming.Ops() {
 		specs[string(op)] = exampleJob(t, string(op)).Spec
 	}
 	for name, spec := range specs {

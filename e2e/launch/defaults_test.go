@@ -57,6 +57,8 @@ func TestNothingToRepeat(t *testing.T) {
 		s.launch(5, "drift --fail-on-drift --var size=small", "1 to update")
 		s.launch(2, "apply", "name it with -f, --root or --module")
 
+		s.launch(0, "plan --module DIR --dry-run", "the last apply had values for size, token")
+
 		// So it is after an apply by a launcher that kept no record.
 		s.check(s.client.CoreV1().Secrets(s.object.Namespace).Delete(s.Context(), naming.AppliedSecret(naming.Suffix(s.object)), metav1.DeleteOptions{}))
 		s.launch(0, "refresh --image mine:1 --module DIR")

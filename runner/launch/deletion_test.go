@@ -45,8 +45,10 @@ func TestKeptStateIsTakenOver(t *testing.T) {
 			m.spec.Schedule.Deleting = true
 			m.comesTo(ReasonRunning) // it would be deleted with its owner
 			m.end(job, jobtest.Succeeded)
-			if !m.comesTo(ReasonKept).Gone || !m.comesTo(ReasonKept).Gone || m.owners() > 0 {
-				t.Fatalf("the object stays, or %d owner references do", m.owners())
+			for range 2 { // the finalizer may not have been removed
+				if !m.comesTo(ReasonKept).Gone || m.owners() > 0 {
+					t.Fatalf("the object stays, or %d owner references do", m.owners())
+				}
 			}
 
 			m.deleteJobs()

@@ -48,7 +48,7 @@ func historyOf(base *corev1.Secret) History {
 		return nil
 	}
 	h := History{}
-	for _, op := range append(naming.Ops(), naming.Exec) {
+	for _, op := range append(naming.Ops(), naming.Exec, naming.Fetch) {
 		var s Success
 		if json.Unmarshal([]byte(base.Annotations[historyKey(op)]), &s) == nil {
 			h[op] = s

@@ -21,15 +21,16 @@ const (
 	Exec    Op = "exec"  // runs [Scope.Command]
 )
 
-// Ops returns the operations that a root is enough for: all but [Exec], which needs a command.
-func Ops() []Op { return []Op{Apply, Destroy, Refresh, Drift, Plan, Restore, Fetch} }
+// Ops returns the operations that a root is enough for: all but [Exec], which needs a command, and
+// [Fetch], which needs git.
+func Ops() []Op { return []Op{Apply, Destroy, Refresh, Drift, Plan, Restore} }
 
 // ParseOp returns the operation named s. If there is none, the error lists the known operations.
 func ParseOp(s string) (Op, error) {
-	if op := Op(s); op == Exec || slices.Contains(Ops(), op) {
+	if op := Op(s); op == Exec || op == Fetch || slices.Contains(Ops(), op) {
 		return op, nil
 	}
-	return "", fmt.Errorf("operation %q is unknown: use one of %v, or exec", s, Ops())
+	return "", fmt.Errorf("operation %q is unknown: use one of %v, exec or fetch", s, Ops())
 }
 
 // The values of --on-unknown.

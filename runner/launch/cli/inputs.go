@@ -92,7 +92,11 @@ func (in inputs) withDefaults(record *launch.Record, maintains bool) (_ inputs, 
 		in.call.Outputs, in.call.SensitiveOutputs = last.call.Outputs, last.call.SensitiveOutputs
 		taken = append(taken, "outputs")
 	}
-	if maintains {
+	if !maintains {
+		if lacking := in.lacking(slices.Concat(last.variableNames(), record.Omitted)); len(lacking) > 0 {
+			notes = append(notes, "warning: the last apply had values for "+strings.Join(lacking, ", ")+", which a plan or an apply does not take over")
+		}
+	} else {
 		if lacking := in.lacking(record.Omitted); len(lacking) > 0 {
 			notes = append(notes, fmt.Sprintf("warning: the last apply also had %s, whose values are not kept: give them again with --var or --pass-env", strings.Join(lacking, ", ")))
 		}
