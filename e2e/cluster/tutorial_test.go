@@ -15,18 +15,18 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// typed is a command of a page, with the lines of its output that the page shows.
-type typed struct {
+// pageCommand is a command of a page, with the lines of its output that the page shows.
+type pageCommand struct {
 	command string
 	shows   []string
 }
 
-func consoleBlocks(page string) (all []typed) {
+func consoleBlocks(page string) (all []pageCommand) {
 	for _, rest := range strings.Split(page, "```console\n")[1:] {
 		block, _, _ := strings.Cut(rest, "```")
 		for line := range strings.Lines(block) {
 			if command, isCommand := strings.CutPrefix(line, "$ "); isCommand {
-				all = append(all, typed{command: command})
+				all = append(all, pageCommand{command: command})
 			} else {
 				all[len(all)-1].shows = append(all[len(all)-1].shows, strings.TrimSuffix(line, "\n"))
 			}

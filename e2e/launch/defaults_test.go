@@ -50,14 +50,14 @@ func TestNothingToRepeat(t *testing.T) {
 			s.Errorf("the record has\n%s", kept)
 		}
 
-		s.launch(0, "drift --fail-on-drift", "no drift", "also had token")
+		s.launch(0, "drift --fail-on-drift", "no drift", "had a value for token")
 		if image := s.ran[len(s.ran)-1].Spec.Template.Spec.Containers[0].Image; image != "mine:1" {
 			s.Errorf("the image is %s", image)
 		}
 		s.launch(5, "drift --fail-on-drift --var size=small", "1 to update")
-		s.launch(2, "apply", "name it with -f, --root or --module")
+		s.launch(2, "apply", "name the root with -f, --root or --module")
 
-		s.launch(0, "plan --module DIR --dry-run", "the last apply had values for size, token")
+		s.launch(0, "plan --module DIR --dry-run", "had a value for size, token")
 
 		// So it is after an apply by a launcher that kept no record.
 		s.check(s.client.CoreV1().Secrets(s.object.Namespace).Delete(s.Context(), naming.AppliedSecret(naming.Suffix(s.object)), metav1.DeleteOptions{}))
@@ -69,8 +69,12 @@ func TestNothingToRepeat(t *testing.T) {
 func TestUnnamedOutputsHideOnlyTheSecretOnes(t *testing.T) {
 	eachRuntime(t, called, func(s *site) {
 		s.launch(0, "plan --image mine --module DIR", `"the-default"`)
-		if strings.Contains(s.screen.String(), "hunter2") {
-			s.Errorf("the diff has the password:\n%s", s.screen)
+		shown := s.screen.String()
+		s.launch(0, "apply --image mine --module DIR")
+		s.write("main.tf", `output "size" { value = 1 }`)
+		s.launch(0, "plan --module DIR", "2 to delete")
+		if shown += s.screen.String(); strings.Contains(shown, "hunter2") {
+			s.Errorf("a diff has the password:\n%s", shown)
 		}
 	})
 }

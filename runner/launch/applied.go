@@ -21,31 +21,49 @@ func (p *pass) keepApplied(ctx context.Context, r *Run, config *corev1.Secret) e
 	if r.Op != naming.Apply || r.verdict() != Succeeded || config.Name != configName(r.Name) {
 		return nil
 	}
-	if config.Annotations[annotationModule] == "" {
-		return p.removeApplied(ctx) // that of an earlier apply must not pass for this one's
-	}
-	if err := p.copyApplied(ctx, config, r.result()); err != nil {
+	if err := p.replaceApplied(ctx, r, config); err != nil {
 		return fmt.Errorf("keep the applied root in secret %s: %w", p.appliedName(), err)
 	}
 	return nil
 }
 
-// copyApplied may leave parts of two roots if it fails, until the booking is repeated.
-func (p *pass) copyApplied(ctx context.Context, config *corev1.Secret, res *result.Result) error {
+func (p *pass) replaceApplied(ctx context.Context, r *Run, config *corev1.Secret) (err error) {
+	var next *Record
+	if config.Annotations[annotationModule] != "" {
+		if next, err = p.readRecord(ctx, config); err != nil {
+			return err
+		}
+		next.settle(r.result())
+	}
+	if next == nil || next.ByHand {
+		kept, err := p.Clients.Secrets.Get(ctx, p.appliedName(), metav1.GetOptions{})
+		if err != nil && !absent.Is(err) {
+			return err
+		}
+		// Only the annotation counts: the parts may be those of a booking that was cut short.
+		var last Record
+		if err == nil && json.Unmarshal([]byte(kept.Annotations[annotationModule]), &last) == nil &&
+			kept.Annotations[annotationOrigin] != config.Name && !last.yieldsTo(next, r.Scope.Targeted()) {
+			return nil
+		}
+	}
+	if next == nil {
+		return p.removeApplied(ctx) // that of an earlier apply must not pass for this one's
+	}
+	return p.writeApplied(ctx, next, config.Name)
+}
+
+// writeApplied may leave parts of two roots if it fails, until the booking is repeated.
+func (p *pass) writeApplied(ctx context.Context, record *Record, origin string) error {
 	marks, err := naming.Labels(p.id)
 	if err != nil {
 		return err
 	}
-	record, err := p.readRecord(ctx, config)
-	if err != nil {
-		return err
-	}
-	record.settle(res)
 	data, err := spread(record.Files)
 	if err != nil {
 		return err
 	}
-	annotations := map[string]string{annotationModule: record.mark(), annotationOrigin: config.Name}
+	annotations := map[string]string{annotationModule: record.mark(), annotationOrigin: origin}
 	for _, part := range inParts(metav1.ObjectMeta{Name: p.appliedName(), Labels: marks, Annotations: annotations}, data) {
 		if _, err := p.putSecret(ctx, part); err != nil {
 			return err
@@ -56,7 +74,7 @@ func (p *pass) copyApplied(ctx context.Context, config *corev1.Secret, res *resu
 
 // readRecord reads the applied record, or a config Secret that is to become it.
 func (p *pass) readRecord(ctx context.Context, first *corev1.Secret) (*Record, error) {
-	record := &Record{}
+	record := &Record{origin: first.Annotations[annotationOrigin]}
 	err := json.Unmarshal([]byte(first.Annotations[annotationModule]), record)
 	if err == nil {
 		record.Files, err = p.joinParts(ctx, first)
@@ -109,6 +127,9 @@ func (p *pass) complete(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if last != nil {
+		last = last.since(p.seen.Runs)
+	}
 	template, files, err := p.completer.Complete(last, p.seen.State.Summary)
 	p.seen.Template, p.files = template.Defaulted(), fixedFiles(files)
 	return err
@@ -143,9 +164,12 @@ func (d Desired) Maintains() bool {
 // was creating, or has failed to import what that created. Only their root may declare it, not the one before.
 func (o Observed) unrecovered() bool {
 	failed := func(r Run) bool { return r.Outcome != nil && r.Outcome.Reason == string(result.ReasonRecovery) }
-	killed := func(r Run) bool {
-		res := r.result()
-		return r.Op == naming.Apply && r.InputsHash == o.Desired.InputsHash && r.Outcome != nil && !r.Outcome.Untouched && (res == nil || res.Journal != "")
-	}
+	killed := func(r Run) bool { return r.killedApply() && r.InputsHash == o.Desired.InputsHash }
 	return (o.State.Searchable || slices.ContainsFunc(o.ofDesired(), failed)) && slices.ContainsFunc(o.Runs, killed)
+}
+
+// killedApply reports whether the run is an apply that may have created what the state lacks.
+func (r Run) killedApply() bool {
+	res := r.result()
+	return r.Op == naming.Apply && r.Outcome != nil && !r.Outcome.Untouched && r.verdict() != Succeeded && (res == nil || res.Journal != "")
 }

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -32,26 +33,29 @@ type Record struct {
 	PullPolicy  corev1.PullPolicy `json:"pullPolicy,omitempty"`
 	PullSecrets []string          `json:"pullSecrets,omitempty"`
 
-	// Omitted names the variables that the apply had and the record lacks: those that are ephemeral, and
+	// Omitted names the variables that the apply had and the record lacks: those that may be ephemeral, and
 	// those from the environment. One of the latter may end in *.
 	Omitted []string `json:"omitted,omitempty"`
+	// Ephemeral names those of them that are known to be ephemeral, so that no resource depends on them.
+	Ephemeral []string `json:"ephemeral,omitempty"`
+	// ByHand is true for the apply of a [Completer]. Its record never replaces that of a controller.
+	ByHand bool `json:"byHand,omitempty"`
+
+	// Killed is true if a later apply was killed. Only its root may declare what it was creating.
+	Killed bool `json:"-"`
 
 	// Files are those of [Object.Files].
 	Files map[string][]byte `json:"-"`
+
+	origin string // the config Secret that it is a copy of
 }
 
 // record returns what is kept of t, without files.
 func (t Template) record() *Record {
-	r := &Record{
+	return &Record{
 		Image: t.Image, Runtime: t.Runtime, CLIConfig: t.CLIConfig, VarFiles: t.VarFiles, Vars: t.Vars, Root: t.Root, Module: t.Module,
-		RunnerImage: t.RunnerImage, PullPolicy: t.PullPolicy, PullSecrets: t.PullSecrets,
+		RunnerImage: t.RunnerImage, PullPolicy: t.PullPolicy, PullSecrets: t.PullSecrets, Omitted: passenv.Variables(t.PassEnv),
 	}
-	for _, pattern := range t.PassEnv {
-		if name, isVariable := strings.CutPrefix(pattern, "TF_VAR_"); isVariable {
-			r.Omitted = append(r.Omitted, name)
-		}
-	}
-	return r
 }
 
 func (r *Record) mark() string {
@@ -82,10 +86,44 @@ func (r *Record) settle(res *result.Result) {
 		delete(r.Files, file)
 		return true
 	})
+	r.Ephemeral = slices.DeleteFunc(slices.Clone(r.Omitted), func(name string) bool {
+		return name == result.AnyVariable || !slices.Contains(res.Ephemeral, name)
+	})
 	if r.CLIConfig == TransientCLIConfig {
 		delete(r.Files, r.CLIConfig)
 		r.CLIConfig = ""
 	}
+}
+
+// yieldsTo reports whether a successful apply may replace or remove the record. next is what that apply
+// is to leave, or nil. A targeted apply says nothing about the root of the other resources.
+func (r *Record) yieldsTo(next *Record, targeted bool) bool {
+	switch {
+	case next == nil:
+		return r.ByHand
+	case next.ByHand:
+		return r.ByHand && !targeted
+	}
+	return true
+}
+
+// since returns the record with what later runs say about it, or nil if it is not that of the last
+// apply: an older launcher records nothing, and none replaces a controller's. runs are oldest first.
+func (r *Record) since(runs []Run) *Record {
+	recovered := false
+	for _, run := range slices.Backward(runs) {
+		switch {
+		case configName(run.Name) == r.origin:
+			return r
+		case run.Op == naming.Apply && run.verdict() == Succeeded && !run.Scope.Targeted():
+			return nil
+		case run.Op == naming.Apply && run.verdict() == Succeeded:
+			recovered = true
+		case run.killedApply() && !recovered:
+			r.Killed = true
+		}
+	}
+	return r
 }
 
 // TransientCLIConfig is the name for a [Template.CLIConfig] that no [Record] keeps. It is hidden, so the

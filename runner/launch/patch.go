@@ -131,6 +131,9 @@ func checkMarks(was, is *batchv1.Job) error {
 // checkPod is stricter than [checkFixed], because a slip in a file is more likely than one in a hook: a
 // misspelt name adds a container. Only the work volume may be replaced, or get a limit.
 func checkPod(was, is *corev1.PodSpec) error {
+	if is.ServiceAccountName != was.ServiceAccountName {
+		return errors.New("changed the ServiceAccount: name it with --service-account or Template.ServiceAccount")
+	}
 	for _, volume := range was.Volumes {
 		same := func(v corev1.Volume) bool {
 			return v.Name == volume.Name && (v.Name == workVolume || equality.Semantic.DeepEqual(v, volume))

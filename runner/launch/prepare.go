@@ -38,7 +38,9 @@ func (p *pass) config(o Order, data []map[string][]byte) ([]*corev1.Secret, erro
 		Annotations: map[string]string{AnnotationWritten: p.now().UTC().Format(time.RFC3339Nano)},
 	}
 	if o.Template.KeepApplied && o.Desired.Op == naming.Apply {
-		config.Annotations[annotationModule] = o.Template.record().mark()
+		record := o.Template.record()
+		record.ByHand = p.completer != nil
+		config.Annotations[annotationModule] = record.mark()
 	}
 	if o.Template.KeepRoot {
 		config.Annotations[annotationKeep] = "true"

@@ -29,11 +29,11 @@ func Sensitive(p *tfjson.Plan) []string {
 			found.addResource(d.ResourceChange)
 		}
 	}
-	parts := secretParts(p.Config)
+	parts := plainParts(p.Config)
 	for name, c := range p.OutputChanges {
 		if c != nil {
-			found.add(c.Before, parts.narrow(name, c.BeforeSensitive))
-			found.add(c.After, parts.narrow(name, c.AfterSensitive))
+			found.add(c.Before, parts.narrow(name, c.Before, c.BeforeSensitive))
+			found.add(c.After, parts.narrow(name, c.After, c.AfterSensitive))
 		}
 	}
 	for _, a := range p.ActionInvocations {
@@ -49,12 +49,12 @@ func Sensitive(p *tfjson.Plan) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// outputParts has, by the name of an output, the mask of what is really sensitive in it.
-type outputParts map[string]map[string]any
+// outputParts has, by the name of an output, the members of it that are known to be no secret.
+type outputParts map[string][]string
 
-// secretParts returns the mask for naming.ModuleOutput, if that holds the whole called module. It is
+// plainParts returns those of naming.ModuleOutput, if that holds the whole called module. It is
 // sensitive only because whoever rendered the root could not know which of the module's outputs are.
-func secretParts(c *tfjson.Config) outputParts {
+func plainParts(c *tfjson.Config) outputParts {
 	if c == nil || c.RootModule == nil {
 		return nil
 	}
@@ -63,19 +63,27 @@ func secretParts(c *tfjson.Config) outputParts {
 		call.CountExpression != nil || call.ForEachExpression != nil || !slices.Equal(output.Expression.References, []string{"module." + naming.ModuleCall}) {
 		return nil
 	}
-	mask := map[string]any{}
+	var plain []string
 	for name, declared := range call.Module.Outputs {
-		mask[name] = declared == nil || declared.Sensitive
+		if declared != nil && !declared.Sensitive {
+			plain = append(plain, name)
+		}
 	}
-	return outputParts{naming.ModuleOutput: mask}
+	return outputParts{naming.ModuleOutput: plain}
 }
 
-// narrow returns the mask for an output that a plan marks with whole.
-func (parts outputParts) narrow(name string, whole any) any {
-	if mask, known := parts[name]; known && whole == true {
-		return mask
+// narrow returns the mask for the value of an output that a plan marks with whole. A member that the module
+// no longer declares may have been a secret.
+func (parts outputParts) narrow(name string, value, whole any) any {
+	members, isObject := value.(map[string]any)
+	if !isObject || whole != true {
+		return whole
 	}
-	return whole
+	mask := map[string]any{}
+	for member := range members {
+		mask[member] = !slices.Contains(parts[name], member)
+	}
+	return mask
 }
 
 // secrets is a set of sensitive values.
@@ -112,7 +120,7 @@ func (s secrets) addState(v *tfjson.StateValues, parts outputParts) {
 	}
 	for name, o := range v.Outputs {
 		if o != nil {
-			s.add(o.Value, parts.narrow(name, o.Sensitive))
+			s.add(o.Value, parts.narrow(name, o.Value, o.Sensitive))
 		}
 	}
 	s.addModule(v.RootModule)

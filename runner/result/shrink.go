@@ -87,7 +87,7 @@ const (
 // where the state is, whether there is drift, and whether the run had finished.
 func minimal(r *Result) *Result {
 	m := &Result{Version: r.Version, Op: word(r.Op), Steps: []Step{}, Drift: r.Drift, Partial: r.Partial, Document: short(r.Document, maxName)}
-	m.Runtime.Command, m.Targeted = []string{}, r.Targeted
+	m.Runtime.Command, m.Targeted, m.Commit = []string{}, r.Targeted, word(r.Commit)
 	m.Recovery, m.Journal = r.Recovery, short(r.Journal, maxName)
 	if len(r.Ephemeral) > 0 {
 		m.Ephemeral = []string{AnyVariable}

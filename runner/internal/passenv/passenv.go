@@ -84,3 +84,16 @@ func Match(pattern, name string) bool {
 	}
 	return name == pattern
 }
+
+// VariablePrefix starts the name of an environment variable that sets a variable of the root.
+const VariablePrefix = "TF_VAR_"
+
+// Variables returns the root's variables that the patterns pass. A name may end in *.
+func Variables(patterns []string) (names []string) {
+	for _, pattern := range patterns {
+		if name, isVariable := strings.CutPrefix(pattern, VariablePrefix); isVariable {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -259,9 +259,10 @@ func adviceFor(message string) string {
 	switch {
 	case strings.Contains(message, "flag provided but not defined: -"+runflag.AwaitApproval.Name):
 		return "the runner in this image is too old to ask: name a newer one with --runner-image, or use --auto-approve or --approve HASH"
-	case strings.Contains(message, "flag provided but not defined: -"+runflag.BackedUp.Name),
-		strings.Contains(message, "flag provided but not defined: -"+runflag.AttachPlanJSON.Name):
-		return "the runner in this image is too old for exec and --plan-json: name a newer one with --runner-image"
+	case strings.Contains(message, "flag provided but not defined"), strings.Contains(message, "--guard-deletes and --expect-plan work with --op apply, not"):
+		return "the runner in this image is older than this command: name a newer one with --runner-image"
+	case strings.Contains(message, "main.tf.json") && strings.Contains(message, "Unsupported attribute"):
+		return "if the module no longer has an output of the last apply, name the others with --output-name, or keep all with --output-name ''"
 	case strings.Contains(message, "Output refers to sensitive values"):
 		return "if that output is from --output-name, name it with --sensitive-output instead"
 	}

@@ -2,12 +2,12 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/launch"
@@ -68,22 +68,19 @@ func recorded(r *launch.Record) inputs {
 // withDefaults returns the inputs with what they leave out taken from the last apply, which may be nil.
 // An operation that maintains what was applied takes everything, and a plan or an apply only the image
 // and the outputs. The notes say what was taken, and what could not be.
-func (in inputs) withDefaults(record *launch.Record, maintains bool) (_ inputs, notes []string, err error) {
+func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs, notes []string, err error) {
 	if record == nil {
 		return in, nil, nil
 	}
 	last, taken := recorded(record), []string{}
+	if err := cmp.Or(in.checkRoot(record, last, d), in.checkOmitted(record, d)); err != nil {
+		return in, nil, err
+	}
 	if in.Image == "" {
-		if !maintains && !in.namesRoot() && (!last.calls() || last.Module != "") {
-			return in, nil, cmdline.Usagef("the last apply had a root or module of its own, which a plan or an apply does not take over: name it with -f, --root or --module")
-		}
 		in.takeImage(last)
 		taken = append(taken, "image "+in.Image)
 	}
-	if maintains && !in.namesRoot() {
-		if in.namesOutputs() && !last.calls() {
-			return in, nil, errOwnOutputs
-		}
+	if d.Maintains() && !in.namesRoot() {
 		in.root, in.Root, in.Module, in.OwnBackend = last.root, last.Root, last.Module, last.Root != "" && len(last.root) == 0
 		in.call.Source = last.call.Source
 		taken = append(taken, "root")
@@ -92,22 +89,46 @@ func (in inputs) withDefaults(record *launch.Record, maintains bool) (_ inputs, 
 		in.call.Outputs, in.call.SensitiveOutputs = last.call.Outputs, last.call.SensitiveOutputs
 		taken = append(taken, "outputs")
 	}
-	if !maintains {
-		if lacking := in.lacking(slices.Concat(last.variableNames(), record.Omitted)); len(lacking) > 0 {
-			notes = append(notes, "warning: the last apply had values for "+strings.Join(lacking, ", ")+", which a plan or an apply does not take over")
-		}
-	} else {
-		if lacking := in.lacking(record.Omitted); len(lacking) > 0 {
-			notes = append(notes, fmt.Sprintf("warning: the last apply also had %s, whose values are not kept: give them again with --var or --pass-env", strings.Join(lacking, ", ")))
-		}
-		if in.takeVariables(last) {
-			taken = append(taken, "variables")
-		}
+	if d.Maintains() && in.takeVariables(last) {
+		taken = append(taken, "variables")
 	}
 	if len(taken) > 0 {
-		notes = slices.Insert(notes, 0, "as in the last apply: "+strings.Join(taken, ", "))
+		notes = append(notes, "as in the last apply: "+strings.Join(taken, ", "))
+	}
+	if lacking := in.lacking(slices.Concat(last.variableNames(), record.Omitted)); len(lacking) > 0 {
+		notes = append(notes, "warning: the last apply had a value for "+strings.Join(lacking, ", ")+", and this run has none: give it with --var or --pass-env")
 	}
 	return in, notes, nil
+}
+
+// checkRoot returns an error if the command line names no root, and the default would be a guess.
+func (in inputs) checkRoot(record *launch.Record, last inputs, d launch.Desired) error {
+	const nameIt = ": name the root with -f, --root or --module"
+	destroys := d.Op == naming.Destroy || d.Scope != nil && d.Scope.Destroy
+	switch {
+	case in.namesRoot():
+	case !d.Maintains() && (last.Module != "" || !last.calls() && in.Image == ""):
+		return cmdline.Usagef("the last apply had a root or module of its own, which a plan or an apply does not take over" + nameIt)
+	case !d.Maintains():
+	case in.namesOutputs() && !last.calls():
+		return errOwnOutputs
+	case gitsource.Is(last.Root) && !gitsource.Pinned(last.Root):
+		return cmdline.Usagef("the commit of the last apply is not known" + nameIt)
+	case destroys && record.Killed && (in.Image == "" || !last.calls()):
+		return cmdline.Usagef("an apply was killed since the last one that succeeded, and only its root can recover what it was creating: repeat its --image, root and variables")
+	}
+	return nil
+}
+
+// checkOmitted returns an error if a variable of the last apply would fall back to its default, which may
+// stand for another region or account.
+func (in inputs) checkOmitted(record *launch.Record, d launch.Desired) error {
+	lacking := slices.DeleteFunc(in.lacking(record.Omitted), func(name string) bool { return slices.Contains(record.Ephemeral, name) })
+	if len(lacking) == 0 || !d.Maintains() || d.Op == naming.Restore {
+		return nil
+	}
+	return cmdline.Usagef("the last apply had a value for %s that is not recorded: give it again with --pass-env or --var, or do without the record with --keep-root=false",
+		strings.Join(lacking, ", "))
 }
 
 func (in *inputs) takeImage(last inputs) {
@@ -151,12 +172,7 @@ func (in inputs) variableNames() (names []string) {
 			names = append(names, name)
 		}
 	}
-	for _, pattern := range in.PassEnv {
-		if name, isVariable := strings.CutPrefix(pattern, varEnvPrefix); isVariable {
-			names = append(names, name)
-		}
-	}
-	return names
+	return append(names, passenv.Variables(in.PassEnv)...)
 }
 
 // lacking returns those of the variables that have no value.
@@ -206,6 +222,7 @@ func (in inputs) job() (launch.Template, map[string][]byte, error) {
 	if err := checkPassedByName(in.PassEnv); err != nil {
 		return in.Template, nil, err
 	}
+	in.call.Outputs = slices.DeleteFunc(slices.Clone(in.call.Outputs), func(name string) bool { return name == "" }) // it only overrides the default
 	in.call.Source = cmp.Or(in.Module, in.call.Source)
 	in.call.Declared = slices.Concat(in.call.Declared, in.variableNames())
 	rendered, err := in.call.Files()

@@ -42,7 +42,7 @@ func (o *object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if !o.given.usesRecord {
 		last = nil
 	}
-	in, notes, err := o.given.withDefaults(last, o.desired.Maintains())
+	in, notes, err := o.given.withDefaults(last, o.desired)
 	if err = cmp.Or(err, checkDestination(o.desired, in)); err != nil {
 		return in.Template, nil, err
 	}

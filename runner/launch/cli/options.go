@@ -96,7 +96,7 @@ func (o *options) flags(c *cobra.Command) {
 		return err
 	})
 	f.StringVar(&o.module, "module", "", "the `path` of the module in the image, for a root that only calls it (default /captf/module without -f and --root)")
-	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable (default: those of the last apply)")
+	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable (default: those of the last apply; an empty name keeps all, as one)")
 	f.StringArrayVar(&o.sensitive, "sensitive-output", nil, "like --output-name, for the `name` of an output that has a secret although the module does not declare it sensitive")
 	o.runtimeFlags(c)
 	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its newest Job, or of its state, copies and leases, or else the name of a TerraformCluster)")
@@ -208,6 +208,7 @@ func (o *options) validate() error {
 		return err
 	}
 	template.Image, template.RunnerImage = "later", "later" // they may come from the last apply
+	template.OwnBackend = true                              // the root has not been read yet
 	if err := cmp.Or(cmdline.CheckFormat(o.output, "", outputJSON), template.Validate(), o.scope().Validate(o.op)); err != nil {
 		return cmdline.Usage(err)
 	}

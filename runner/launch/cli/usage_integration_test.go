@@ -20,9 +20,8 @@ func TestUsage(t *testing.T) {
 		return path
 	}
 	for want, args := range map[string][]string{
-		"want one object":                                  {"apply"},
+		"want one OBJECT":                                  {"apply"},
 		"--image is missing":                               {"apply", "tc/prod"},
-		`nothing for an object named "prod"`:               {"apply", "prod", "--image", "i"},
 		`kind "pod" is unknown`:                            {"apply", "pod/prod", "--image", "i"},
 		"is not a DNS subdomain":                           {"apply", "tc/Prod", "--image", "i"},
 		`--approve "p2:abc"`:                               term.args("apply", "--approve", "p2:abc"),

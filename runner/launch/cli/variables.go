@@ -7,6 +7,7 @@ import (
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/root"
 )
 
@@ -74,13 +75,11 @@ func (o *options) assign(assignment string, module *root.Module) (name string, f
 	return name, file, err
 }
 
-const varEnvPrefix = "TF_VAR_"
-
 // checkPassedByName refuses a pattern that may match variables. A root that only calls the module has
 // to declare each, or their values would be ignored.
 func checkPassedByName(patterns []string) error {
 	for _, pattern := range patterns {
-		if start, wild := strings.CutSuffix(pattern, "*"); wild && (strings.HasPrefix(start, varEnvPrefix) || strings.HasPrefix(varEnvPrefix, start)) {
+		if start, wild := strings.CutSuffix(pattern, "*"); wild && (strings.HasPrefix(start, passenv.VariablePrefix) || strings.HasPrefix(passenv.VariablePrefix, start)) {
 			return cmdline.Usagef("--pass-env %s needs a root of your own (-f): otherwise name each variable, as in --pass-env TF_VAR_region", pattern)
 		}
 	}

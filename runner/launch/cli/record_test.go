@@ -1,0 +1,100 @@
+//go:build integration
+
+package cli
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// applies runs an apply of tc/prod with these flags to this end.
+func (t *terminal) applies(flags string, end jobtest.End) {
+	t.Helper()
+	t.must(0, strings.Fields("apply tc/prod --detach "+flags)...)
+	t.run("attach", t.end(end))
+	time.Sleep(time.Second) // Jobs are ordered by the second
+	t.clear()
+}
+
+// appliesElsewhere is an apply by a program that uses the library.
+func (t *terminal) appliesElsewhere(template launch.Template) {
+	t.Helper()
+	other := &object{id: t.object, desired: launch.Desired{Op: naming.Apply, Tick: "other"}, given: inputs{Template: template}}
+	launcher := &launch.Launcher{Clients: launch.NewClients(t.client, t.namespace)}
+	if _, err := launcher.Pass(t.Context(), plainObject{other}); err != nil {
+		t.Fatal(err)
+	}
+	t.must(0, "attach", t.end(jobtest.Succeeded))
+	time.Sleep(time.Second)
+}
+
+// plainObject is no launch.Completer.
+type plainObject struct{ launch.Object }
+
+func (plainObject) Files(context.Context) (map[string][]byte, error) { return launch.Root{}.Files() }
+
+func TestDestroyDoesNotGuess(t *testing.T) {
+	killed := jobtest.End{Code: 137, Condition: batchv1.JobReasonBackoffLimitExceeded, Serial: 2}
+	for name, test := range map[string]struct {
+		before func(*terminal)
+		code   int
+		says   string
+	}{
+		"a variable from the environment": {func(t *terminal) { t.applies("--image one --pass-env TF_VAR_region", jobtest.Succeeded) }, 2, "a value for region"},
+		"an apply without a result":       {func(t *terminal) { t.applies("--image one --var region=eu", jobtest.End{Serial: 1}) }, 2, "a value for region"},
+		"an unknown commit":               {func(t *terminal) { t.applies("--image one --root git::https://example.com/a.git", jobtest.Succeeded) }, 2, "commit"},
+		"a targeted apply": {func(t *terminal) {
+			t.applies("--image one --var region=eu", jobtest.Succeeded)
+			t.applies("--image two --target a.b", jobtest.Succeeded)
+		}, 0, "image one, root, variables"},
+		"a killed apply": {func(t *terminal) {
+			t.applies("--image one", jobtest.Succeeded)
+			t.kubelet.Resources = 2
+			t.must(0, "apply", "tc/prod", "--detach")
+			if err := t.kubelet.Lock(t.Context(), "id", "runner@"+t.job()+"-abcde"); err != nil {
+				t.Fatal(err)
+			}
+			t.run("attach", t.end(killed))
+		}, 2, "an apply was killed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			term := setUp(t)
+			term.kubelet.Resources = 1
+			test.before(term)
+			term.must(test.code, "destroy", "tc/prod", "--dry-run")
+			term.says(term.err, test.says)
+		})
+	}
+}
+
+func TestRecordOfAControllerStays(t *testing.T) {
+	t.Parallel()
+	term := setUp(t)
+	term.kubelet.Resources = 1
+	term.appliesElsewhere(launch.Template{Image: "theirs", RunnerImage: "runner", KeepApplied: true})
+	for _, flags := range []string{"--image mine", "--image mine --keep-root=false"} {
+		term.applies(flags, jobtest.Succeeded)
+		kept, err := term.client.CoreV1().Secrets(term.namespace).Get(t.Context(), naming.AppliedSecret(naming.Suffix(term.object)), metav1.GetOptions{})
+		if err != nil || !strings.Contains(kept.Annotations["captf.io/module"], "theirs") {
+			t.Fatalf("after %s the record is %v: %v", flags, kept.Annotations, err)
+		}
+		term.must(2, "destroy", "tc/prod", "--dry-run") // it is not that of the last apply
+	}
+}
+
+func TestKubeVariablesWithAnOwnBackend(t *testing.T) {
+	term := setUp(t)
+	term.must(2, term.args("plan", "--pass-env", "KUBE_CTX", "--dry-run")...)
+	term.write("backend.tf", "terraform {\n  backend \"http\" {}\n}\n")
+	term.must(0, term.args("plan", "--pass-env", "KUBE_CTX", "--dry-run")...)
+}
