@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # test.sh TIER [PACKAGE...] runs the tests of one tier, and no others: unit (those without a build tag), or integration,
-# matrix or privileged (those that the tag of this name adds). See docs/testing.md.
+# matrix or privileged (those that the tag of this name adds). See CONTRIBUTING.md.
 #
 #   JOBS     how many packages of a tagged tier run at once (default: 2); most start an API server
 #   RACE=0   do without the race detector, which needs a C compiler
