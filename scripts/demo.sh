@@ -18,6 +18,7 @@ mkdir "$work/files"
 cp -r scripts/demo "$work/demo"
 printf 'dir = "%s"\n' "$work/files" >"$work/demo/terraform.tfvars"
 cd "$work"
+unset "${!TF_@}" "${!KUBE_@}" # they are meant for other runs, and the runner would warn of them
 
 say() { printf '\n=== %s\n' "$*"; }
 runner=("$project/bin/captf-runner" run --local --module demo --providers "$project/.tools/mirror")
