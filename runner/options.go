@@ -47,6 +47,7 @@ type Options struct {
 	OwnBackend    bool     // a root with another backend keeps it, although BackendConfig names Secrets
 	VarFiles      []string // files with variables, which override the root's own
 	Vars          []string // NAME=VALUE, or @FILE; each overrides VarFiles and those before it
+	HideVars      []string // names of variables of the root whose values are secret
 	PassEnv       []string // names of variables that the runtime gets after all; a final * makes a prefix
 	CLIConfig     string   // file with the runtime's CLI configuration
 

@@ -93,7 +93,7 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() error) (e
 		return err
 	}
 	s.root, err = input.Read(ctx, input.Sources{
-		Bin: o.Bin, Environ: s.host.Environ, PassEnv: o.PassEnv, VarFiles: o.VarFiles, Vars: o.Vars,
+		Bin: o.Bin, Environ: s.host.Environ, PassEnv: o.PassEnv, VarFiles: o.VarFiles, Vars: o.Vars, HideVars: o.HideVars,
 		CLIConfig: o.CLIConfig, Origin: o.origin(s.dir), DebugLog: o.DebugLog, DryRun: o.DryRun, NoRuntime: s.steps.Hints.Runtime,
 	}, s.dir, s.steps.Console, s.steps.Stop)
 	return err

@@ -35,6 +35,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	vars := newList(&o.Vars)
 	f.Var(vars, "var", "`name=value` of a variable of the root; repeatable, and the last --var or --var-file wins")
 	f.Var(&listFlag{values: &o.VarFiles, vars: vars}, "var-file", "a `file` with variables, which override those of the root's own files; repeatable")
+	f.Var(newList(&o.HideVars), "hide-var", "the `name` of a variable of the root whose value is hidden like that of a sensitive one; repeatable")
 	f.Var(newList(&o.PassEnv), "pass-env", "the `name` of an environment variable that the runtime gets after all, or a prefix and *; repeatable")
 	f.StringVar(&o.CLIConfig, "cli-config", "", "the `file` with the runtime's CLI configuration, for credentials or a network mirror")
 	f.Var(newList(&o.Scope.Targets), "target", "limit the operation to this `address`; repeatable")

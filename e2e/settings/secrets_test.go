@@ -14,12 +14,13 @@ func TestSecretsInProviderErrors(t *testing.T) {
 -- main.tf --
 variable "bootstrap_data" { sensitive = true }
 variable "db" {}
+variable "plain" {}
 locals { login = trimspace(var.db.login) }
 module "m" {
   source = "DIR/m"
   data   = var.bootstrap_data
   word   = local.login
-  host   = var.db.host
+  host   = "${var.db.host} ${var.plain}"
 }
 -- ../m/main.tf --
 variable "data" {}
@@ -32,10 +33,10 @@ resource "local_file" "a" {
 `
 	on(t, all, files, func(t *testing.T, p project) {
 		data := base64.StdEncoding.EncodeToString([]byte("run: join hunter2-line\ntoken: hunter2-token\n"))
-		p.Write(t, "terraform.tfvars.json", fmt.Sprintf(`{"bootstrap_data": %q, "db": {"login": "hunter2-login", "host": "db.internal"}}`, data))
-		o := p.Must(t, 1, "apply")
+		p.Write(t, "terraform.tfvars.json", fmt.Sprintf(`{"bootstrap_data": %q, "plain": "hunter2-plain", "db": {"login": "hunter2-login", "host": "db.internal"}}`, data))
+		o := p.Must(t, 1, "apply", "--hide-var", "plain")
 		lacks(t, o.String(), "hunter2")
-		has(t, o.Result.Error.Tail, "db.internal (sensitive) (sensitive) (sensitive)")
+		has(t, o.Result.Error.Tail, "db.internal (sensitive) (sensitive) (sensitive) (sensitive)")
 	})
 }
 

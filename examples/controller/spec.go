@@ -59,7 +59,8 @@ func (s WorkspaceSpec) envFrom() []corev1.EnvFromSource {
 // place adds to a Job what a launch.Template has no field for.
 func (s WorkspaceSpec) place(job *batchv1.Job) {
 	pod := &job.Spec.Template.Spec
-	if pod.NodeSelector, pod.Tolerations = s.NodeSelector, s.Tolerations; s.VolumeClaim == "" {
+	pod.NodeSelector, pod.Tolerations = s.NodeSelector, s.Tolerations
+	if s.VolumeClaim == "" {
 		return
 	}
 	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.VolumeClaim}

@@ -36,6 +36,7 @@ var (
 	BackendConfig = define("backend-config", Input)
 	Bin           = define("bin", Input)
 	Config        = define("config", Input)
+	HideVar       = define("hide-var", Input)
 	OwnBackend    = define("own-backend", Input)
 	Parallelism   = define("parallelism", Input)
 	PassEnv       = define("pass-env", Input)

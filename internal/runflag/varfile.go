@@ -9,9 +9,6 @@ import (
 // without parsing anything, and a later launch can replace one.
 const varPrefix = "var-"
 
-// HiddenMark, before the extension of a [VarFile], makes the runner hide all of its values.
-const HiddenMark = ".hidden"
-
 // VarFileName returns the name of that file, which is a key of a Secret. ext starts with a dot.
 func VarFileName(variable, ext string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"

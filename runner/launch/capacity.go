@@ -21,7 +21,7 @@ const unansweredFor = 10 * time.Second
 
 // takeSlot reserves a slot for the Job, or puts the object into the queue.
 func (p *pass) takeSlot(ctx context.Context, job string) (bool, error) {
-	if p.MaxRunning <= 0 {
+	if p.MaxRunning <= 0 || job == p.slot {
 		return true, nil
 	}
 	p.memory().admitting.Lock()

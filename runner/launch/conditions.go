@@ -79,6 +79,10 @@ func ready(o Observed, d Decision) metav1.Condition {
 	if !applied || d.Reason == ReasonNoVariables {
 		return pending(ConditionReady, metav1.ConditionFalse, o, d)
 	}
+	return readyOnceApplied(o)
+}
+
+func readyOnceApplied(o Observed) metav1.Condition {
 	if reason, bad := untrusted(o); bad {
 		return newCondition(ConditionReady, metav1.ConditionFalse, string(reason), o.State.Err.Error())
 	}

@@ -93,10 +93,10 @@ func progress(r Run) string {
 // resting applies if no Job has to be started.
 func resting(o Observed) *Decision {
 	switch {
+	case o.State.Orphaned && o.Disowning: // a paused object can be deleted too
+		return &Decision{Action: Repair, Reason: ReasonKept, Message: "the state is to outlive the object"}
 	case o.Desired.Paused:
 		return &Decision{Action: Idle, Reason: ReasonPaused, Message: "the object is paused"}
-	case o.State.Orphaned && o.Disowning:
-		return &Decision{Action: Repair, Reason: ReasonKept, Message: "the state is to outlive the object"}
 	case o.State.Orphaned:
 		return &Decision{Action: Repair, Reason: ReasonOrphaned, Message: "chunks of the state have no owner"}
 	case o.Desired.Release:

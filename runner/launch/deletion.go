@@ -11,7 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // Deletion says what becomes of the resources when their object is deleted.
@@ -35,7 +37,8 @@ func (s Schedule) For(object metav1.Object) Schedule {
 		s.OnDelete = DeletionKeep
 	}
 	// During a foreground deletion the garbage collector would delete each new Job.
-	s.Paused = s.Paused || s.Deleting && slices.Contains(object.GetFinalizers(), metav1.FinalizerDeleteDependents)
+	s.collecting = s.Deleting && slices.Contains(object.GetFinalizers(), metav1.FinalizerDeleteDependents)
+	s.Paused = s.Paused || s.collecting
 	return s
 }
 
@@ -46,7 +49,7 @@ const noPlan = "p2:0000000000000000000000000000000000000000000000000000000000000
 func (s Schedule) deletion(o Observed) Next {
 	o.Desired = Desired{Op: naming.Destroy, InputsHash: o.Desired.InputsHash, UseApplied: true}
 	switch {
-	case s.OnDelete == DeletionKeep:
+	case s.OnDelete == DeletionKeep, s.OnDelete.destroysAtOnce() && o.seemsOrphaned():
 		return Next{Desired: Desired{Release: true}}
 	case s.OnDelete.destroysAtOnce():
 		return Next{Desired: o.Desired}
@@ -62,7 +65,32 @@ func releasing(o Observed) *Decision {
 	if d := stateUnsaved(o); d != nil {
 		return d // the Job that knows of it would go with the object
 	}
+	switch reason, _ := untrusted(o); {
+	case o.State.Owned: // a repair has come first, unless the labels prevent one
+		return refuse(string(reason), "the state would be deleted with the object, which still owns it: %v", o.State.Err)
+	case reason == state.Lost && !o.destroyed():
+		return refuse(string(reason), "the state cannot be kept, since it is lost: bring it back with captf launch restore, or remove the object's finalizer to give it up")
+	}
 	return &Decision{Action: Release, Reason: ReasonKept, Message: "the resources and their state are kept"}
+}
+
+// release lets the object go, unless a Job that the pass has not seen may still write its state.
+func (p *pass) release(ctx context.Context) error {
+	live, _, err := p.holders(ctx)
+	if err != nil {
+		return err
+	}
+	if len(live) > 0 {
+		p.postpone(leased(lease.WaitingForJob, live))
+		return nil
+	}
+	if !p.seen.State.Booked { // or a late pass would take it for that of a collected Job
+		if err := p.annotateState(ctx, map[string]string{state.AnnotationInputsHash: PartialInputs}); err != nil {
+			return err
+		}
+	}
+	p.report.Gone = true
+	return nil
 }
 
 // An orphaning deletion leaves no trace on its object once the garbage collector is done, which may be
@@ -93,8 +121,9 @@ func (l *Launcher) watchForOrphaning(ctx context.Context, owner corev1.ObjectRef
 	return nil
 }
 
-// wasOrphaned reports whether the deletion of an object has orphaned what it owned.
-func (l *Launcher) wasOrphaned(ctx context.Context, owner corev1.ObjectReference) (bool, error) {
+// askWitness reports whether the deletion of an object has orphaned what it owned, or that its witness
+// is missing.
+func (l *Launcher) askWitness(ctx context.Context, owner corev1.ObjectReference) (orphaned, missing bool, err error) {
 	l.memory().witnessed.Delete(owner.UID)
 	owned := witnessOf(owner)
 	witness, err := l.Clients.Leases.Get(ctx, owned.Name, metav1.GetOptions{})
@@ -104,10 +133,20 @@ func (l *Launcher) wasOrphaned(ctx context.Context, owner corev1.ObjectReference
 		_, err = l.Clients.Leases.Update(ctx, witness, metav1.UpdateOptions{})
 	}
 	switch {
-	case absent.Is(err): // a foreground deletion has collected it
-		return false, nil
+	case absent.Is(err):
+		return false, true, nil
 	case err != nil:
-		return false, fmt.Errorf("lease %s: %w", owned.Name, err)
+		return false, false, fmt.Errorf("lease %s: %w", owned.Name, err)
 	}
-	return witness.Annotations[annotationOrphaned] != "", nil
+	return witness.Annotations[annotationOrphaned] != "", false, nil
+}
+
+// seemsOrphaned stands in for a witness that is missing. A foreground deletion collects that, but so does
+// the end of an object that has kept its state, and a stale cache may still show such an object.
+//
+// A state that a foreground deletion has spared was never booked, because its first apply was collected.
+// And only a deletion that did not orphan leaves the object with a Job, such as the restore of its state.
+func (o Observed) seemsOrphaned() bool {
+	ownsJob := slices.ContainsFunc(o.Runs, func(r Run) bool { return r.Owner.UID == o.unwitnessed })
+	return o.unwitnessed != "" && o.State.Booked && !o.State.Owned && !ownsJob
 }

@@ -5,11 +5,15 @@ package launch
 import (
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // owners returns how many owners the state and its lock have together.
@@ -21,6 +25,18 @@ func (m *managed) owners() int {
 	lock, err := m.launcher.Clients.Leases.Get(m.Context(), naming.LockLease(suffix), metav1.GetOptions{})
 	m.must(err)
 	return len(state.OwnerReferences) + len(lock.OwnerReferences)
+}
+
+func (m *managed) collectWitness() {
+	m.Helper()
+	m.must(m.launcher.Clients.Leases.Delete(m.Context(), witnessOf(m.spec.Owner).Name, metav1.DeleteOptions{}))
+}
+
+func (m *managed) stateName() string { return naming.StateSecret(naming.Suffix(m.object.id), 0) }
+
+func (m *managed) collectState() {
+	m.Helper()
+	m.must(m.launcher.Clients.Secrets.Delete(m.Context(), m.stateName(), metav1.DeleteOptions{}))
 }
 
 func TestKeptStateIsTakenOver(t *testing.T) {
@@ -51,7 +67,11 @@ func TestKeptStateIsTakenOver(t *testing.T) {
 				}
 			}
 
+			m.collectWitness()
 			m.deleteJobs()
+			if m.comesTo(ReasonKept); m.owners() > 0 { // a stale cache still has the object
+				t.Fatal("the object that is gone owns the state again")
+			}
 			m.spec.Owner.UID, m.spec.Schedule = "another", Schedule{}
 			m.comesTo(ReasonDone)
 			if m.shows(ConditionReady, "True Applied"); m.owners() != 2 {
@@ -92,4 +112,79 @@ func TestReviewOfAnEmptyState(t *testing.T) {
 		t.Errorf("the destroy has %s", args)
 	}
 	m.starts(naming.Plan)
+}
+
+func TestDestroyWithoutAWitness(t *testing.T) {
+	deleted := func(m *managed) {
+		m.collectWitness()
+		m.deleteJobs()
+		m.spec.Schedule.Deleting = true
+	}
+	t.Run("the state is owned", func(t *testing.T) {
+		m := applied(t)
+		deleted(m)
+		m.starts(naming.Destroy)
+	})
+	t.Run("the state was collected", func(t *testing.T) {
+		m := applied(t)
+		m.collectState()
+		deleted(m)
+		m.run(naming.Restore, jobtest.Succeeded)
+		m.starts(naming.Destroy)
+	})
+	t.Run("the first apply was collected", func(t *testing.T) {
+		m := manage(t)
+		m.run(naming.Apply, jobtest.Succeeded)
+		deleted(m)
+		m.ahead = time.Hour // past the lease of a Job that is gone
+		m.run(naming.Destroy, jobtest.Failed)
+		m.comesTo(ReasonDue)
+	})
+	t.Run("under review", func(t *testing.T) {
+		m := applied(t)
+		m.spec.Schedule.OnDelete = DeletionReview
+		m.comesTo(ReasonDone)
+		deleted(m)
+		m.starts(naming.Plan)
+	})
+}
+
+func TestKeepWhilePaused(t *testing.T) {
+	m := applied(t)
+	m.spec.Schedule = Schedule{OnDelete: DeletionKeep, Paused: true}
+	if m.comesTo(ReasonPaused); m.owners() > 0 {
+		t.Error("a foreground deletion would collect the state")
+	}
+	own, object := m.spec.Schedule, &metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now()), Finalizers: []string{metav1.FinalizerDeleteDependents}}
+	m.spec.Schedule = own.For(object)
+	m.comesTo(ReasonPaused)
+	object.Finalizers = nil
+	m.spec.Schedule = own.For(object)
+	m.comesTo(ReasonKept)
+}
+
+func TestReleaseIsHeldUp(t *testing.T) {
+	for reason, spoil := range map[string]func(*managed){
+		"StateLost": (*managed).collectState,
+		string(state.Mislabelled): func(m *managed) {
+			patch := `{"metadata":{"labels":{"` + naming.LabelOwnerName + `":"other"}}}`
+			_, err := m.launcher.Clients.Secrets.Patch(m.Context(), m.stateName(), types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+			m.must(err)
+		},
+		string(lease.WaitingForJob): func(m *managed) {
+			m.inputs("b")
+			m.spec.Schedule.OnDelete = DeletionKeep
+			m.starts(naming.Apply)
+			m.deleteJobs()
+		},
+	} {
+		t.Run(reason, func(t *testing.T) {
+			m := applied(t)
+			spoil(m)
+			m.spec.Schedule = Schedule{OnDelete: DeletionKeep, Deleting: true}
+			if m.comesTo(reason).Gone {
+				t.Error("the object goes")
+			}
+		})
+	}
 }

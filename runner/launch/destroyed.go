@@ -68,8 +68,7 @@ func (o Observed) destroyed() bool {
 // neverCreated reports whether a destroy has failed for an object whose inputs never worked, so that
 // there are none to destroy with: the state is empty, and no run can have left anything outside it.
 func (o Observed) neverCreated() bool {
-	empty := errors.Is(o.State.Err, state.NotFound) || o.State.Err == nil && o.State.resources() == 0
-	if !o.Desired.UseApplied || !empty || o.State.Journaled || o.applied() || len(o.History) > 0 || o.lastFailure() == nil {
+	if !o.Desired.UseApplied || !o.State.empty() || o.State.Journaled || o.applied() || len(o.History) > 0 || o.lastFailure() == nil {
 		return false
 	}
 	return !slices.ContainsFunc(o.Runs, func(r Run) bool {

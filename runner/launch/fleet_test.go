@@ -221,8 +221,9 @@ func TestWaitingObjectsAreCalledInOrder(t *testing.T) {
 	now := time.Now()
 	w.Now = func() time.Time { return now } // no turn runs out
 	job := m.starts(naming.Apply)
-	before := len(w.requests.Calls())
 	paused, older, newer := m.sibling("paused"), m.sibling("older"), m.sibling("newer")
+	paused.comesTo(ReasonTooManyJobs) // the first pass also creates the witness
+	before := len(w.requests.Calls())
 	paused.comesTo(ReasonTooManyJobs)
 	if got, _ := since(w.requests, before); !slices.Equal(got, []string{"GET leases lock", "GET secrets tfstate"}) {
 		t.Errorf("a waiting object makes the requests %q", got)
@@ -301,13 +302,44 @@ func TestSecretThatTheWatchHasNotShownYet(t *testing.T) {
 						release()
 					}
 				}
-				m.comesTo(ReasonOtherJobAppeared)
 				m.comesTo(tt.want)
-				if left := slices.Concat(m.secrets(LabelConfig), m.leases("")); len(left) > 0 || len(m.jobs()) > 0 {
+				if left := slices.Concat(m.secrets(LabelConfig), m.leases("captf.io/lease")); len(left) > 0 || len(m.jobs()) > 0 {
 					t.Errorf("%d Jobs, and %v is left", len(m.jobs()), left)
 				}
 			})
 		}
+	}
+}
+
+// The watch falls behind during the start, while another object waits for the only slot.
+func TestStartBehindASlowWatch(t *testing.T) {
+	for _, reverted := range []bool{false, true} {
+		t.Run(fmt.Sprint("reverted=", reverted), func(t *testing.T) {
+			m := applied(t)
+			w := m.watchFor(100 * time.Millisecond)
+			w.MaxRunning = 1
+			m.catchUp()
+			w.hold(t, "secrets")
+			waits := sync.OnceFunc(func() {
+				w.memory().queue.Ask(naming.Object{Name: "next"}, corev1.ObjectReference{}, "next", 0, time.Now())
+			})
+			w.requests.Before = func(r *http.Request) {
+				if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/secrets") {
+					waits()
+				}
+				if r.Method == http.MethodDelete && reverted { // the start is called off, and so is its repetition
+					w.Policy = func(context.Context, Order) error { return errors.New("no") }
+				}
+			}
+			m.inputs("b")
+			if !reverted {
+				m.starts(naming.Apply)
+				return
+			}
+			m.comesTo(ReasonPolicy)
+			m.inputs("a")
+			m.comesTo(ReasonDone)
+		})
 	}
 }
 

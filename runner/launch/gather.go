@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -21,6 +22,9 @@ func (p *pass) gatherRuns(ctx context.Context) (err error) {
 	}
 	if own := p.Clients.Namespace; own != "" && own != p.id.Namespace {
 		return fmt.Errorf("the clients are for namespace %s: create a launcher for the object's namespace", own)
+	}
+	if p.view != nil && p.seen.unwitnessed != "" { // the watch may still show owners that the Jobs have lost
+		return errUnproven
 	}
 	if p.view != nil {
 		p.seen.Runs, err = p.view.runs(ctx, p.id)
@@ -53,8 +57,16 @@ func (p *pass) readState() {
 	s := trust.Read(p.set, p.seen.applied(), p.set.CheckLabels())
 	p.seen.State = StateView{
 		Summary: s.Summary, Err: s.Err, Unfilled: s.Unfilled, Encrypted: s.Encrypted, Unclaimed: s.Unclaimed,
-		Orphaned: p.ref.UID != "" && !s.Unclaimed && !errors.Is(s.Err, state.Mislabelled) && !errors.Is(s.Err, state.Elsewhere) && p.orphaned(),
 	}
+	unowned := false
+	for _, chunk := range slices.Concat(p.set.Found, p.set.Hidden) {
+		if _, ok := naming.StatePart(naming.Suffix(p.id), chunk.Name); ok {
+			owned := ownedBy(&chunk, p.ref.UID)
+			p.seen.State.Owned, unowned = p.seen.State.Owned || owned, unowned || !owned
+			p.seen.State.Booked = p.seen.State.Booked || chunk.Annotations[state.AnnotationInputsHash] != ""
+		}
+	}
+	p.seen.State.Orphaned = p.seen.needsRepair(unowned)
 	p.seen.History = historyOf(p.base())
 }
 
@@ -65,15 +77,16 @@ func (p *pass) gatherCopies(ctx context.Context) error {
 	return err
 }
 
-// orphaned reports whether a chunk of the state lacks an owner reference to the object, or has one
-// that it must not.
-func (p *pass) orphaned() bool {
-	for i := range p.set.Found {
-		if _, ok := naming.StatePart(naming.Suffix(p.id), p.set.Found[i].Name); ok && ownedBy(&p.set.Found[i], p.ref.UID) == p.seen.Disowning {
-			return true
-		}
+// needsRepair reports whether the owner references of the state have to change, and can. unowned says that
+// a chunk lacks one to the object. An object that is being deleted takes no state: it may have kept it.
+func (o Observed) needsRepair(unowned bool) bool {
+	switch {
+	case o.Ownerless || errors.Is(o.State.Err, state.Mislabelled):
+		return false
+	case o.Disowning:
+		return o.State.Owned
 	}
-	return false
+	return unowned && !o.deleting && !o.State.Unclaimed && !o.State.elsewhere()
 }
 
 func ownedBy(secret *corev1.Secret, owner types.UID) bool {

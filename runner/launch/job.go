@@ -217,6 +217,9 @@ func (o Order) args() ([]string, error) {
 	add(runflag.Module, t.Module)
 	for _, file := range t.VarFiles {
 		add(runflag.VarFile, naming.ConfigPath+"/"+file)
+		if name, single := runflag.VariableOf(file); single && strings.HasSuffix(file, hiddenExt) {
+			add(runflag.HideVar, name) // an older runner refuses the flag, and so prints no value
+		}
 	}
 	add(runflag.Var, t.Vars...)
 	add(runflag.PassEnv, t.PassEnv...)

@@ -61,6 +61,9 @@ func (p *pass) adopt(ctx context.Context, r *Run) error {
 	if !mutates(r.Op) || r.ends() || r.Outcome.Untouched || p.owner(r).UID == "" || len(p.set.Found) == 0 {
 		return nil
 	}
+	if p.seen.deleting && !p.seen.Disowning && r.Owner.UID != p.ref.UID {
+		return nil // the deletion may have orphaned the Job, and the state with it
+	}
 	done, err := p.chunks().Adopt(ctx, p.set, p.adoption(p.owner(r)))
 	switch {
 	case errors.Is(err, state.Mislabelled): // the next pass reports this; booking must not wait for a person

@@ -141,7 +141,7 @@ func (p *pass) run(ctx context.Context) error {
 	case Cleanup:
 		err = p.cleanup(ctx)
 	case Release:
-		p.report.Gone = true
+		err = p.release(ctx)
 	case Wait:
 		p.waits(ctx)
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -32,6 +34,11 @@ type Observed struct {
 	Copy CopyView
 	// WaitForForeignLock is [Launcher.WaitForForeignLock].
 	WaitForForeignLock bool
+
+	// deleting is [Schedule.Deleting].
+	deleting bool
+	// unwitnessed is the UID of an object that is being deleted and has no witness.
+	unwitnessed types.UID
 }
 
 // StateView is what is known about the state.
@@ -57,6 +64,9 @@ type StateView struct {
 	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one. With
 	// [Observed.Disowning] it is true if a chunk has one.
 	Orphaned bool
+	// Owned is true if the object owns any chunk, and Booked if the outcome of a run is on the state.
+	// Both are known even if the state cannot be read.
+	Owned, Booked bool
 
 	// Encrypted is true for an encrypted state, even if Err names something worse.
 	Encrypted bool
@@ -84,6 +94,11 @@ func (s StateView) read() trust.State {
 // inhabited reports whether the state has resources, or is encrypted and may have some.
 func (s StateView) inhabited() bool {
 	return s.Err == nil && s.resources() > 0 || errors.Is(s.Err, state.Encrypted)
+}
+
+// empty reports whether the state is known to have no resources.
+func (s StateView) empty() bool {
+	return errors.Is(s.Err, state.NotFound) || s.Err == nil && s.resources() == 0
 }
 
 // stateVerdict says whether a Job may build on the state.

@@ -27,6 +27,9 @@ type pass struct {
 	// schedule chooses what is desired, once the state is known. It is nil if the object does.
 	schedule func(Observed) Next
 	next     Next
+	lacking  []lack // the variables that have no value
+	// slot is the Job whose slot a pass that was called off hands on to its repetition.
+	slot string
 
 	seen Observed
 	set  *chunks.Set // nil while a Job is active

@@ -58,12 +58,9 @@ func (p *pass) prepare(ctx context.Context, o Order, config []*corev1.Secret) er
 		}
 	}
 	if o.needsPlanKey() {
-		if err := p.makePlanKey(ctx, o.Template.PlanKey); err != nil {
+		if _, err := p.Clients.planKey(ctx, o.Template.PlanKey); err != nil {
 			return err
 		}
-	}
-	if err := p.markPartial(ctx, o); err != nil {
-		return err
 	}
 	for _, part := range config {
 		written, err := p.putSecret(ctx, part)
@@ -83,24 +80,23 @@ func (p *pass) putSecret(ctx context.Context, s *corev1.Secret) (*corev1.Secret,
 	return written, err
 }
 
-// makePlanKey creates the key for plan hashes if there is none. The key is never replaced, since
-// plans are approved by hashes under this key.
-func (p *pass) makePlanKey(ctx context.Context, name string) error {
-	_, err := p.Clients.Secrets.Get(ctx, name, metav1.GetOptions{})
-	if err == nil {
-		return nil
+// planKey returns the key for plan hashes, and creates it if there is none. The key is never replaced,
+// since plans are approved by hashes under this key.
+func (c Clients) planKey(ctx context.Context, name string) ([]byte, error) {
+	secret, err := c.Secrets.Get(ctx, name, metav1.GetOptions{})
+	if absent.Is(err) {
+		key := make([]byte, planKeySize)
+		_, _ = rand.Read(key) // never fails
+		secret, err = c.Secrets.Create(ctx, &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{naming.LabelManaged: "true"}},
+			Data:       map[string][]byte{keyFile: key},
+		}, metav1.CreateOptions{})
 	}
-	if !absent.Is(err) {
-		return fmt.Errorf("get the plan key %s: %w", name, err)
+	if apierrors.IsAlreadyExists(err) {
+		secret, err = c.Secrets.Get(ctx, name, metav1.GetOptions{})
 	}
-	key := make([]byte, planKeySize)
-	_, _ = rand.Read(key) // never fails
-	_, err = p.Clients.Secrets.Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: p.id.Namespace, Labels: map[string]string{naming.LabelManaged: "true"}},
-		Data:       map[string][]byte{keyFile: key},
-	}, metav1.CreateOptions{})
-	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("create the plan key %s: %w", name, err)
+	if err != nil {
+		return nil, fmt.Errorf("get or create the plan key %s: %w", name, err)
 	}
-	return nil
+	return secret.Data[keyFile], nil
 }

@@ -3,8 +3,8 @@ package launch
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -29,8 +29,8 @@ type Spec struct {
 	Template Template // KeepApplied and KeepRoot are always on
 	Schedule Schedule
 	// Variables and VariablesFrom give the root's variables values, and a change makes an apply due.
-	// Nothing but a deletion starts while a source is missing. Sources are read again every
-	// [SourceInterval].
+	// While a source is missing nothing starts, except a deletion that does not need it. Sources are
+	// read again every [SourceInterval].
 	Variables     map[string]json.RawMessage
 	VariablesFrom []VariableSource
 	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
@@ -39,6 +39,11 @@ type Spec struct {
 
 	// salt keeps those who may only read Jobs from guessing a secret by the inputs hash.
 	salt []string
+	// secrets has the values that came from Secrets, and lacking the variables that have none.
+	secrets []json.RawMessage
+	lacking []lack
+	// unwitnessed is true if the object is being deleted and has no witness.
+	unwitnessed bool
 }
 
 // SourceInterval is the longest Status.After of an object with VariablesFrom or OutputsTo.
@@ -65,6 +70,30 @@ type Status struct {
 	Conditions []metav1.Condition
 	// Plan is the plan that waits for approval, or nil. It says nothing unless there is a Ready condition.
 	Plan *result.Plan
+
+	// secrets is that of the spec. otherSecrets is true if the state may have been made with others.
+	secrets      []json.RawMessage
+	otherSecrets bool
+}
+
+// Outputs is [Report.Outputs] without those that contain a value from a Secret of [Spec.VariablesFrom].
+// Only today's values are known, so with such a Secret it returns nil until they are applied.
+func (s Status) Outputs() map[string]json.RawMessage {
+	if s.otherSecrets {
+		return nil
+	}
+	values := s.Report.Outputs()
+	maps.DeleteFunc(values, func(_ string, output json.RawMessage) bool {
+		return slices.ContainsFunc(s.secrets, func(secret json.RawMessage) bool { return reveals(output, secret) })
+	})
+	return values
+}
+
+// hiding returns the status with what it takes to keep the secrets of a spec out of the outputs.
+func (s Status) hiding(spec Spec) Status {
+	fromSecret := slices.ContainsFunc(spec.VariablesFrom, func(v VariableSource) bool { return v.Secret != "" })
+	s.secrets, s.otherSecrets = spec.secrets, fromSecret && s.State != nil && s.State.InputsHash != spec.inputsHash()
+	return s
 }
 
 // Outputs returns the outputs that are not sensitive, or nil if the state could not be read.
@@ -92,16 +121,16 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	if s.Owner.UID == "" {
 		return Status{}, fmt.Errorf("launch %s: the owner has no UID", id)
 	}
-	s, lacking, err := l.resolve(ctx, s)
+	s, err := l.resolve(ctx, s)
 	if err != nil {
 		err = fmt.Errorf("launch %s: %w", id, err)
 		return Status{Conditions: []metav1.Condition{newCondition(ConditionReady, metav1.ConditionFalse, ReasonNotCreated, err.Error())}}, err
 	}
-	p, err := l.passes(ctx, id, s, lacking)
+	p, err := l.passes(ctx, id, s)
 	if err != nil {
-		return Status{Report: p.report, Conditions: notStarted(p.seen, p.report, err)}, err
+		return Status{Report: p.report, Conditions: notStarted(p.seen, p.report, err)}.hiding(s), err
 	}
-	status := p.status(ctx)
+	status := p.status(ctx).hiding(s)
 	if len(s.VariablesFrom) > 0 || s.OutputsTo != "" {
 		status.After = sooner(status.After, SourceInterval)
 	}
@@ -114,32 +143,36 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	return status, nil
 }
 
-// resolve completes a spec by what is not on the object. lacking says why a variable has no value.
-func (l *Launcher) resolve(ctx context.Context, s Spec) (_ Spec, lacking, err error) {
+// resolve completes a spec by what is not on the object.
+func (l *Launcher) resolve(ctx context.Context, s Spec) (Spec, error) {
 	s.Template.KeepApplied, s.Template.KeepRoot = true, true
-	if s, err = l.Clients.withVariables(ctx, s); errors.As(err, new(lackingError)) {
-		lacking = err
-	} else if err != nil {
-		return s, nil, err
-	}
+	s = l.Clients.withVariables(ctx, s)
 	if !s.Schedule.Deleting {
-		return s, lacking, l.watchForOrphaning(ctx, s.Owner)
+		return s, l.watchForOrphaning(ctx, s.Owner)
 	}
-	orphaned, err := l.wasOrphaned(ctx, s.Owner)
+	orphaned, missing, err := l.askWitness(ctx, s.Owner)
 	if orphaned {
 		s.Schedule.OnDelete = DeletionKeep
 	}
-	return s, nil, err // a destroy has the variables that were applied
+	s.unwitnessed = missing
+	return s, err
 }
 
 // passes makes passes until one has nothing more to do at once, and returns that one.
-func (l *Launcher) passes(ctx context.Context, id naming.Object, s Spec, lacking error) (*pass, error) {
+func (l *Launcher) passes(ctx context.Context, id naming.Object, s Spec) (*pass, error) {
 	hash := s.inputsHash()
-	s.Schedule.Paused = s.Schedule.Paused || lacking != nil
+	var lacking error
+	if len(s.lacking) > 0 && !s.Schedule.Deleting { // a destroy may have the variables that were applied
+		s.Schedule.Paused, lacking = true, s.lacking[0]
+	}
 	var booked []Run
 	newPass := func() *pass {
 		p := l.newPass(id, s.Owner, s.Template, fixedFiles(s.Files))
 		p.report.Booked, p.seen.Disowning = booked, !s.Schedule.OnDelete.destroysAtOnce()
+		p.lacking, p.seen.deleting = s.lacking, s.Schedule.Deleting
+		if s.unwitnessed {
+			p.seen.unwitnessed = s.Owner.UID
+		}
 		p.schedule = func(o Observed) Next {
 			next := s.Schedule.Next(o, hash)
 			next.lacking = lacking
@@ -169,6 +202,9 @@ func (p *pass) status(ctx context.Context) Status {
 		p.peek(ctx)
 	}
 	s := Status{Report: p.report, Conditions: conditions(p.seen, p.report.Decision)}
+	if p.next.applied && p.seen.Desired.Op == naming.Fetch { // a fetch may keep failing
+		s.Conditions = append(s.Conditions, readyOnceApplied(p.seen))
+	}
 	if r := p.next.Unapproved; r != nil {
 		s.Plan = r.plan()
 	}

@@ -25,8 +25,9 @@ func TestRequestsToCreateAJob(t *testing.T) {
 			"GET leases cluster", "POST leases", "GET leases cluster", // whose turn it is
 			"GET jobs",              // nothing has changed
 			"GET secrets state",     // the state has a backup
-			"PATCH secrets tfstate", // and matches no inputs until the Job is booked
-			"POST secrets", "POST jobs", "PATCH secrets m",
+			"POST secrets",          // the root
+			"PATCH secrets tfstate", // the state matches no inputs until the Job is booked
+			"POST jobs", "PATCH secrets m",
 		}},
 		"machine looks for drift": {naming.Machine, naming.Drift, []string{
 			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets",
@@ -36,7 +37,7 @@ func TestRequestsToCreateAJob(t *testing.T) {
 		"cluster applies": {naming.Cluster, naming.Apply, []string{
 			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets",
 			"POST leases", "POST leases", "GET leases",
-			"GET jobs", "GET secrets state", "PATCH secrets tfstate", "POST secrets", "POST jobs", "PATCH secrets c",
+			"GET jobs", "GET secrets state", "POST secrets", "PATCH secrets tfstate", "POST jobs", "PATCH secrets c",
 		}},
 	}
 	for name, tt := range tests {

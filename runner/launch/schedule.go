@@ -36,6 +36,9 @@ type Schedule struct {
 	Review Review
 	// ApprovedPlan is the hash of the plan that a person has approved.
 	ApprovedPlan string
+
+	// collecting is true while the garbage collector deletes what the object owns.
+	collecting bool
 }
 
 // Review says which applies need an approved plan.
@@ -58,6 +61,8 @@ type Next struct {
 
 	// lacking says why Desired is paused although the object is not.
 	lacking error
+	// applied is true if no apply is due.
+	applied bool
 }
 
 // Next returns what is due for an object with these inputs: a destroy, else an apply or its plan,
@@ -79,8 +84,12 @@ func (s Schedule) Next(o Observed, inputsHash string) (next Next) {
 		}
 	default:
 		next = s.fetching(o, s.periodic(o), o.History[naming.Apply])
+		next.applied = true
 	}
 	next.Desired.Paused, next.Desired.Applied = s.Paused, s.Applied
+	if next.Desired.Release { // it needs no Job, but the collector may be about to take the state
+		next.Desired.Paused = s.collecting
+	}
 	return next
 }
 
@@ -195,7 +204,7 @@ func jitter(o naming.Object, every time.Duration) time.Duration {
 // refine adds what the schedule knows to the decision that nothing is due.
 func (n Next) refine(d Decision) Decision {
 	if d.Reason == ReasonPaused && n.lacking != nil {
-		return Decision{Action: Wait, Reason: ReasonNoVariables, Message: n.lacking.Error(), After: leaseAfter}
+		return awaiting(n.lacking)
 	}
 	if d.Reason != ReasonDone {
 		return d

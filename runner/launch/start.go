@@ -20,6 +20,13 @@ import (
 // start creates the Job if the policy and the leases allow it. It first checks everything that
 // needs no write.
 func (p *pass) start(ctx context.Context) error {
+	switch lacking, err := p.missedVariable(ctx); {
+	case err != nil:
+		return err
+	case lacking != nil:
+		p.postpone(awaiting(lacking))
+		return nil
+	}
 	data, err := p.render(ctx)
 	if err != nil {
 		return err
@@ -46,8 +53,13 @@ func (p *pass) start(ctx context.Context) error {
 		p.postpone(crowded(p.seen, p.MaxRunning, p.watching() != nil))
 		return nil
 	}
-	defer p.releaseSlot(order.Name)
-	return p.launch(ctx, order, job, config)
+	err = p.launch(ctx, order, job, config)
+	if errors.Is(err, errUnproven) { // at the end of the queue, the object would never get past a slow watch
+		p.slot = order.Name
+		return err
+	}
+	p.releaseSlot(order.Name)
+	return err
 }
 
 // launch takes the leases, and creates the Job unless something has changed before they were held.
@@ -78,13 +90,15 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, config
 	if err = orMoved(p.chunks().Claim(ctx, p.set)); err == nil {
 		err = p.prepare(ctx, order, config)
 	}
-	if errors.Is(err, errMoved) {
-		p.decide(outdated("the state"))
-		return nil
-	}
 	if err == nil && p.view != nil && !p.view.secrets.confirm(ctx) { // prepare has written the config Secret
 		p.takeBack(ctx, admitted)
-		p.decide(outdated("the object's secrets"))
+		return errUnproven
+	}
+	if err == nil {
+		err = p.markPartial(ctx, order)
+	}
+	if errors.Is(err, errMoved) {
+		p.decide(outdated("the state"))
 		return nil
 	}
 	if err == nil {

@@ -4,6 +4,7 @@ package launch
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +34,9 @@ func (m *managed) wantVariable(job *batchv1.Job, name, value string) {
 	m.Helper()
 	if got, want := m.data(configName(job.Name))["var-"+name+".hidden.tfvars.json"], `{"`+name+`":`+value+`}`; got != want {
 		m.Errorf("the Job gets %s, want %s", got, want)
+	}
+	if !slices.Contains(job.Spec.Template.Spec.Containers[0].Args, "--hide-var="+name) {
+		m.Errorf("the runner is not told to hide %s", name)
 	}
 	if text, _ := json.Marshal(job); strings.Contains(string(text), strings.Trim(value, `"`)) {
 		m.Errorf("the Job shows %s", value)
@@ -78,6 +82,81 @@ func TestOneObjectFeedsAnother(t *testing.T) {
 	job := app.starts(naming.Destroy)
 	app.wantVariable(job, "zones", `["south"]`)
 	app.wantVariable(job, "address", `"10.0.0.1"`)
+}
+
+// feed gives the variable "v" a value from a new Secret, and returns what deletes that.
+func (m *managed) feed(value string) (remove func()) {
+	m.Helper()
+	secrets := m.launcher.Clients.Secrets
+	_, err := secrets.Create(m.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "s"}, StringData: map[string]string{"v": value}}, metav1.CreateOptions{})
+	m.must(err)
+	m.spec.VariablesFrom = []VariableSource{{Name: "v", Secret: "s"}}
+	return func() { m.must(secrets.Delete(m.Context(), "s", metav1.DeleteOptions{})) }
+}
+
+func TestDestroyWaitsForAVariableThatItNeeds(t *testing.T) {
+	for name, tt := range map[string]struct {
+		apply     jobtest.End
+		resources int
+		want      string
+	}{
+		"no record":          {jobtest.Failed, 1, ReasonNoVariables},
+		"ephemeral":          {reports(`"ephemeral":["v"]`), 1, ReasonNoVariables},
+		"nothing to destroy": {jobtest.Failed, 0, ReasonDue},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := manage(t)
+			remove := m.feed("north")
+			m.kubelet.Resources = tt.resources
+			m.run(naming.Apply, tt.apply)
+			remove()
+			m.spec.Schedule.Deleting = true
+			if m.comesTo(tt.want); tt.want == ReasonNoVariables {
+				m.feed("north")
+				m.wantVariable(m.starts(naming.Destroy), "v", `"north"`)
+			}
+		})
+	}
+}
+
+func TestUnreadableSourceOnlyLacks(t *testing.T) {
+	m := manage(t)
+	m.run(naming.Apply, jobtest.Succeeded)
+	m.spec.VariablesFrom, m.spec.Schedule.OnDelete = []VariableSource{{Name: "v", Secret: "ns/name"}}, DeletionKeep
+	if s := m.comesTo(ReasonNoVariables); len(s.Booked) != 1 || m.owners() > 0 {
+		t.Errorf("%d runs are booked, and the state has %d owners", len(s.Booked), m.owners())
+	}
+	m.spec.Schedule.Deleting = true
+	m.comesTo(ReasonKept)
+}
+
+func TestSameValueInANewSecret(t *testing.T) {
+	m := manage(t)
+	remove := m.feed("north")
+	m.run(naming.Apply, jobtest.Succeeded)
+	remove()
+	m.feed("north")
+	m.spec.Owner.UID = "another"
+	m.comesTo(ReasonDone)
+}
+
+func TestOutputsShowNoSecret(t *testing.T) {
+	m := manage(t)
+	remove := m.feed("10.0.0\n")
+	m.run(naming.Apply, jobtest.Succeeded)
+	if got := m.comesTo(ReasonDone).Outputs(); got == nil || len(got) > 0 {
+		t.Errorf("the outputs are %s, want none", got)
+	}
+	remove()
+	if got := m.comesTo(ReasonNoVariables).Outputs(); got != nil {
+		t.Errorf("once the value is unknown, the outputs are %s", got)
+	}
+	for secret, want := range map[string]bool{`"a<b\"c"`: true, `{"k":[1,12345]}`: true, `"a<b"`: false, `true`: false, `null`: false, `{"name":"x"}`: false} {
+		output, _ := json.Marshal(json.RawMessage(`{"name":["xa<b\"c",12345,true,null]}`))
+		if reveals(output, []byte(secret)) != want {
+			t.Errorf("%s reveals %s: want %v", output, secret, want)
+		}
+	}
 }
 
 func TestOutputsLeaveAnotherSecretAlone(t *testing.T) {
@@ -132,7 +211,10 @@ func TestNewCommitMakesAnApplyDue(t *testing.T) {
 
 	m.ahead = time.Hour
 	m.run(naming.Fetch, jobtest.Failed)
-	m.starts(naming.Fetch)
+	m.spec.OutputsTo = "out"
+	if m.starts(naming.Fetch); m.data("out")["ip"] == "" {
+		t.Error("the outputs wait for the fetch")
+	}
 	m.comesTo(ReasonRunning)
 	m.shows(ConditionReady, "True Applied")
 }

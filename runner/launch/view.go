@@ -17,11 +17,12 @@ import (
 // A pass of a watching launcher takes its lists from the watch, which may be behind. This file says
 // what the pass may do on that basis. To wait or to report is harmless: the next event corrects it.
 
-// errUnproven means that nothing was done, and that the pass or the list has to be repeated live.
+// errUnproven means that no Job was created, and that the pass or the list has to be repeated live.
 var errUnproven = errors.New("the watch is no sufficient basis")
 
 // attempt runs a pass, with the watch if there is one. known is shared by the passes of one call.
 func (l *Launcher) attempt(ctx context.Context, newPass func() *pass, known *learnt) (*pass, error) {
+	var slot string
 	if w := l.watching(); w != nil {
 		p := newPass()
 		p.view = &view{watch: w, known: known, secrets: newWatchedSecrets(l.Clients.Secrets, w.secrets, p.id, known.secrets)}
@@ -29,8 +30,13 @@ func (l *Launcher) attempt(ctx context.Context, newPass func() *pass, known *lea
 		if err := p.run(ctx); !errors.Is(err, errUnproven) {
 			return p, err
 		}
+		slot = p.slot
 	}
 	p := newPass()
+	if slot != "" {
+		p.slot = slot
+		defer p.releaseSlot(slot)
+	}
 	return p, p.run(ctx)
 }
 

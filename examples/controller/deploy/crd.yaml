@@ -46,11 +46,11 @@ spec:
                     oneOf: [{required: [secret]}, {required: [configMap]}]
                     properties:
                       name: {type: string, description: The variable.}
-                      secret: {type: string}
-                      configMap: {type: string}
+                      secret: {type: string, maxLength: 253, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'}
+                      configMap: {type: string, maxLength: 253, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'}
                       key: {type: string, description: The key in it. By default the name of the variable.}
                       json: {type: boolean, description: "The value is JSON, not a string. An outputsSecret says that by itself."}
-                outputs: {type: array, items: {type: string}, description: The outputs to show in the status. A sensitive one is never shown.}
+                outputs: {type: array, items: {type: string}, description: The outputs to show in the status. One that is sensitive or contains a value from a Secret is not shown.}
                 outputsSecret: {type: string, description: "A Secret to write the outputs into, sensitive ones too."}
                 deletionPolicy:
                   type: string

@@ -20,6 +20,7 @@ import (
 // Sources says where the inputs come from. Most fields are the options of the same name.
 type Sources struct {
 	Bin, Environ, PassEnv, VarFiles, Vars []string
+	HideVars                              []string
 	CLIConfig, DebugLog                   string
 	DryRun                                bool
 	Origin                                string // the directory that a root was copied from, unless a controller has rendered it

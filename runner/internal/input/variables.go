@@ -27,6 +27,11 @@ func (r *Root) collectVariables(environ []string) error {
 	if err != nil {
 		return err
 	}
+	for _, name := range r.HideVars {
+		if _, declared := r.Module.Variables[name]; !declared {
+			r.console.Warn("--hide-var: the root declares no variable " + name)
+		}
+	}
 	for _, file := range slices.Concat(own, given) {
 		if err := r.add(file); err != nil {
 			return fmt.Errorf("variables: %w: correct the file", err)
@@ -54,14 +59,13 @@ func (r *Root) collectVariables(environ []string) error {
 // add notes the values in a file. Secrets in JSON are also hidden as they are written: a runtime
 // normalises Unicode and numbers, but a program that has the same secret from elsewhere does not.
 func (r *Root) add(file root.VarFile) error {
-	hidden := strings.HasSuffix(file.Name, runflag.HiddenMark+file.Ext())
-	r.console.Secrets.Add(redact.FromVariables(file.Content, func(name string) bool { return hidden || r.sensitive(name) })...)
+	r.console.Secrets.Add(redact.FromVariables(file.Content, r.sensitive)...)
 	return r.values.Add(file)
 }
 
-// sensitive reports whether a variable of the root is secret, by its name or its declaration.
+// sensitive reports whether a variable of the root is secret, by its name, its declaration or --hide-var.
 func (r *Root) sensitive(name string) bool {
-	return redact.SecretVariable(name) || r.Module.Variables[name].Sensitive
+	return redact.SecretVariable(name) || r.Module.Variables[name].Sensitive || slices.Contains(r.HideVars, name)
 }
 
 // secrets returns the values of those variables.
