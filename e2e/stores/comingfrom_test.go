@@ -15,8 +15,8 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// These tests follow docs/coming-from.md with real clients. There is no GitLab to run them on, so a
-// second statesrv takes its place, with the settings from GitLab's documentation.
+// These tests follow the migration in docs/statesrv.md with real clients. There is no GitLab to run
+// them on, so a second statesrv takes its place, with the settings from GitLab's documentation.
 
 // resources is the module without its backend.
 const resources = `
@@ -111,7 +111,7 @@ func TestComingFrom(t *testing.T) {
 }
 
 // A migration compares the backend blocks. If only variables have the address, it copies nothing
-// and still succeeds: docs/coming-from.md warns of this.
+// and still succeeds: docs/statesrv.md warns of this.
 func TestMigrationSeesNoVariables(t *testing.T) {
 	t.Parallel()
 	server := startServer(t, "dir:"+t.TempDir())
