@@ -17,7 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// exampleObject is the object that the examples belong to, in the namespace that docs/kubernetes.md creates.
+// exampleObject is the object that the examples belong to, in the namespace that docs/runner.md creates.
 var exampleObject = naming.Object{Kind: naming.Cluster, Namespace: "demo", Name: "demo", Cluster: "demo"}
 
 // TestExamples follows deploy/examples like a reader, with kubectl and no controller, in a
