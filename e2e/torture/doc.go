@@ -2,5 +2,5 @@
 // what was lost. Nothing is simulated: the runtimes, the provider, the API server, the state
 // server, the signals and the full disk are real.
 //
-// See docs/torture.md. `make torture` runs all of it; without CAPTF_TORTURE=1, only a selection runs.
+// See docs/guarantees.md. `make torture` runs all of it; without CAPTF_TORTURE=1, only a selection runs.
 package torture
