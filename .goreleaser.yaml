@@ -30,6 +30,7 @@ archives:
     files:
       - &notices {src: dist/THIRD_PARTY_NOTICES, strip_parent: true}
       - README.md
+      - CONTRIBUTING.md
       - docs/*.md
       - deploy
       - images/examples/bare

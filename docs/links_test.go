@@ -17,7 +17,7 @@ var (
 // TestLinks wants every relative link to lead to a file, and to a heading if it names one.
 func TestLinks(t *testing.T) {
 	pages, _ := filepath.Glob("*.md")
-	for _, page := range append(pages, "../README.md") {
+	for _, page := range append(pages, "../README.md", "../CONTRIBUTING.md") {
 		for _, m := range link.FindAllStringSubmatch(lines(t, page), -1) {
 			target := filepath.Join(filepath.Dir(page), cmp.Or(m[1], filepath.Base(page)))
 			if _, err := os.Stat(target); err != nil {
