@@ -38,6 +38,7 @@ go test -tags integration -run '^$' -bench Checkpoints -benchtime 3x -count 1 -t
 scripts/tools/conda.sh aws
 go test -tags integration -run '^$' -bench Cloud -benchtime 3x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench AWS -benchtime 10x -count 1 -timeout 2h ./e2e/bench
+go test -tags integration -run '^$' -bench Approval -benchtime 5x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench ProviderCache -benchtime 5x -count 1 -timeout 2h ./e2e/bench
 go test -run '^$' -bench Read -benchtime 15x -count 1 ./runner/state
 # The state server: durable writes compared with the plain disk, with the minimum number of threads of cmd/statesrv;
