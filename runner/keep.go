@@ -12,14 +12,16 @@ import (
 	"github.com/captf/captf-runner/internal/planjson"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // attachTime limits storing one document in the Secrets of a Job.
 const attachTime = 2 * time.Minute
 
-// clearPlanJSON removes the file of --plan-json, which only a run that succeeds may leave.
-func (o Options) clearPlanJSON() error {
-	if o.PlanJSON == "" || o.DryRun {
+// ClearPlanJSON removes the file of --plan-json, which only a plan that succeeds may leave. [Run] does
+// that by itself. Another operation refuses the flag, and leaves the file that was checked.
+func (o Options) ClearPlanJSON() error {
+	if op, err := naming.ParseOp(string(o.Op)); o.PlanJSON == "" || o.DryRun || err == nil && op != naming.Plan {
 		return nil
 	}
 	if err := planjson.Clear(o.PlanJSON); err != nil {

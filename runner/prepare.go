@@ -29,7 +29,7 @@ func refusal(err error) error {
 // readOptions returns an error if something is wrong with the options or the image. It makes the
 // paths in o absolute.
 func readOptions(s *setup, o *Options) (err error) {
-	if err := cmp.Or(o.Validate(), o.clearPlanJSON()); err != nil {
+	if err := cmp.Or(o.Validate(), o.ClearPlanJSON()); err != nil {
 		return err
 	}
 	if *o, err = o.absolute(); err != nil {

@@ -44,13 +44,13 @@ type Host struct {
 func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	res, err := run(ctx, o, host)
 	if err != nil {
-		_ = o.clearPlanJSON() // the run has its error already
+		_ = o.ClearPlanJSON() // the run has its error already
 	}
 	return res, err
 }
 
 func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
-	_ = o.clearPlanJSON() // in case the run is killed early; readOptions reports the error
+	_ = o.ClearPlanJSON() // in case the run is killed early; readOptions reports the error
 	s, prepare := newSetup(ctx, o, host), prepareJob
 	defer s.close()
 	if o.Local {

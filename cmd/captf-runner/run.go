@@ -16,7 +16,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/captf/captf-runner/internal/planjson"
 	"github.com/captf/captf-runner/runner"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -86,9 +85,7 @@ func execute(o runner.Options, signals chan os.Signal, environ []string, stdout,
 // the Job reads.
 func refuse(o runner.Options, err error, stderr io.Writer) int {
 	fmt.Fprintf(stderr, "captf-runner run: %v (captf-runner run -h lists the flags)\n", err)
-	if o.PlanJSON != "" && !o.DryRun {
-		_ = planjson.Clear(o.PlanJSON) // the run has its error already
-	}
+	_ = o.ClearPlanJSON() // the run has its error already
 	if o.DryRun || o.Local && o.Result == runner.DefaultResult {
 		return result.ExitUsage
 	}

@@ -46,7 +46,7 @@ func (c Claim) writesCluster() bool {
 // mutates reports whether op changes resources. It returns true for an unknown operation.
 func mutates(op naming.Op) bool {
 	switch op {
-	case naming.Plan, naming.Refresh, naming.Drift:
+	case naming.Plan, naming.Refresh, naming.Drift, naming.Fetch:
 		return false
 	}
 	return true

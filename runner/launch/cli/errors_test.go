@@ -29,3 +29,9 @@ func TestMissingServiceAccount(t *testing.T) {
 		t.Errorf("%d Jobs, and\n%s", len(term.jobs()), term.err)
 	}
 }
+
+func TestPlanJSONInTheFolder(t *testing.T) {
+	term := setUp(t)
+	term.must(0, term.args("plan", "--dry-run", "--plan-json", term.dir+"/plan.json")...)
+	term.says(term.err, "the next launch uploads it")
+}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
@@ -23,7 +25,7 @@ The image, the root and the variables are those of the last apply, unless you na
 that declares the resource. If the root only calls a module, every address begins with ` + calledModule + `.`
 	c.Args = func(c *cobra.Command, args []string) error {
 		if c.ArgsLenAtDash() != 1 {
-			return failed(cmdline.Usagef("want one object, then -- and the command, such as tc/NAME -- state list"))
+			return failed(cmdline.Usagef("want one object, then -- and the command, such as prod -- state list"))
 		}
 		o.command = args[1:]
 		return nil
@@ -49,10 +51,19 @@ func (f *follower) printBackup(ctx context.Context, run launch.Run) {
 		return
 	}
 	sets, _ := backup.Store{Secrets: f.launcher.Clients.Secrets}.List(ctx, o.id) // captf state backups says the same later
-	for _, set := range sets {
-		if set.Serial == o.before.Serial && set.Lineage == o.before.Lineage {
-			f.say("to undo it: %s launch restore %s --backup %s", f.Name(), target(o), set.Name)
-			return
-		}
+	sets = slices.DeleteFunc(sets, func(s backup.Set) bool { return s.Serial != o.before.Serial || s.Lineage != o.before.Lineage })
+	switch {
+	case writtenBeforeEdit(run.Outcome.Result):
+		f.say("warning: the state may have been written between its backup and the edit: compare with %s state diff before you restore a copy", f.Name())
+	case len(sets) == 1:
+		f.say("to undo it: %s launch restore %s --backup %s", f.Name(), target(o), sets[0].Name)
+	default:
+		f.say("the state had serial %d before the edit: %s state backups %s lists its copies", o.before.Serial, f.Name(), target(o))
 	}
+}
+
+// writtenBeforeEdit reports whether the run has saved an earlier run's state first, or has waited for
+// another writer.
+func writtenBeforeEdit(r *result.Result) bool {
+	return r == nil || r.Recovery != nil && (r.Recovery.Pushed || r.Recovery.Mended) || r.Lock != nil && r.Lock.Who != "" && r.Lock.ForceUnlock == nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -72,11 +73,21 @@ func (e Env) addFolder(in *inputs, o *options) (*root.Module, error) {
 	if len(upload.Omitted) > 0 {
 		fmt.Fprintf(e.Err, "warning: -f: the configuration names %q as a whole, but the Job gets only what is named inside\n", upload.Omitted)
 	}
+	if o.planJSON != "" && isBelow(o.planJSON, o.dir) {
+		e.say("warning: --plan-json %s has secrets, and the next launch uploads it with the folder: move it out, or name it in .terraformignore", o.planJSON)
+	}
 	if file := o.transientIn(upload.Paths, module); file != "" && in.KeepApplied && o.op == naming.Apply {
 		in.KeepApplied = false
 		e.say("warning: -f: this apply is not recorded, so later runs need its flags again: %s would be kept with the folder; move it out, or name it in .terraformignore", file)
 	}
 	return module, nil
+}
+
+func isBelow(path, dir string) bool {
+	path, _ = filepath.Abs(path)
+	dir, _ = filepath.Abs(dir)
+	relative, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(relative)
 }
 
 // mayHaveOwnBackend reports whether the root may say where its state is. If so, the runner decides.

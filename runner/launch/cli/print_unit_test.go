@@ -31,3 +31,16 @@ func TestAnErrorIsToldOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupIsNoUndoAfterAnotherWrite(t *testing.T) {
+	for want, all := range map[bool][]*result.Result{
+		true:  {nil, {Recovery: &result.Recovery{Pushed: true}}, {Recovery: &result.Recovery{Mended: true}}, {Lock: &result.Lock{Who: "another"}}},
+		false: {{}, {Lock: &result.Lock{}}, {Recovery: &result.Recovery{Unknown: 1}}},
+	} {
+		for _, r := range all {
+			if writtenBeforeEdit(r) != want {
+				t.Errorf("%+v: want %v", r, want)
+			}
+		}
+	}
+}
