@@ -18,7 +18,7 @@ func (a *app) newLaunchCommand() *cobra.Command {
 	interrupts := make(chan os.Signal, 4)
 	c := cli.New(cli.Env{
 		Name: func() string { return a.programs().captf }, In: a.streams.In, Out: a.streams.Out, Err: a.streams.ErrOut,
-		Terminal:   cmdline.Interactive(a.streams.In, a.streams.ErrOut),
+		Terminal:   cmdline.Keyboard(a.streams.In), // with 2>&1 | tee a destroy must still ask
 		Interrupts: interrupts,
 		Connect: func() (kubernetes.Interface, string, error) {
 			cl, err := a.connect()

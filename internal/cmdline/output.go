@@ -37,7 +37,12 @@ func JSON(w io.Writer, v any, indent string) error {
 
 // Interactive reports whether a person can read a question on out and answer it on in.
 func Interactive(in io.Reader, out io.Writer) bool {
-	keyboard, _ := in.(*os.File)
 	screen, _ := out.(*os.File)
-	return keyboard != nil && screen != nil && term.IsTerminal(int(keyboard.Fd())) && term.IsTerminal(int(screen.Fd()))
+	return Keyboard(in) && screen != nil && term.IsTerminal(int(screen.Fd()))
+}
+
+// Keyboard reports whether in is a terminal, wherever the output goes.
+func Keyboard(in io.Reader) bool {
+	file, _ := in.(*os.File)
+	return file != nil && term.IsTerminal(int(file.Fd()))
 }

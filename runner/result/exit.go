@@ -45,6 +45,11 @@ func (r *Result) ExitCode() int {
 // result.
 func (r *Result) Succeeded() bool { return r.ExitCode() == ExitDone }
 
+// Declined reports whether the run asked for an approval and did not get it. r may be nil.
+func (r *Result) Declined() bool {
+	return r != nil && r.Error != nil && r.Error.Reason == ReasonDeclined
+}
+
 // stateAstray reports whether the state is anywhere but in its backend.
 func (r *Result) stateAstray() bool {
 	if r.State == nil {

@@ -28,7 +28,7 @@ type Env struct {
 	Name     func() string
 	In       io.Reader
 	Out, Err io.Writer
-	// Terminal is true if a person can answer questions on In and Err.
+	// Terminal is true if a person can answer questions on In.
 	Terminal bool
 	// Interrupts delivers SIGINT and SIGTERM.
 	Interrupts <-chan os.Signal

@@ -47,7 +47,7 @@ func checkDestination(d launch.Desired, in inputs) error {
 // printBackup says how to undo an edit. The launcher has backed up the state that it saw before the Job.
 func (f *follower) printBackup(ctx context.Context, run launch.Run) {
 	o, ours := f.object.(*object)
-	if c, _ := statecmd.Of(run.Op, run.Scope); !c.Edits || !ours || o.before == nil || run.Outcome.Untouched {
+	if c, _ := statecmd.Of(run.Op, run.Scope); !c.Edits || !ours || o.before == nil || run.Outcome.Verdict != launch.Succeeded {
 		return
 	}
 	sets, _ := backup.Store{Secrets: f.launcher.Clients.Secrets}.List(ctx, o.id) // captf state backups says the same later

@@ -129,6 +129,9 @@ func (f *follower) printEnd(run launch.Run) {
 	o := run.Outcome
 	if o.Verdict == launch.Succeeded {
 		f.say("%s succeeded%s%s", run.Op, did(o.Result), o.Result.ChecksSummary())
+	} else if o.Result.Declined() {
+		f.log.takeLastWord()
+		f.say("%s cancelled: %s", run.Op, oneLine(o.Message))
 	} else {
 		f.say("%s: %s (%s): %s", run.Op, o.Verdict, cmp.Or(o.Reason, f.cause(o)), f.why(run))
 	}
@@ -150,6 +153,9 @@ func (f *follower) why(run launch.Run) string {
 	o := run.Outcome
 	if r := o.Result; r != nil && r.Error != nil && r.Error.Tail == o.Message {
 		if text := f.log.takeLastWord(); text != "" {
+			if _, advice, ofStep := strings.Cut(text, " ("+o.Reason+"): "); ofStep { // what precedes names the state and the exit code
+				return advice
+			}
 			return strings.TrimPrefix(text, string(run.Op)+": ")
 		}
 	}
@@ -172,7 +178,7 @@ func (f *follower) printResult(run launch.Run, r *result.Result) {
 	if r.Commit != "" {
 		f.say("commit: %s", r.Commit)
 	}
-	guarded := o.Verdict == launch.Blocked && (r.Error == nil || r.Error.Reason != result.ReasonDeclined)
+	guarded := o.Verdict == launch.Blocked && !r.Declined()
 	if r.Plan != nil && (run.Op == naming.Plan || guarded || o.Verdict == launch.PlanChanged) {
 		f.printPlan(r.Plan)
 	}

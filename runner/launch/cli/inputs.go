@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	errNoImage    = cmdline.Usagef("--image is missing, and there is no record of an apply to take it from: name the image with the runtime")
+	errNoImage    = cmdline.Usagef("--image is missing, and no successful apply is recorded to take it from: give the image, and the root and variables too")
 	errOwnOutputs = cmdline.Usagef("--output-name is for --module: a root declares its own outputs")
 )
 
@@ -96,7 +96,7 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 		notes = append(notes, "as in the last apply: "+strings.Join(taken, ", "))
 	}
 	if lacking := in.lacking(slices.Concat(last.variableNames(), record.Omitted)); len(lacking) > 0 {
-		notes = append(notes, "warning: the last apply had a value for "+strings.Join(lacking, ", ")+", and this run has none: give it with --var or --pass-env")
+		notes = append(notes, "warning: the last apply had a value for "+strings.Join(lacking, ", ")+", which this run does not repeat: use --var, --var-file or --pass-env if it still holds")
 	}
 	return in, notes, nil
 }

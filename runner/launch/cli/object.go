@@ -74,6 +74,9 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		}
 	}
 	await, err := o.await(e.Terminal)
+	if o.changes() && !e.Terminal && !o.autoApprove && o.approve == "" && !o.dryRun {
+		e.say("standard input is no terminal, so this %s does not ask", o.op)
+	}
 	found.given.Deadline += await
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(), AttachPlanJSON: o.planJSON != "",

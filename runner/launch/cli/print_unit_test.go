@@ -20,13 +20,13 @@ func TestAnErrorIsToldOnce(t *testing.T) {
 	failed := launch.Run{Outcome: &launch.Outcome{
 		Verdict: launch.Failed, Reason: "provider", Message: cause, Result: &result.Result{Error: &result.Error{Tail: cause}},
 	}}
-	for log, last := range map[string]string{"": cause, "Error: " + cause + "\ncaptf-runner: " + advice + "\n": advice} {
+	for log, last := range map[string]string{"": cause, "Error: " + cause + "\ncaptf-runner: apply: kubernetes backend: apply: exit 1 (provider): " + advice + "\n": advice} {
 		var screen strings.Builder
 		f := &follower{Env: Env{Err: &screen}, log: &podLog{out: &screen}}
 		f.log.copy(io.NopCloser(strings.NewReader(log)))
 		f.printEnd(failed)
 		f.log.close()
-		if text := screen.String(); strings.Count(text, cause) != 1 || strings.Count(text, last) != 1 || !strings.HasSuffix(text, last+"\n") {
+		if text := screen.String(); strings.Count(text, cause) != 1 || strings.Count(text, last) != 1 || !strings.HasSuffix(text, "Failed (provider): "+last+"\n") || strings.Contains(text, "backend") {
 			t.Errorf("with the log %q it prints\n%s", log, text)
 		}
 	}

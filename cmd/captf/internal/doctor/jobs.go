@@ -72,6 +72,9 @@ func (s Observed) ended(r launch.Run) Finding {
 	case launch.StateUnsaved:
 		return s.stateUnsaved(r, o, text)
 	case launch.Blocked, launch.PlanChanged:
+		if o.Result.Declined() {
+			return Finding{Level: Fine, Text: r.Name + ": " + o.Message}
+		}
 		return Finding{Level: Problem, Text: text + "; a person has to approve its plan", Next: s.logs(r)}
 	case launch.Interrupted:
 		return s.interrupted(r, o, text)

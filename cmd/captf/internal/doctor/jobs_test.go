@@ -37,6 +37,16 @@ func TestDoctorRemembersAnUnsavedStateUntilARestore(t *testing.T) {
 	}
 }
 
+func TestDeclinedPlanIsNoProblem(t *testing.T) {
+	for reason, want := range map[result.Reason]bool{"": true, result.ReasonDeclined: false} {
+		blocked := &launch.Outcome{Verdict: launch.Blocked, Result: &result.Result{Error: &result.Error{Kind: result.KindBlocked, Reason: reason}}}
+		findings := Observed{Runs: []launch.Run{{Job: naming.Job{Op: naming.Apply}, Finished: true, Booked: true, Outcome: blocked}}}.ofJobs()
+		if got := slices.ContainsFunc(findings, func(f Finding) bool { return f.Level == Problem }); got != want {
+			t.Errorf("with the reason %q: %v", reason, findings)
+		}
+	}
+}
+
 func TestDoctorNotesDriftAndAnOpenPlan(t *testing.T) {
 	run := func(op naming.Op, verdict launch.Verdict, res result.Result) launch.Run {
 		return launch.Run{Name: string(op), Job: naming.Job{Op: op}, Finished: true, Outcome: &launch.Outcome{Verdict: verdict, Result: &res}}
