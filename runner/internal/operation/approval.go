@@ -55,10 +55,10 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 }
 
 // orStale returns the failure of a saved plan that the runtime refuses because the state was written
-// since, and any other error as it is.
-func orStale(err error) error {
+// while the run waited for an answer, and any other error as it is.
+func (a Approval) orStale(err error) error {
 	f, failed := errors.AsType[*failure.Error](err)
-	if !failed || !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
+	if !failed || a.Await == 0 || !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
 		return err
 	}
 	return &failure.Error{Kind: result.KindPlanChanged, Step: f.Step,

@@ -132,7 +132,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			done[c.Name], err = o.run(ctx, c)
 		}
 		if err != nil {
-			return orStale(err)
+			return o.Approval.orStale(err)
 		}
 	}
 	if o.Op == naming.Restore {
