@@ -111,7 +111,7 @@ func (s *setup) confirmBackend(context.Context) error {
 // settleModules follows init, which installs the modules. A destroy, a restore or an edit rebuilds
 // nothing, and is the way out of a root that does not fit.
 func (s *setup) settleModules(context.Context) error {
-	if op := s.request.Op; op != naming.Destroy && s.startsProviders() && !s.request.PlanDestroy {
+	if s.startsProviders() && !s.request.Destroys() {
 		var state tfstate.Managed
 		if secrets, ok := s.backend.(backend.Secrets); ok {
 			state = secrets.Managed()

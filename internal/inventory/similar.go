@@ -23,14 +23,14 @@ func (n Namespace) Similar(ctx context.Context, o naming.Object) []string {
 			names = append(names, Name(e.Object))
 		}
 	}
-	return Nearest(Name(o), names)
+	return nearest(Name(o), names)
 }
 
 // maxSimilar is how many names are suggested.
 const maxSimilar = 3
 
-// Nearest returns the names that differ from name in at most a third of its characters.
-func Nearest(name string, all []string) []string {
+// nearest returns the names that differ from name in at most a third of its characters.
+func nearest(name string, all []string) []string {
 	distance := func(other string) int { return levenshtein.Distance(name, other, nil) }
 	near := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return distance(other) > max(2, len(name)/3) })
 	slices.SortStableFunc(near, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })

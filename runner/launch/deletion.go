@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -76,13 +75,8 @@ func releasing(o Observed) *Decision {
 
 // release lets the object go, unless a Job that the pass has not seen may still write its state.
 func (p *pass) release(ctx context.Context) error {
-	live, _, err := p.holders(ctx)
-	if err != nil {
+	if postponed, _, err := p.yieldToHolders(ctx); postponed || err != nil {
 		return err
-	}
-	if len(live) > 0 {
-		p.postpone(leased(lease.WaitingForJob, live))
-		return nil
 	}
 	if !p.seen.State.Booked { // or a late pass would take it for that of a collected Job
 		if err := p.annotateState(ctx, map[string]string{state.AnnotationInputsHash: PartialInputs}); err != nil {

@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/runner/event"
-	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -118,13 +117,8 @@ func (p *pass) backUp(ctx context.Context, r *Run, again bool) error {
 
 // repair makes the object an owner of the chunks that have lost it.
 func (p *pass) repair(ctx context.Context) error {
-	live, _, err := p.holders(ctx)
-	if err != nil {
+	if postponed, _, err := p.yieldToHolders(ctx); postponed || err != nil {
 		return err
-	}
-	if len(live) > 0 {
-		p.postpone(leased(lease.WaitingForJob, live))
-		return nil
 	}
 	e, err := p.chunks().Repair(ctx, p.set, p.adoption(p.ref), chunks.Pass{})
 	if err != nil {
@@ -139,13 +133,9 @@ func (p *pass) repair(ctx context.Context) error {
 
 // cleanup deletes the state of a destroyed object, its leases and its roots. Backups and rescue sets stay.
 func (p *pass) cleanup(ctx context.Context) error {
-	live, dead, err := p.holders(ctx)
-	if err != nil {
+	postponed, dead, err := p.yieldToHolders(ctx)
+	if postponed || err != nil {
 		return err
-	}
-	if len(live) > 0 {
-		p.postpone(leased(lease.WaitingForJob, live))
-		return nil
 	}
 	deletion := chunks.Deletion{Object: p.id, Jobs: dead}
 	if errors.Is(p.seen.State.Err, state.Encrypted) {

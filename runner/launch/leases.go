@@ -11,6 +11,16 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
+// yieldToHolders postpones the pass if a live Job holds one of the object's leases, since that Job may
+// still write the state. It also returns the dead holders.
+func (p *pass) yieldToHolders(ctx context.Context) (postponed bool, dead []string, err error) {
+	live, dead, err := p.holders(ctx)
+	if len(live) > 0 {
+		p.postpone(leased(lease.WaitingForJob, live))
+	}
+	return len(live) > 0, dead, err
+}
+
 // holders returns the Jobs that hold the object's leases: live ones, and dead ones whose leases no
 // longer count.
 func (p *pass) holders(ctx context.Context) (live, dead []string, err error) {

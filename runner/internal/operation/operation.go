@@ -38,8 +38,8 @@ type Request struct {
 	Backup           Backup // before Exec edits the state; nil if the caller has one
 }
 
-// destroys reports whether the run makes the plan of a destroy.
-func (r Request) destroys() bool { return r.PlanDestroy || r.Op == naming.Destroy }
+// Destroys reports whether the run makes the plan of a destroy.
+func (r Request) Destroys() bool { return r.PlanDestroy || r.Op == naming.Destroy }
 
 var initCommand = step.Command{Name: step.Init, Args: runtime.Args.Init}
 
@@ -74,7 +74,7 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 
 // mode returns the arguments for the run's own plan. Those of a recovery never destroy.
 func (r Request) mode(a runtime.Args) runtime.Args {
-	a.PlanDestroy = r.destroys()
+	a.PlanDestroy = r.Destroys()
 	return a
 }
 

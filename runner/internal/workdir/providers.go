@@ -5,12 +5,13 @@ import (
 	"path/filepath"
 
 	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/runner/root"
 )
 
 var lockedProvider = lazyregexp.New(`(?m)^provider "([^"]+)"`)
 
 // LockFile returns the root's dependency lock file.
-func (d *Dir) LockFile() string { return filepath.Join(d.Root, ".terraform.lock.hcl") }
+func (d *Dir) LockFile() string { return filepath.Join(d.Root, root.LockFile) }
 
 // Installed returns the directory into which init installs providers.
 func (d *Dir) Installed() string { return filepath.Join(d.Data(), "providers") }

@@ -76,7 +76,10 @@ func (e Env) addFolder(in *inputs, o *options) (*root.Module, error) {
 	if o.planJSON != "" && isBelow(o.planJSON, o.dir) {
 		e.say("warning: --plan-json %s has secrets, and the next launch uploads it with the folder: move it out, or name it in .terraformignore", o.planJSON)
 	}
-	if file := o.transientIn(upload.Paths, module); file != "" && in.KeepApplied && o.op == naming.Apply {
+	if !in.KeepApplied || o.op != naming.Apply {
+		return module, nil
+	}
+	if file := o.transientIn(upload.Paths, module); file != "" {
 		in.KeepApplied = false
 		e.say("warning: -f: this apply is not recorded, so later runs need its flags again: %s would be kept with the folder; move it out, or name it in .terraformignore", file)
 	}

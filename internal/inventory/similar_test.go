@@ -1,11 +1,9 @@
-package main
+package inventory
 
 import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/captf/captf-runner/internal/inventory"
 )
 
 func TestNearest(t *testing.T) {
@@ -15,7 +13,7 @@ func TestNearest(t *testing.T) {
 		"tc/prd":       {"tc/prod"},
 		"tc/zzzzzzzzz": {},
 	} {
-		if diff := cmp.Diff(want, inventory.Nearest(name, all)); diff != "" {
+		if diff := cmp.Diff(want, nearest(name, all)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
