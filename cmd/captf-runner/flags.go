@@ -67,7 +67,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.BoolVar(&o.BackedUp, "backed-up", false, "with --op exec: you have a backup of the state that --backend-config names, so the run makes none")
 	f.IntVar(&o.RestoreChunks, "restore-chunks", 0, "the `number` of chunks in the folder restore of --config")
 	f.IntVar(&o.RestoreResources, "restore-resources", 0, "the `number` of managed resources that the backup had: unless it is 0, an empty list after the restore is a failure")
-	f.StringVar(&o.EventObject, "event-object", "", "`apiVersion/kind/namespace/name/uid` of the object to send events about")
+	f.StringVar(&o.EventObject, "event-object", "", "`apiVersion/kind/namespace/name/uid` of the Kubernetes object to send events about")
 	f.StringVar(&o.JobName, "job-name", "", "the `name` of this Job: a result that does not fit is kept in the ConfigMap <name>-result, the list of changes in <name>-changes")
 	f.StringVar(&o.JobUID, "job-uid", "", "the `UID` of this Job, the owner of those ConfigMaps")
 	f.BoolVar(&o.KeepLog, "keep-log", false, "save the end of the log in a Secret while the run goes on, for captf logs; it needs --job-name and --job-uid")

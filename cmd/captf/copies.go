@@ -55,7 +55,7 @@ func (a *app) newRescueCommand() *cobra.Command {
 func (a *app) newCopiesCommand(name, short string, only func(backup.Set) bool) *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: name + " OBJECT", Short: short, Args: which.args, ValidArgsFunction: a.completeObject,
+		Use: name + " STACK", Short: short, Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, o, err := a.object(c.Context(), which, args)
 			if err != nil {
@@ -106,7 +106,7 @@ type backupView struct {
 func (a *app) newBackupCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: "backup OBJECT", Short: "Back up a state",
+		Use: "backup STACK", Short: "Back up a state",
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, o, err := a.objectInCluster(c.Context(), which, args)

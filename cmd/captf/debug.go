@@ -21,8 +21,8 @@ import (
 func (a *app) newDebugCommand() *cobra.Command {
 	flags := &objectFlags{}
 	c := &cobra.Command{
-		Use: "debug OBJECT", Short: "Print the docker command that repeats the last run as a plan",
-		Long: `Write the root and settings of the object's last run to a private folder in TMPDIR, and print the docker command
+		Use: "debug STACK", Short: "Print the docker command that repeats the last run as a plan",
+		Long: `Write the root and settings of the stack's last run to a private folder in TMPDIR, and print the docker command
 that repeats it as a plan on the real state. The folder holds the Job's credentials: remove it afterwards.
 A launch with -f, --var, --var-file or --cli-config needs --keep-root to be debugged after a success.`,
 		Args: flags.args, ValidArgsFunction: a.completeObject,

@@ -25,8 +25,8 @@ const shownJobs = 5
 func (a *app) newDoctorCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: "doctor OBJECT", Short: "Check everything stored for an object, and say what to do about each finding",
-		Long: `Check everything stored for an object: whether its state can be read, who holds its lock, its leases, its latest Jobs
+		Use: "doctor STACK", Short: "Check everything stored for a stack, and say what to do about each finding",
+		Long: `Check everything stored for a stack: whether its state can be read, who holds its lock, its leases, its latest Jobs
 and their results, rescue sets and backups. For each finding that needs action, the next command is named. Nothing is
 changed. The exit code is 1 if a person is needed.`,
 		Args: which.args, ValidArgsFunction: a.completeObject,

@@ -20,9 +20,9 @@ func (a *app) newStateExplainCommand() *cobra.Command {
 its sensitive values are, and what to check before you push it, or move or remove something in it. No values are
 shown.
 
-SOURCE is OBJECT, OBJECT@COPY with a serial or name from state backups, a file, - for standard input, or the
+SOURCE is STACK, STACK@COPY with a serial or name from state backups, a file, - for standard input, or the
 address of a state on a state server (http://HOST:PORT/states/NAME; credentials come from STATESRV_USERNAME and
-STATESRV_PASSWORD, or TF_HTTP_USERNAME and TF_HTTP_PASSWORD). Write ./KIND/NAME for a file whose name looks like an object.`,
+STATESRV_PASSWORD, or TF_HTTP_USERNAME and TF_HTTP_PASSWORD). Write ./KIND/NAME for a file whose name looks like a stack.`,
 		Args: flags.args, ValidArgsFunction: a.completeSource(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			d, err := abandon.OnCancel(c.Context(), func() (*explain.Document, error) { return a.explain(c, flags, args) })

@@ -34,7 +34,7 @@ func viewRun(r *history.Run) *runView {
 func (a *app) newHistoryCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: "history OBJECT", Short: "List the runs of a stack, newest first, and who has started them",
+		Use: "history STACK", Short: "List the runs of a stack, newest first, and who has started them",
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			_, views, err := a.runs(c.Context(), which, args)

@@ -34,7 +34,7 @@ func TestLaunch(t *testing.T) {
 		return strings.TrimSpace(e.out)
 	}
 
-	p.run(t, "launch", "apply", "tc/prod").want(t, 2, "captf launch apply: --image is missing", "usage: captf launch apply OBJECT")
+	p.run(t, "launch", "apply", "tc/prod").want(t, 2, "captf launch apply: --image is missing", "usage: captf launch apply STACK")
 	p.run(t, "launch", "apply", "--nonsense").want(t, 2, "nonsense")
 	p.run(t, "launch", "attach", "nothing").want(t, 1, `"nothing" not found`)
 	stranger := program{kubeconfig: server.Kubeconfig(t, namespace, nil)}

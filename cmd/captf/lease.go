@@ -39,7 +39,7 @@ func (a *app) newLeaseCommand() *cobra.Command {
 func (a *app) newLeaseShowCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: "show [OBJECT]", Short: "Show the leases of an object and its cluster, or all of a namespace",
+		Use: "show [STACK]", Short: "Show the leases of a stack and its cluster, or all of a namespace",
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {

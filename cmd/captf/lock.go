@@ -109,7 +109,7 @@ func (cl *cluster) checkLock(ctx context.Context, o naming.Object) (lock.Finding
 func (a *app) newLockShowCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: "show OBJECT", Short: "Show who holds the lock on a state, and whether that holder is dead",
+		Use: "show STACK", Short: "Show who holds the lock on a state, and whether that holder is dead",
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, o, err := a.object(c.Context(), which, args)

@@ -35,7 +35,7 @@ func (a *app) newLogsCommand() *cobra.Command {
 		return args, nil
 	}
 	c := &cobra.Command{
-		Use: "logs OBJECT [RUN]", Short: "Print the end of the log of the newest run, or of one that history lists",
+		Use: "logs STACK [RUN]", Short: "Print the end of the log of the newest run, or of one that history lists",
 		Long: `Print the end of a run's log, as its runner has saved it. The pod and the Job need not exist any more. RUN is the
 first column of history, or the name of the Job.`,
 		ValidArgsFunction: a.completeObject,

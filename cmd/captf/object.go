@@ -24,23 +24,23 @@ type objectFlags struct {
 }
 
 func (f *objectFlags) suffixFlag(c *cobra.Command) {
-	c.Flags().StringVar(&f.suffix, "suffix", "", "the state's secret_suffix, instead of OBJECT")
+	c.Flags().StringVar(&f.suffix, "suffix", "", "the state's secret_suffix, instead of STACK")
 }
 
 func (f *objectFlags) flags(c *cobra.Command) {
 	f.suffixFlag(c)
-	c.Flags().StringVar(&f.cluster, "cluster-name", "", "the object's Cluster API cluster (default: found by the labels of its Jobs)")
+	c.Flags().StringVar(&f.cluster, "cluster-name", "", "the stack's Cluster API cluster (default: found by the labels of its Jobs)")
 }
 
 // args validates the arguments of commands that take one object.
 func (f *objectFlags) args(_ *cobra.Command, args []string) error {
 	switch {
 	case len(args) > 1:
-		return cmdline.Usagef("want one OBJECT, got %d arguments", len(args))
+		return cmdline.Usagef("want one STACK, got %d arguments", len(args))
 	case len(args) == 0 && f.suffix == "":
-		return cmdline.Usagef("want OBJECT, such as prod, or --suffix")
+		return cmdline.Usagef("want STACK, such as prod, or --suffix")
 	case len(args) == 1 && f.suffix != "":
-		return cmdline.Usagef("want OBJECT or --suffix, got both")
+		return cmdline.Usagef("want STACK or --suffix, got both")
 	}
 	return nil
 }

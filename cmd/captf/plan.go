@@ -33,7 +33,7 @@ type shownPlan struct {
 func (a *app) newPlanCommand() *cobra.Command {
 	which, out, hash, drift := &objectFlags{}, &output{}, "", false
 	show := &cobra.Command{
-		Use: "show OBJECT", Short: "Print the newest plan, or that of an apply which a guard stopped",
+		Use: "show STACK", Short: "Print the newest plan, or that of an apply which a guard stopped",
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			if drift && hash != "" {

@@ -26,8 +26,8 @@ type pushFlags struct {
 func (a *app) newStatePushCommand() *cobra.Command {
 	flags := &pushFlags{objectFlags: objectFlags{mayBeNew: true}}
 	c := &cobra.Command{
-		Use: "push OBJECT FILE", Short: "Make a file the state of an object",
-		Long: `Make a file the state of an object, under its lock and with the labels that its Jobs look for. FILE is a
+		Use: "push STACK FILE", Short: "Make a file the state of a stack",
+		Long: `Make a file the state of a stack, under its lock and with the labels that its Jobs look for. FILE is a
 terraform.tfstate or what state pull prints; - is standard input. The present state is
 backed up first, and if it may have resources, it is replaced only with --force.`,
 		ValidArgsFunction: func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
@@ -40,13 +40,13 @@ backed up first, and if it may have resources, it is replaced only with --force.
 			if flags.suffix != "" {
 				return exactArgs(1, "FILE with --suffix")(c, args)
 			}
-			return exactArgs(2, "OBJECT and FILE")(c, args)
+			return exactArgs(2, "STACK and FILE")(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.push(c.Context(), flags, args) },
 	}
 	flags.flags(c)
 	c.Flags().BoolVar(&flags.force, "force", false, "replace a state that has resources, is encrypted or is damaged")
-	c.Flags().StringVar(&flags.runtime, "runtime", launch.RuntimeTofu, "tofu or terraform, whichever the object's Jobs run; only terraform gets a state in several Secrets")
+	c.Flags().StringVar(&flags.runtime, "runtime", launch.RuntimeTofu, "tofu or terraform, whichever the stack's Jobs run; only terraform gets a state in several Secrets")
 	return c
 }
 

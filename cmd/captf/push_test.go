@@ -176,7 +176,7 @@ func TestPushWantsAState(t *testing.T) {
 	for _, p.in = range []string{"", `{"format_version":"1.0","values":{}}`, `{"version":3,"serial":1,"lineage":"l","backend":{}}`, stateWith("", "x"), stateWith("l", "x")[:90]} {
 		p.run(t, "state", "push", "tm/worker-0", "-").want(t, 1, "cannot be pushed", "give a terraform.tfstate")
 	}
-	p.run(t, "state", "push", "tm/worker-0").want(t, 2, "OBJECT and FILE")
+	p.run(t, "state", "push", "tm/worker-0").want(t, 2, "STACK and FILE")
 	p.run(t, "state", "show", "tm/worker-0").want(t, 1, "StateNotFound")
 }
 

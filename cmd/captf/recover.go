@@ -22,13 +22,13 @@ type recoverEdits struct {
 func (a *app) newRecoverCommand() *cobra.Command {
 	which, out, edits, file := &objectFlags{}, &output{}, &recoverEdits{}, ""
 	c := &cobra.Command{
-		Use: "recover OBJECT", Short: "Show what killed runs have left outside the state; give an import ID, or dismiss it",
+		Use: "recover STACK", Short: "Show what killed runs have left outside the state; give an import ID, or dismiss it",
 		Long: `Show the journal: what runs have created, or may have, that is in no saved state. The next apply or destroy recovers
 from it. This command changes only the journal, never the state or a resource.`,
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if file != "" {
-				return exactArgs(0, "no OBJECT with --file")(c, args)
+				return exactArgs(0, "no STACK with --file")(c, args)
 			}
 			return which.args(c, args)
 		},
@@ -52,7 +52,7 @@ from it. This command changes only the journal, never the state or a resource.`,
 	}
 	which.flags(c)
 	out.listFlags(c)
-	c.Flags().StringVar(&file, "file", "", "the journal of a run with --local or --rescue-dir, instead of OBJECT")
+	c.Flags().StringVar(&file, "file", "", "the journal of a run with --local or --rescue-dir, instead of STACK")
 	c.Flags().StringArrayVar(&edits.imports, "import", nil, "ADDRESS=ID by which the next apply or destroy imports it; repeatable")
 	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this ADDRESS, because its object does not exist or is taken care of; repeatable")
 	c.Flags().BoolVar(&edits.dismissUnknown, "dismiss-unknown", false, "forget every address whose status is unknown")

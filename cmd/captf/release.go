@@ -22,8 +22,8 @@ type permission struct {
 func (a *app) newLockReleaseCommand() *cobra.Command {
 	which, out, may := &objectFlags{}, &output{}, permission{}
 	c := &cobra.Command{
-		Use: "release OBJECT", Short: "Release a lock whose holder is dead",
-		Long: `Release a lock whose holder is dead. A stale lock, whose holder was a pod of the object's own Jobs that is
+		Use: "release STACK", Short: "Release a lock whose holder is dead",
+		Long: `Release a lock whose holder is dead. A stale lock, whose holder was a pod of the stack's own Jobs that is
 gone or has ended, is released at once. Any other lock is released only with --foreign and its ID: make sure that its
 holder is dead first. If somebody else takes the lock in the meantime, it is left alone.`,
 		Args: which.args, ValidArgsFunction: a.completeObject,

@@ -33,12 +33,12 @@ func (a *app) newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:         "captf",
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: a.name},
-		Short:       "Run Terraform or OpenTofu in Jobs; show and repair the states, locks and leases of their objects",
-		Long: `Show and repair what is stored for an object whose Terraform or OpenTofu runs in Jobs: its state, the lock on
-it, the leases of its Jobs, and copies to restore from. Begin with: ` + a.name + ` doctor OBJECT
+		Short:       "Run Terraform or OpenTofu in Jobs; show and repair the states, locks and leases of their stacks",
+		Long: `Show and repair what is stored for a stack whose Terraform or OpenTofu runs in Jobs: its state, the lock on
+it, the leases of its Jobs, and copies to restore from. Begin with: ` + a.name + ` doctor STACK
 
-OBJECT is the name of a state, such as prod. If objects of several kinds have that name, write KIND/NAME as for
-kubectl (workspace/app). The kinds of the Cluster API provider are tc, tm and tmp, and a state that you start with a
+STACK is the name of a stack, such as prod. If stacks of several kinds have that name, write KIND/NAME as for
+kubectl (workspace/app). The kinds of the Cluster API provider are tc, tm and tmp, and a stack that you start with a
 name alone is of the kind tc. The name of the state's Secret or lock Lease works too.
 
 The kubectl flags that select a cluster and a user work here, too.

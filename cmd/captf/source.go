@@ -71,7 +71,7 @@ func isAddress(arg string) bool {
 	return strings.HasPrefix(arg, "http://") || strings.HasPrefix(arg, "https://")
 }
 
-// checkSource rejects OBJECT@ without the name of a copy, rather than reading the current state.
+// checkSource rejects STACK@ without the name of a copy, rather than reading the current state.
 func checkSource(arg string) error {
 	if isObject(arg) && strings.HasSuffix(arg, "@") {
 		return cmdline.Usagef("%q: want the serial or the name of a copy after the @", arg)
@@ -101,7 +101,7 @@ type serverError struct{ error }
 
 func (e serverError) Unwrap() error { return e.error }
 
-// openObject opens the state of OBJECT, or the copy in OBJECT@COPY.
+// openObject opens the state of STACK, or the copy in STACK@COPY.
 func (a *app) openObject(ctx context.Context, flags *sourceFlags, args []string) (io.ReadCloser, error) {
 	which, name := flags.objectFlags, ""
 	if len(args) == 1 {

@@ -192,7 +192,7 @@ func viewSummary(sum *state.Summary, encrypted bool) *summaryView {
 func (a *app) newStateShowCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
-		Use: "show OBJECT", Short: "Show whether a state can be read, its serial, lineage and sizes",
+		Use: "show STACK", Short: "Show whether a state can be read, its serial, lineage and sizes",
 		Long: `Show whether a state can be read, its serial, lineage and sizes. The exit code is 1 if it cannot be read or does not
 exist, and 0 if OpenTofu encrypted it.`,
 		Args: which.args, ValidArgsFunction: a.completeObject,
@@ -258,7 +258,7 @@ func outputNames(outputs []outputView) string {
 func (a *app) newStatePullCommand() *cobra.Command {
 	flags := &sourceFlags{}
 	c := &cobra.Command{
-		Use: "pull OBJECT[@COPY]", Short: "Print a state, or a copy of it, as the runtime wrote it",
+		Use: "pull STACK[@COPY]", Short: "Print a state, or a copy of it, as the runtime wrote it",
 		Long: `Print a state as the runtime wrote it, decompressed, with all its secrets. COPY is the serial or the name of a
 backup or rescue set, as listed by state backups.`,
 		Args: flags.args, ValidArgsFunction: a.completeObject,

@@ -33,7 +33,7 @@ type outputFlags struct {
 func (a *app) newOutputCommand() *cobra.Command {
 	f := &outputFlags{}
 	c := &cobra.Command{
-		Use: "output OBJECT [NAME]", Short: "Print the outputs in a state, as terraform output does",
+		Use: "output STACK [NAME]", Short: "Print the outputs in a state, as terraform output does",
 		Long: `Print the outputs in a state, as terraform output does. No Job is started. Only the list in text hides
 sensitive values: NAME, --raw and -o json print them.
 
@@ -55,7 +55,7 @@ func (f *outputFlags) split(args []string) (object, name []string, err error) {
 	}
 	switch {
 	case len(name) > 1:
-		err = cmdline.Usagef("want OBJECT and at most one NAME, got %d arguments", len(args))
+		err = cmdline.Usagef("want STACK and at most one NAME, got %d arguments", len(args))
 	case f.raw && (f.json || f.format != ""), f.json && f.format == asYAML:
 		err = cmdline.Usagef("--raw, --json and -o each choose a format: give one")
 	case f.raw && len(name) == 0:

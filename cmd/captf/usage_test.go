@@ -110,7 +110,7 @@ func TestKubectlPlugin(t *testing.T) {
 		t.Errorf("error %v\n%s", err, out)
 	}
 	out, err := run("lock", "show")
-	if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != 2 || !strings.Contains(out, "usage: kubectl captf lock show OBJECT") {
+	if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != 2 || !strings.Contains(out, "usage: kubectl captf lock show STACK") {
 		t.Errorf("error %v\n%s", err, out)
 	}
 }

@@ -71,14 +71,14 @@ func New(e Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "launch",
 		Short: "Run an operation in a Job, and follow it",
-		Long: `Run an operation on an object's state in a Job of its own, and follow it until it has ended. No controller is
+		Long: `Run an operation on a stack's state in a Job of its own, and follow it until it has ended. No controller is
 needed. The Job waits for a lock no longer than --lock-timeout. It releases the stale lock of a Job whose pod is gone,
 and no other.
 
 An apply records its image, root, variables and outputs. The other operations take from there what you leave out;
 plan and apply take only the image and the outputs.
 
-OBJECT is the name of the state, such as prod. The first plan or apply creates it.
+STACK is your name for the stack, such as prod. The first plan or apply creates its state.
 
 Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -101,9 +101,9 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 
 func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	options := request.NewOptions(op)
 	c := &cobra.Command{
-		Use:   string(op) + " OBJECT",
+		Use:   string(op) + " STACK",
 		Short: text,
-		Args:  oneArg("one OBJECT, such as prod"),
+		Args:  oneArg("one STACK, such as prod"),
 		RunE:  e.command(options.Request),
 	}
 	if op == naming.Exec {
@@ -111,7 +111,7 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 		c.Long = aboutExec
 		c.Args = func(c *cobra.Command, args []string) error {
 			if c.ArgsLenAtDash() != 1 {
-				return failed(cmdline.Usagef("want one object, then -- and the command, such as prod -- state list"))
+				return failed(cmdline.Usagef("want one STACK, then -- and the command, such as prod -- state list"))
 			}
 			options.SetCommand(args[1:])
 			return nil
@@ -121,7 +121,7 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	return c
 }
 
-const aboutExec = `Run a command of the runtime with the object's root and lock, after a backup of the state: import, state rm,
+const aboutExec = `Run a command of the runtime with the stack's root and lock, after a backup of the state: import, state rm,
 state mv, state replace-provider, taint, untaint, state list, providers or version. Any other is refused.
 
 The image, the root and the variables are those of the last apply, unless you name others. An import needs a root

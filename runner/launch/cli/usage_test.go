@@ -20,7 +20,7 @@ func TestUsage(t *testing.T) {
 		return path
 	}
 	for want, args := range map[string][]string{
-		"want one OBJECT":                                  {"apply"},
+		"want one STACK":                                   {"apply"},
 		"--image is missing":                               {"apply", "tc/prod"},
 		`kind "pod" is unknown`:                            {"apply", "pod/prod", "--image", "i"},
 		"is not a DNS subdomain":                           {"apply", "tc/Prod", "--image", "i"},

@@ -124,7 +124,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.outputs, "output-name", nil, "with --module: the `name` of an output of the module to keep; repeatable (default: those of the last apply; an empty name keeps all, as one)")
 	f.StringArrayVar(&o.sensitive, "sensitive-output", nil, "like --output-name, for the `name` of an output that has a secret although the module does not declare it sensitive")
 	o.runtimeFlags(f)
-	f.StringVar(&o.cluster, "cluster-name", "", "the object's Cluster API `cluster` (default: that of its newest Job, or of its state, copies and leases, or else the name of a TerraformCluster)")
+	f.StringVar(&o.cluster, "cluster-name", "", "the stack's Cluster API `cluster` (default: that of its newest Job, or of its state, copies and leases, or else the name of a TerraformCluster)")
 	f.StringVar(&o.serviceAccount, "service-account", launch.DefaultServiceAccount, "the Job's ServiceAccount")
 	f.StringVar(&o.pullPolicy, "image-pull-policy", "", "Always, IfNotPresent or Never")
 	f.StringArrayVar(&o.pullSecrets, "image-pull-secret", nil, "the `name` of a Secret for the registry; repeatable")
