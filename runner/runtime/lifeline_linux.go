@@ -27,7 +27,8 @@ func newLifeline(cmd *exec.Cmd) (l lifeline, err error) {
 }
 
 // tie makes the started child the receiver of the signal. On a system that does not support this, a
-// child whose runner was killed continues to its regular end.
+// child whose runner was killed continues to its regular end. So does a child whose runner is killed
+// in the millisecond between the start and this call, unless the end of a pod takes the child with it.
 func (l lifeline) tie(pid int, _ *pipes) {
 	fd := l.child.Fd()
 	flags, err := unix.FcntlInt(fd, unix.F_GETFL, 0)

@@ -6,6 +6,7 @@
 // command then writes an empty one, unless the lock is held.
 //
 // [Store.Scan] reads the Secrets, [Scan.Verdict] judges them, and [Store.Replace] overwrites them.
+// The check takes no lock, so it misses a writer that comes between the check and the step.
 package integrity
 
 import (

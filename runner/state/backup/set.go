@@ -49,7 +49,8 @@ type Set struct {
 	Lineage string
 	// Digest is the hex SHA-256 of the decompressed state.
 	Digest string
-	// InputsHash is the inputs hash that the state had, empty if it is not known.
+	// InputsHash is the inputs hash that the state had, empty if it is not known. A restore puts it
+	// back on the state. Without it, an apply is due after the restore.
 	InputsHash string
 	// Owners has the UIDs of the objects that owned the state.
 	Owners []string

@@ -50,6 +50,7 @@ type Seeker interface {
 }
 
 // recordLog keeps each line in its own record. The last segments of the keys sort by time.
+// So a reader that follows the log can miss a line that was slow to be stored; a later listing has it.
 type recordLog struct{ s Store }
 
 func (l recordLog) Append(ctx context.Context, key string, line []byte) error {

@@ -130,7 +130,7 @@ func (b *Backend) Release(ctx context.Context, id string, _ backend.UnlockFunc) 
 
 // contest learns the holder from a server that cannot show it, by asking for the lock: a refusal
 // names the holder. It asks under the stale ID, so a lock that it gets is released like that one, by
-// this run or by the next.
+// this run or by the next. The outcome is therefore "released" even if the lock was free.
 func contest(ctx context.Context, s *backend.Settings, id string) (*lock.Info, error) {
 	if s.Values["lock_address"] == "" || s.Values["unlock_address"] == "" {
 		return nil, errors.ErrUnsupported

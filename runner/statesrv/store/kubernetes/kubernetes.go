@@ -6,6 +6,10 @@
 // into one Secret, it is split into several, which are created before the one that refers to them,
 // so a reader sees either the old or the new value.
 //
+// The Secret's name starts with statesrv-, and its annotation statesrv.captf.io/key has the record's
+// key. A plain value is in the field value. A compressed one is gzip in the field value.gz, in parts
+// of 900 KiB.
+//
 // # Names
 //
 // Keys may contain characters that object names may not. So a Secret's name consists of a readable
