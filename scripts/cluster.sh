@@ -160,7 +160,8 @@ leftovers() {
 	for dir in /var/lib/kubelet /var/lib/cni /var/lib/etcd /var/log/pods /var/log/containers /run/containerd; do
 		[ ! -e $dir ] || find $dir -mindepth 1 | sed 's/^/file /'
 	done
-	pgrep -af "$BIN/(etcd|kube)|$DIR/containerd.toml|scripts/cluster/node.sh" | sed 's/^/process /' || true
+	# By their arguments, because other tests may be running the same programs.
+	pgrep -af "$DIR/|--data-dir=/var/lib/etcd/e0|scripts/cluster/node.sh" | sed 's/^/process /' || true
 }
 
 command=${1:-}

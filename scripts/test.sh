@@ -21,7 +21,8 @@ export timed="$PWD/scripts/timed.sh" times=$tmp/times
 
 if [ "$tier" = unit ]; then
 	[ $# -gt 0 ] || CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -count=1 -tags portable ./runner/runtime # as on macOS
-	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -exec "'$timed' '$times' ." "${packages[@]}"
+	# The longest of these packages mostly sleep, so more run at once than a small machine has processors.
+	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -p 4 -exec "'$timed' '$times' ." "${packages[@]}"
 	exit
 fi
 
