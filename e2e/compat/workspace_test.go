@@ -27,6 +27,9 @@ func TestWorkspaces(t *testing.T) {
 	// The image "second" does not exist, so only the applied record can make the destroy work.
 	f.patch("applied", `{"image": "second"}`)
 	check(t, f.workspaces.Delete(t.Context(), "applied", metav1.DeleteOptions{}))
+	f.wantRefused("waiting", `{"resources": {"limits": {"memory": "1e1.5"}}}`) // it would stop the controller's watch
+	f.wantRefused("waiting", `{"driftEvery": "1d"}`)
+	f.patch("waiting", `{"resources": {"requests": {"cpu": 1}, "limits": {"memory": "1.5Gi"}}}`)
 	f.patch("waiting", `{"paused": true}`) // or its new plan would race with the destroy
 	f.startController()
 	if runner := f.runJob(0).Spec.Template.Spec.Containers[0]; runner.Image != "first" || !slices.Contains(runner.Args, "--op=destroy") {
@@ -39,10 +42,22 @@ func TestWorkspaces(t *testing.T) {
 
 	f.patch("waiting", `{"paused": false, "approvedPlan": "`+waiting+`"}`)
 	f.runJob(0) // a plan is tied to the UID of the last apply, which loading has changed: its p2 hash must come out the same
-	if args := f.runJob(0).Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--expect-plan="+waiting) {
-		t.Fatalf("the last Job runs %q, want an apply of the approved plan", args)
+	runner := f.runJob(0).Spec.Template.Spec.Containers[0]
+	if !slices.Contains(runner.Args, "--expect-plan="+waiting) {
+		t.Fatalf("the last Job runs %q, want an apply of the approved plan", runner.Args)
+	}
+	if r := runner.Resources; r.Requests.Cpu().String() != "1" || r.Limits.Memory().String() != "1536Mi" {
+		t.Errorf("the last Job has the resources %v", r)
 	}
 	f.await("the new outputs", func() bool { return f.status("waiting", "outputs", "name") == "two" })
+}
+
+func (f fleet) wantRefused(name, spec string) {
+	f.t.Helper()
+	_, err := f.workspaces.Patch(f.t.Context(), name, types.MergePatchType, []byte(`{"spec":`+spec+`}`), metav1.PatchOptions{})
+	if !apierrors.IsInvalid(err) {
+		f.t.Fatalf("%s: %v, want it refused", spec, err)
+	}
 }
 
 // TestWitnesses deletes the Workspaces of b827d82 while no controller runs. Only its witness Lease

@@ -24,7 +24,8 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 		Owner: corev1.ObjectReference{APIVersion: groupVersion.String(), Kind: "Workspace", Namespace: w.Namespace, Name: w.Name, UID: w.UID, ResourceVersion: w.ResourceVersion},
 		Template: launch.Template{
 			Image: s.Image, RunnerImage: runnerImage, Root: s.Root, EnvFrom: s.envFrom(), ServiceAccount: s.ServiceAccount,
-			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Resources: s.Resources, Adjust: s.place,
+			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Adjust: s.place,
+			Resources:  corev1.ResourceRequirements{Requests: resourceList(s.Resources.Requests), Limits: resourceList(s.Resources.Limits)},
 			OwnBackend: s.Root != "", BackendConfig: s.BackendConfig, Workspace: s.BackendWorkspace,
 		},
 		Schedule: launch.Schedule{
@@ -75,4 +76,15 @@ func (s WorkspaceSpec) place(job *batchv1.Job) {
 	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.VolumeClaim}
 	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: claim}})
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: "/captf/data"})
+}
+
+func resourceList(quantities map[corev1.ResourceName]Quantity) corev1.ResourceList {
+	if quantities == nil {
+		return nil
+	}
+	list := corev1.ResourceList{}
+	for name, q := range quantities {
+		list[name] = q.Quantity
+	}
+	return list
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -90,7 +91,7 @@ type WorkspaceSpec struct {
 	// Secrets with the logins for the images.
 	PullSecrets []string `json:"pullSecrets,omitempty"`
 	// The requests and limits of a Job's container.
-	Resources corev1.ResourceRequirements `json:"resources,omitzero"`
+	Resources Resources `json:"resources,omitzero"`
 	// The labels of the nodes that Jobs may run on.
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
 	// The tolerations of a Job's pod.
@@ -99,6 +100,22 @@ type WorkspaceSpec struct {
 	// ---
 	// It is text because kubectl apply would drop the nulls by which a patch removes a field.
 	JobPatch string `json:"jobPatch,omitempty"`
+}
+
+// Resources are the requests and limits of a container.
+type Resources struct {
+	Requests map[corev1.ResourceName]Quantity `json:"requests,omitempty"`
+	Limits   map[corev1.ResourceName]Quantity `json:"limits,omitempty"`
+}
+
+// Quantity is an amount, such as 500m or 2Gi.
+// ---
+// The usual pattern admits 1e1.5, which Go cannot parse. That would stop the whole watch.
+// +kubebuilder:validation:Type=""
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:Pattern=`^[0-9]{1,12}(\.[0-9]{1,9})?([KMGT]i|[mkMGT])?$`
+type Quantity struct {
+	resource.Quantity `json:"-"`
 }
 
 // VariableSource takes the value of a variable from a Secret or a ConfigMap.
