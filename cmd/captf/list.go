@@ -37,17 +37,7 @@ func (a *app) newStateListCommand() *cobra.Command {
 		Long: `List the states of a namespace, with their locks and running Jobs. The states themselves are only read with -o wide.`,
 		Args: exactArgs(0, "no argument"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := a.connect()
-			if err != nil {
-				return err
-			}
-			if all {
-				cl.namespace = metav1.NamespaceAll
-			}
-			views, err := cl.list(c.Context(), out.wide())
-			if err == nil && len(views) == 0 {
-				err = cl.inventory().Exists(c.Context())
-			}
+			views, err := listIn(c.Context(), a, all, func(cl *cluster) ([]listView, error) { return cl.list(c.Context(), out.wide()) })
 			if err != nil {
 				return err
 			}
@@ -57,6 +47,22 @@ func (a *app) newStateListCommand() *cobra.Command {
 	c.Flags().BoolVarP(&all, "all-namespaces", "A", false, "list the states of all namespaces")
 	out.listFlags(c, asWide)
 	return c
+}
+
+// listIn lists the chosen namespace, or all of them. An empty list is an error if the namespace does not exist.
+func listIn[View any](ctx context.Context, a *app, allNamespaces bool, list func(*cluster) ([]View, error)) ([]View, error) {
+	cl, err := a.connect()
+	if err != nil {
+		return nil, err
+	}
+	if allNamespaces {
+		cl.namespace = metav1.NamespaceAll
+	}
+	views, err := list(cl)
+	if err == nil && len(views) == 0 {
+		err = cl.inventory().Exists(ctx)
+	}
+	return views, err
 }
 
 func (cl *cluster) list(ctx context.Context, read bool) ([]listView, error) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/history"
@@ -37,17 +36,7 @@ func (a *app) newStatusCommand() *cobra.Command {
 		Use: "status", Short: "List the stacks with their last run, their drift, and what waits for a person",
 		Args: exactArgs(0, "no argument"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cl, err := a.connect()
-			if err != nil {
-				return err
-			}
-			if all {
-				cl.namespace = metav1.NamespaceAll
-			}
-			views, err := cl.status(c.Context())
-			if err == nil && len(views) == 0 {
-				err = cl.inventory().Exists(c.Context())
-			}
+			views, err := listIn(c.Context(), a, all, func(cl *cluster) ([]statusView, error) { return cl.status(c.Context()) })
 			if err != nil {
 				return err
 			}

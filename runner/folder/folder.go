@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/subpath"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/root"
@@ -134,7 +135,7 @@ func (t *tree) layout(rootName string) (func(path string) string, error) {
 		return nil, fmt.Errorf("%q is not the name of a folder", rootName)
 	}
 	for path := range t.entries {
-		if renamed != t.root && contains(renamed, path) {
+		if renamed != t.root && subpath.Contains(renamed, path) {
 			return nil, fmt.Errorf("its folder cannot be called %s, because %s is uploaded too", rootName, within(t.root, path))
 		}
 	}
@@ -145,7 +146,7 @@ func (t *tree) layout(rootName string) (func(path string) string, error) {
 		top = filepath.Dir(top) // so that the highest folder has its name too
 	}
 	return func(path string) string {
-		if contains(t.root, path) {
+		if subpath.Contains(t.root, path) {
 			path = filepath.Join(renamed, within(t.root, path))
 		}
 		return within(top, path)

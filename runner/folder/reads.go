@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/internal/ignore"
 	"github.com/captf/captf-runner/internal/lazyregexp"
 	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/subpath"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 )
 
@@ -52,8 +53,8 @@ func (t *tree) checkFixed(read usage.Read) error {
 	}
 	entries, _ := os.ReadDir(path)
 	home, _ := os.UserHomeDir()
-	near := contains(cmp.Or(t.workTree, t.root), path)
-	personal := near || filepath.Dir(home) != home && contains(home, read.Path)
+	near := subpath.Contains(cmp.Or(t.workTree, t.root), path)
+	personal := near || filepath.Dir(home) != home && subpath.Contains(home, read.Path)
 	switch {
 	case read.Glob == "" && !near, read.Glob != "" && len(entries) == 0:
 		return nil
@@ -91,7 +92,7 @@ func (t *tree) addListed(read usage.Read) error {
 		return err
 	}
 	patterns, excludes, before := alternatives(read.Glob), alternatives(read.Excludes...), len(t.above)
-	around := dir != t.root && contains(dir, t.root)
+	around := dir != t.root && subpath.Contains(dir, t.root)
 	depth := strings.Count(read.Glob, "/")
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || path == dir {
@@ -107,7 +108,7 @@ func (t *tree) addListed(read usage.Read) error {
 			return fs.SkipDir
 		case entry.IsDir() || skipped || unreadable != nil || !info.IsDir() && !info.Mode().IsRegular():
 		case !matches(patterns, name) && (!info.IsDir() || last):
-		case around && !t.tracked[path] && !contains(t.root, path):
+		case around && !t.tracked[path] && !subpath.Contains(t.root, path):
 			t.untracked = append(t.untracked, listed{read.Where, path})
 		default:
 			return t.addRead(read, path)

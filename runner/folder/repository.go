@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/captf/captf-runner/internal/subpath"
 )
 
 const (
@@ -30,7 +32,7 @@ func (t *tree) addRepository() error {
 		return nil
 	}
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(t.usage.Handed))) {
-		if err != nil || dir == t.root || !contains(dir, t.root) || contains(dir, t.workTree) {
+		if err != nil || dir == t.root || !subpath.Contains(dir, t.root) || subpath.Contains(dir, t.workTree) {
 			continue
 		}
 		if fits, err = t.addTracked(dir); fits {
@@ -46,7 +48,7 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 	more := &tree{entries: map[string]entry{}}
 	for path := range t.tracked {
 		info, err := os.Lstat(path)
-		if err != nil || t.has(path) || !contains(dir, path) { // it may be deleted
+		if err != nil || t.has(path) || !subpath.Contains(dir, path) { // it may be deleted
 			continue
 		}
 		excluded, err := t.excludes(path, false)
@@ -58,7 +60,7 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 		case info.Mode().IsRegular():
 			more.entries[path] = entry{FileInfo: info}
 		case info.Mode().Type() == fs.ModeSymlink:
-			if target, err := filepath.EvalSymlinks(path); err == nil && contains(dir, target) {
+			if target, err := filepath.EvalSymlinks(path); err == nil && subpath.Contains(dir, target) {
 				more.entries[path] = entry{info, target}
 			}
 		}
@@ -94,7 +96,7 @@ func trackedAround(dir string) (top string, files map[string]bool) {
 	for name := range strings.FieldsFuncSeq(string(list), func(r rune) bool { return r == 0 }) {
 		file := filepath.Join(top, name)
 		files[file] = true
-		related = related || contains(dir, file)
+		related = related || subpath.Contains(dir, file)
 	}
 	if !related {
 		return "", nil

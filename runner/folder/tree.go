@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/ignore"
 	"github.com/captf/captf-runner/internal/lazyregexp"
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/subpath"
 	"github.com/captf/captf-runner/internal/textfile"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 	"github.com/captf/captf-runner/runner/root"
@@ -100,7 +101,7 @@ func (t *tree) include(path string) error {
 		return err
 	}
 	t.included = append(t.included, path)
-	if contains(path, t.root) { // it only adds what the rules allow
+	if subpath.Contains(path, t.root) { // it only adds what the rules allow
 		return t.add(path)
 	}
 	t.exempt = append(t.exempt, path)
@@ -163,7 +164,7 @@ func (t *tree) checkWhole(module string) error {
 // addMatches adds what a string of a module names. That is a guess, so it never takes all that is around
 // the root.
 func (t *tree) addMatches(p root.Pattern) error {
-	if _, taken := t.entries[p.Dir]; !taken && contains(p.Dir, t.root) && (p.Glob == "" || p.Glob == "*" || strings.HasPrefix(p.Glob, "*/")) {
+	if _, taken := t.entries[p.Dir]; !taken && subpath.Contains(p.Dir, t.root) && (p.Glob == "" || p.Glob == "*" || strings.HasPrefix(p.Glob, "*/")) {
 		t.omitted = append(t.omitted, p.Dir)
 		return nil
 	}
@@ -182,7 +183,7 @@ func (t *tree) addMatches(p root.Pattern) error {
 
 func (t *tree) addNamed(path string) error {
 	info, err := os.Stat(path)
-	if err != nil || contains(path, t.root) {
+	if err != nil || subpath.Contains(path, t.root) {
 		return nil // a module may write it
 	}
 	excluded, err := t.excludes(path, info.IsDir())
@@ -244,7 +245,7 @@ func (t *tree) add(path string) error {
 	case !info.IsDir() && !info.Mode().IsRegular(): // a socket or a pipe has no content
 		return nil
 	}
-	if _, inside := t.entries[filepath.Dir(path)]; !inside && path != t.root && !contains(t.root, path) {
+	if _, inside := t.entries[filepath.Dir(path)]; !inside && path != t.root && !subpath.Contains(t.root, path) {
 		t.above = append(t.above, path)
 	}
 	if t.entries[path] = (entry{FileInfo: info}); !info.IsDir() {
@@ -282,7 +283,7 @@ func (t *tree) excludes(path string, isDir bool) (bool, error) {
 		return false, nil
 	}
 	wanted := path
-	for wanted != filepath.Dir(wanted) && (wanted == path || !t.modules[wanted] && !contains(wanted, t.root)) {
+	for wanted != filepath.Dir(wanted) && (wanted == path || !t.modules[wanted] && !subpath.Contains(wanted, t.root)) {
 		if isOwn(wanted) {
 			return true, nil
 		}
@@ -292,7 +293,7 @@ func (t *tree) excludes(path string, isDir bool) (bool, error) {
 	if err != nil {
 		return true, err
 	}
-	exempt := slices.ContainsFunc(t.exempt, func(dir string) bool { return contains(dir, path) })
+	exempt := slices.ContainsFunc(t.exempt, func(dir string) bool { return subpath.Contains(dir, path) })
 	return !exempt && rules.Match(filepath.ToSlash(path), isDir, filepath.ToSlash(wanted)), nil
 }
 
@@ -349,7 +350,7 @@ func (t *tree) rulesIn(dir string) (rules ignore.Rules, err error) {
 func (t *tree) top() string {
 	top := t.root
 	for _, path := range slices.Concat(slices.Collect(maps.Keys(t.entries)), t.usage.Passed) {
-		for !contains(top, path) && filepath.Dir(top) != top {
+		for !subpath.Contains(top, path) && filepath.Dir(top) != top {
 			top = filepath.Dir(top)
 		}
 	}
@@ -370,5 +371,3 @@ func within(dir, path string) string {
 	name, _ := filepath.Rel(dir, path) // both are absolute, or both are names in the archive
 	return filepath.ToSlash(name)
 }
-
-func contains(dir, path string) bool { return filepath.IsLocal(within(dir, path)) }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/subpath"
 	"github.com/captf/captf-runner/runner/root"
 )
 
@@ -132,9 +133,7 @@ func (l listing) mention(remote string, folders []string) bool {
 
 // inside reports whether path is one of the folders, or is below one.
 func inside(path string, folders ...string) bool {
-	return slices.ContainsFunc(folders, func(folder string) bool {
-		return strings.HasPrefix(path+"/", strings.TrimSuffix(folder, "/")+"/")
-	})
+	return slices.ContainsFunc(folders, func(folder string) bool { return subpath.Contains(folder, path) })
 }
 
 // describe returns what git records of a file: the target of a link, or the content and whether it is executable.

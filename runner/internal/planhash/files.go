@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/internal/subpath"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -76,14 +77,14 @@ func (w *walker) addModule(call, dir string) (err error) {
 
 // addNamed follows no link to a folder from a folder around the root: in a mirror, those lead to the whole machine.
 func (w *walker) addNamed(pattern root.Pattern) error {
-	if holds(pattern.Dir, filepath.Join(w.work, ".terraform", "modules")) { // it has the runner's own files
+	if subpath.Contains(pattern.Dir, filepath.Join(w.work, ".terraform", "modules")) { // it has the runner's own files
 		return nil
 	}
 	base := w.module
-	if holds(filepath.Join(w.work, filepath.Base(w.Dir.Tree())), pattern.Dir) {
+	if subpath.Contains(filepath.Join(w.work, filepath.Base(w.Dir.Tree())), pattern.Dir) {
 		base = w.root
 	}
-	follow := !holds(pattern.Dir, w.root) && !holds(pattern.Dir, w.module)
+	follow := !subpath.Contains(pattern.Dir, w.root) && !subpath.Contains(pattern.Dir, w.module)
 	if !follow && !w.everything {
 		return nil
 	}
@@ -104,11 +105,6 @@ func (w *walker) addNamed(pattern root.Pattern) error {
 func (w walker) whole() *walker {
 	w.everything = true
 	return &w
-}
-
-func holds(dir, path string) bool {
-	relative, err := filepath.Rel(dir, path)
-	return err == nil && filepath.IsLocal(relative)
 }
 
 // name returns a path relative to base, which is the root or the current module.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/subpath"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -73,8 +74,7 @@ func unread(flag string, err error) error {
 func isBelow(path, dir string) bool {
 	path, _ = filepath.Abs(path)
 	dir, _ = filepath.Abs(dir)
-	relative, err := filepath.Rel(dir, path)
-	return err == nil && filepath.IsLocal(relative)
+	return subpath.Contains(dir, path)
 }
 
 // mayHaveOwnBackend reports whether the root may say where its state is. If so, the runner decides.
