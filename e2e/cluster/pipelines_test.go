@@ -93,17 +93,66 @@ func (p *pipeline) want(got string, texts ...string) {
 	}
 }
 
+// pullRequest stands in for GitHub's API of the comments on one pull request.
+type pullRequest struct {
+	sync.Mutex
+	comments []issueComment
+}
+
+type issueComment struct {
+	ID   int     `json:"id"`
+	Body string  `json:"body"`
+	User account `json:"user"`
+}
+
+type account struct {
+	Login string `json:"login"`
+}
+
+var workflowUser = account{"github-actions[bot]"}
+
+func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p.Lock()
+	defer p.Unlock()
+	var sent issueComment
+	_ = json.NewDecoder(r.Body).Decode(&sent)
+	switch r.Header.Get("Authorization") + " " + r.Method + " " + strings.TrimPrefix(r.URL.Path, "/repos/team/infra/issues/") {
+	case "Bearer token GET 7/comments":
+		_ = json.NewEncoder(w).Encode(p.comments)
+	case "Bearer token POST 7/comments":
+		p.comments = append(p.comments, issueComment{len(p.comments) + 1, sent.Body, workflowUser})
+	case "Bearer token PATCH comments/3":
+		p.comments[2].Body = sent.Body
+	default:
+		http.NotFound(w, r)
+	}
+}
+
 func TestGitHubWorkflow(t *testing.T) {
 	var workflow struct {
 		Env  map[string]string
 		Jobs map[string]struct{ Steps []struct{ Run string } }
 	}
 	p := newPipeline(t, "github.yml", &workflow)
+	request := &pullRequest{comments: []issueComment{
+		{1, "<!-- captf prod -->\nno changes", account{"colleague"}},
+		{2, "<!-- captf stage -->\nno changes", workflowUser},
+	}}
+	api := httptest.NewServer(request)
+	defer api.Close()
 	maps.Copy(p.env, map[string]string{
 		"STACK": workflow.Env["STACK"], "ROOT": workflow.Env["ROOT"], "PR": "7",
 		"RUNNER_TEMP": p.dir, "GITHUB_OUTPUT": "outputs", "GITHUB_STEP_SUMMARY": "summary",
+		"GITHUB_API_URL": api.URL, "GITHUB_REPOSITORY": "team/infra", "COMMENT_TOKEN": "token",
 	})
-	p.write("gh", "#!/bin/sh\n"+`[ "$*" = "pr comment 7 --edit-last --create-if-none --body-file $7" ] && cp "$7" comment`)
+	comment := func() string {
+		request.Lock()
+		defer request.Unlock()
+		if len(request.comments) != 3 {
+			t.Fatalf("comments = %v, want the colleague's, the other stack's and one more", request.comments)
+		}
+		return request.comments[2].Body
+	}
 	plan := func(code int) (hash string) {
 		p.write("outputs", "")
 		p.step(code, workflow.Jobs["plan"].Steps[1].Run)
@@ -115,18 +164,18 @@ func TestGitHubWorkflow(t *testing.T) {
 
 	p.push(`${var.misspelt}`)
 	p.env["HASH"] = plan(1)
-	p.want(p.read("comment"), "has failed")
+	p.want(comment(), "has failed")
 	p.push("first")
 	p.want(p.step(2, apply), "--approve is empty")
 
 	p.env["HASH"] = plan(0)
-	p.want(p.read("comment"), "### Plan of ` prod `", "1 to create", `"first"`)
+	p.want(comment(), "### Plan of ` prod `", "1 to create", `"first"`)
 	p.want(p.read("summary")+p.read("outputs"), `"first"`, "changes=true")
 	p.step(0, apply)
 	p.want(p.step(0, "captf output prod"), "first")
 
 	plan(0)
-	p.want(p.read("comment")+p.read("outputs"), "no changes", "changes=false")
+	p.want(comment()+p.read("outputs"), "no changes", "changes=false")
 	p.want(p.step(0, workflow.Jobs["drift"].Steps[0].Run), "no drift")
 }
 

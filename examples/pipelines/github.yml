@@ -24,8 +24,14 @@ jobs:
           changes=$(captf plan show "$STACK" --hash "$hash" -o json | jq '.changes != []')
           printf 'hash=%s\nchanges=%s\n' "$hash" "$changes" >>"$GITHUB_OUTPUT"
       - if: ${{ !cancelled() && github.event_name == 'pull_request' }}
-        env: {GH_TOKEN: "${{ github.token }}", PR: "${{ github.event.number }}"}
-        run: gh pr comment "$PR" --edit-last --create-if-none --body-file "$RUNNER_TEMP/plan.md"
+        env: {COMMENT_TOKEN: "${{ github.token }}", PR: "${{ github.event.number }}"}
+        run: |
+          issues="$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/issues" mark="<!-- captf $STACK -->"
+          api() { curl --fail --silent --show-error --header "Authorization: Bearer $COMMENT_TOKEN" "$@"; }
+          comments=$(api "$issues/$PR/comments?per_page=100")
+          id=$(printf '%s' "$comments" | jq --arg mark "$mark" 'first(.[] | select(.user.login == "github-actions[bot]" and (.body | startswith($mark))).id)')
+          if [ -n "$id" ]; then method=PATCH url="$issues/comments/$id"; else method=POST url="$issues/$PR/comments"; fi
+          { echo "$mark"; cat "$RUNNER_TEMP/plan.md"; } | jq -Rs '{body: .}' | api --request "$method" --header "Content-Type: application/json" --data-binary @- --output /dev/null "$url"
   apply:
     needs: plan
     if: github.event_name == 'push' && needs.plan.outputs.changes != 'false'
