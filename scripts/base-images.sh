@@ -4,6 +4,7 @@
 #
 #   localhost/test-runtimes       the pinned tofu and terraform
 #   localhost/test-distribution   the files of distribution.sh, without the user that the Dockerfiles add
+#   localhost/test-pipeline       the same with the packages of the image for pipelines
 #   localhost/test-go             a shell and this machine's Go, with the dependencies downloaded and compiled
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -30,5 +31,7 @@ go_files() {
 
 tar -C "dist/$(go env GOARCH)" -c bin usr | /usr/bin/docker import - localhost/test-runtimes
 tar -C "dist/stock/$(go env GOARCH)/distribution" -c --exclude ./etc/passwd --exclude ./etc/group . | /usr/bin/docker import - localhost/test-distribution
+scripts/distribution.sh images/captf/Dockerfile dist/pipeline
+tar -C dist/pipeline -c . | /usr/bin/docker import - localhost/test-pipeline
 go_files | sort -u | cut -c2- | tar -C / -c --dereference --no-recursion -T - |
 	/usr/bin/docker import -c "ENV PATH=$goroot/bin:/usr/bin:/bin GOCACHE=$cache GOMODCACHE=$modules GOPROXY=off" - localhost/test-go

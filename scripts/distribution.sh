@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# distribution.sh DIR writes a stand-in for the stage `distribution` of the stock images, so that tests need no registry.
+# distribution.sh DOCKERFILE DIR writes a stand-in for Debian with the PACKAGES of a Dockerfile, so that tests need no registry.
 # It copies the installed packages of this Debian machine and the libraries that they load, which takes seconds, where
 # a bootstrap takes a minute. It needs no root.
 set -euo pipefail
-dockerfile=$(dirname "${BASH_SOURCE[0]}")/../images/opentofu/Dockerfile
+dockerfile=$1
+shift
 read -ra packages <<<"dash coreutils $(sed -n 's/^ARG PACKAGES="\(.*\)"$/\1/p' "$dockerfile")"
 
 # Not /etc, which has this machine's own settings.
@@ -19,5 +20,5 @@ sed 's,^/bin/,/usr/bin/,; s,^/,,' <<<"$files" | tar -C / -c --no-recursion -T - 
 cut -c2- <<<"$libraries" | tar -C / -c --dereference -T - | tar -C "$1" -x
 install -m 644 "${CA_BUNDLE:-/etc/ssl/certs/ca-certificates.crt}" "$1/etc/ssl/certs/ca-certificates.crt"
 for file in passwd group; do
-	grep -oP "echo \K\S+(?= >>/etc/$file)" "$dockerfile" >"$1/etc/$file"
+	sed -nE "s,.*echo (\S+) >>/etc/$file.*,\1,p" "$dockerfile" >"$1/etc/$file"
 done

@@ -35,6 +35,7 @@ stage_rest() {
 	CGO_ENABLED=0 go build -C examples/controller -trimpath -ldflags '-s -w' -o "$PWD/$dir/out/controller" .
 	install -D .tools/image-runtimes/tofu "$dir/usr/local/bin/tofu"
 	install -D .tools/image-runtimes/terraform "$dir/bin/terraform"
+	licence "$dir"
 	cp -rLT .tools/mirror "$dir/out/providers"
 	chmod -R u=rwX,go=rX "$dir"
 }
@@ -42,9 +43,15 @@ stage_rest() {
 # stage_stock has the same for the stock images, which get the newest runtimes.
 stage_stock() {
 	local dir=dist/stock/$native
-	scripts/distribution.sh "$dir/distribution"
+	scripts/distribution.sh images/opentofu/Dockerfile "$dir/distribution"
 	install -D .tools/bin/tofu "$dir/usr/local/bin/tofu"
 	install -D .tools/bin/terraform "$dir/bin/terraform"
+	licence "$dir"
+}
+
+licence() { # DIR
+	mkdir -p "$1/usr/share/doc/terraform"
+	echo "A stand-in for Terraform's licence." >"$1/usr/share/doc/terraform/LICENSE.txt"
 }
 
 image() { .tools/bin/image --stages dist "$@"; }

@@ -67,6 +67,24 @@ func TestDocker(t *testing.T) {
 		t.Run(runtime+"/debug", func(t *testing.T) { dockerDebug(t, runtime) })
 	}
 	build("localhost/captf-example-bare-opentofu:dev", "images/examples/bare")
+	for _, name := range []string{"captf-terraform", "captf-terraform-bare"} {
+		docker(t, "create", "--name", name, "localhost/"+name+":dev")
+		docker(t, "cp", name+":/usr/share/doc/terraform/LICENSE.txt", t.TempDir())
+	}
+	t.Run("pipeline", dockerPipeline)
+}
+
+// dockerPipeline builds the image with captf as a release archive does, from the binary. In it, git
+// must accept a checkout that belongs to another user.
+func dockerPipeline(t *testing.T) {
+	archive := t.TempDir()
+	withDocker(t, "sh", "-ec", `cp --parents .dockerignore scripts/rootfs.sh "$0"; cp "$1" "$0/captf"; echo notices >"$0/THIRD_PARTY_NOTICES"`,
+		archive, tools.Build(t, "./cmd/captf"))
+	docker(t, "build", "--network=none", "-t", "localhost/captf:dev", "-f", "images/captf/Dockerfile", "--build-arg=GO_IMAGE=localhost/test-go",
+		"--build-arg=DISTRIBUTION=localhost/test-pipeline", "--build-arg=PACKAGES=", archive)
+	docker(t, "run", "--rm", "localhost/captf:dev", "sh", "-ec", `captf version; curl --version; jq -n 1
+		cat /usr/share/doc/captf/THIRD_PARTY_NOTICES
+		git init /tmp/checkout; chown -R 1001 /tmp/checkout; git -C /tmp/checkout ls-files`)
 }
 
 // dockerLocal keeps the state in a volume, so that each run must know what the previous ones have

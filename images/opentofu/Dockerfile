@@ -4,8 +4,10 @@
 #   docker build -t localhost/captf-opentofu:dev images/opentofu
 #   docker build -t localhost/captf-opentofu-bare:dev --target bare images/opentofu
 ARG RUNNER=localhost/captf-runner:dev
-ARG RUNTIME_IMAGE=ghcr.io/opentofu/opentofu:1.11.5-minimal
+ARG RUNTIME_IMAGE=official
 ARG DISTRIBUTION=debian:12-slim
+# Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
+FROM ghcr.io/opentofu/opentofu:1.12.6-minimal AS official
 FROM ${RUNTIME_IMAGE} AS runtime
 
 FROM ${DISTRIBUTION} AS distribution

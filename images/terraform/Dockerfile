@@ -5,9 +5,13 @@
 #   docker build -t localhost/captf-terraform:dev images/terraform
 #   docker build -t localhost/captf-terraform-bare:dev --target bare images/terraform
 ARG RUNNER=localhost/captf-runner:dev
-ARG RUNTIME_IMAGE=hashicorp/terraform:1.15.5
+ARG RUNTIME_IMAGE=official
 ARG DISTRIBUTION=debian:12-slim
+# Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
+FROM hashicorp/terraform:1.15.5 AS official
 FROM ${RUNTIME_IMAGE} AS runtime
+# The licence is in this folder. WORKDIR creates the folder in an image that has none, so that the COPY below works.
+WORKDIR /usr/share/doc/terraform
 
 FROM ${DISTRIBUTION} AS distribution
 ARG PACKAGES="ca-certificates git openssh-client"
@@ -17,9 +21,11 @@ RUN echo captf:x:65532:65532::/captf/work:/bin/sh >>/etc/passwd && echo captf:x:
 
 FROM ${RUNNER} AS bare
 COPY --from=runtime /bin/terraform /captf/runtime
+COPY --from=runtime /usr/share/doc/terraform/ /usr/share/doc/terraform/
 LABEL captf.io/runtime="terraform"
 
 FROM ${RUNNER} AS stock
 COPY --from=distribution / /
 COPY --from=runtime /bin/terraform /captf/runtime
+COPY --from=runtime /usr/share/doc/terraform/ /usr/share/doc/terraform/
 LABEL captf.io/runtime="terraform"
