@@ -1,4 +1,4 @@
-# For `make release`, which sets the environment and writes the notices: see scripts/release.sh.
+# For `make release`, which sets the environment, writes the notices and gathers the files: see scripts/release.sh.
 version: 2
 project_name: captf-runner
 dist: dist/release
@@ -29,13 +29,7 @@ archives:
       - {goos: windows, formats: [zip]}
     files:
       - &notices {src: dist/THIRD_PARTY_NOTICES, strip_parent: true}
-      - README.md
-      - CONTRIBUTING.md
-      - docs/*.md
-      - e2e/README.md
-      - deploy
-      - examples/pipelines
-      - images/examples/bare
+      - {src: dist/_files, dst: .}
   - id: plugin # krew takes an archive with one command
     ids: [captf]
     name_template: "kubectl-captf_{{ .Version }}_{{ .Os }}_{{ .Arch }}"

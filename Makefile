@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit smoke race integration matrix privileged full torture lint generate bench demo tools image release e2e clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix privileged full torture lint generate bench demo tools image release publish vulncheck e2e clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -48,7 +48,7 @@ integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 
 matrix: ## the tests on every supported runtime version, with real providers (needs micromamba)
 	scripts/tools/conda.sh tofu terraform k8s providers aws clouds
-	scripts/tools/build.sh probe
+	scripts/tools/build.sh probe image
 	scripts/test.sh matrix
 
 privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root)
@@ -67,8 +67,11 @@ torture: tools ## kill, stop and starve runs at every moment, and check that not
 	scripts/tools/conda.sh providers aws
 	scripts/torture.sh
 
-lint: ## gofmt, go vet, staticcheck, and the API against the releases
+lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, and the API against the releases
 	scripts/lint.sh
+
+vulncheck: ## look for known vulnerabilities in the code that is called (asks Go's database)
+	scripts/vulncheck.sh
 
 generate: ## write the example controller's CRD and deep copies from its Go types
 	cd examples/controller && gen=$$(go tool -C ../../scripts/generate -n controller-gen) && \
@@ -86,6 +89,9 @@ image: ## write the runner's image for amd64 and arm64 to dist/captf-runner.oci.
 
 release: ## write archives for all platforms, checksums and a krew manifest to dist/release
 	scripts/release.sh
+
+publish: ## push the images of a version tag to REGISTRY, and its archives to GitHub (needs docker and gh)
+	scripts/publish.sh
 
 clean: ## remove what was built here (not the cached tools)
 	rm -rf bin dist .tools

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # env.sh is sourced by the scripts that check and test.
 
 # The environment may set a CLI configuration, a plug-in cache or a cluster, which the tests must not use.

@@ -21,7 +21,20 @@ VERSION=${VERSION:-$(git describe --tags --always --dirty)}
 [[ $VERSION =~ ^v?[0-9]+\. ]] || VERSION=0.0.0-g$VERSION
 export VERSION=${VERSION#v} COMMIT=${COMMIT:-$(git rev-parse HEAD)}
 
-mkdir -p dist
+# The manual, what its commands need, and every file that it links to.
+archive_files() {
+	local page pages=(README.md CONTRIBUTING.md SECURITY.md docs/*.md e2e/README.md)
+	printf '%s\n' "${pages[@]}" Dockerfile .dockerignore scripts/rootfs.sh deploy examples images/{captf,opentofu,terraform,examples/bare}
+	for page in "${pages[@]}"; do
+		grep -oE '\]\([^):#]+[)#]' "$page" | sed -E "s,^..(.*).\$,$(dirname "$page")/\\1," || true # a page may have no link
+	done
+}
+
+# The underscore hides the Go files in there from go vet ./...
+rm -rf dist/_files
+mkdir -p dist/_files
+# Only what git tracks, because an example may have a state beside it.
+archive_files | xargs git ls-files -z -- | tar -c --null -T - | tar -xC dist/_files
 scripts/notices.sh >dist/THIRD_PARTY_NOTICES
 sed "${TARGETS:+s/targets: .*/targets: [$TARGETS]/}" .goreleaser.yaml >dist/goreleaser.yaml
 # One build at a time: two for the same platform would each compile the dependencies.

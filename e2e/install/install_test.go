@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/test/linktest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
@@ -66,6 +67,7 @@ func wantCommit(t *testing.T, bin, commit string) {
 
 func TestArchive(t *testing.T) {
 	clone, commit := freshClone(t)
+	sh(t, clone, "touch examples/tutorial/terraform.tfstate")
 	sh(t, clone, `make release TARGETS="$1"`, runtime.GOOS+"_"+runtime.GOARCH)
 	release, bin := clone+"/dist/release", t.TempDir()
 	sh(t, release, `sha256sum -c checksums.txt; tar -xf captf-runner_*.tar.gz -C "$1"`, bin)
@@ -77,10 +79,16 @@ func TestArchive(t *testing.T) {
 	has(t, sh(t, bin, "cat THIRD_PARTY_NOTICES"), strings.Fields(linked)...)
 	wantCommit(t, bin, commit)
 	wantWorking(t, bin)
+	sh(t, bin, "test ! -e examples/tutorial/terraform.tfstate")
+	t.Run("links", func(t *testing.T) { linktest.Check(t, bin) })
+	t.Run("tutorial", func(t *testing.T) { followTutorial(t, bin) })
 }
 
 // TestGoInstall takes this module from git, and the others from this machine's module cache.
 func TestGoInstall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it unpacks every dependency, and compiles this module once more")
+	}
 	clone, commit := freshClone(t)
 	sh(t, clone, "go mod download")
 	dir := t.TempDir()

@@ -8,7 +8,7 @@
 #   aws         the same with the aws provider (1.3 GB), to .tools/aws, and the AWS simulator moto, to .tools/bin
 #   clouds      the same with the google, azurerm and helm providers, to .tools/clouds
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
-#   goreleaser  to .tools/bin
+#   goreleaser  to .tools/bin, as is the group shellcheck
 #
 #   CAPTF_TOOLS_CACHE   the cache directory (default: captf-runner/tools in the user's cache directory)
 set -euo pipefail
@@ -76,6 +76,10 @@ for group in "$@"; do
 		install goreleaser=2.11.2
 		ln -sf "$prefix/bin/goreleaser" "$tools/bin/"
 		;;
-	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, k8s or goreleaser"; exit 2 ;;
+	shellcheck)
+		install shellcheck=0.11.0
+		ln -sf "$prefix/bin/shellcheck" "$tools/bin/"
+		;;
+	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, k8s, goreleaser or shellcheck"; exit 2 ;;
 	esac
 done

@@ -9,6 +9,7 @@ if [ -z "${FROM_SOURCE:-}" ] && command -v micromamba >/dev/null; then
 fi
 if [ -z "${FROM_SOURCE:-}" ] && found=$(command -v tofu || command -v terraform) && [[ " $* " = *" runtime "* ]]; then
 	echo "tools: using $found" >&2
+	# shellcheck disable=SC2068 # without quotes, the empty word is dropped
 	set -- ${@/#runtime/}
 fi
 [ $# = 0 ] || exec "$here/build.sh" "${@/#runtime/tofu}"

@@ -5,6 +5,7 @@ set -eu
 
 out=$(cd "$(dirname "$0")" && pwd)
 tofu=$1
+# shellcheck disable=SC2034 # read by the eval below
 terraform=$2
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

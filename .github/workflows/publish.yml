@@ -1,0 +1,25 @@
+# Publishes the archives and images of a version tag.
+name: publish
+on:
+  push: {tags: ["v[0-9]+.[0-9]+.[0-9]+*"]}
+permissions: {}
+concurrency: publish-${{ github.ref }}
+jobs:
+  publish:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions: {contents: write, packages: write}
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false, fetch-depth: 0}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", check-latest: true, cache: false} # a release takes nothing from earlier runs
+      - uses: docker/setup-qemu-action@v4 # for apt-get in the arm64 images
+        with: {platforms: arm64, cache-image: false}
+      - uses: docker/login-action@v4
+        with: {registry: ghcr.io, username: "${{ github.actor }}", password: "${{ github.token }}"}
+      - run: make publish
+        env:
+          VERSION: ${{ github.ref_name }}
+          REGISTRY: ghcr.io/${{ github.repository_owner }}
+          GH_TOKEN: ${{ github.token }}

@@ -1,0 +1,43 @@
+# The tiers of tests in CONTRIBUTING.md.
+name: test
+on:
+  pull_request:
+  push: {branches: [main]}
+permissions: {contents: read}
+concurrency:
+  group: test-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+jobs:
+  tier:
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: [test, race, lint, integration, matrix, privileged]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env: {TIER: "${{ matrix.tier }}"}
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false, fetch-depth: 0} # the API is compared with released commits
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", check-latest: true}
+      - uses: mamba-org/setup-micromamba@v3
+        with: {init-shell: none}
+      - if: matrix.tier != 'privileged'
+        run: make "$TIER"
+      - if: matrix.tier == 'privileged'
+        run: sudo env "PATH=$PATH" make privileged
+
+  # This tier needs Debian's Chromium, containerd and Docker, so it runs as root in a container. The cluster makes its own
+  # namespaces and cgroups there, and --init reaps the processes that the tests kill.
+  e2e:
+    runs-on: ubuntu-24.04
+    container: {image: "golang:1.26-bookworm", options: --privileged --cgroupns=host --init}
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false, fetch-depth: 0}
+      - run: git config --system safe.directory "$GITHUB_WORKSPACE" # it belongs to the runner's user
+      - uses: mamba-org/setup-micromamba@v3
+        with: {init-shell: none}
+      - run: make e2e

@@ -1,0 +1,28 @@
+# What takes too long for a pull request, or can fail without a commit.
+name: weekly
+on:
+  schedule: [{cron: "23 3 * * 1"}]
+  workflow_dispatch:
+permissions: {contents: read}
+jobs:
+  full:
+    runs-on: ubuntu-24.04
+    container: {image: "golang:1.26-bookworm", options: --privileged --cgroupns=host --init} # as for e2e in test.yml
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false, fetch-depth: 0}
+      - run: git config --system safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v3
+        with: {init-shell: none}
+      - run: make full
+
+  vulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", check-latest: true}
+      - run: make vulncheck
