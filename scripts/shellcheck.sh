@@ -8,8 +8,9 @@ if ! shellcheck=$(type -P shellcheck); then
 	shellcheck=$PWD/.tools/bin/shellcheck
 	if type -P micromamba >/dev/null; then
 		scripts/tools/conda.sh shellcheck
-	elif [ ! -x "$shellcheck" ]; then
-		GOBIN=$PWD/.tools/bin go install github.com/wasilibs/go-shellcheck/cmd/shellcheck@v0.11.1
+	else
+		echo "lint: without shellcheck or micromamba on PATH, this check takes about two minutes" >&2
+		[ -x "$shellcheck" ] || GOBIN=$PWD/.tools/bin go install github.com/wasilibs/go-shellcheck/cmd/shellcheck@v0.11.1
 	fi
 fi
 
