@@ -6,9 +6,10 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// The sizes in bytes of a page and of its parts. GitHub takes a comment of 65,536 characters.
+// The sizes in bytes of a page and of its parts. GitHub takes a comment of 65,536 characters, and a
+// pipeline needs some of those for the mark by which it finds its comment again.
 const (
-	maxPage   = 65_536
+	maxPage   = 65_000
 	maxName   = 400
 	maxHead   = 8_000
 	maxLosses = 20_000

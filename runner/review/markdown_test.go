@@ -73,7 +73,7 @@ func TestTextStaysTextAndFits(t *testing.T) {
 	for range 200 {
 		diff := WithLosses(text(), []Change{{Address: text(), Action: "delete"}})
 		page := Review{Summary: text(), Hash: text(), Diff: diff}.Comment(text(), text())
-		if len(page) > 65_536 || !utf8.ValidString(page) || strings.Contains(page, "\n/") || strings.Contains(page, "\r") {
+		if len(page) > 65_000 || !utf8.ValidString(page) || strings.Contains(page, "\n/") || strings.Contains(page, "\r") {
 			t.Fatalf("%d bytes: %.300q", len(page), page)
 		}
 		lines := outsideCode(page)
