@@ -22,7 +22,7 @@ const pageCut = "(Cut here. captf plan show prints more.)\n"
 func (r Review) Markdown() string { return r.Comment("") }
 
 // Comment returns the review as Markdown for a pull request: the name of the stack, the counts and the notes,
-// what the plan deletes or replaces, and the folded diff. It has at most 65,536 bytes. Every text in it stands
+// what the plan deletes or replaces, and the folded diff. It has at most 65,000 bytes. Every text in it stands
 // inside a fence that it cannot close, so no value becomes markup or a mention.
 func (r Review) Comment(stack string, notes ...string) string {
 	page := "### Plan"
