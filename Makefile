@@ -60,6 +60,7 @@ e2e: tools ## the tests in a browser and in a temporary cluster (as root; instal
 	scripts/e2e.sh
 
 full: ## before a release: all that CI runs, without -short and with the race detector (as root)
+	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
 	FULL=1 .ci/run
 	scripts/newest.sh
 

@@ -9,6 +9,10 @@ updates:
     ignore: # these follow Cluster API: see go.mod
       - dependency-name: k8s.io/*
       - dependency-name: sigs.k8s.io/*
+      - dependency-name: github.com/go-logr/logr
+      - dependency-name: github.com/google/go-cmp
+      - dependency-name: github.com/prometheus/*
+      - dependency-name: github.com/spf13/*
 
   # The programs that the tests run.
   - package-ecosystem: gomod

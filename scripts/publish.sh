@@ -12,6 +12,7 @@ cd "$(dirname "$0")/.."
 refuse() { printf 'publish: %s\n' "$*" >&2; exit 1; }
 
 [ -n "${REGISTRY:-}" ] || refuse "set REGISTRY to where the images go, such as example.com/team"
+REGISTRY=${REGISTRY,,} # the name of an owner on GitHub may have capitals, and that of an image may not
 COMMIT=$(git rev-parse HEAD)
 VERSION=${VERSION:-$(git describe --tags --exact-match 2>/dev/null)} || refuse "this commit has no tag"
 [[ $VERSION =~ ^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]] || refuse "$VERSION is not a version such as v1.2.3 or v1.2.3-rc.1"
