@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit smoke race integration matrix privileged full torture lint generate bench demo tools image release publish vulncheck e2e clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture lint generate bench demo tools image release publish vulncheck e2e clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -46,9 +46,11 @@ race: ## the unit tests of the runner's concurrent parts, with the race detector
 integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 	scripts/test.sh integration
 
-matrix: ## the tests on every supported runtime version, with real providers (needs micromamba)
+matrix-tools:
 	scripts/tools/conda.sh tofu terraform k8s providers aws clouds
 	scripts/tools/build.sh probe image
+
+matrix: matrix-tools ## the tests on every supported runtime version, with real providers (needs micromamba)
 	scripts/test.sh matrix
 
 privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root)
@@ -61,7 +63,7 @@ e2e: tools ## the tests in a browser and in a temporary cluster (as root; instal
 
 full: ## before a release: all that CI runs, without -short and with the race detector (as root)
 	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
-	FULL=1 .ci/run
+	FULL=1 $(MAKE) -k test race lint integration matrix privileged e2e
 	scripts/newest.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)

@@ -13,6 +13,8 @@ apidiff=$(go -C scripts/apidiff tool -n apidiff)
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 
+"$apidiff" -m -w "$tmp/current.api" "$module"
+
 for released in "${releases[@]}"; do
 	if ! git cat-file -e "$released^{commit}" 2>/dev/null; then
 		echo "apidiff: this checkout lacks the released commit $released, which the API is compared with." >&2
@@ -23,7 +25,7 @@ for released in "${releases[@]}"; do
 	(cd "$tmp/$released" && "$apidiff" -m -w ../released.api "$module")
 
 	# apidiff exits with 0 whatever it finds, and names every internal package on standard error.
-	if ! broken=$("$apidiff" -m -incompatible "$tmp/released.api" "$module" 2>"$tmp/stderr"); then
+	if ! broken=$("$apidiff" -m -incompatible "$tmp/released.api" "$tmp/current.api" 2>"$tmp/stderr"); then
 		cat "$tmp/stderr" >&2
 		exit 1
 	fi

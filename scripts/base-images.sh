@@ -5,17 +5,18 @@
 #   localhost/test-runtimes       the pinned tofu and terraform
 #   localhost/test-distribution   the files of distribution.sh, without the user that the Dockerfiles add
 #   localhost/test-pipeline       the same with the packages of the image for pipelines
-#   localhost/test-go             a shell and this machine's Go, with the dependencies downloaded and compiled
+#   localhost/test-go             a shell and this machine's Go, with the dependencies downloaded and all packages compiled
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
 goroot=$(go env GOROOT) cache=$(go env GOCACHE) modules=$(go env GOMODCACHE)
 
-dependencies() { # TEMPLATE
-	local format="{{if not (and .Module .Module.Main)}}$1{{end}}"
-	go list -deps -export -f "$format" ./cmd/captf-runner ./cmd/statesrv
-	go list -C scripts/tools/probe -deps -export -f "$format" .
+packages() { # TEMPLATE
+	go list -deps -export -f "$1" ./cmd/captf-runner ./cmd/statesrv
+	go list -C scripts/tools/probe -deps -export -f "$1" .
 }
+
+dependencies() { packages "{{if not (and .Module .Module.Main)}}$1{{end}}"; }
 
 go_files() {
 	local programs=(/bin/{sh,mkdir,ln} /usr/bin/install)
@@ -24,9 +25,11 @@ go_files() {
 	find "$goroot"/pkg/{include,tool}
 	find "$modules/cache/download" -name '*.mod' -o -name '*.ziphash' -o -name '*.info'
 	dependencies '{{.Dir}}' | xargs -d '\n' sh -c 'find "$@" -maxdepth 1 -type f ! -name "*_test.go"' sh
-	dependencies '{{range .EmbedFiles}}{{$.Dir}}/{{println .}}{{end}}{{.Export}}'
+	dependencies '{{range .EmbedFiles}}{{$.Dir}}/{{println .}}{{end}}'
+	# Our own packages too. Their sources come from the build's context, and the cache serves only if they are the same.
+	packages '{{.Export}}'
 	# The cache's index entries that name those compiled packages.
-	dependencies '{{.Export}}' | grep -oE '[0-9a-f]{64}' | grep -rlF -f - --include='*-a' "$cache"
+	packages '{{.Export}}' | grep -oE '[0-9a-f]{64}' | grep -rlF -f - --include='*-a' "$cache"
 }
 
 tar -C "dist/$(go env GOARCH)" -c bin usr | /usr/bin/docker import - localhost/test-runtimes

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -63,6 +64,9 @@ func TestDocker(t *testing.T) {
 		}
 		build(example, "-f", "images/examples/mirror/Dockerfile", "--build-arg", "BASE="+base, ".")
 		t.Run(runtime+"/local", func(t *testing.T) { dockerLocal(t, runtime, example) })
+		if !slices.Contains(tools.Sample(t, runtimes), runtime) {
+			continue
+		}
 		t.Run(runtime+"/kubeconfig", func(t *testing.T) { dockerKubeconfig(t, runtime, example) })
 		t.Run(runtime+"/debug", func(t *testing.T) { dockerDebug(t, runtime) })
 	}

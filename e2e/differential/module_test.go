@@ -21,7 +21,7 @@ type module struct {
 	Since map[string]string
 	// Releases is "all" if the runtime's version is likely to matter.
 	Releases string
-	// Long is true if the module takes so long that -short leaves it out.
+	// Long is true if the module takes too long for what it adds to the others, so that -short leaves it out.
 	Long bool
 	// Local is true if the module reads or writes files, and so also runs with --local.
 	Local bool

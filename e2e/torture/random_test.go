@@ -24,6 +24,9 @@ import (
 // its child, and no process may be left.
 func TestRandomSignals(t *testing.T) {
 	runs := 8
+	if testing.Short() {
+		runs = 4
+	}
 	if whole {
 		runs = 100
 	}

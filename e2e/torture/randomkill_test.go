@@ -16,6 +16,9 @@ import (
 // ordinary run that follows must find nothing lost, as in the matrix.
 func TestRandomKills(t *testing.T) {
 	runs := 8
+	if testing.Short() {
+		runs = 4
+	}
 	if whole {
 		runs = 200
 	}

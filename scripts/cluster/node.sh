@@ -154,6 +154,7 @@ proxy_config() {
 }
 
 control_plane() {
+	local -x GOGC=400 # the tests are short of processor time, not of memory
 	keep etcd "$BIN/etcd" --name=e0 --data-dir=/var/lib/etcd/e0 --unsafe-no-fsync --log-level=warn \
 		--listen-client-urls=http://127.0.0.1:2379 --advertise-client-urls=http://127.0.0.1:2379 \
 		--listen-peer-urls=http://127.0.0.1:2380 --initial-advertise-peer-urls=http://127.0.0.1:2380 --initial-cluster=e0=http://127.0.0.1:2380 &
