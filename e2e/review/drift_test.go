@@ -93,5 +93,9 @@ resource "local_file" "made" {
 	wantDrift(t, f.Must(t, 0, "drift"), onePlan)
 	f.Write(t, "made", "changed")
 	wantDrift(t, f.Must(t, 0, "drift"), refreshed, result.Change{Address: "local_file.made", Action: "create"})
+	if tofu.Since("tofu", "1.12") {
+		f.Must(t, 0, "refresh")
+		return
+	}
 	wantText(t, f.Must(t, 1, "refresh").Result.Error.Tail, "OpenTofu "+tofu.Version.String()+" cannot refresh")
 }
