@@ -19,6 +19,7 @@ jobs:
         run: |
           echo "The plan of $STACK has failed. See the log of the check." >"$RUNNER_TEMP/plan.md"
           hash=$(captf launch plan "$STACK" -f "$ROOT" --image "$IMAGE")
+          [ -n "$hash" ] || { echo "The plan has no hash. After a killed apply, run captf launch recover." >&2; exit 1; }
           page=$(captf plan show "$STACK" --hash "$hash" -o markdown)
           printf '%s' "$page" | tee "$RUNNER_TEMP/plan.md" >>"$GITHUB_STEP_SUMMARY"
           changes=$(captf plan show "$STACK" --hash "$hash" -o json | jq '.changes != []')

@@ -10,6 +10,7 @@ plan:
   resource_group: plan-$STACK-$CI_COMMIT_REF_SLUG
   script:
     - captf launch plan "$STACK" -f "$ROOT" --image "$IMAGE" >plan.hash
+    - grep -q . plan.hash || { echo "The plan has no hash. After a killed apply, run captf launch recover." >&2; exit 1; }
     - page=$(captf plan show "$STACK" --hash "$(cat plan.hash)" -o markdown)
     - printf '%s' "$page" >plan.md
   after_script: # it also runs after a failure
@@ -27,7 +28,7 @@ apply:
   rules: [{<<: *merged, when: manual}]
   environment: prod # protect it to say who may approve
   script:
-    - rm -f plan.md # the plan did not see this artifact
+    - rm -f plan.md # it did not exist during the plan, so it could change the hash
     - captf launch apply "$STACK" -f "$ROOT" --image "$IMAGE" --approve "$(cat plan.hash)" --note "$CI_PIPELINE_URL"
 drift:
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
