@@ -2,6 +2,7 @@
 # apidiff.sh fails if a public package has changed in a way that breaks a program written for a release.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/env.sh
 releases=(
 	d4579423012634923535ed17f537bef4470517e1
 	abae404332d2b9dc81e5a32c9e4eb19043aa4fc1
