@@ -5,6 +5,8 @@
 #   kubectl create rolebinding captf-launch -n NAMESPACE --clusterrole captf-launch --serviceaccount NAMESPACE:NAME
 #   kubectl create rolebinding captf-launch-NAME -n NAMESPACE --clusterrole captf-launch --user NAME
 #   kubectl create rolebinding captf-launch-follow-NAME -n NAMESPACE --clusterrole captf-launch-follow --user NAME
+#
+# A pipeline needs both roles too. If it logs in as a ServiceAccount, write --serviceaccount NAMESPACE:NAME in place of --user NAME.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

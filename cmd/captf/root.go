@@ -34,8 +34,8 @@ func (a *app) newRootCommand() *cobra.Command {
 		Use:         "captf",
 		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: a.name},
 		Short:       "Run Terraform or OpenTofu in Jobs; show and repair the states, locks and leases of their stacks",
-		Long: `Show and repair what is stored for a stack whose Terraform or OpenTofu runs in Jobs: its state, the lock on
-it, the leases of its Jobs, and copies to restore from. Begin with: ` + a.name + ` doctor STACK
+		Long: `Run Terraform or OpenTofu in Kubernetes Jobs, and show and repair what those Jobs store. To start a Job, use
+` + a.name + ` launch. To see how your stacks stand, use ` + a.name + ` status. If something is wrong, begin with: ` + a.name + ` doctor STACK
 
 STACK is the name of a stack, such as prod. If stacks of several kinds have that name, write KIND/NAME as for
 kubectl (workspace/app). The kinds of the Cluster API provider are tc, tm and tmp, and a stack that you start with a

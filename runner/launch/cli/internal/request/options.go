@@ -144,7 +144,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringVarP(&o.output, "output", "o", "", "json prints the outcome, or with --dry-run the Job, as JSON (default: text)")
 	if o.changes() {
 		f.StringVar(&o.approve, "approve", "", "carry out only the plan with this `hash`, which launch plan printed")
-		f.BoolVar(&o.autoApprove, "auto-approve", false, "do not show the plan and ask, although this is a terminal")
+		f.BoolVar(&o.autoApprove, "auto-approve", false, "go ahead without asking, also on a terminal")
 		f.DurationVar(&o.answerTimeout, "answer-timeout", defaultAnswerTimeout, "how long the Job waits for your answer, in addition to --deadline; no answer means no")
 	}
 	if o.changes() || o.op == naming.Recover {
