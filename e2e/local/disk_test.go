@@ -40,15 +40,18 @@ func TestFullDiskUnderLocalState(t *testing.T) {
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f, d := onSmallDisk(t, runtime)
 		f.Env = append(f.Env, harness.NoCheckpoints)
-		f.Slow(t, "1s", true)
-		// What the first child has removed could leave enough room for the push, so the stub fills
-		// the disk again.
-		f.Stub(t, `filler='`+filepath.Join(d.Dir, "filler")+`'
-[ "$1" != state ] || [ ! -e "$filler" ] || dd if=/dev/zero of="$filler" bs=4k oflag=append conv=notrunc 2>/dev/null
+		// A run removes files of its own and of the run before it, so chance decides which step is the
+		// first without room. The stub therefore fills the disk before the command in this file.
+		filler := filepath.Join(d.Dir, "filler")
+		fullAt := filepath.Join(t.TempDir(), "command")
+		harness.Overwrite(t, fullAt, "state")
+		f.Stub(t, `[ "$1" != "$(cat '`+fullAt+`')" ] || dd if=/dev/zero of='`+filler+`' bs=4k oflag=append conv=notrunc 2>/dev/null
 exec "$REAL" "$@"`)
+		reached, open := f.Hold(t, "before-create-first")
 		l := f.Start(t, "apply", defaultResult)
-		l.Says(t, harness.CreatingFirst)
+		reached(l)
 		d.Fill(t)
+		open()
 		o := resultOf(t, f, l.Finish(t))
 		if e := o.Result.Error; o.Code != result.ExitPerson || e == nil || e.Reason != result.ReasonDisk || !strings.Contains(e.Tail, "make room on the disk of "+d.Dir) {
 			t.Errorf("exit %d, error = %+v; want a full disk and what to do\n%s", o.Code, e, o)
@@ -64,15 +67,31 @@ exec "$REAL" "$@"`)
 			t.Errorf("%s holds no state with both files (%v)\n%s", where, err, o)
 		}
 
-		o = resultOf(t, f, f.Run(t, "apply", defaultResult))
-		if e := o.Result.Error; o.Code != result.ExitPerson || e == nil || e.Reason != result.ReasonDisk {
-			t.Errorf("while it is full: exit %d, error = %+v; want a full disk\n%s", o.Code, e, o)
+		for _, c := range []struct{ command, step, advice string }{
+			{advice: "make room"}, // the disk is still full at the start
+			{"init", "init", "make room, or name another directory"},
+			{"state", "state-push", "make room on the disk of " + d.Dir},
+		} {
+			if c.command != "" {
+				harness.Overwrite(t, fullAt, c.command)
+				harness.Overwrite(t, filler, "")
+			}
+			o = resultOf(t, f, f.Run(t, "apply", defaultResult))
+			if e := o.Result.Error; o.Code != result.ExitPerson || e == nil || e.Reason != result.ReasonDisk || c.step != "" && e.Step != c.step {
+				t.Errorf("full before %q: exit %d, error = %+v; want a full disk\n%s", c.command, o.Code, e, o)
+			}
+			last := harness.LastLine(o.Stderr)
+			if !strings.Contains(last, c.advice) || strings.Count(last, where) != 1 {
+				t.Errorf("full before %q: the last line must say %q, and name %s once\n%s", c.command, c.advice, where, o)
+			}
 		}
-		harness.CheckText(t, harness.LastLine(o.Stderr), []string{"make room on the disk of " + d.Dir, where})
 
-		if err := os.Remove(filepath.Join(d.Dir, "filler")); err != nil {
-			t.Fatal(err)
-		}
+		// The state is named even if the run ends before its first step.
+		harness.Overwrite(t, fullAt, "")
+		harness.Remove(t, filler)
+		o = f.Run(t, "apply", defaultResult, "--var-file", filepath.Join(f.Dir, "missing.tfvars"))
+		harness.CheckText(t, harness.LastLine(o.Stderr), []string{"missing.tfvars", where})
+
 		o = resultOf(t, f, f.Run(t, "apply", defaultResult))
 		if got := o.Steps(); o.Code != 0 || got != "init state-push state-pull apply" || strings.Contains(o.Stdout, "Creating") {
 			t.Errorf("exit %d, steps %q; want the kept state to be pushed, and nothing made twice\n%s", o.Code, got, o)

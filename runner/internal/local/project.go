@@ -8,6 +8,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/operation"
@@ -95,9 +96,6 @@ func (p *Project) Recovered(ctx context.Context) error {
 
 // Conclude writes back what the run has changed in the module, calls end, and finishes the result.
 func (p *Project) Conclude(err error, end func(error) error) (*result.Result, error) {
-	if f, ok := errors.AsType[*failure.Error](err); ok && f.Step == step.ForceUnlock && p.Results.State() != "" {
-		f.Err = fmt.Errorf("%w; the state of an earlier run is in %s", f.Err, p.Steps.Hints.Whereabouts(result.SavedLost, p.Results.State()))
-	}
 	p.settleWorkspace(err)
 	if p.Dir != nil {
 		stuck := p.Dirs.WriteBack(false, p.Steps.Console.Logger)
@@ -106,7 +104,7 @@ func (p *Project) Conclude(err error, end func(error) error) (*result.Result, er
 		}
 		err = cmp.Or(err, stuck)
 	}
-	err = end(err)
+	err = end(p.withUnsavedState(err))
 	if p.Server != nil {
 		p.Dirs.Tidy(context.Background(), p.Server, false)
 		p.Server.Summarise(p.Out, p.Steps.Report)
@@ -116,4 +114,16 @@ func (p *Project) Conclude(err error, end func(error) error) (*result.Result, er
 		p.Results.Prune(res)
 	}
 	return res, errors.Join(err, unwritten)
+}
+
+// withUnsavedState adds to the error of a run where the state is that an earlier run could not save.
+// That state decides the exit code until it is pushed, whatever has failed.
+func (p *Project) withUnsavedState(err error) error {
+	where := p.Results.State()
+	if err == nil || where == "" || strings.Contains(err.Error(), where) {
+		return err
+	}
+	f := failure.From(err, p.Steps.Stop)
+	f.Err = fmt.Errorf("%w; the state of an earlier run is in %s", f.Err, p.Steps.Hints.Whereabouts(result.SavedLost, where))
+	return f
 }
