@@ -63,17 +63,17 @@ func whyVerdict(f lock.Finding) string {
 	case f.Verdict == lock.Free:
 		return "nobody holds it"
 	case f.Verdict == lock.Alive:
-		return fmt.Sprintf("its holder, pod %s of one of the object's own Jobs, is in phase %s", host, f.Pod)
+		return fmt.Sprintf("its holder, pod %s of one of the stack's own Jobs, is in phase %s", host, f.Pod)
 	case f.Verdict == lock.Stale && f.Pod == lock.PodNotFound:
-		return fmt.Sprintf("its holder, pod %s of one of the object's own Jobs, no longer exists", host)
+		return fmt.Sprintf("its holder, pod %s of one of the stack's own Jobs, no longer exists", host)
 	case f.Verdict == lock.Stale:
-		return fmt.Sprintf("its holder, pod %s of one of the object's own Jobs, has ended: %s", host, f.Pod)
+		return fmt.Sprintf("its holder, pod %s of one of the stack's own Jobs, has ended: %s", host, f.Pod)
 	case f.Lock.InfoErr != nil:
 		return fmt.Sprintf("its holder is unknown: %v", f.Lock.InfoErr)
 	case host == "":
 		return "its holder's host is unknown"
 	}
-	return fmt.Sprintf("its holder's host, %s, is not a pod of the object's own Jobs: a workstation, another CI job or another object", host)
+	return fmt.Sprintf("its holder's host, %s, is not a pod of the stack's own Jobs: a workstation, another CI job or another stack", host)
 }
 
 // nextForLock returns what to do about a lock.

@@ -122,7 +122,7 @@ func TestLockOfAKilledRun(t *testing.T) {
 
 	t.Run("show tells who", func(t *testing.T) {
 		e := p.run(t, "lock", "show", name)
-		e.want(t, 0, "verdict    Foreign", held.ID(), held.Info.Who, "OperationTypeApply", "is not a pod of the object's own Jobs", "--foreign --id "+held.ID())
+		e.want(t, 0, "verdict    Foreign", held.ID(), held.Info.Who, "OperationTypeApply", "is not a pod of the stack's own Jobs", "--foreign --id "+held.ID())
 		var v lockView
 		p.run(t, "lock", "show", name, "-o", "json").decode(t, &v)
 		want := lockView{

@@ -185,7 +185,7 @@ func (s Observed) withoutState() Finding {
 	case len(s.Runs)+len(s.Copies) > 0 || s.State.Next == "":
 		return Finding{Level: Note, Text: "no state: nothing was applied yet, or everything was destroyed"}
 	}
-	return Finding{Level: Note, Text: "no object of this name has a state, a Job or a copy", Next: s.State.Next}
+	return Finding{Level: Note, Text: "no stack of this name has a state, a Job or a copy", Next: s.State.Next}
 }
 
 // gone reports whether there is no state and none is expected.
