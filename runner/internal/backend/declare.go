@@ -41,7 +41,7 @@ func (s *Settings) Declare(module *root.Module, dir *workdir.Dir) (added bool, e
 		s.Incomplete = slices.ContainsFunc(others, func(key string) bool { return s.Values[key] == "" })
 	} else if added = len(module.Broken) == 0; added { // otherwise the runtime explains what is wrong with the file
 		if err := os.WriteFile(filepath.Join(dir.Root, root.OverrideName), root.Override(kind), 0o600); err != nil {
-			return false, fmt.Errorf("root: %w", err)
+			return false, failure.Workdir(err)
 		}
 	}
 	return added, s.checkOutlives(dir.Path)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
@@ -52,6 +53,14 @@ func TestDeclareBackend(t *testing.T) {
 				t.Errorf("override: %v, added: %t, want one: %v", err, added, tt.override)
 			}
 		})
+	}
+}
+
+func TestDeclareAdvisesIfItCannotWrite(t *testing.T) {
+	s := &Settings{Kind: "http"}
+	_, err := s.Declare(&root.Module{}, &workdir.Dir{Root: filepath.Join(t.TempDir(), "missing")})
+	if !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "--workdir") {
+		t.Errorf("err = %v, want the cause and advice on the working directory", err)
 	}
 }
 
