@@ -50,6 +50,7 @@ exec "$REAL" "$@"`)
 		reached, open := f.Hold(t, "before-create-first")
 		l := f.Start(t, "apply", defaultResult)
 		reached(l)
+		awaitJournal(t, f, l) // replacing its file would free room
 		d.Fill(t)
 		open()
 		o := resultOf(t, f, l.Finish(t))

@@ -157,11 +157,7 @@ func startMaking(t *testing.T, f *harness.Fixture) *harness.Live {
 	f.Slow(t, "5m", true)
 	l := f.Start(t, "apply", defaultResult)
 	l.Says(t, harness.CreatingFirst)
-	l.Await(t, "the journal names the file", func() bool {
-		data, _ := os.ReadFile(ownResult(f))
-		journal, _ := os.ReadFile(filepath.Join(f.Dir, ".captf", "config.journal"))
-		return strings.Contains(string(data), `"journal"`) && strings.Contains(string(journal), `"status":"started"`) && !strings.Contains(string(journal), `"busy"`)
-	})
+	awaitJournal(t, f, l)
 	return l
 }
 
