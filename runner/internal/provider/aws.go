@@ -13,7 +13,7 @@ import (
 
 var aws = Provider{
 	name:      "aws",
-	newReader: func(l *ledger) reader { return &awsReader{l, waiting[*awsCall]{}} },
+	newReader: func(s *sink) reader { return &awsReader{sink: s, calls: waiting[*awsCall]{}} },
 	sure:      func(kind, ofReceipt string) bool { return kind == ofReceipt },
 	keys:      []string{"arn"},
 	unique: func(path, value string) bool {
@@ -55,10 +55,17 @@ var aws = Provider{
 		"aws_route_table": {Source: "aws_route_tables", Key: "route_table_id", BuiltIn: "associations.*.main"},
 		"aws_vpc":         {Source: "aws_vpcs", Key: "id", BuiltIn: "default"},
 	},
+	neverReturned: map[string][]string{
+		"aws_cloudfront_distribution": {"wait_for_deployment", "retain_on_delete"},
+		"aws_eks_cluster":             {"access_config.0.bootstrap_cluster_creator_admin_permissions", "bootstrap_self_managed_addons"},
+	},
+	statuses:        awsStatuses,
+	newStatusReader: func(s statuses) reader { return &awsStatusReader{statuses: s} },
+	statusKeys:      awsStatusKeys,
 }
 
 // awsUnique has the identifiers whose values AWS picks, or keeps unique across accounts.
-var awsUnique = []string{"id", "api_id", "bucket", "network_acl_id", "queue_url", "route_table_id", "security_group_id", "target_group_arn", "version_id", "zone_id"}
+var awsUnique = []string{"id", "api_id", "bucket", "network_acl_id", "queue_url", "rest_api_id", "route_table_id", "security_group_id", "target_group_arn", "version_id", "zone_id"}
 
 // madeUpName matches what the provider adds to a name_prefix: a time and a counter.
 var madeUpName = lazyregexp.New(`\d{18}[0-9a-f]{8}$`)
@@ -77,6 +84,9 @@ var awsTypes = map[string]awsType{
 	"aws_alb":                             {"CreateLoadBalancer", "{arn=LoadBalancerArn}"},
 	"aws_alb_listener":                    {"CreateListener", "{arn=ListenerArn}"},
 	"aws_alb_target_group":                {"CreateTargetGroup", "{arn=TargetGroupArn}"},
+	"aws_api_gateway_deployment":          {"CreateDeployment", "{rest_api_id=/restapis}/{id}"},
+	"aws_api_gateway_resource":            {"CreateResource", "{rest_api_id=/restapis}/{id}"},
+	"aws_api_gateway_stage":               {"CreateStage", "{rest_api_id=/restapis}/{stage_name}"},
 	"aws_apigatewayv2_api":                {"CreateApi", "{id=apiId}"},
 	"aws_apigatewayv2_integration":        {"CreateIntegration", "{api_id=/apis}/{id=integrationId}"},
 	"aws_apigatewayv2_route":              {"CreateRoute", "{api_id=/apis}/{id=routeId}"},
@@ -87,6 +97,7 @@ var awsTypes = map[string]awsType{
 	"aws_cloudwatch_event_target":         {"PutTargets", "[{event_bus_name}/]{rule}/{target_id=Id}"},
 	"aws_cloudwatch_log_group":            {"CreateLogGroup", "{name=logGroupName}"},
 	"aws_cloudwatch_log_stream":           {"CreateLogStream", "{log_group_name}:{name=logStreamName}"},
+	"aws_cognito_user_pool_client":        {"CreateUserPoolClient", "{user_pool_id}/{id=ClientId}"},
 	"aws_db_instance":                     {"CreateDBInstance|CreateDBInstanceReadReplica|RestoreDBInstanceFromDBSnapshot", "{identifier=DBInstanceIdentifier}"},
 	"aws_db_subnet_group":                 {"CreateDBSubnetGroup", "{name=DBSubnetGroupName}"},
 	"aws_dynamodb_table":                  {"CreateTable", "{name=TableName}"},
@@ -97,6 +108,7 @@ var awsTypes = map[string]awsType{
 	"aws_ecs_service":                     {"CreateService", "{~cluster}/{name=serviceName}"},
 	"aws_ecs_task_definition":             {"RegisterTaskDefinition", "{arn=taskDefinitionArn}"},
 	"aws_eip":                             {"AllocateAddress", "{id=allocationId}"},
+	"aws_eks_access_entry":                {"CreateAccessEntry", "{cluster_name=/clusters}:{principal_arn}"},
 	"aws_eks_addon":                       {"CreateAddon", "{cluster_name=/clusters}:{addon_name}"},
 	"aws_eks_cluster":                     {"CreateCluster", "{name}"},
 	"aws_eks_fargate_profile":             {"CreateFargateProfile", "{cluster_name=/clusters}:{fargate_profile_name}"},
@@ -146,6 +158,8 @@ var awsTypes = map[string]awsType{
 	"aws_vpc_endpoint":                    {"CreateVpcEndpoint", "{id=vpcEndpointId}"},
 	"aws_vpc_security_group_egress_rule":  {"AuthorizeSecurityGroupEgress", "{id=securityGroupRuleId}"},
 	"aws_vpc_security_group_ingress_rule": {"AuthorizeSecurityGroupIngress", "{id=securityGroupRuleId}"},
+	"aws_wafv2_ip_set":                    {"CreateIPSet", "{id}/{name}/{scope}"},
+	"aws_wafv2_web_acl":                   {"CreateWebACL", "{id}/{name}/{scope}"},
 }
 
 // awsTypeOf returns how a call creates the object of a type, or false if it does not. For a type that is
@@ -190,20 +204,37 @@ type awsCall struct {
 	awsType
 	action      string
 	identifiers Attributes
+	name        string // of the object, in case its ARN is masked
 	sent        string // its body, to tell what the answer only repeats
 }
 
 // awsReader pairs requests with their answers. The calls for one resource share an ID, and follow each other.
 type awsReader struct {
-	*ledger
+	*sink
 	calls waiting[*awsCall]
+	long  longEntry
 }
 
+const (
+	awsRequestTitle = "HTTP Request Sent"
+	awsAnswerTitle  = "HTTP Response Received"
+)
+
 func (a *awsReader) read(message string) {
-	if f := fieldsOf(message, "HTTP Request Sent"); f["tf_rpc"] == "ApplyResourceChange" {
-		a.sent(f)
+	title, _, _ := strings.Cut(message, ":")
+	f := a.long.join(message)
+	if f != nil {
+		title = f[titleField]
+	} else {
+		f = fieldsOf(message, title)
 	}
-	if f := fieldsOf(message, "HTTP Response Received"); f["tf_rpc"] == "ApplyResourceChange" {
+	if f["tf_rpc"] != "ApplyResourceChange" {
+		return
+	}
+	switch title {
+	case awsRequestTitle:
+		a.sent(f)
+	case awsAnswerTitle:
 		a.answered(f)
 	}
 }
@@ -214,8 +245,8 @@ func actionOf(f map[string]string) string {
 	return method[strings.LastIndexByte(method, '/')+1:]
 }
 
-// maxSent is how much of a request is kept until its answer. The provider logs less.
-const maxSent = 8 << 10
+// maxSent is how much of a request is kept until its answer.
+const maxSent = 64 << 10
 
 func (a *awsReader) sent(f map[string]string) {
 	action := actionOf(f)
@@ -228,6 +259,7 @@ func (a *awsReader) sent(f map[string]string) {
 		return
 	}
 	c := &awsCall{awsType: t, action: action, identifiers: Attributes{}, sent: strings.Clone(sent[:min(len(sent), maxSent)])}
+	c.name = strings.Clone(cmp.Or(request.get(strings.TrimPrefix(action, "Create")+"Name"), request.get("Name")))
 	c.note(request, func(p part) bool { return !p.picked() })
 	if f["tf_resource_type"] == "aws_security_group_rule" {
 		c.noteRule(request)
@@ -261,12 +293,15 @@ func awsRequest(f map[string]string) body {
 
 func (a *awsReader) answered(f map[string]string) {
 	a.understood = a.understood || f["http.status_code"] != "" && f["tf_req_id"] != "" && f["tf_resource_type"] != "" && actionOf(f) != ""
+	if actionOf(f) == "CreateFunction" && f["tf_resource_type"] == "aws_lambda_function" {
+		a.sent(f) // a request with megabytes of code may be lost from the log, and the answer has all that is needed
+	}
 	c, creates := a.calls.take(f["tf_req_id"] + actionOf(f))
 	if !creates || !strings.HasPrefix(f["http.status_code"], "2") {
 		return
 	}
 	answer := readBody(f["http.response.body"])
-	if answer.get("ErrorCode") != "" { // PutTargets refuses with 200
+	if c.action == "PutTargets" && answer.get("ErrorCode") != "" { // it refuses with 200
 		return
 	}
 	noun, isCreate := strings.CutPrefix(c.action, "Create")
@@ -278,13 +313,21 @@ func (a *awsReader) answered(f map[string]string) {
 	a.accept(f["tf_req_id"], strings.Clone(f["tf_resource_type"]), c.whole())
 }
 
+// awsUniqueNames has the calls whose object imports by its ARN, and has a name that no other in its place can have.
+var awsUniqueNames = []string{"CreateLoadBalancer", "CreatePolicy", "CreateSecret", "CreateTargetGroup", "CreateTopic"}
+
 // whole returns the identifiers, or nil if some are missing: the rest would fit other objects too.
 func (c *awsCall) whole() Attributes {
 	anyPlan := Attributes{}
 	for _, p := range c.id.parts() {
 		anyPlan[p.attribute] = fromPlan
 	}
-	if c.id.fill(c.identifiers, anyPlan) == "" {
+	id := c.id.fill(c.identifiers, anyPlan)
+	if isMasked(id) && slices.Contains(awsUniqueNames, c.action) {
+		id = c.name
+		c.identifiers["name"] = c.name
+	}
+	if id == "" || isMasked(id) {
 		return nil
 	}
 	for _, attribute := range c.id.unset(c.identifiers) {

@@ -11,12 +11,29 @@ import (
 // Objects name their parents here, and the journal has only a parent's ID. So no type is a container.
 var azurerm = Provider{
 	name:      "azurerm",
-	newReader: func(l *ledger) reader { return &azureReader{ledger: l, steps: waiting[azureStep]{}} },
+	newReader: func(s *sink) reader { return &azureReader{sink: s, steps: waiting[azureStep]{}} },
 	sure:      inCollection,
 	untyped:   true,
 	keys:      []string{"id"},
 	likelyIDs: []string{"id"},
 	places:    []string{"resource_group_name"},
+
+	statuses:        map[string]statusRule{everyType: {}},
+	newStatusReader: func(s statuses) reader { return &azureStatusReader{statuses: s} },
+	statusKeys:      azureStatusKeys,
+}
+
+// azureIdentifiers returns those of the object at a path. For two types the provider has an ID of its own.
+func azureIdentifiers(at string) Attributes {
+	const roles = "/providers/Microsoft.Authorization/roleDefinitions/"
+	if target, name, found := strings.Cut(at, "/providers/Microsoft.Insights/diagnosticSettings/"); found {
+		return Attributes{"id": target + "|" + name, "name": name}
+	}
+	if scope, id, found := strings.Cut(at, roles); found {
+		subscription, _, _ := strings.Cut(scope, "/resourceGroups/")
+		return Attributes{"id": subscription + roles + id + "|" + scope, "role_definition_id": id}
+	}
+	return Attributes{"id": at, "name": path.Base(at)}
 }
 
 // azureStep is how far the provider has got with one object. A PUT also updates, so it counts as a
@@ -30,7 +47,7 @@ const (
 
 // azureReader follows requests and answers, of which each line is a message of its own.
 type azureReader struct {
-	*ledger
+	*sink
 	steps waiting[azureStep] // by ID
 	open  int                // answers whose status has not come yet; two processes can write at once
 	about string             // the ID that the next status is about, or "" if that is in doubt
@@ -68,7 +85,7 @@ func (a *azureReader) answered(at, status string) {
 	case step != azurePutting:
 	case status[0] == '2':
 		id, _ := url.PathUnescape(at)
-		a.accept(at, path.Base(path.Dir(id)), Attributes{"id": strings.Clone(id), "name": path.Base(id)})
+		a.accept(at, path.Base(path.Dir(id)), azureIdentifiers(strings.Clone(id)))
 	default: // the provider may send it again
 		a.steps.put(at, azureMissing)
 	}

@@ -1,11 +1,8 @@
 package provider
 
 import (
-	"encoding/json"
 	"net/url"
 	"strings"
-
-	"github.com/captf/captf-runner/internal/lazyregexp"
 )
 
 // body has the fields of a request or an answer, by their [squashed] name. Of fields with the same name,
@@ -45,14 +42,12 @@ func readBody(text string) body {
 	text, cut := strings.CutSuffix(strings.TrimSpace(text), cutMark)
 	b := body{}
 	switch {
-	case strings.HasPrefix(text, "{"):
-		b.addJSON(text)
-	case strings.HasPrefix(text, "<"):
-		b.addXML(text)
-	case cut:
+	case strings.HasPrefix(text, "{"), strings.HasPrefix(text, "<"):
+		b.addChildren(parseDocument(text), 1)
+	case cut && !strings.HasSuffix(text, "\n"): // a form is one line, so it is whole if the mark is on the next
 		b.addForm(text[:max(strings.LastIndexByte(text, '&'), 0)])
 	default:
-		b.addForm(text)
+		b.addForm(strings.TrimSpace(text))
 	}
 	return b
 }
@@ -66,54 +61,11 @@ func (b body) addForm(text string) {
 	}
 }
 
-// addJSON adds only strings, since a number that was cut looks whole.
-func (b body) addJSON(text string) {
-	type level struct {
-		object bool
-		key    string
-		keyed  bool // the next token is the value of key
-	}
-	var open []level
-	for d := json.NewDecoder(strings.NewReader(text)); ; {
-		token, err := d.Token()
-		if err != nil {
-			return
-		}
-		value, isText := token.(string)
-		if len(open) > 0 && open[len(open)-1].object {
-			in := &open[len(open)-1]
-			if isText && in.keyed {
-				b.add(in.key, value, len(open))
-			}
-			in.key, in.keyed = value, isText && !in.keyed
-		}
-		switch token {
-		case json.Delim('{'), json.Delim('['):
-			open = append(open, level{object: token == json.Delim('{')})
-		case json.Delim('}'), json.Delim(']'):
-			open = open[:len(open)-1]
-		}
-	}
-}
-
-// xmlTag matches a tag with the text before it.
-var xmlTag = lazyregexp.New(`([^<]*)<(/?)([^\s/>]*)[^>]*?([/?]?)>`)
-
-var xmlEntities = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&quot;", `"`, "&apos;", "'", "&amp;", "&")
-
-// addXML adds an element both by its name and after that of its parent, as in HostedZone.Id.
-func (b body) addXML(text string) {
-	open := []string{""}
-	for _, m := range xmlTag().FindAllStringSubmatch(text, -1) {
-		name, closes, alone := m[3], m[2] != "", m[4] != ""
-		switch {
-		case closes && len(open) > 1:
-			open = open[:len(open)-1]
-			value := xmlEntities.Replace(strings.TrimSpace(m[1]))
-			b.add(name, value, len(open))
-			b.add(open[len(open)-1]+"."+name, value, len(open))
-		case !closes && !alone:
-			open = append(open, name)
-		}
+// addChildren adds an element both by its name and after that of its parent, as in HostedZone.Id.
+func (b body) addChildren(parent *element, depth int) {
+	for _, e := range parent.children {
+		b.add(e.name, e.text, depth)
+		b.add(parent.name+"."+e.name, e.text, depth)
+		b.addChildren(e, depth+1)
 	}
 }

@@ -9,16 +9,18 @@ import (
 	"github.com/captf/captf-runner/internal/lazyregexp"
 )
 
-// Only the creates of Compute Engine have receipts. Google's other services answer in other ways.
+// A create has a receipt if Google answers it with an operation. Where the answer is the object, as for a
+// bucket, it cannot be told from the answer to a read.
 var google = Provider{
-	name:      "google",
-	newReader: func(l *ledger) reader { return &googleReader{ledger: l} },
-	sure: func(kind, collection string) bool {
-		return strings.HasPrefix(kind, "google_compute_") && inCollection(kind, collection)
-	},
-	keys:      []string{"self_link"},
-	likelyIDs: []string{"self_link"},
-	tags:      "labels",
+	name:            "google",
+	newReader:       newGoogleReader,
+	newStatusReader: newGoogleStatusReader,
+	statuses:        googleStatuses,
+	statusKeys:      googleStatusKeys,
+	sure:            isGoogleType,
+	keys:            []string{"self_link", "id"},
+	likelyIDs:       []string{"self_link", "id"},
+	tags:            "labels",
 	hiddenSteps: map[string]string{
 		"google_compute_network":       "delete_default_routes_on_create",
 		"google_container_cluster":     "remove_default_node_pool",
@@ -26,62 +28,139 @@ var google = Provider{
 	},
 }
 
-// googleReader collects an answer, of which each line is a message of its own.
-type googleReader struct {
-	*ledger
-	open   int        // answers that have begun and not ended; two processes can write at once
-	indent string     // of the members at the top of its body
-	answer Attributes // its status, and the text at the top of its body; nil if it is of no use
+// googleServices has the services that have another name in resource types than in Google's API.
+var googleServices = map[string]string{
+	"file":      "filestore",
+	"functions": "cloudfunctions2",
+	"metastore": "dataproc_metastore",
+	"run":       "cloud_run_v2",
+	"sql":       "sql_database",
+}
+
+// isGoogleType reports whether the type of a receipt is this resource type. The type of a receipt is a
+// service and a collection, such as redis/instances, or only the collection for Compute Engine.
+func isGoogleType(kind, ofReceipt string) bool {
+	service, collection, hasService := strings.Cut(ofReceipt, "/")
+	if !hasService {
+		return strings.HasPrefix(kind, "google_compute_") && inCollection(kind, ofReceipt)
+	}
+	return slices.Contains(plurals(kind), squashed("google"+cmp.Or(googleServices[service], service)+collection))
 }
 
 var (
-	googleStatus = lazyregexp.New(`^HTTP/[\d.]+ (\d{3})`)
-	googleMember = lazyregexp.New(`^( +)"(\w+)": (?:"([^"]*)")?`)
-	computeLink  = lazyregexp.New(`/(projects/[^/]+/(?:global|regions/[^/]+|zones/[^/]+)/(\w+)/[^/]+)$`)
+	computeLink = lazyregexp.New(`/(projects/[^/]+/(?:global|regions/[^/]+|zones/[^/]+)/(\w+)/[^/]+)$`)
+	projectLink = lazyregexp.New(`^(?:https://.*?/)?(projects/[^/]+)/([^/]+)(/[^/]+(?:/[^/]+/[^/]+)*)$`)
+	pollURI     = lazyregexp.New(`/projects/([^/]+)/[^?]*operations/([^/?]+)`)
+	createURI   = lazyregexp.New(`/(projects/[^?]+)\?(?:.*&)?(?:service|job)Id=([^&]+)`)
+	metadataOf  = lazyregexp.New(`^type\.googleapis\.com/google\.cloud\.(\w+)\.`)
 )
 
-func (g *googleReader) read(message string) {
-	switch {
-	case strings.HasSuffix(message, "] Google API Response Details:"), strings.HasSuffix(message, "] Google API Request Details:"):
-		g.answer = nil
-		g.open++
-		if g.open == 1 && strings.Contains(message, "Response") {
-			g.answer, g.indent = Attributes{}, ""
-		}
-	case strings.HasPrefix(message, "----------"):
-		g.end(g.answer)
-		g.answer, g.open = nil, max(g.open-1, 0)
-	case g.answer == nil:
-	case g.answer[statusLine] == "":
-		if m := googleStatus().FindStringSubmatch(message); m != nil {
-			g.answer[statusLine] = m[1]
-		}
-	default:
-		g.member(googleMember().FindStringSubmatch(message))
-	}
-}
-
-// statusLine is the key of the HTTP status among the members of an answer.
-const statusLine = "HTTP status"
-
-func (g *googleReader) member(m []string) {
+// resourceName returns the name that a link stands for, such as projects/P/locations/L/clusters/C, or "".
+func resourceName(link string) string {
+	m := projectLink().FindStringSubmatch(link)
 	if m == nil {
-		return
+		return ""
 	}
-	g.indent, g.understood = cmp.Or(g.indent, m[1]), true
-	if m[1] == g.indent && slices.Contains([]string{"kind", "operationType", "targetLink", "error"}, m[2]) {
-		g.answer[m[2]] = m[3]
+	if m[2] == "zones" { // GKE's links have this older form
+		m[2] = "locations"
+	}
+	return m[1] + "/" + m[2] + m[3]
+}
+
+// googleReader finds the operations that create.
+type googleReader struct {
+	*sink
+	polls  waiting[googlePoll] // by the ID of the operation
+	posted waiting[bool]       // the names of Cloud Run's objects that the provider has asked to create
+}
+
+// googlePoll has what an operation may lack, and the provider's request for that operation has.
+type googlePoll struct{ project, service string }
+
+func newGoogleReader(s *sink) reader {
+	g := &googleReader{sink: s, polls: waiting[googlePoll]{}, posted: waiting[bool]{}}
+	return &googleLog{sent: g.sent, answered: g.answered}
+}
+
+func (g *googleReader) sent(r googleRequest) {
+	if m := pollURI().FindStringSubmatch(r.uri); m != nil {
+		poll := googlePoll{project: strings.Clone(m[1])}
+		if service, public := strings.CutSuffix(r.host, ".googleapis.com"); public {
+			poll.service = strings.Clone(service)
+		}
+		g.polls.put(m[2], poll)
+	}
+	if m := createURI().FindStringSubmatch(r.uri); m != nil && r.method == "POST" {
+		g.posted.put(m[1]+"/"+m[2], true)
 	}
 }
 
-func (g *googleReader) end(answer Attributes) {
-	link := computeLink().FindStringSubmatch(answer["targetLink"])
-	if link == nil || answer[statusLine] != "200" || answer["kind"] != "compute#operation" || !strings.HasSuffix("."+answer["operationType"], ".insert") {
-		return
+func (g *googleReader) answered(operation *element) {
+	g.understood = true
+	kind, identifiers := g.receiptOf(operation)
+	call := kind + " " + cmp.Or(identifiers["self_link"], identifiers["id"])
+	switch {
+	case kind == "":
+	case operation.has("error"):
+		g.withdraw(call)
+	default:
+		g.accept(call, kind, identifiers)
 	}
-	if _, failed := answer["error"]; failed {
-		g.withdraw(link[1])
-		return
+}
+
+// receiptOf returns nothing unless the answer is an operation that creates, and its object is certain.
+func (g *googleReader) receiptOf(operation *element) (kind string, identifiers Attributes) {
+	if operation.get("kind") == "compute#operation" {
+		link := computeLink().FindStringSubmatch(operation.get("targetLink"))
+		if link == nil || !strings.HasSuffix("."+operation.get("operationType"), ".insert") {
+			return "", nil
+		}
+		return link[2], Attributes{"self_link": link[1], "name": path.Base(link[1])}
 	}
-	g.accept(link[1], link[2], Attributes{"self_link": link[1], "name": path.Base(link[1])})
+	service, link := g.targetOf(operation)
+	name := resourceName(link)
+	if name == "" {
+		return "", nil
+	}
+	poll := g.polls[path.Base(operation.get("name"))]
+	if service == "common" { // several services share this type of metadata
+		service = poll.service
+	}
+	steps := strings.Split(name, "/")
+	if !isProjectName(steps[1]) { // an object that is imported by its project's number would be replaced
+		steps[1] = poll.project
+	}
+	if service == "" || !isProjectName(steps[1]) {
+		return "", nil
+	}
+	key := "id"
+	if service == "sql" { // its ID is only its name
+		key = "self_link"
+	}
+	return service + "/" + steps[len(steps)-2], Attributes{key: path.Join(steps...), "project": steps[1], "name": path.Base(name)}
+}
+
+func isProjectName(project string) bool { return strings.Trim(project, "0123456789") != "" }
+
+// targetOf returns the service of an operation that creates, and the link or the name of its object.
+func (g *googleReader) targetOf(operation *element) (service, link string) {
+	if m := metadataOf().FindStringSubmatch(operation.get("metadata.@type")); m != nil {
+		service = m[1]
+	}
+	action := operation.get("operationType")
+	switch {
+	case action == "CREATE" && operation.get("kind") == "sql#operation":
+		return "sql", operation.get("targetLink")
+	case action == "CREATE_CLUSTER", action == "CREATE_NODE_POOL":
+		return "container", operation.get("targetLink")
+	case operation.get("metadata.verb") == "create":
+		return service, operation.get("metadata.target")
+	case service == "run": // the metadata is the object, also for an update and a delete
+		name := operation.get("metadata.name")
+		isNew := operation.get("metadata.generation") == "1" && !operation.has("metadata.deleteTime")
+		if isNew && g.posted[name] {
+			return service, name
+		}
+	}
+	return "", ""
 }

@@ -37,7 +37,7 @@ var kubernetes = Provider{
 // dry run says so in its query.
 var collectionURI = lazyregexp.New(`/(?:api|apis/[^/]+)/v\w+(?:/namespaces/([^/]+))?/([a-z]+)$`)
 
-func kubernetesCreated(l *ledger, call, uri, answer string) {
+func kubernetesCreated(s *sink, call, uri, answer string) {
 	m := collectionURI().FindStringSubmatch(uri)
 	if m == nil {
 		return
@@ -50,7 +50,7 @@ func kubernetesCreated(l *ledger, call, uri, answer string) {
 	if uid == "" {
 		identifiers = nil
 	}
-	l.accept(call, m[2], identifiers)
+	s.accept(call, m[2], identifiers)
 }
 
 // protobufMeta matches the start of an answer up to the object's UID. No real decoder can read it, because the

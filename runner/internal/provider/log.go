@@ -16,45 +16,48 @@ const (
 	maxIdentifier = 2048      // bytes, which is the longest ARN
 )
 
-// reader finds the receipts in the log of one provider. What it does not understand gives none.
+// reader finds the receipts or the statuses in the log of one provider. What it does not understand gives none.
 type reader interface {
 	// read gets each message: the first line without its prefix, and the further lines if it has fields.
 	read(message string)
 }
 
-// Ledger takes what a log shows.
-type Ledger interface {
+// ReceiptSink takes the receipts that a log shows.
+type ReceiptSink interface {
 	// Accept gets each receipt. A call that shows up again has the same name.
 	Accept(call string, r journal.Receipt)
 	// Withdraw says that the cloud has failed to carry out a call that it had accepted.
 	Withdraw(call string)
 }
 
-// ledger is the [Ledger] as the reader of one provider uses it.
-type ledger struct {
-	Ledger
+// sink is the [ReceiptSink] as the reader of one provider uses it.
+type sink struct {
+	ReceiptSink
 	provider   string
 	understood bool // the reader has recognised an answer of the cloud
 }
 
-// accept leaves out all identifiers if one of them is masked, cut or no plain text.
-func (l *ledger) accept(call, kind string, identifiers Attributes) {
+// accept leaves out all identifiers if one of them is masked, cut or no plain text. A masked ARN stays,
+// since it still shows the account.
+func (s *sink) accept(call, kind string, identifiers Attributes) {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == '\\' || r == unicode.ReplacementChar }
-	for _, value := range identifiers {
-		if len(value) > maxIdentifier || strings.Contains(value, "***") || strings.ContainsFunc(value, odd) {
+	for path, value := range identifiers {
+		hidden := isMasked(value) && path != "arn"
+		if len(value) > maxIdentifier || hidden || strings.ContainsFunc(value, odd) {
 			identifiers = nil
 		}
 	}
-	l.Accept(l.provider+" "+call, journal.Receipt{Provider: l.provider, Type: kind, Identifiers: identifiers})
+	s.Accept(s.provider+" "+call, journal.Receipt{Provider: s.provider, Type: kind, Identifiers: identifiers})
 }
 
-func (l *ledger) withdraw(call string) { l.Withdraw(l.provider + " " + call) }
+func (s *sink) withdraw(call string) { s.Withdraw(s.provider + " " + call) }
 
-// Log finds the receipts in the debug log of a runtime. Start with [NewLog].
+// Log reads the debug log of a runtime. Start with [NewLog] for receipts, or with [NewStatusLog].
 type Log struct {
-	ledgers map[*Provider]*ledger
-	readers map[*Provider]reader
-	missed  bool
+	sinks    map[*Provider]*sink
+	statuses statuses
+	readers  map[*Provider]reader
+	missed   bool
 
 	line     []byte
 	skipping bool            // the start of the line is lost
@@ -63,30 +66,40 @@ type Log struct {
 }
 
 // NewLog returns a log that tells to.
-func NewLog(to Ledger) *Log {
-	l := &Log{ledgers: map[*Provider]*ledger{}, readers: map[*Provider]reader{}}
+func NewLog(to ReceiptSink) *Log {
+	l := &Log{sinks: map[*Provider]*sink{}}
 	for _, p := range known {
 		if p.newReader != nil {
-			l.ledgers[p] = &ledger{Ledger: to, provider: p.name}
-			l.readers[p] = p.newReader(l.ledgers[p])
+			l.sinks[p] = &sink{ReceiptSink: to, provider: p.name}
 		}
 	}
+	l.startReaders()
 	return l
+}
+
+func (l *Log) startReaders() {
+	l.readers = map[*Provider]reader{}
+	for _, p := range known {
+		switch {
+		case l.sinks[p] != nil:
+			l.readers[p] = p.newReader(l.sinks[p])
+		case l.statuses != nil && p.newStatusReader != nil:
+			l.readers[p] = p.newStatusReader(l.statuses)
+		}
+	}
 }
 
 // Missed reports whether a create of this type may have left no receipt although its provider has them:
 // a part of the log is lost, or nothing in it was understood.
 func (l *Log) Missed(kind string) bool {
-	of := l.ledgers[Of(kind)]
+	of := l.sinks[Of(kind)]
 	return of != nil && (l.missed || !of.understood)
 }
 
 // Gap forgets all that waits for its continuation, since that may be in the missing part.
 func (l *Log) Gap() {
 	l.missed, l.skipping, l.line, l.of = true, true, l.line[:0], nil
-	for p, of := range l.ledgers {
-		l.readers[p] = p.newReader(of)
-	}
+	l.startReaders()
 }
 
 // Take reads the next piece of the log.

@@ -39,12 +39,12 @@ func recorded(t *testing.T, name string) string {
 	return string(text)
 }
 
-type ledger map[string]provider.Receipt
+type sink map[string]provider.Receipt
 
-func (l ledger) Accept(call string, r journal.Receipt) { l[call] = provider.Receipt(r) }
-func (l ledger) Withdraw(call string)                  { delete(l, call) }
+func (l sink) Accept(call string, r journal.Receipt) { l[call] = provider.Receipt(r) }
+func (l sink) Withdraw(call string)                  { delete(l, call) }
 
-func (l ledger) String() string {
+func (l sink) String() string {
 	var all []string
 	for _, r := range l {
 		all = append(all, r.Type+": "+r.String())
@@ -53,8 +53,8 @@ func (l ledger) String() string {
 	return strings.Join(all, "\n")
 }
 
-func read(text string) ledger {
-	l := ledger{}
+func read(text string) sink {
+	l := sink{}
 	provider.NewLog(l).Take([]byte(text))
 	return l
 }
@@ -170,7 +170,7 @@ func TestPiecesAndGaps(t *testing.T) {
 		text := recorded(t, name+".log")
 		whole := read(text)
 		for round := range rounds {
-			got, lossy := ledger{}, round > 0
+			got, lossy := sink{}, round > 0
 			log := provider.NewLog(got)
 			for rest := []byte(text); len(rest) > 0; {
 				n := min(1+random.IntN(2000), len(rest))
@@ -206,7 +206,7 @@ func TestDamagedLogIsReadToItsEnd(t *testing.T) {
 }
 
 func TestMissed(t *testing.T) {
-	log := provider.NewLog(ledger{})
+	log := provider.NewLog(sink{})
 	log.Take([]byte(strings.ReplaceAll(recorded(t, "kubernetes.log"), "tf_http_res_status_code", "status") + recorded(t, "google.log")))
 	if !log.Missed("kubernetes_secret") || log.Missed("google_compute_firewall") || log.Missed("helm_release") {
 		t.Error("want that only the log of kubernetes is not understood")

@@ -1,7 +1,7 @@
-// Package provider holds all that a recovery knows about particular providers: how to read a receipt
-// from the log of each, how its import IDs are composed, and what its arguments mean. It does no I/O.
+// Package provider holds all that a recovery knows about particular providers: how to read receipts and
+// statuses from the log of each, how its import IDs are composed, and what its arguments mean. It does no I/O.
 //
-// Each provider has one file with a [Provider], and one element of known. Any other provider gets the
+// Each provider has a file with a [Provider], and one element of known. Any other provider gets the
 // rules that hold for all, and has no receipts.
 package provider
 
@@ -22,7 +22,7 @@ type Provider struct {
 	name string
 
 	// newReader returns what finds receipts in its log.
-	newReader func(*ledger) reader
+	newReader func(*sink) reader
 	// sure reports whether the type of a receipt is this resource type. If untyped is set, the log has
 	// the cloud's own words for types, and a receipt that is not sure may still be of that type.
 	sure    func(kind, ofReceipt string) bool
@@ -51,6 +51,14 @@ type Provider struct {
 	// cutOff reports whether an object shows that its create has not ended, and that no update ends it.
 	cutOff   func(o Attributes) bool
 	listings map[string]Listing
+	// neverReturned has the result of [NeverReturned], by type.
+	neverReturned map[string][]string
+
+	// statuses has the types whose status can be read. newStatusReader returns what finds statuses in
+	// its log, and statusKeys the keys under which that reader may have put the status of an object.
+	statuses        map[string]statusRule
+	newStatusReader func(statuses) reader
+	statusKeys      func(kind string, o Attributes) []string
 }
 
 var known = []*Provider{&aws, &azurerm, &google, &helm, &kubernetes}
@@ -157,8 +165,11 @@ func squashed(name string) string { return strings.ToLower(strings.ReplaceAll(na
 
 // inCollection reports whether a type is named after a collection such as virtualNetworks.
 func inCollection(kind, collection string) bool {
-	kind, collection = squashed(kind), squashed(collection)
-	return slices.ContainsFunc([]string{kind, kind + "s", kind + "es", strings.TrimSuffix(kind, "y") + "ies"}, func(plural string) bool {
-		return strings.HasSuffix(plural, collection)
-	})
+	return slices.ContainsFunc(plurals(kind), func(plural string) bool { return strings.HasSuffix(plural, squashed(collection)) })
+}
+
+// plurals returns the [squashed] forms that the plural of a type may have.
+func plurals(kind string) []string {
+	kind = squashed(kind)
+	return []string{kind, kind + "s", kind + "es", strings.TrimSuffix(kind, "y") + "ies"}
 }

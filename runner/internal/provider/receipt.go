@@ -49,13 +49,14 @@ func (r Receipt) Fits(planned Attributes) bool {
 func (r Receipt) Names(o Attributes) bool {
 	p, named := r.provider(), false
 	for _, key := range p.keys {
-		if want := r.Identifiers[key]; want != "" && o[key] != "" {
+		if want := r.Identifiers[key]; want != "" && o[key] != "" && !isMasked(want) {
 			return sameKey(want, o[key])
 		}
 	}
 	for path, want := range r.Identifiers {
 		switch got := o[path]; {
 		case got == "" && (want == "" || p.IsPlace(path) || p.IsKey(path)):
+		case fitsMask(want, got):
 		case same(want, got), got == "" && path == "name" && want == o["id"]:
 			named = named || !p.IsPlace(path)
 		default:
@@ -81,12 +82,16 @@ func (r Receipt) Singles(o Attributes) bool {
 func (r Receipt) ImportIDs(kind string, configured Attributes) (ids []string) {
 	p := r.provider()
 	if p.importID != nil {
-		if id := p.importID(kind, r.Identifiers, configured); id != "" {
+		id := p.importID(kind, r.Identifiers, configured)
+		if isMasked(id) { // a search has to find the object
+			return nil
+		}
+		if id != "" {
 			return []string{InPlace(kind, id, configured)}
 		}
 	}
 	for _, path := range p.likelyIDs {
-		if id := r.Identifiers[path]; id != "" {
+		if id := r.Identifiers[path]; id != "" && !isMasked(id) {
 			ids = append(ids, InPlace(kind, id, configured))
 		}
 	}
@@ -101,6 +106,22 @@ func same(a, b string) bool {
 	}
 	return b != "" && (strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, ".")) ||
 		strings.HasPrefix(a, "arn:") && (strings.HasSuffix(a, "/"+b) || strings.HasSuffix(a, ":"+b)))
+}
+
+// isMasked reports whether a provider has taken a part of a value for a secret, and put stars in its place.
+func isMasked(value string) bool { return strings.Contains(value, "***") }
+
+// fitsMask reports whether a value has all the characters that a masked value shows.
+func fitsMask(masked, value string) bool {
+	if !isMasked(masked) || len(masked) != len(value) {
+		return false
+	}
+	for i := range len(masked) {
+		if masked[i] != '*' && masked[i] != value[i] {
+			return false
+		}
+	}
+	return true
 }
 
 // sameKey reports whether an object has the key that a receipt names. A link may have any host.

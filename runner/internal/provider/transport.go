@@ -5,13 +5,13 @@ import "strings"
 // transport reads what the logging transport of the plugin SDK writes, which any provider may use. It
 // passes on each POST that was answered with 201 Created.
 type transport struct {
-	*ledger
-	created func(l *ledger, call, uri, answer string)
+	*sink
+	created func(s *sink, call, uri, answer string)
 	posts   waiting[string] // their URIs, by transaction
 }
 
-func newTransport(created func(l *ledger, call, uri, answer string)) func(*ledger) reader {
-	return func(l *ledger) reader { return &transport{l, created, waiting[string]{}} }
+func newTransport(created func(s *sink, call, uri, answer string)) func(*sink) reader {
+	return func(s *sink) reader { return &transport{s, created, waiting[string]{}} }
 }
 
 func (t *transport) read(message string) {
@@ -23,7 +23,7 @@ func (t *transport) read(message string) {
 	if uri, posted := t.posts.take(call); posted && status != "" {
 		t.understood = true
 		if status == "201" {
-			t.created(t.ledger, call, uri, answer["tf_http_res_body"])
+			t.created(t.sink, call, uri, answer["tf_http_res_body"])
 		}
 	}
 }

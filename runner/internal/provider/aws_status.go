@@ -1,0 +1,117 @@
+package provider
+
+import (
+	"cmp"
+	"strings"
+)
+
+const (
+	rdsCreating = "creating backing-up modifying rebooting renaming starting upgrading maintenance moving-to-vpc migrating " +
+		"preparing-data-migration resetting-master-credentials configuring-enhanced-monitoring configuring-iam-database-auth configuring-log-exports"
+	rdsReady  = "available storage-optimization"
+	rdsFailed = "failed incompatible-create incompatible-restore restore-error cloning-failed migration-failed"
+)
+
+var (
+	eksStatus = statusRule{attributes: []statusField{{"status", "CREATING PENDING", "ACTIVE", "FAILED CREATE_FAILED"}}}
+
+	loadBalancerStatus = statusRule{
+		object: "*.*.LoadBalancers.member", key: "LoadBalancerArn", name: "LoadBalancerName",
+		member: statusField{"State.Code", "provisioning", "active", "failed"},
+	}
+)
+
+var awsStatuses = map[string]statusRule{
+	"aws_alb": loadBalancerStatus,
+	"aws_cloudfront_distribution": {
+		attributes: []statusField{{"status", "InProgress", "Deployed", ""}},
+		waitsIf:    "wait_for_deployment",
+	},
+	"aws_db_instance": {attributes: []statusField{{"status", rdsCreating, rdsReady, rdsFailed}}},
+	"aws_dynamodb_table": {
+		object: "Table", key: "TableArn", name: "TableName",
+		member: statusField{"TableStatus", "CREATING UPDATING", "ACTIVE", ""},
+	},
+	"aws_eks_cluster":         eksStatus,
+	"aws_eks_fargate_profile": eksStatus,
+	"aws_eks_node_group":      eksStatus,
+	"aws_elasticache_cluster": {
+		object: "*.*.CacheClusters.*", key: "ARN", name: "CacheClusterId",
+		member: statusField{"CacheClusterStatus", "creating modifying snapshotting", "available", "create-failed restore-failed"},
+	},
+	"aws_elasticache_replication_group": {
+		object: "*.*.ReplicationGroups.*", key: "ARN", name: "ReplicationGroupId",
+		member: statusField{"Status", "creating modifying snapshotting", "available", "create-failed"},
+	},
+	"aws_instance": {attributes: []statusField{{"instance_state", "pending", "running", ""}}},
+	"aws_lambda_function": {
+		object: "Configuration", key: "FunctionArn", name: "FunctionName",
+		member: statusField{"State", "Pending", "Active", "Failed"},
+	},
+	"aws_lb": loadBalancerStatus,
+	"aws_msk_cluster": {
+		object: "clusterInfo", key: "clusterArn", name: "clusterName",
+		member: statusField{"state", "CREATING", "ACTIVE", "FAILED"},
+	},
+	"aws_nat_gateway": {
+		object: "*.natGatewaySet.item", key: "natGatewayId",
+		member: statusField{"state", "pending", "available", "failed"},
+	},
+	"aws_opensearch_domain": {
+		object: "DomainStatus", key: "ARN", name: "DomainName",
+		member: statusField{"Processing", "true", "false", ""},
+	},
+	"aws_rds_cluster": {
+		object: "*.*.DBClusters.DBCluster", key: "DBClusterArn", name: "DBClusterIdentifier",
+		member: statusField{"Status", rdsCreating, rdsReady, rdsFailed},
+	},
+	"aws_rds_cluster_instance": {
+		object: "*.*.DBInstances.DBInstance", key: "DBInstanceArn", name: "DBInstanceIdentifier",
+		member: statusField{"DBInstanceStatus", rdsCreating, rdsReady, rdsFailed},
+	},
+}
+
+func awsStatusKey(parts ...string) string { return strings.Join(parts, " ") }
+
+func awsStatusKeys(kind string, o Attributes) []string {
+	keys := []string{awsStatusKey(kind, cmp.Or(o["arn"], o["id"]))}
+	arn := strings.Split(o["arn"], ":")
+	if len(arn) > 3 {
+		name := cmp.Or(o["name"], o["cluster_name"], o["domain_name"], o["id"])
+		keys = append(keys, awsStatusKey(kind, arn[3], name))
+	}
+	return keys
+}
+
+// awsStatusReader takes statuses from the answers to the reads of resources.
+type awsStatusReader struct {
+	statuses statuses
+	long     longEntry
+}
+
+func (a *awsStatusReader) read(message string) {
+	f := a.long.join(message)
+	if f[titleField] != awsAnswerTitle {
+		f = fieldsOf(message, awsAnswerTitle)
+	}
+	kind := f["tf_resource_type"]
+	rule := awsStatuses[kind]
+	if rule.key == "" || f["http.status_code"] != "200" {
+		return
+	}
+	for _, object := range parseDocument(f["http.response.body"]).all(rule.object) {
+		status := rule.member.status(object.get(rule.member.path))
+		key := object.get(rule.key)
+		if key != "" && !isMasked(key) {
+			a.statuses.put(awsStatusKey(kind, key), status)
+			continue
+		}
+		// Another account can have this name too, so the status counts only while all answers agree.
+		key = awsStatusKey(kind, f["aws.region"], object.get(rule.name))
+		earlier, held := a.statuses[key]
+		if held && earlier.Phase != status.Phase {
+			status = Status{}
+		}
+		a.statuses.put(key, status)
+	}
+}

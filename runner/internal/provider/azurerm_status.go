@@ -1,0 +1,54 @@
+package provider
+
+import (
+	"net/url"
+	"strings"
+)
+
+var provisioningState = statusField{
+	path:     "properties.provisioningState",
+	creating: "Accepted Activating Creating InProgress Pending Provisioning ResolvingDNS Scaling Starting Updating Upgrading Waiting",
+	ready:    "Succeeded",
+	failed:   "Failed Canceled",
+}
+
+func azureStatusKeys(_ string, o Attributes) []string {
+	if o["name"] == "" { // an association has the ID of the object that it edits, and no name
+		return nil
+	}
+	return []string{strings.ToLower(o["id"])}
+}
+
+// azureStatusReader takes the status from an answer that is the object at its URL. Some services
+// write a body on one line, and others indent it.
+type azureStatusReader struct {
+	statuses statuses
+	id       string // that the answer is about, or "" if the answer is of no use
+	body     []byte
+}
+
+func (a *azureStatusReader) read(message string) {
+	if m := azureAnswer().FindStringSubmatch(message); m != nil {
+		a.id, _ = url.PathUnescape(m[1])
+		if a.body != nil { // two processes write at once
+			a.id = ""
+		}
+		a.body = nil
+		return
+	}
+	inBody := a.body != nil || strings.HasPrefix(message, "{")
+	if a.id == "" || !inBody {
+		return
+	}
+	a.body = append(a.body, message+"\n"...)
+	continues := message == "{" || strings.HasPrefix(message, " ")
+	if continues && len(a.body) < maxEntry {
+		return
+	}
+	object := parseDocument(string(a.body))
+	if strings.EqualFold(object.get("id"), a.id) {
+		a.statuses.put(strings.ToLower(a.id), provisioningState.status(object.get(provisioningState.path)))
+	}
+	a.id = ""
+	a.body = nil
+}

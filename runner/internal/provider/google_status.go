@@ -1,0 +1,46 @@
+package provider
+
+import "cmp"
+
+var gkeStatus = statusField{"status", "PROVISIONING RECONCILING", "RUNNING", "ERROR"}
+
+var googleStatuses = map[string]statusRule{
+	"google_cloud_run_v2_service": {attributes: []statusField{
+		{"reconciling", "true", "", ""},
+		{"terminal_condition.0.state", "CONDITION_PENDING CONDITION_RECONCILING", "CONDITION_SUCCEEDED", "CONDITION_FAILED"},
+	}},
+	"google_compute_instance":    {attributes: []statusField{{"current_status", "PENDING PROVISIONING STAGING", "RUNNING", ""}}},
+	"google_container_cluster":   {key: "selfLink", member: gkeStatus},
+	"google_container_node_pool": {object: "nodePools.*", key: "selfLink", member: gkeStatus},
+	"google_filestore_instance": {
+		key: "name", marker: "fileShares",
+		member: statusField{"state", "CREATING", "READY", ""},
+	},
+	"google_redis_instance": {
+		key: "name", marker: "memorySizeGb",
+		member: statusField{"state", "CREATING", "READY", ""},
+	},
+	"google_sql_database_instance": {
+		key: "selfLink", marker: "databaseVersion",
+		member: statusField{"state", "PENDING_CREATE", "RUNNABLE", "FAILED"},
+	},
+}
+
+func googleStatusKeys(kind string, o Attributes) []string {
+	return []string{kind + " " + resourceName(cmp.Or(o["self_link"], o["id"]))}
+}
+
+// newGoogleStatusReader tries each rule on each answer, because the log names no resource type.
+func newGoogleStatusReader(s statuses) reader {
+	answered := func(answer *element) {
+		for kind, rule := range googleStatuses {
+			for _, object := range append(answer.all(rule.object), answer) { // an object is read in a list, or alone
+				name := resourceName(object.get(rule.key))
+				if name != "" && object.has(rule.marker) && object.has(rule.member.path) {
+					s.put(kind+" "+name, rule.member.status(object.get(rule.member.path)))
+				}
+			}
+		}
+	}
+	return &googleLog{sent: func(googleRequest) {}, answered: answered}
+}

@@ -1,0 +1,79 @@
+package provider
+
+import (
+	"encoding/json"
+	"strings"
+)
+
+const (
+	pieceSize  = 64 << 10   // of each piece of a long entry but the last
+	titleField = "@message" // the field of a long entry that has its title
+)
+
+// longEntry joins an entry of more than 64 KiB. A runtime does not format such an entry: it logs the
+// provider's JSON in pieces. The entry may hold a function's whole code, so only its ends are kept.
+type longEntry struct {
+	open   int      // entries that have begun and not ended; two processes can write at once
+	pieces []string // nil if it is in doubt which entry a piece belongs to
+	cut    bool     // pieces are missing after the first
+}
+
+// join takes any message. It returns the fields of the long entry that the message ends, or nil.
+func (e *longEntry) join(message string) map[string]string {
+	full := len(message) == pieceSize
+	if full && strings.HasPrefix(message, `{"@`) {
+		*e = longEntry{open: e.open + 1}
+		if e.open == 1 {
+			e.pieces = []string{message}
+		}
+		return nil
+	}
+	isPiece := full || message == "" || strings.HasSuffix(message, "}")
+	if e.open == 0 || !isPiece {
+		return nil
+	}
+	if len(e.pieces) == maxEntry/pieceSize {
+		e.pieces = append(e.pieces[:1], e.pieces[2:]...)
+		e.cut = true
+	}
+	if e.pieces != nil {
+		e.pieces = append(e.pieces, message)
+	}
+	if full {
+		return nil
+	}
+	text := e.text()
+	*e = longEntry{open: e.open - 1}
+	return jsonFields(text)
+}
+
+// text returns the entry's JSON. If pieces are missing, it ends the body where the first piece ends.
+func (e *longEntry) text() string {
+	if !e.cut {
+		return strings.Join(e.pieces, "")
+	}
+	const nextField = `","http.` // inside the body, the second quote would be escaped
+	start := e.pieces[0]
+	for strings.Contains(start[max(len(start)-len(`\u000`), 0):], `\`) { // do not end inside an escape
+		start = start[:len(start)-1]
+	}
+	_, end, _ := strings.Cut(strings.Join(e.pieces[1:], ""), nextField)
+	return start + cutMark + nextField + end
+}
+
+// jsonFields returns the members of an object as text, or nil if it is damaged.
+func jsonFields(text string) map[string]string {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal([]byte(text), &members); err != nil {
+		return nil
+	}
+	fields := map[string]string{}
+	for name, raw := range members {
+		var value string
+		if err := json.Unmarshal(raw, &value); err != nil {
+			value = string(raw)
+		}
+		fields[name] = value
+	}
+	return fields
+}
