@@ -8,7 +8,7 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-var lockedProvider = lazyregexp.New(`(?m)^provider "([^"]+)"`)
+var lockedProvider = lazyregexp.New(`(?m)^provider "([^"]+)"(?:[^}]*?\bversion\s*=\s*"([^"]+)")?`)
 
 // LockFile returns the root's dependency lock file.
 func (d *Dir) LockFile() string { return filepath.Join(d.Root, root.LockFile) }
@@ -38,4 +38,14 @@ func (d *Dir) Providers() (sources []string) {
 		sources = append(sources, string(m[1]))
 	}
 	return sources
+}
+
+// ProviderVersions returns the versions of [Dir.Providers] by their sources.
+func (d *Dir) ProviderVersions() map[string]string {
+	text, _ := os.ReadFile(d.LockFile()) // a root without providers has none
+	versions := map[string]string{}
+	for _, m := range lockedProvider().FindAllSubmatch(text, -1) {
+		versions[string(m[1])] = string(m[2])
+	}
+	return versions
 }
