@@ -124,7 +124,7 @@ func connect(s *setup, o Options) error {
 		s.backend = cluster
 	}
 	s.places.Destinations = []rescue.Destination{{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue, Prefix: "Secret ", Load: cluster.LoadRescued}}
-	s.recovery.Use(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
+	s.useJournal(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
 		s.reviews, s.attachments = cluster.Reviews(o.JobName, o.JobUID), cluster.Attachments(o.JobName, o.JobUID)

@@ -132,7 +132,7 @@ func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
 	s.backend, s.settings.Env = server, server.Env
 	s.reviews, s.request.PrintDiff = server.Reviews(), true
 	s.request.Backup = server.Backup
-	s.recovery.UseFile(server.Journal())
+	s.useJournalFile(server.Journal())
 	if err := prepareSteps(ctx, s, o); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/passenv"
-	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -158,14 +158,14 @@ func (o Options) validateTimes() error {
 	return nil
 }
 
-func (o Options) checkpoints() recovery.Checkpoints {
+func (o Options) checkpoints() recorder.Checkpoints {
 	switch {
 	case o.Checkpoint:
-		return recovery.CheckpointsAlways
+		return recorder.CheckpointsAlways
 	case o.NoCheckpoint:
-		return recovery.CheckpointsNever
+		return recorder.CheckpointsNever
 	}
-	return recovery.CheckpointsByProvider
+	return recorder.CheckpointsByProvider
 }
 
 // needsPlanKey reports whether the run computes or compares a plan hash.

@@ -48,7 +48,8 @@ func readOptions(s *setup, o *Options) (err error) {
 		return err
 	}
 	s.workdir, s.rescueDir, s.recovery.StopOnUnknown = o.Workdir, o.RescueDir, o.StopOnUnknown
-	s.recovery.NoReceipts, s.recovery.SearchDelay = o.NoReceipts, cmp.Or(o.SearchDelay, DefaultSearchDelay)
+	s.recorder.NoReceipts = o.NoReceipts
+	s.recovery.SearchDelay = cmp.Or(o.SearchDelay, DefaultSearchDelay)
 	s.request = operation.Request{
 		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: o.checkpoints(), PrintDiff: s.host.Terminal,
 		PlanDestroy: o.Scope.Destroy, AlwaysHash: o.JobName != "", PrefixP2: o.JobName != "" && !o.P3Prefix, Stack: s.stack,

@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/locking"
 	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/naming"
@@ -73,7 +74,8 @@ func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	locks := locking.New(s.backend, s.steps, s.realStaleLock())
 	locks.AdoptEarlier(ctx, o.JobName)
 	saver := rescue.New(s.steps, locks, s.dir, s.places)
-	s.recovery.Parts = recovery.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver}
+	s.recorder.Parts = recorder.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Saver: saver}
+	s.recovery.Parts = recovery.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver, Recorder: &s.recorder}
 	op := &operation.Operation{Request: s.request, Parts: s.recovery.Parts, Recovery: &s.recovery, Reviews: s.reviews, Providers: s.providers}
 	opening, leave := []phase{op.Init, s.confirmBackend, s.unlocking(locks.ForceUnlock)}, func(context.Context) {}
 	operate := op.Run

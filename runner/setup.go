@@ -16,12 +16,14 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/ownbackend"
 	"github.com/captf/captf-runner/runner/internal/providercache"
+	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/report"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/timeout"
 	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -40,6 +42,7 @@ type setup struct {
 	providers   providercache.Shared
 	staleLock   string
 	rescueDir   string
+	recorder    recorder.Recorder
 	recovery    recovery.Recovery
 	places      rescue.Places
 	reviews     operation.Reviews
@@ -95,10 +98,18 @@ func (s *setup) close() {
 	}
 }
 
+// useJournal sets where the journal is. flags name it for captf state recover.
+func (s *setup) useJournal(store journal.Store, flags ...string) {
+	s.recorder.Journal = &journal.Handle{Store: store}
+	s.recovery.NameJournal(flags...)
+}
+
+func (s *setup) useJournalFile(path string) { s.useJournal(journal.File(path), "--file", path) }
+
 // confirmBackend follows init, before which not all settings of a backend are known.
 func (s *setup) confirmBackend(context.Context) error {
-	if s.recovery.Journal == nil && s.rescueDir != "" {
-		s.recovery.UseFile(filepath.Join(s.rescueDir, s.settings.Fingerprint(s.dir.Configured(), s.steps.Getenv)+".journal"))
+	if s.recorder.Journal == nil && s.rescueDir != "" {
+		s.useJournalFile(filepath.Join(s.rescueDir, s.settings.Fingerprint(s.dir.Configured(), s.steps.Getenv)+".journal"))
 	}
 	return s.settings.Confirm(s.root.Module, s.dir)
 }

@@ -28,7 +28,7 @@ func (o *Operation) Init(ctx context.Context) error {
 	defer o.Locks.Glance(ctx)()
 	out, err := o.initWithRetries(ctx)
 	if failure.ReasonOf(err) == result.ReasonStateDamaged && o.Op != naming.Restore {
-		if err = o.Recovery.Mend(ctx, err); err == nil {
+		if err = o.Recovery.RepairState(ctx, err); err == nil {
 			out, err = o.initWithRetries(ctx)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/providercache"
+	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/timeout"
@@ -41,7 +42,7 @@ type Request struct {
 	AlwaysHash       bool
 	RestoreResources int
 	PrintDiff        bool // a person reads the output, and no log keeps it
-	Checkpoints      recovery.Checkpoints
+	Checkpoints      recorder.Checkpoints
 	PlanJSON         []Keep // each gets the JSON of the plan
 	Exec             statecmd.Command
 	Backup           Backup // before Exec edits the state; nil if the caller has one
@@ -153,7 +154,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 		case c.Name == step.Show:
 			o.approved, err = o.review(ctx, done[step.Plan])
 		case c.Name == step.Apply:
-			_, err = o.Recovery.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
+			_, err = o.Recorder.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
 		case c.Name != step.StatePush || !o.noPush:
 			done[c.Name], err = o.run(ctx, c)
 		}
@@ -172,7 +173,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	if c.Planned != nil {
 		debug.FreeOSMemory() // reading a plan of 20 MiB took 100 MiB, which the runtime and its providers now need
 	}
-	recorded := o.Recovery.Record(ctx, &c)
+	recorded := o.Recorder.Record(ctx, &c)
 	out, err := o.Locks.Run(ctx, c)
 	recorded(out, o.cleanUp(ctx, out))
 	if err != nil || out.TooLarge() {
@@ -208,7 +209,7 @@ func changesMade(out *runtime.Output, saved plan.Summary) *result.Changes {
 
 // cleanUp takes care of what a failed command left behind: its lock, and then its state, which is
 // pushed under a new lock and compared with what is stored.
-func (o *Operation) cleanUp(ctx context.Context, out step.Outcome) (ending recovery.Ending) {
+func (o *Operation) cleanUp(ctx context.Context, out step.Outcome) (ending recorder.Ending) {
 	if out.Failure == nil {
 		return ending
 	}

@@ -19,18 +19,18 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// importOffers plans the offers of the docket, and adds those that pass the check to the state. It
+// importOffers plans the offers of the worklist, and adds those that pass the check to the state. It
 // returns what the plan has shown, and the resources with an offer that has failed.
 //
 // A runtime ignores an import to an address in use, so the objects that the offers replace give way
 // first, and come back if that was in vain.
-func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run RunFunc) (t trial, failed map[string]bool, err error) {
+func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
-	offers := r.docket.offers()
+	offers := r.worklist.offers()
 	var aside tfstate.Aside
-	if occupied := addresses(offers, func(c *claim) bool { return c.occupied }); len(occupied) > 0 {
+	if occupied := addresses(offers, func(a *attempt) bool { return a.occupied }); len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
-			doc.Remove(addresses(offers, func(c *claim) bool { return c.DeletesFirst }))
+			doc.Remove(addresses(offers, func(a *attempt) bool { return a.DeletesFirst }))
 			aside = doc.SetAside(occupied)
 		})
 		if err == nil {
@@ -39,37 +39,37 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 	}
 	var moves bool
 	if err == nil {
-		t, moves, err = r.planImports(ctx, offers, run)
+		p, moves, err = r.planImports(ctx, offers, run)
 	}
 	if err == nil {
-		failed = r.docket.judge(offers, t, stored)
+		failed = r.worklist.judge(offers, p, stored)
 	}
-	if passed := slices.DeleteFunc(slices.Clone(offers), func(c *claim) bool { return c.stage != taken }); len(passed) > 0 {
-		err = r.take(ctx, state, r.docket.intake(passed, t), moves, run)
+	if passed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return a.stage != inState }); len(passed) > 0 {
+		err = r.pushImports(ctx, state, r.worklist.accept(passed, p), moves, run)
 	}
-	for at := range addresses(offers, func(c *claim) bool { return c.stage == taken }) {
+	for at := range addresses(offers, func(a *attempt) bool { return a.stage == inState }) {
 		delete(aside, at)
 	}
 	if len(aside) > 0 {
 		err = cmp.Or(err, r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) }))
 	}
-	return t, failed, err
+	return p, failed, err
 }
 
 // planImports saves a plan that imports the offers. The plan is never applied, since that would change
 // infrastructure too. moves is true if it also moves an object.
-func (r *Recovery) planImports(ctx context.Context, offers []*claim, run RunFunc) (t trial, moves bool, err error) {
+func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.RunFunc) (p importPlan, moves bool, err error) {
 	if err := os.RemoveAll(r.Dir.Plan()); err != nil { // a killed run leaves its plan
-		return t, false, failure.Workdir(err)
+		return p, false, failure.Workdir(err)
 	}
 	for name, content := range importFiles(offers, r.Root.Module.Providers, r.Dir.Providers()) {
 		remove, err := r.Dir.Generate(name, content)
 		if err != nil {
-			return t, false, err
+			return p, false, err
 		}
 		defer remove()
 	}
-	t.read = map[string]bool{}
+	p.read = map[string]bool{}
 	out, err := run(ctx, step.Command{
 		Name: step.ImportPlan, Locks: true, Quiet: true, Excused: r.refused,
 		Args: func(a runtime.Args) []string {
@@ -78,25 +78,25 @@ func (r *Recovery) planImports(ctx context.Context, offers []*claim, run RunFunc
 		},
 		Watch: []func(runtime.Event, *runtime.Output){func(e runtime.Event, _ *runtime.Output) {
 			if e.Refreshes() {
-				t.read[e.Hook.Resource.Addr] = true
+				p.read[e.Hook.Resource.Addr] = true
 			}
 		}},
 	})
 	if err != nil {
-		return t, false, err
+		return p, false, err
 	}
-	if t.errors = out.Output.Errors; out.Exit.Code == 1 {
+	if p.errors = out.Output.Errors; out.Exit.Code == 1 {
 		r.refusals = append(r.refusals, out.Output.Tail())
 	}
 	if saved, _ := workdir.Exists(r.Dir.Plan()); saved { // most runtimes save a plan that has failed too
-		open, inFlight := addresses(r.docket.claims, (*claim).open), r.docket.kinds((*claim).inFlight)
-		wanted := func(at string) bool { return open[at] || len(r.docket.receipts) > 0 && inFlight[address.Type(at)] } // for namesakes
+		open, inFlight := addresses(r.worklist.attempts, (*attempt).open), r.worklist.kinds((*attempt).inFlight)
+		wanted := func(at string) bool { return open[at] || len(r.worklist.receipts) > 0 && inFlight[address.Type(at)] } // for namesakes
 		err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
-			t.changes, err = object.ReadChanges(plan, wanted)
+			p.changes, err = object.ReadChanges(plan, wanted)
 			return err
 		})
 	}
-	return t, slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves), err
+	return p, slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves), err
 }
 
 // refused tells an error about the root or an object from one that ends the run as it is. A provider's
@@ -113,14 +113,14 @@ func (r *Recovery) refused(out *runtime.Output) bool {
 	return false
 }
 
-// take pushes the state that the saved plan holds, with the imports that have passed the check.
-func (r *Recovery) take(ctx context.Context, state tfstate.File, in intake, moves bool, run RunFunc) error {
+// pushImports pushes the state that the saved plan holds, with the imports that have passed the check.
+func (r *Recovery) pushImports(ctx context.Context, state tfstate.File, in acceptedImports, moves bool, run step.RunFunc) error {
 	for _, at := range slices.Sorted(maps.Keys(in.replaced)) {
 		r.Steps.Console.Warn("an apply replaces this recovered resource, because the import could not read an argument or its value was made again",
 			"resource", at, "argument", in.replaced[at])
 	}
 	if len(in.renamed) > 0 {
-		if err := r.update(ctx, in.note); err != nil {
+		if err := r.update(ctx, in.recordIDs); err != nil {
 			return err
 		}
 	}
@@ -135,8 +135,8 @@ func (r *Recovery) take(ctx context.Context, state tfstate.File, in intake, move
 	if err == nil {
 		return r.push(ctx, next)
 	}
-	for _, c := range in.claims {
-		c.conclude(verdict{why: err.Error()})
+	for _, a := range in.attempts {
+		a.conclude(verdict{why: err.Error()})
 	}
 	return nil
 }
@@ -146,19 +146,19 @@ func (r *Recovery) take(ctx context.Context, state tfstate.File, in intake, move
 //
 // The root's moved blocks have taken effect there. They have to: an object at the new address would
 // block the move, and the next apply would delete what was to be moved.
-func withImports(stored tfstate.File, inPlan []byte, in intake) (next tfstate.File, err error) {
+func withImports(stored tfstate.File, inPlan []byte, in acceptedImports) (next tfstate.File, err error) {
 	doc, err := tfstate.Edit(inPlan)
 	if err != nil {
 		return next, fmt.Errorf("the state in the saved plan: %w", err)
 	}
 	planned, _ := tfstate.Parse(inPlan)
 	unwanted := added(stored, planned)
-	for _, c := range in.claims {
-		delete(unwanted, c.Address)
+	for _, a := range in.attempts {
+		delete(unwanted, a.Address)
 	}
 	doc.Remove(unwanted)
 	in.mark(doc)
-	if next = doc.After(stored); next.Objects() != stored.Objects()+len(in.claims) {
+	if next = doc.After(stored); next.Objects() != stored.Objects()+len(in.attempts) {
 		return next, errors.New("the plan changes the state in other ways too: run again with the root of the killed run")
 	}
 	return next, nil
@@ -184,16 +184,16 @@ func added(earlier, later tfstate.File) map[string]bool {
 }
 
 // importEach is for a runtime that encrypts its plans. It starts every provider again for each object.
-func (r *Recovery) importEach(ctx context.Context, in intake, run RunFunc) error {
-	for _, c := range in.claims {
-		args := func(a runtime.Args) []string { return a.Import(c.Address, c.offer.ImportID) }
+func (r *Recovery) importEach(ctx context.Context, in acceptedImports, run step.RunFunc) error {
+	for _, a := range in.attempts {
+		args := func(args runtime.Args) []string { return args.Import(a.Address, a.offer.ImportID) }
 		out, err := run(ctx, step.Command{Name: step.Import, Args: args, Locks: true, Quiet: true, Excused: r.refused})
 		if err != nil {
 			return err
 		}
 		if out.Exit.Code != 0 {
 			r.refusals = append(r.refusals, out.Output.Tail())
-			c.conclude(verdict{why: notImported})
+			a.conclude(verdict{why: notImported})
 		}
 	}
 	return r.edit(ctx, in.mark)

@@ -28,35 +28,35 @@ func receiptsOf(run journal.Run) (all []*receipt) {
 }
 
 // isFor reports whether a receipt is from the run of a create in flight, and has its type.
-func (r *receipt) isFor(c *claim) bool {
-	return r.run == c.run && c.inFlight() && r.IsOf(c.kind(), c.arguments)
+func (r *receipt) isFor(a *attempt) bool {
+	return r.run == a.run && a.inFlight() && r.IsOf(a.kind(), a.arguments)
 }
 
 func (r *receipt) names(kind string, o object.Attributes) bool { return r.IsOf(kind, o) && r.Names(o) }
 
 // spend marks one receipt for each object in the state. Those are of finished creates, and of updates that
 // use the same call as a create.
-func (d *docket) spend(stored []object.Stored) {
-	for _, r := range d.receipts {
+func (w *worklist) spend(stored []object.Stored) {
+	for _, r := range w.receipts {
 		r.spent = false
 	}
 	unproven := map[[2]string]int{} // finished creates whose receipt names nothing, by run and type
 	for _, s := range stored {
-		if c := d.byAddress[s.Address]; c != nil && c.inFlight() && c.DeletesFirst && c.stage != taken {
+		if a := w.byAddress[s.Address]; a != nil && a.inFlight() && a.DeletesFirst && a.stage != inState {
 			continue // it is gone, and its replacement may have its name
 		}
 		kind := address.Type(s.Address)
-		if i := slices.IndexFunc(d.receipts, func(r *receipt) bool { return !r.spent && r.names(kind, s.Attributes) }); i >= 0 {
-			d.receipts[i].spent = true
+		if i := slices.IndexFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.names(kind, s.Attributes) }); i >= 0 {
+			w.receipts[i].spent = true
 			continue
 		}
-		for run, made := range d.made {
+		for run, made := range w.made {
 			if made[s.Address] != "" {
 				unproven[[2]string{run, kind}]++
 			}
 		}
 	}
-	for _, r := range d.receipts {
+	for _, r := range w.receipts {
 		if key := [2]string{r.run, r.Type}; len(r.Identifiers) == 0 && unproven[key] > 0 {
 			r.spent = true
 			unproven[key]--
@@ -64,46 +64,46 @@ func (d *docket) spend(stored []object.Stored) {
 	}
 }
 
-// nextID returns the import ID of a receipt that a claim has not tried yet, or "" if it has no use for it.
-func (r *receipt) nextID(c *claim) string {
-	if r.spent || !r.isFor(c) || !r.Fits(c.arguments) {
+// nextID returns the import ID of a receipt that an attempt has not tried yet, or "" if it has no use for it.
+func (r *receipt) nextID(a *attempt) string {
+	if r.spent || !r.isFor(a) || !r.Fits(a.arguments) {
 		return ""
 	}
-	ids := r.ImportIDs(c.kind(), c.arguments)
-	return cmp.Or(slices.DeleteFunc(ids, func(id string) bool { return c.tried[id] })...)
+	ids := r.ImportIDs(a.kind(), a.arguments)
+	return cmp.Or(slices.DeleteFunc(ids, func(id string) bool { return a.tried[id] })...)
 }
 
-// hasReceiptToTry reports whether a claim waits for a receipt, and not for the search.
-func (d *docket) hasReceiptToTry(c *claim) bool {
-	return slices.ContainsFunc(d.receipts, func(r *receipt) bool { return r.nextID(c) != "" })
+// hasReceiptToTry reports whether an attempt waits for a receipt, and not for the search.
+func (w *worklist) hasReceiptToTry(a *attempt) bool {
+	return slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.nextID(a) != "" })
 }
 
-// contenders returns the claims that may get a receipt now. Finished creates come first, because their
+// contenders returns the attempts that may get a receipt now. Finished creates come first, because their
 // receipts look the same. A create cannot have begun before all that it depends on existed.
-func (d *docket) contenders() []*claim {
-	unsettled := d.kinds(func(c *claim) bool { return !c.inFlight() && c.stage != taken })
-	open := d.resources((*claim).open)
-	return slices.DeleteFunc(slices.Clone(d.claims), func(c *claim) bool {
-		return !c.open() || !c.inFlight() || unsettled[c.kind()] || d.lostSetting(c) != nil || c.Unseen && d.dependsOn(c.Address, open)
+func (w *worklist) contenders() []*attempt {
+	unsettled := w.kinds(func(a *attempt) bool { return !a.inFlight() && a.stage != inState })
+	open := w.resources((*attempt).open)
+	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool {
+		return !a.open() || !a.inFlight() || unsettled[a.kind()] || w.lostSetting(a) != nil || a.Unseen && w.dependsOn(a.Address, open)
 	})
 }
 
-// offerReceipts gives each receipt to the claim that fits it best. In the first round that is a guess, which
+// offerReceipts gives each receipt to the attempt that fits it best. In the first round that is a guess, which
 // the check of the import corrects.
-func (d *docket) offerReceipts() {
+func (w *worklist) offerReceipts() {
 	type pair struct {
-		*claim
+		*attempt
 		*receipt
 		rank []int
 	}
 	var pairs []pair
-	for _, c := range d.contenders() {
-		if c.byReceipt {
-			c.stage = unsearched // the last plan has not judged its offer
+	for _, a := range w.contenders() {
+		if a.byReceipt {
+			a.stage = unsearched // the last plan has not judged its offer
 		}
-		for _, r := range d.receipts {
-			if r.nextID(c) != "" {
-				pairs = append(pairs, pair{c, r, c.rank(r.object)})
+		for _, r := range w.receipts {
+			if r.nextID(a) != "" {
+				pairs = append(pairs, pair{a, r, a.rank(r.object)})
 			}
 		}
 	}
@@ -112,28 +112,28 @@ func (d *docket) offerReceipts() {
 	for _, p := range pairs {
 		if p.stage == unsearched && !given[p.receipt] {
 			given[p.receipt] = true
-			p.offerID(p.nextID(p.claim))
+			p.offerID(p.nextID(p.attempt))
 		}
 	}
 }
 
-// rank is lower the better an object fits a claim. An argument that the object lacks may only be unfinished,
-// so it does not count. Of two claims that fit equally, one that was seen to begin wins.
-func (c *claim) rank(o object.Attributes) []int {
-	same, other := object.Compare(c.arguments, o)
-	if c.Unseen {
+// rank is lower the better an object fits an attempt. An argument that the object lacks may only be unfinished,
+// so it does not count. Of two attempts that fit equally, one that was seen to begin wins.
+func (a *attempt) rank(o object.Attributes) []int {
+	same, other := object.Compare(a.arguments, o)
+	if a.Unseen {
 		return []int{other, -same, 1}
 	}
 	return []int{other, -same, 0}
 }
 
-// learn keeps what a plan shows about the arguments of the claims, and the objects of the receipts.
-func (d *docket) learn(t trial) {
-	for at, change := range t.changes {
-		if c := d.byAddress[at]; c != nil && len(change.After) > 0 {
-			c.arguments = change.Arguments()
+// learn keeps what a plan shows about the arguments of the attempts, and the objects of the receipts.
+func (w *worklist) learn(p importPlan) {
+	for at, change := range p.changes {
+		if a := w.byAddress[at]; a != nil && len(change.After) > 0 {
+			a.arguments = change.Arguments()
 		}
-		for _, r := range d.receipts {
+		for _, r := range w.receipts {
 			if change.Imports && r.names(change.Type, change.Before) {
 				r.object = change.Before
 			}
@@ -149,32 +149,32 @@ type proof struct {
 }
 
 // prove looks for the receipt of the object that a plan has imported for a create in flight.
-func (d *docket) prove(c *claim, t trial) proof {
-	if !c.inFlight() {
+func (w *worklist) prove(a *attempt, p importPlan) proof {
+	if !a.inFlight() {
 		return proof{}
 	}
-	o := t.changes[c.Address].Before
-	naming := slices.DeleteFunc(slices.Clone(d.receipts), func(r *receipt) bool { return r.run != c.run || !r.names(c.kind(), o) })
+	o := p.changes[a.Address].Before
+	naming := slices.DeleteFunc(slices.Clone(w.receipts), func(r *receipt) bool { return r.run != a.run || !r.names(a.kind(), o) })
 	i := slices.IndexFunc(naming, func(r *receipt) bool { return !r.spent })
 	if i < 0 {
 		return proof{}
 	}
 	r := naming[i]
-	fitsBetter := func(other *claim) bool {
-		return other.arguments != nil && (c.Unseen || !other.Unseen) && r.nextID(other) != "" && slices.Compare(other.rank(o), c.rank(o)) < 0
+	fitsBetter := func(other *attempt) bool {
+		return other.arguments != nil && (a.Unseen || !other.Unseen) && r.nextID(other) != "" && slices.Compare(other.rank(o), a.rank(o)) < 0
 	}
-	if slices.ContainsFunc(t.contenders, fitsBetter) {
+	if slices.ContainsFunc(p.contenders, fitsBetter) {
 		return proof{later: true}
 	}
 	if r.Singles(o) {
 		return proof{holds: true}
 	}
-	if !c.sameInputs {
+	if !a.sameInputs {
 		return proof{doubt: "the receipt has only its name, and the root or its variables have changed since, perhaps to another account"}
 	}
 	// The object has only the name of the receipt. If another resource has that name too, it is in another
 	// account or cluster, and the cloud may have accepted its create and not this one.
-	namesakes, unseen := d.namesakes(c, r, t)
+	namesakes, unseen := w.namesakes(a, r, p)
 	if len(namesakes) < len(naming) {
 		return proof{holds: true}
 	}
@@ -183,42 +183,42 @@ func (d *docket) prove(c *claim, t trial) proof {
 
 // namesakes returns the other resources whose provider may have made the call of a receipt. unseen is true
 // if that is only because no plan has shown the arguments of one yet.
-func (d *docket) namesakes(c *claim, r *receipt, t trial) (all []string, unseen bool) {
-	for _, at := range slices.Sorted(maps.Keys(t.changes)) {
-		change := t.changes[at]
-		begun := len(change.Before) > 0 || d.byAddress[at] != nil
-		if at != c.Address && change.Type == c.kind() && r.Fits(change.After) && (begun || r.Names(change.After)) { // a person may have dismissed it
+func (w *worklist) namesakes(a *attempt, r *receipt, p importPlan) (all []string, unseen bool) {
+	for _, at := range slices.Sorted(maps.Keys(p.changes)) {
+		change := p.changes[at]
+		begun := len(change.Before) > 0 || w.byAddress[at] != nil
+		if at != a.Address && change.Type == a.kind() && r.Fits(change.After) && (begun || r.Names(change.After)) { // a person may have dismissed it
 			all = append(all, at)
 		}
 	}
-	for _, other := range d.claims {
-		if _, shown := t.changes[other.Address]; !shown && other.kind() == c.kind() && r.Fits(other.arguments) {
+	for _, other := range w.attempts {
+		if _, shown := p.changes[other.Address]; !shown && other.kind() == a.kind() && r.Fits(other.arguments) {
 			all, unseen = append(all, other.Address), unseen || other.open() && other.arguments == nil
 		}
 	}
 	return all, unseen
 }
 
-// accepted returns the claims that have no object, although a receipt shows that the cloud has made one.
+// unmatchedReceipts returns the attempts that have no object, although a receipt shows that the cloud has made one.
 // Where several may be the one, it returns those that are the likeliest.
-func (d *docket) accepted() map[*claim]*receipt {
-	all := map[*claim]*receipt{}
-	for _, r := range d.receipts {
-		var fitting, unseen, begun []*claim
-		for _, c := range d.claims {
-			switch fits := r.Fits(c.arguments); {
-			case r.spent || c.stage == taken || !r.isFor(c):
-			case fits && !c.Unseen:
-				fitting = append(fitting, c)
+func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
+	all := map[*attempt]*receipt{}
+	for _, r := range w.receipts {
+		var fitting, unseen, begun []*attempt
+		for _, a := range w.attempts {
+			switch fits := r.Fits(a.arguments); {
+			case r.spent || a.stage == inState || !r.isFor(a):
+			case fits && !a.Unseen:
+				fitting = append(fitting, a)
 			case fits:
-				unseen = append(unseen, c)
-			case !c.Unseen: // the root may have changed since
-				begun = append(begun, c)
+				unseen = append(unseen, a)
+			case !a.Unseen: // the root may have changed since
+				begun = append(begun, a)
 			}
 		}
-		for _, likeliest := range [][]*claim{fitting, unseen, begun} {
-			for _, c := range likeliest {
-				all[c] = r
+		for _, likeliest := range [][]*attempt{fitting, unseen, begun} {
+			for _, a := range likeliest {
+				all[a] = r
 			}
 			if len(likeliest) > 0 {
 				break
@@ -231,16 +231,16 @@ func (d *docket) accepted() map[*claim]*receipt {
 // withoutSpent returns a run without the receipts whose objects are in the state. Once such an object is
 // deleted, its receipt would prove whatever gets its name. But all receipts of a type stay while one that
 // names nothing is left over, because only their number shows that.
-func (d *docket) withoutSpent(run journal.Run) journal.Run {
-	if d.made[run.ID] == nil || len(run.Receipts) == 0 {
+func (w *worklist) withoutSpent(run journal.Run) journal.Run {
+	if w.made[run.ID] == nil || len(run.Receipts) == 0 {
 		return run
 	}
 	counted := map[string]bool{}
-	for _, r := range d.receipts {
+	for _, r := range w.receipts {
 		counted[r.Type] = counted[r.Type] || r.run == run.ID && !r.spent && len(r.Identifiers) == 0
 	}
 	run.Receipts = nil
-	for _, r := range d.receipts {
+	for _, r := range w.receipts {
 		if r.run == run.ID && (!r.spent || counted[r.Type]) {
 			run.Receipts = append(run.Receipts, journal.Receipt(r.Receipt))
 		}

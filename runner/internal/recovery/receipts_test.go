@@ -24,14 +24,14 @@ type resource struct {
 }
 
 // planOf returns what a runtime would show for these offers.
-func planOf(resources []resource, offers []*claim) trial {
-	t := trial{changes: map[string]object.Change{}}
+func planOf(resources []resource, offers []*attempt) importPlan {
+	t := importPlan{changes: map[string]object.Change{}}
 	for _, r := range resources {
 		change := object.Change{Address: r.address, Type: address.Type(r.address), After: r.arguments, Configured: map[string]bool{}}
 		for path := range r.arguments {
 			change.Configured[strings.Split(path, ".")[0]] = true
 		}
-		if i := slices.IndexFunc(offers, func(c *claim) bool { return c.Address == r.address }); i >= 0 {
+		if i := slices.IndexFunc(offers, func(c *attempt) bool { return c.Address == r.address }); i >= 0 {
 			change.Before, change.Imports = r.reaches[offers[i].offer.ImportID]
 			if !change.Imports {
 				continue
@@ -60,7 +60,7 @@ func recoverByReceipts(resources []resource, receipts []attributes, stored []obj
 	}
 	j := journal.Journal{Runs: []journal.Run{run}}
 	found := triage(j, tfstate.File{})
-	d, got := newDocket(j, found, tfstate.File{}, func(string) string { return inputs }), map[string]string{}
+	d, got := newWorklist(j, found, tfstate.File{}, func(string) string { return inputs }), map[string]string{}
 	for range maxRounds {
 		d.spend(stored)
 		d.offerReceipts()
@@ -68,12 +68,12 @@ func recoverByReceipts(resources []resource, receipts []attributes, stored []obj
 		t := planOf(resources, offers)
 		d.judge(offers, t, stored)
 		for _, c := range offers {
-			if o := t.changes[c.Address].Before; c.stage == taken {
+			if o := t.changes[c.Address].Before; c.stage == inState {
 				stored, got[c.Address] = append(stored, object.Stored{Address: c.Address, Attributes: o}), o["owner"]
 			}
 		}
 	}
-	for _, f := range d.applyAll(found) {
+	for _, f := range d.outcomes(found) {
 		if len(stuck([]finding{f}, false)) > 0 {
 			got[f.Address] = "stop"
 		}
@@ -132,8 +132,8 @@ func TestOneReceiptProvesOneObject(t *testing.T) {
 // The stored state may still have the object that the killed run had deleted.
 func TestReplacedObjectSpendsNoReceipt(t *testing.T) {
 	for deleted, offers := range map[bool]int{true: 1, false: 0} {
-		c := &claim{finding: finding{Entry: journal.Entry{Address: "aws_vm.a", Search: true, DeletesFirst: deleted}}, stage: unsearched}
-		d := docket{claims: []*claim{c}, byAddress: map[string]*claim{c.Address: c}}
+		c := &attempt{finding: finding{Entry: journal.Entry{Address: "aws_vm.a", Search: true, DeletesFirst: deleted}}, stage: unsearched}
+		d := worklist{attempts: []*attempt{c}, byAddress: map[string]*attempt{c.Address: c}}
 		d.receipts = receiptsOf(journal.Run{Receipts: []journal.Receipt{{Provider: "aws", Type: "aws_vm", Identifiers: attributes{"name": "a"}}}})
 		d.spend([]object.Stored{{Address: c.Address, Attributes: attributes{"name": "a"}}})
 		d.offerReceipts()
@@ -150,7 +150,7 @@ func TestSpentReceiptsLeaveTheJournal(t *testing.T) {
 	run := journal.Run{ID: "1", Entries: []journal.Entry{{Address: "aws_vm.a", Status: journal.Started}}, Receipts: []journal.Receipt{receipt("a"), receipt("b")}}
 	j := journal.Journal{Runs: []journal.Run{run}}
 	found := triage(j, tfstate.File{})
-	d := newDocket(j, found, tfstate.File{}, func(string) string { return "" })
+	d := newWorklist(j, found, tfstate.File{}, func(string) string { return "" })
 	d.spend([]object.Stored{{Address: "aws_vm.b", Attributes: attributes{"name": "b"}}})
 	if diff := cmp.Diff(run.Receipts[:1], settled(d.withoutSpent(run), found, false).Receipts); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -165,9 +165,9 @@ func TestEveryRetryStopsForAnObjectThatTheLogHides(t *testing.T) {
 	for try := range 3 {
 		j := journal.Journal{Runs: []journal.Run{run}}
 		found := triage(j, tfstate.File{})
-		d := newDocket(j, found, tfstate.File{}, func(string) string { return "" })
+		d := newWorklist(j, found, tfstate.File{}, func(string) string { return "" })
 		d.spend([]object.Stored{{Address: "aws_key.a"}})
-		found = d.applyAll(found)
+		found = d.outcomes(found)
 		if len(stuck(found, false)) != 1 {
 			t.Fatalf("try %d goes on", try+1)
 		}
@@ -193,8 +193,8 @@ func TestWhatOnlyANewCreateFinishesIsTainted(t *testing.T) {
 		"a network":                   {entry: journal.Entry{Address: "google_compute_network.a", Search: true}},
 		"one without its routes":      {journal.Entry{Address: "google_compute_network.a", Search: true}, object.Change{After: attributes{"delete_default_routes_on_create": "true"}}, true},
 	} {
-		c := &claim{finding: finding{Entry: tt.entry, fate: result.FateUnknown}, made: map[string]string{}}
-		in := new(docket).intake([]*claim{c}, trial{changes: map[string]object.Change{c.Address: tt.imported}})
+		c := &attempt{finding: finding{Entry: tt.entry, fate: result.FateUnknown}, made: map[string]string{}}
+		in := new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.Address: tt.imported}})
 		if in.tainted[c.Address] != tt.tainted || c.unfinished != (tt.entry.ID == "" && !tt.tainted) {
 			t.Errorf("%s: tainted %v, unfinished %t", name, in.tainted, c.unfinished)
 		}

@@ -1,7 +1,14 @@
-// Package recovery keeps the journal while a step runs, and brings into the state what the journal
-// says that killed runs have left. It never creates, changes or deletes infrastructure.
+// Package recovery brings into the state the objects that killed or stopped runs have left. It changes no infrastructure.
 //
-// [Recovery] gathers and acts; the decisions are in verdict.go, claim.go, receipts.go and docket.go.
+//  1. Package recorder has left an entry in the journal for each create, and a receipt for each that a cloud accepted.
+//  2. Once the lock is free, each entry is compared with the state. What the state lacks is a finding (triage.go).
+//  3. A finding that may have an object gets an import attempt on the worklist (worklist.go).
+//  4. The attempt offers an import ID: the entry's own, one from a receipt (receipts.go), or one from package search.
+//  5. One plan imports all the offers. That plan is never applied (import.go).
+//  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
+//  7. The objects that pass are pushed into the state, tainted if only a new create can finish them (accepted.go).
+//  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
+//  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
 package recovery
 
 import (
@@ -16,6 +23,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
 	"github.com/captf/captf-runner/runner/internal/locking"
+	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
@@ -28,56 +36,47 @@ import (
 
 // Parts are what the commands of a run go through.
 type Parts struct {
-	Dir     *workdir.Dir
-	Root    *input.Root
-	Backend backend.Backend
-	Steps   *step.Runner
-	Locks   *locking.Tracker
-	Saver   *rescue.Saver
+	Dir      *workdir.Dir
+	Root     *input.Root
+	Backend  backend.Backend
+	Steps    *step.Runner
+	Locks    *locking.Tracker
+	Saver    *rescue.Saver
+	Recorder *recorder.Recorder
 }
 
 // Recovery is the part of one run that uses the journal.
 type Recovery struct {
 	Parts
-	Journal *journal.Handle // nil if no place for it outlives the pod
 	// StopOnUnknown keeps a run from changing resources while an object may exist outside the state.
 	StopOnUnknown bool
-	NoReceipts    bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
 	SearchDelay time.Duration
 
 	command  string          // with which a person edits the journal
 	done     result.Recovery // without the resources
 	dead     map[string]bool // the runs that were in the journal while the lock was free
-	docket   docket
-	refusals []string          // what the runtime said about imports that failed
-	ids      map[string]string // of the objects that this run has refreshed, by address
-	warned   bool
-	due      bool // [result.Recovery.Due]
+	worklist worklist
+	refusals []string // what the runtime said about imports that failed
+	due      bool     // [result.Recovery.Due]
 }
 
-// Use sets where the journal is. flags name it for captf state recover.
-func (r *Recovery) Use(store journal.Store, flags ...string) {
-	r.Journal, r.command = &journal.Handle{Store: store}, "captf state recover"
+// NameJournal sets the flags by which captf state recover finds the journal.
+func (r *Recovery) NameJournal(flags ...string) {
+	r.command = "captf state recover"
 	for _, flag := range flags {
 		r.command += " " + shell.Quote(flag)
 	}
 }
 
-// UseFile keeps the journal in a file.
-func (r *Recovery) UseFile(path string) { r.Use(journal.File(path), "--file", path) }
-
-// RunFunc runs a command, and cleans up if it fails.
-type RunFunc func(context.Context, step.Command) (step.Outcome, error)
-
 // Recover comes before the first command that builds on the state. It pushes rescued states and, if
 // the operation changes resources, finds and imports what they lack. It returns an error unless that is
 // safe now.
-func (r *Recovery) Recover(ctx context.Context, changes bool, run RunFunc) error {
+func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
 		found := triage(j, tfstate.File{})
-		if r.tell(found, changes); err == nil && changes {
+		if r.report(found, changes); err == nil && changes {
 			err = r.blocked(stuck(found, r.StopOnUnknown))
 		}
 		return err
@@ -91,26 +90,26 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run RunFunc) error
 		return err
 	}
 	if found := triage(j, state); changes {
-		r.docket = newDocket(j, found, state, r.Root.Digest)
-		if len(r.docket.claims) > 0 {
-			r.tellResult(found, changes) // in case this run is killed too
-			r.Steps.Console.Info("recovering what an earlier run was creating, before anything else", "resources", len(r.docket.claims))
-			if err := r.reclaim(ctx, state, run); err != nil {
-				return r.cutShort(err)
+		r.worklist = newWorklist(j, found, state, r.Root.Digest)
+		if len(r.worklist.attempts) > 0 {
+			r.reportResult(found, changes) // in case this run is killed too
+			r.Steps.Console.Info("recovering what an earlier run was creating, before anything else", "resources", len(r.worklist.attempts))
+			if err := r.importAll(ctx, state, run); err != nil {
+				return r.duringRecovery(err)
 			}
 		}
 	}
-	findings := func(j journal.Journal) []finding { return r.docket.applyAll(triage(j, state)) }
+	findings := func(j journal.Journal) []finding { return r.worklist.outcomes(triage(j, state)) }
 	found := findings(j)
 	stuck := stuck(found, r.StopOnUnknown)
 	changesNow := changes && len(stuck) == 0
-	r.tell(found, changesNow)
+	r.report(found, changesNow)
 	if changesNow {
 		if err := r.forgetHalfDone(ctx, found); err != nil {
 			return err
 		}
 	}
-	if err := r.settle(ctx, findings, changesNow); err != nil || !changes || r.docket.onlyRemakesSettings(r.Steps.Args.Targets) {
+	if err := r.settle(ctx, findings, changesNow); err != nil || !changes || r.worklist.onlyRemakesSettings(r.Steps.Args.Targets) {
 		return err
 	}
 	return r.blocked(stuck)
@@ -122,7 +121,7 @@ func (r *Recovery) Due() bool { return r.due }
 // Converged ends the search for what is still unknown, once an apply or destroy has succeeded. Until
 // then each run looks again, since whatever made it fail may have made the search fail too.
 func (r *Recovery) Converged(ctx context.Context) {
-	if len(r.Steps.Args.Targets) > 0 || !slices.ContainsFunc(r.docket.claims, func(c *claim) bool { return c.stage != taken && c.stage != absent }) {
+	if len(r.Steps.Args.Targets) > 0 || !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return a.stage != inState && a.stage != absent }) {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run looks once more
@@ -137,9 +136,9 @@ func (r *Recovery) Converged(ctx context.Context) {
 	})
 }
 
-// Restored ends the journal's claim on a state that a person has replaced: nothing is pushed or
+// Restored ends the recovery of a state that a person has replaced: nothing is pushed or
 // imported any more. What that state lacks is still named.
-func (r *Recovery) Restored(ctx context.Context, run RunFunc) error {
+func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
 		return err
@@ -155,13 +154,13 @@ func (r *Recovery) Restored(ctx context.Context, run RunFunc) error {
 		}
 		return found
 	}
-	r.tell(findings(j), true)
+	r.report(findings(j), true)
 	return r.settle(ctx, findings, true)
 }
 
 // readAtRest returns the journal. A runtime creates only while it holds the lock, so a run that was in
 // the journal before the lock was free creates nothing more.
-func (r *Recovery) readAtRest(ctx context.Context, run RunFunc) (journal.Journal, error) {
+func (r *Recovery) readAtRest(ctx context.Context, run step.RunFunc) (journal.Journal, error) {
 	for r.dead = map[string]bool{}; ; {
 		j, err := r.read(ctx)
 		if err != nil || !j.Pending() || !slices.ContainsFunc(j.Runs, func(run journal.Run) bool { return !r.dead[run.ID] }) {
@@ -176,7 +175,7 @@ func (r *Recovery) readAtRest(ctx context.Context, run RunFunc) (journal.Journal
 	}
 }
 
-func (r *Recovery) awaitFreeLock(ctx context.Context, run RunFunc) error {
+func (r *Recovery) awaitFreeLock(ctx context.Context, run step.RunFunc) error {
 	if err := r.Locks.Wait(ctx, step.Recover); err != nil || r.Locks.SeenFree(ctx) {
 		return err
 	}
@@ -188,19 +187,19 @@ func (r *Recovery) awaitFreeLock(ctx context.Context, run RunFunc) error {
 }
 
 func (r *Recovery) read(ctx context.Context) (journal.Journal, error) {
-	if r.Journal == nil {
+	if r.Recorder.Journal == nil {
 		return journal.Journal{}, nil
 	}
 	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
-	j, err := r.Journal.Read(ctx)
+	j, err := r.Recorder.Journal.Read(ctx)
 	return j, r.tolerate(err)
 }
 
 func (r *Recovery) update(ctx context.Context, change func(*journal.Journal)) error {
 	ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 	defer cancel()
-	return r.tolerate(r.Journal.Update(ctx, func(j *journal.Journal) error { change(j); return nil }))
+	return r.tolerate(r.Recorder.Journal.Update(ctx, func(j *journal.Journal) error { change(j); return nil }))
 }
 
 // tolerate returns the failure for an error of the journal. Missing rights are none.
@@ -209,7 +208,7 @@ func (r *Recovery) tolerate(err error) error {
 	case err == nil:
 		return nil
 	case reason == result.ReasonRBAC:
-		r.warn(err)
+		r.Recorder.WarnNoJournal(err)
 		return nil
 	case r.Steps.Stop.Cause() != nil:
 		return failure.Interrupted(r.Steps.Stop, step.Recover, "the step was interrupted")
@@ -221,13 +220,6 @@ func (r *Recovery) tolerate(err error) error {
 	return failure.New(result.ReasonBackend, step.Recover, fmt.Errorf("%w: %s", err, failure.OrMoreFiles(err, "try again later")))
 }
 
-func (r *Recovery) warn(err error) {
-	if !r.warned {
-		r.warned = true
-		r.Steps.Console.Warn("no journal: if this run is killed, the next one does not know what it has created", "error", err)
-	}
-}
-
 // settle leaves of the dead runs those findings that the next run has to know.
 func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []finding, changes bool) error {
 	r.dropCopy(ctx)
@@ -235,7 +227,7 @@ func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []
 		found := findings(*j)
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
-				j.Runs[i] = settled(r.docket.withoutSpent(run), found, changes)
+				j.Runs[i] = settled(r.worklist.withoutSpent(run), found, changes)
 			}
 		}
 	})

@@ -38,7 +38,7 @@ func (r *Recovery) pushRescued(ctx context.Context, j journal.Journal) error {
 		if run.Rescue == "" {
 			continue
 		}
-		err := r.guarded(ctx, func() error {
+		err := r.withStateCopy(ctx, func() error {
 			pushed, err := r.Saver.PushRescued(ctx, run.Rescue)
 			r.done.Pushed = r.done.Pushed || pushed
 			return err
@@ -51,7 +51,7 @@ func (r *Recovery) pushRescued(ctx context.Context, j journal.Journal) error {
 }
 
 func (r *Recovery) push(ctx context.Context, state tfstate.File) error {
-	return r.guarded(ctx, func() error { return r.Saver.Push(ctx, state) })
+	return r.withStateCopy(ctx, func() error { return r.Saver.Push(ctx, state) })
 }
 
 // edit changes the state in the backend.

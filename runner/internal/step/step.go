@@ -63,6 +63,9 @@ type Command struct {
 	OwnLock func(id string)
 }
 
+// RunFunc runs a command, and cleans up if it fails.
+type RunFunc func(context.Context, Command) (Outcome, error)
+
 // Runner runs the commands of one run. Those who give it commands share its fields.
 type Runner struct {
 	Runtime *runtime.Runtime

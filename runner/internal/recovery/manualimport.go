@@ -4,12 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
 
 // Imported follows an import by a person: the journal forgets what the state has now.
-func (r *Recovery) Imported(ctx context.Context, address string, run RunFunc) error {
+func (r *Recovery) Imported(ctx context.Context, address string, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || len(j.Runs) == 0 {
 		return err
@@ -23,7 +24,7 @@ func (r *Recovery) Imported(ctx context.Context, address string, run RunFunc) er
 	}
 	findings := func(j journal.Journal) []finding { return answered(triage(j, state), address) }
 	r.Steps.Report.NoRecovery()
-	r.tellResult(findings(j), false)
+	r.reportResult(findings(j), false)
 	return r.settle(ctx, findings, false)
 }
 

@@ -45,7 +45,7 @@ func TestJudge(t *testing.T) {
 func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [
 		{"index_key": 0, "attributes": {"id": "right"}}, {"index_key": 1, "attributes": {"id": "somebody else's"}}]}]}`
-	wanted := intake{claims: []*claim{{finding: finding{Entry: journal.Entry{Address: "vm.a[0]"}}}}}
+	wanted := acceptedImports{attempts: []*attempt{{finding: finding{Entry: journal.Entry{Address: "vm.a[0]"}}}}}
 	next, err := withImports(tfstate.File{Lineage: "l", Serial: 3}, []byte(inPlan), wanted)
 	if err != nil || next.Objects() != 1 || !next.Has("vm.a[0]", "right") || next.Serial != 4 || next.Lineage != "l" {
 		t.Errorf("%s, %v", next.Bytes, err)
@@ -60,8 +60,8 @@ func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 func TestImportAndTaintAreOneWrite(t *testing.T) {
 	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [{"attributes": {"id": "1"}}]}]}`
 	for _, provisioning := range []bool{false, true} {
-		passed := []*claim{{finding: finding{Entry: journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning}}}}
-		next, err := withImports(tfstate.File{}, []byte(inPlan), new(docket).intake(passed, trial{}))
+		passed := []*attempt{{finding: finding{Entry: journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning}}}}
+		next, err := withImports(tfstate.File{}, []byte(inPlan), new(worklist).accept(passed, importPlan{}))
 		if err != nil || strings.Contains(string(next.Bytes), "tainted") != provisioning {
 			t.Errorf("provisioning %t: %s, %v", provisioning, next.Bytes, err)
 		}
@@ -72,22 +72,6 @@ func TestObstacleShowsNoGeneratedValue(t *testing.T) {
 	state := tfstate.File{Instances: map[string][]tfstate.Instance{"random_string.a": {{ID: "hunter2"}}}}
 	if text := obstacle(journal.Run{}, journal.Entry{Address: "random_string.a", ImportID: "x"}, state); text == "" || strings.Contains(text, "hunter2") {
 		t.Errorf("obstacle %q", text)
-	}
-}
-
-func TestAgainstCheckpoints(t *testing.T) {
-	for _, tt := range []struct {
-		tofu    bool
-		release string
-		size    int64
-		allowed bool
-	}{
-		{false, "1.12.0", 0, true}, {true, "1.12.6", 0, true}, {true, "1.13.0", 0, true}, {false, "1.9.1", 0, false}, {true, "1.9.1", 0, true},
-		{false, "1.16.0", 0, true}, {false, "", 0, false}, {false, "1.15.5", 900 << 10, false},
-	} {
-		if why := againstCheckpoints(tt.tofu, tt.release, tt.size); (why == "") != tt.allowed {
-			t.Errorf("%+v: %q", tt, why)
-		}
 	}
 }
 

@@ -9,9 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Mend replaces a state that a dead run has torn by the copy that it took before. What the run has
-// created since is in the journal. If there is no such copy, Mend returns damage.
-func (r *Recovery) Mend(ctx context.Context, damage error) error {
+// RepairState replaces a state that a dead run has torn by the copy that it took before. What the run has
+// created since is in the journal. If there is no such copy, RepairState returns damage.
+func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 	secrets, ok := r.Backend.(backend.Secrets)
 	j, err := r.read(ctx)
 	run := j.Mender(r.Locks.StaleHeld(ctx))
@@ -33,33 +33,25 @@ func (r *Recovery) Mend(ctx context.Context, damage error) error {
 		return err
 	}
 	r.done.Mended = true
-	r.tellResult(nil, false)
+	r.reportResult(nil, false)
 	const text = "an earlier run has torn the state: replaced it by the copy from before that run"
 	r.Steps.Console.Warn(text)
 	r.Steps.Console.Notify("Recovered", text)
 	return nil
 }
 
-// guarded lets write push a state, after taking a copy from which the next run can mend it.
-func (r *Recovery) guarded(ctx context.Context, write func() error) error {
+// withStateCopy lets write push a state, after taking a copy from which the next run can repair it.
+func (r *Recovery) withStateCopy(ctx context.Context, write func() error) error {
 	if secrets, ok := r.Backend.(backend.Secrets); ok && r.Steps.CanChunk(ctx) {
 		copying, cancel := r.Steps.Stop.Context(ctx)
 		defer cancel()
-		run := journal.Run{ID: "recovery", Started: time.Now().UTC(), Copy: r.takeCopy(copying, secrets), Torn: true}
+		run := journal.Run{ID: "recovery", Started: time.Now().UTC(), Copy: r.Recorder.TakeCopy(copying, secrets), Torn: true}
 		r.dead[run.ID] = true
 		if err := r.update(ctx, func(j *journal.Journal) { j.Put(run) }); err != nil {
 			return err
 		}
 	}
 	return write()
-}
-
-func (r *Recovery) takeCopy(ctx context.Context, secrets backend.Secrets) journal.Copy {
-	taken, err := secrets.TakeCopy(ctx)
-	if err != nil && ctx.Err() == nil {
-		r.Steps.Console.Warn("the state could not be copied: if a kill tears it, it takes a restore", "error", err)
-	}
-	return taken
 }
 
 func (r *Recovery) dropCopy(ctx context.Context) {

@@ -11,7 +11,7 @@ import (
 
 // importFiles returns the files that make a plan import the offers, by name. declared has the local
 // names in the root's required_providers, and installed the sources of all providers.
-func importFiles(offers []*claim, declared, installed []string) map[string][]byte {
+func importFiles(offers []*attempt, declared, installed []string) map[string][]byte {
 	type block struct {
 		To       string          `json:"to"`
 		ID       string          `json:"id,omitempty"`
@@ -22,13 +22,13 @@ func importFiles(offers []*claim, declared, installed []string) map[string][]byt
 	}
 	var blocks []block
 	required := map[string]requirement{}
-	for _, c := range offers {
-		b := block{To: c.Address, Identity: json.RawMessage(address.Literal(string(c.offer.Identity)))}
+	for _, a := range offers {
+		b := block{To: a.Address, Identity: json.RawMessage(address.Literal(string(a.offer.Identity)))}
 		if len(b.Identity) == 0 {
-			b.ID = address.Literal(c.offer.ImportID)
+			b.ID = address.Literal(a.offer.ImportID)
 		}
 		blocks = append(blocks, b)
-		if name, _, _ := strings.Cut(address.Type(c.Address), "_"); !slices.Contains(declared, name) && sourceFor(name, installed) != "" {
+		if name, _, _ := strings.Cut(address.Type(a.Address), "_"); !slices.Contains(declared, name) && sourceFor(name, installed) != "" {
 			required[name] = requirement{sourceFor(name, installed)}
 		}
 	}

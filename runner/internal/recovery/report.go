@@ -23,9 +23,9 @@ const maxNamed = 5
 // byUrgency orders the resources of a result, which loses its last ones first.
 var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateFound, result.FateImported}
 
-// tellResult records the findings, and returns their names by fate. Nothing is made again unless the
+// reportResult records the findings, and returns their names by fate. Nothing is made again unless the
 // run goes on to change resources.
-func (r *Recovery) tellResult(found []finding, changes bool) map[result.Fate][]string {
+func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][]string {
 	doc, names := r.done, map[result.Fate][]string{}
 	r.due = !changes && slices.ContainsFunc(found, finding.due)
 	doc.Due = r.due
@@ -47,9 +47,9 @@ func (r *Recovery) tellResult(found []finding, changes bool) map[result.Fate][]s
 	return names
 }
 
-// tell reports the findings in the result, the log and events.
-func (r *Recovery) tell(found []finding, changes bool) {
-	con, names := r.Steps.Console, r.tellResult(found, changes)
+// report puts the findings into the result, the log and events.
+func (r *Recovery) report(found []finding, changes bool) {
+	con, names := r.Steps.Console, r.reportResult(found, changes)
 	say := func(fate result.Fate, level slog.Level, reason, text string) {
 		all, send := names[fate], con.Notify
 		if len(all) == 0 {
@@ -70,8 +70,8 @@ func (r *Recovery) tell(found []finding, changes bool) {
 	}
 	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run the command untaint with exec", func(f finding) bool { return f.tainted })
 	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.unfinished })
-	accepted := r.docket.accepted()
-	if absent := addresses(r.docket.claims, func(c *claim) bool { return c.stage == absent && accepted[c] == nil }); len(absent) > 0 {
+	accepted := r.worklist.unmatchedReceipts()
+	if absent := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil }); len(absent) > 0 {
 		con.Info("an earlier run may have begun to create these, and the search shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
 	}
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")
@@ -80,11 +80,11 @@ func (r *Recovery) tell(found []finding, changes bool) {
 	byHand := "; look for them, then import or dismiss them with `" + r.command + "`"
 	next := "an apply creates them again" + byHand
 	switch {
-	case !changes && len(r.docket.claims) > 0:
+	case !changes && len(r.worklist.attempts) > 0:
 		next = "the recovery could not settle it" + byHand
 	case r.due:
 		next = "the next apply, destroy or recover looks for them; `" + r.command + "` lists them"
-	case len(r.docket.claims) == 0 && slices.ContainsFunc(found, func(f finding) bool { return f.Search }):
+	case len(r.worklist.attempts) == 0 && slices.ContainsFunc(found, func(f finding) bool { return f.Search }):
 		next = "an apply creates them again unless its search finds them" + byHand
 	}
 	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and "+next)
@@ -156,8 +156,8 @@ func (r *Recovery) answersFor(f finding) (lines []string) {
 	return lines
 }
 
-// cutShort says that a command has failed during a recovery, which its own message does not show.
-func (r *Recovery) cutShort(err error) error {
+// duringRecovery says that a command has failed during a recovery, which its own message does not show.
+func (r *Recovery) duringRecovery(err error) error {
 	if f, ok := errors.AsType[*failure.Error](err); ok {
 		f.Err = fmt.Errorf("%w; this happened while recovering what an earlier run had created, which `%s` shows", f.Err, r.command)
 	}

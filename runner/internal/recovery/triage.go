@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -120,7 +119,7 @@ func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
 	return ""
 }
 
-// addresses returns those of the findings or claims that match.
+// addresses returns those of the findings or attempts that match.
 func addresses[F interface{ at() string }](found []F, match func(F) bool) map[string]bool {
 	all := map[string]bool{}
 	for _, f := range found {
@@ -183,21 +182,7 @@ func settled(run journal.Run, found []finding, changes bool) journal.Run {
 		left.Inputs = ""
 	}
 	if slices.ContainsFunc(left.Entries, left.Searchable) {
-		left.Made, left.Receipts = madeBy(run), run.Receipts
-	}
-	return left
-}
-
-// leftOver returns the entries that a step leaves to the next run. stored is true if the backend has
-// the last state that the runtime wrote.
-func leftOver(entries []journal.Entry, o step.Outcome, stored bool) []journal.Entry {
-	unsaved := map[string]bool{}
-	for _, c := range o.Unsaved() {
-		unsaved[c.Address] = unsaved[c.Address] || c.Action == plan.Create
-	}
-	left := slices.DeleteFunc(entries, func(e journal.Entry) bool { return !unsaved[e.Address] && (stored || e.Status != journal.Created) })
-	for i := range left {
-		left[i].Failed = left[i].Failed && !o.Concluded() // then it was the provider that died, and not the cloud that refused
+		left.Made, left.Receipts = recorder.MadeBy(run), run.Receipts
 	}
 	return left
 }

@@ -19,9 +19,9 @@ type attributes = object.Attributes
 
 var began = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// inFlight returns the claim of a create with these arguments, in a run that has made vpc-new.
-func inFlight(planned attributes) *claim {
-	c := &claim{
+// inFlight returns the attempt of a create with these arguments, in a run that has made vpc-new.
+func inFlight(planned attributes) *attempt {
+	c := &attempt{
 		finding: finding{Entry: journal.Entry{Address: "aws_vm.a", Search: true}}, stage: unsearched, sameInputs: true, started: began,
 		parents: []string{"aws_vpc.main", "aws_default_vpc.main"},
 		made:    map[string]string{"aws_vpc.main": "vpc-new", "aws_iam_role.node": "node"},
@@ -47,32 +47,32 @@ func TestAdoption(t *testing.T) {
 	at := func(o attributes, d time.Duration) attributes {
 		return with(o, "created_at", began.Add(d).Format(time.RFC3339))
 	}
-	lasted := func(c *claim) { _ = json.Unmarshal([]byte(`{"lasted": true}`), &c.Entry) } // as in a stored journal
-	takenOver := func(c *claim) { c.made = map[string]string{"aws_default_vpc.main": "vpc-new"} }
+	lasted := func(c *attempt) { _ = json.Unmarshal([]byte(`{"lasted": true}`), &c.Entry) } // as in a stored journal
+	takenOver := func(c *attempt) { c.made = map[string]string{"aws_default_vpc.main": "vpc-new"} }
 	for name, tt := range map[string]struct {
 		planned attributes
 		listed  []attributes
-		prepare func(*claim)
+		prepare func(*attempt)
 		want    stage
 	}{
 		"a name alone":                           {named, []attributes{named}, nil, doubtful},
 		"a name, and the create has lasted":      {named, []attributes{named}, lasted, doubtful},
 		"a name, and made when the create began": {named, []attributes{at(named, time.Second)}, lasted, doubtful},
 		"tags, and made when the create began":   {tagged, []attributes{at(tagged, time.Second)}, lasted, doubtful},
-		"inside a new object":                    {inside, []attributes{inside}, nil, taken},
+		"inside a new object":                    {inside, []attributes{inside}, nil, inState},
 		"inside one that was taken over":         {inside, []attributes{inside}, takenOver, doubtful},
-		"inside one that it does not depend on":  {inside, []attributes{inside}, func(c *claim) { c.parents = nil }, doubtful},
-		"inside, but the create has failed":      {inside, []attributes{inside}, func(c *claim) { c.Failed = true }, doubtful},
+		"inside one that it does not depend on":  {inside, []attributes{inside}, func(c *attempt) { c.parents = nil }, doubtful},
+		"inside, but the create has failed":      {inside, []attributes{inside}, func(c *attempt) { c.Failed = true }, doubtful},
 		"inside, but made before":                {inside, []attributes{at(inside, -time.Minute)}, nil, doubtful},
 		"inside, but made a day later":           {inside, []attributes{at(inside, 24*time.Hour)}, nil, doubtful},
 		"inside, but the cloud may have made it": {bare, []attributes{bare}, lasted, doubtful},
 		"half made":                              {bare, []attributes{{}}, lasted, doubtful},
 		"two matches":                            {inside, []attributes{inside, inside}, nil, doubtful},
-		"one of two is in the state":             {inside, []attributes{inside, with(inside, "id", "held")}, nil, taken},
+		"one of two is in the state":             {inside, []attributes{inside, with(inside, "id", "held")}, nil, inState},
 		"nothing":                                {named, nil, nil, absent},
-		"nothing, with another root":             {named, nil, func(c *claim) { c.sameInputs = false }, unanswered},
-		"nothing, and the name is not known":     {named, nil, func(c *claim) { c.planned.Unknown = []string{"name"} }, unanswered},
-		"never seen to begin, and a weak match":  {bare, []attributes{{}}, func(c *claim) { c.Unseen = true }, unanswered},
+		"nothing, with another root":             {named, nil, func(c *attempt) { c.sameInputs = false }, unanswered},
+		"nothing, and the name is not known":     {named, nil, func(c *attempt) { c.planned.Unknown = []string{"name"} }, unanswered},
+		"never seen to begin, and a weak match":  {bare, []attributes{{}}, func(c *attempt) { c.Unseen = true }, unanswered},
 	} {
 		c, answer := inFlight(tt.planned), search.Answer{Complete: true}
 		if tt.prepare != nil {
@@ -82,7 +82,7 @@ func TestAdoption(t *testing.T) {
 			answer.Candidates = append(answer.Candidates, search.Candidate{ImportID: "x", Attributes: o})
 		}
 		stored := []object.Stored{{Address: "aws_vm.b", Attributes: attributes{"id": "held"}}}
-		if c.weigh(answer, stored); c.stage == offered {
+		if c.useSearch(answer, stored); c.stage == offered {
 			imported := c.planned
 			imported.Before = c.offer.Attributes
 			c.conclude(c.check(imported, proof{}, stored))
@@ -93,18 +93,11 @@ func TestAdoption(t *testing.T) {
 	}
 }
 
-func TestAnObjectThatAPersonNamedIsNoNewParent(t *testing.T) {
-	run := journal.Run{Entries: []journal.Entry{{Address: "aws_vpc.a", Status: journal.Created, ID: "old", ImportID: "old"}}}
-	if made := madeBy(run); len(made) > 0 {
-		t.Errorf("made: %v", made)
-	}
-}
-
 func TestListedObjectThatDoesNotImportIsNotForgotten(t *testing.T) {
 	named := attributes{"name": "node"}
 	for want, offer := range map[stage]search.Candidate{doubtful: {Attributes: named}, absent: {ImportID: "composed"}} {
 		c := inFlight(named)
-		c.weigh(search.Answer{Candidates: []search.Candidate{offer}, Complete: true}, nil)
+		c.useSearch(search.Answer{Candidates: []search.Candidate{offer}, Complete: true}, nil)
 		if c.conclude(c.unimported(true)); c.stage != want {
 			t.Errorf("%+v: stage %d, want %d", offer, c.stage, want)
 		}
@@ -115,7 +108,7 @@ func TestListedObjectThatDoesNotImportIsNotForgotten(t *testing.T) {
 func TestJournalKnowsAFoundObjectBeforeThePush(t *testing.T) {
 	c := inFlight(nil)
 	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: c.Address, Status: journal.Unknown, Search: true}}}}}
-	new(docket).intake([]*claim{c}, trial{changes: map[string]object.Change{c.Address: {Before: attributes{"id": "1"}}}}).note(&j)
+	new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.Address: {Before: attributes{"id": "1"}}}}).recordIDs(&j)
 	pushed := tfstate.File{Instances: map[string][]tfstate.Instance{c.Address: {{ID: "1"}}}}
 	if before, after := triage(j, tfstate.File{}), triage(j, pushed); len(before) != 1 || !before[0].importable() || len(after) != 0 {
 		t.Errorf("before the push %+v, after it %+v", before, after)
@@ -142,7 +135,7 @@ func TestCheckOfAFinishedObject(t *testing.T) {
 		"another ID":                     {imported: object.Change{Before: with(east, "id", "x"), After: east}, says: "another ID"},
 		"another ID, which a person set": {imported: object.Change{Before: with(east, "id", "x"), After: east}, importID: "x"},
 	} {
-		c := &claim{finding: finding{Entry: journal.Entry{Address: "t.new", ID: "orders", ImportID: tt.importID}}}
+		c := &attempt{finding: finding{Entry: journal.Entry{Address: "t.new", ID: "orders", ImportID: tt.importID}}}
 		if got := c.check(tt.imported, proof{}, []object.Stored{{Address: "t.other", Attributes: tt.stored}}).why; !strings.Contains(got, tt.says) || (got == "") != (tt.says == "") {
 			t.Errorf("%s: %q, want %q", name, got, tt.says)
 		}
@@ -153,19 +146,19 @@ func TestJudgeARound(t *testing.T) {
 	g, _ := graph.Read(strings.NewReader(`
 "[root] t.parent (expand)" [label = "t.parent", shape = "box"]
 "[root] t.child (expand)" -> "[root] t.parent (expand)"`))
-	d := docket{graph: g, byAddress: map[string]*claim{}}
+	d := worklist{graph: g, byAddress: map[string]*attempt{}}
 	for _, at := range []string{"t.parent", "t.child", "t.twin[0]", "t.twin[1]", "t.fine"} {
-		d.byAddress[at] = &claim{finding: finding{Entry: journal.Entry{Address: at, ID: at[:6]}, fate: result.FatePending}}
-		d.claims = append(d.claims, d.byAddress[at])
+		d.byAddress[at] = &attempt{finding: finding{Entry: journal.Entry{Address: at, ID: at[:6]}, fate: result.FatePending}}
+		d.attempts = append(d.attempts, d.byAddress[at])
 	}
 	imported := func(id string) object.Change { return object.Change{Imports: true, Before: attributes{"id": id}} }
-	d.judge(d.offers(), trial{changes: map[string]object.Change{"t.twin[0]": imported("t.twin"), "t.twin[1]": imported("t.twin"), "t.fine": imported("t.fine")}}, nil)
+	d.judge(d.offers(), importPlan{changes: map[string]object.Change{"t.twin[0]": imported("t.twin"), "t.twin[1]": imported("t.twin"), "t.fine": imported("t.fine")}}, nil)
 	for at, says := range map[string]string{"t.parent": "does not yield", "t.child": "not tried", "t.twin[0]": "also fits t.twin[1]", "t.twin[1]": "also fits t.twin[0]"} {
-		if f := d.apply(d.byAddress[at].finding, nil); f.fate != result.FatePending || !strings.Contains(f.obstacle, says) {
+		if f := d.outcome(d.byAddress[at].finding, nil); f.fate != result.FatePending || !strings.Contains(f.obstacle, says) {
 			t.Errorf("%s is %s: %q, want %q", at, f.fate, f.obstacle, says)
 		}
 	}
-	if offers := d.offers(); len(offers) != 1 || offers[0].Address != "t.child" || d.byAddress["t.fine"].stage != taken {
+	if offers := d.offers(); len(offers) != 1 || offers[0].Address != "t.child" || d.byAddress["t.fine"].stage != inState {
 		t.Errorf("offers %v", offers)
 	}
 }

@@ -1,4 +1,4 @@
-package recovery
+package recorder
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 const spareReceipts = 1000
 
 // collectReceipts makes an apply write its debug log to the recorder. Call end once the apply has ended.
-func (r *recorder) collectReceipts(ctx context.Context, c *step.Command) (end func()) {
+func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end func()) {
 	if c.Name != step.Apply || !slices.ContainsFunc(r.Dir.Providers(), provider.Readable) {
 		return func() {}
 	}
@@ -52,7 +52,7 @@ func (r *recorder) collectReceipts(ctx context.Context, c *step.Command) (end fu
 }
 
 // openLog refuses a runtime that escapes nothing in its log. There the end of a field cannot be told from its content.
-func (r *Recovery) openLog(ctx context.Context, reader *provider.Log, file io.Writer) (*debuglog.Log, error) {
+func (r *Recorder) openLog(ctx context.Context, reader *provider.Log, file io.Writer) (*debuglog.Log, error) {
 	_, release, _ := r.Steps.Runtime.Identify(ctx)
 	v, err := version.NewVersion(release)
 	if err == nil && v.Core().LessThan(version.Must(version.NewVersion("1.6.0"))) {
@@ -62,7 +62,7 @@ func (r *Recovery) openLog(ctx context.Context, reader *provider.Log, file io.Wr
 }
 
 // debugFile returns where a copy of the log goes, which is nowhere without --debug-log.
-func (r *Recovery) debugFile() io.WriteCloser {
+func (r *Recorder) debugFile() io.WriteCloser {
 	if file, err := os.OpenFile(r.Root.DebugLog, os.O_WRONLY|os.O_APPEND, 0); err == nil {
 		return file
 	}
@@ -74,7 +74,7 @@ type nowhere struct{ io.Writer }
 func (nowhere) Close() error { return nil }
 
 // Accept adds a receipt to the journal. The log may be ahead of the events, so the run counts as busy.
-func (r *recorder) Accept(call string, receipt journal.Receipt) {
+func (r *recording) Accept(call string, receipt journal.Receipt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !slices.Contains(r.calls, call) && len(r.calls) < len(r.entries)+spareReceipts {
@@ -84,7 +84,7 @@ func (r *recorder) Accept(call string, receipt journal.Receipt) {
 }
 
 // Withdraw takes a receipt out of the journal.
-func (r *recorder) Withdraw(call string) {
+func (r *recording) Withdraw(call string) {
 	r.note(func() {
 		if i := slices.Index(r.calls, call); i >= 0 { // a write may be reading the receipts
 			r.calls, r.run.Receipts = slices.Delete(r.calls, i, i+1), slices.Concat(r.run.Receipts[:i], r.run.Receipts[i+1:])

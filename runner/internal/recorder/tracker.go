@@ -1,22 +1,25 @@
-package recovery
+package recorder
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// tally follows the creations of one step through its events.
-type tally struct {
+// createTracker follows the creations of one step through its events.
+type createTracker struct {
 	entries []journal.Entry
 	index   map[string]int    // into entries, by address
 	ids     map[string]string // of the objects before the step, by address
 }
 
-func (t *tally) entry(address string) *journal.Entry {
+func (t *createTracker) entry(address string) *journal.Entry {
 	i, ok := t.index[address]
 	if !ok {
 		i, t.entries = len(t.entries), append(t.entries, journal.Entry{Address: address, Status: journal.Planned})
@@ -26,7 +29,7 @@ func (t *tally) entry(address string) *journal.Entry {
 }
 
 // plan notes a planned change.
-func (t *tally) plan(address, action string) {
+func (t *createTracker) plan(address, action string) {
 	switch old, refreshed := t.ids[address]; action {
 	case plan.Create: // if the refresh has found the object gone, the stored state still has it
 		e := t.entry(address)
@@ -38,7 +41,7 @@ func (t *tally) plan(address, action string) {
 }
 
 // change notes that a change has begun or ended, or has reached a provisioner.
-func (t *tally) change(event runtime.Event) {
+func (t *createTracker) change(event runtime.Event) {
 	address, id := event.Hook.Resource.Addr, event.Hook.IDValue
 	_, known := t.index[address]
 	switch action := event.Hook.Action; {
@@ -57,4 +60,31 @@ func (t *tally) change(event runtime.Event) {
 			e.DeletesFirst = e.Status == journal.Planned
 		}
 	}
+}
+
+// MadeBy returns the IDs of the objects whose create a run has finished, by address. An object that a
+// person has named may be older than the run.
+func MadeBy(run journal.Run) map[string]string {
+	made := map[string]string{}
+	maps.Copy(made, run.Made)
+	for _, e := range run.Entries {
+		if e.Status == journal.Created && e.ID != "" && e.ID != e.OldID && e.ImportID == "" && !e.StateOnly() {
+			made[e.Address] = e.ID
+		}
+	}
+	return made
+}
+
+// leftOver returns the entries that a step leaves to the next run. stored is true if the backend has
+// the last state that the runtime wrote.
+func leftOver(entries []journal.Entry, o step.Outcome, stored bool) []journal.Entry {
+	unsaved := map[string]bool{}
+	for _, c := range o.Unsaved() {
+		unsaved[c.Address] = unsaved[c.Address] || c.Action == plan.Create
+	}
+	left := slices.DeleteFunc(entries, func(e journal.Entry) bool { return !unsaved[e.Address] && (stored || e.Status != journal.Created) })
+	for i := range left {
+		left[i].Failed = left[i].Failed && !o.Concluded() // then it was the provider that died, and not the cloud that refused
+	}
+	return left
 }

@@ -1,4 +1,4 @@
-package recovery
+package recorder
 
 import (
 	"bytes"
@@ -28,16 +28,16 @@ const (
 	retryTime = time.Second
 )
 
-// recorder keeps the journal up to date while a step runs, and never delays the step.
-type recorder struct {
-	*Recovery
+// recording keeps the journal up to date while a step runs, and never delays the step.
+type recording struct {
+	*Recorder
 	copying sync.WaitGroup
 	locked  bool            // the step has shown that it holds the lock
 	copies  backend.Secrets // nil unless a copy of the state was begun
 	written bool            // the journal may have this run
 
 	mu sync.Mutex // guards the rest
-	tally
+	createTracker
 	run   journal.Run // without its entries
 	calls []string    // of which run has the receipts
 	wake  chan struct{}
@@ -50,7 +50,7 @@ type Ending struct {
 }
 
 // Record makes c keep the journal. Call end once c has run and been cleaned up after.
-func (r *Recovery) Record(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
+func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
 	if r.ids == nil {
 		r.ids = map[string]string{}
 	}
@@ -60,12 +60,12 @@ func (r *Recovery) Record(ctx context.Context, c *step.Command) (end func(step.O
 		}
 	})
 	if r.Journal == nil && c.Name == step.Apply {
-		r.warn(errors.New("this backend has no place for it: name one with --rescue-dir"))
+		r.WarnNoJournal(errors.New("this backend has no place for it: name one with --rescue-dir"))
 	}
 	if r.Journal == nil || !c.Changes && c.Name != step.Refresh {
 		return func(step.Outcome, Ending) {}
 	}
-	rec := &recorder{Recovery: r, wake: make(chan struct{}, 1), tally: tally{index: map[string]int{}, ids: r.ids}}
+	rec := &recording{Recorder: r, wake: make(chan struct{}, 1), createTracker: createTracker{index: map[string]int{}, ids: r.ids}}
 	rec.run = journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()}
 	if c.Name == step.Apply {
 		rec.run.Lineage, rec.run.Inputs = r.lineage(ctx), r.Root.Digest(rec.run.ID)
@@ -95,7 +95,7 @@ func (r *Recovery) Record(ctx context.Context, c *step.Command) (end func(step.O
 }
 
 // lineage returns that of the state, or "" if it has none yet or cannot be read.
-func (r *Recovery) lineage(ctx context.Context) string {
+func (r *Recorder) lineage(ctx context.Context) string {
 	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
 	header, err := r.Backend.Peek(ctx)
@@ -106,12 +106,12 @@ func (r *Recovery) lineage(ctx context.Context) string {
 	return header.Lineage
 }
 
-func (r *recorder) see(ctx context.Context, e runtime.Event, sofar *runtime.Output) {
+func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Output) {
 	if secrets, ok := r.Backend.(backend.Secrets); ok && !r.locked && e.HoldsLock() {
 		if r.locked = true; backend.CanChunk(sofar.Tofu, sofar.Version) {
 			r.copies = secrets
 			r.copying.Go(func() {
-				taken := r.takeCopy(ctx, secrets)
+				taken := r.TakeCopy(ctx, secrets)
 				r.note(func() { r.run.Copy = taken })
 			})
 		}
@@ -128,14 +128,14 @@ func (r *recorder) see(ctx context.Context, e runtime.Event, sofar *runtime.Outp
 	}
 }
 
-func (r *recorder) note(change func()) {
+func (r *recording) note(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change()
 	r.writeSoon()
 }
 
-func (r *recorder) writeSoon() {
+func (r *recording) writeSoon() {
 	select {
 	case r.wake <- struct{}{}:
 	default:
@@ -143,7 +143,7 @@ func (r *recorder) writeSoon() {
 }
 
 // keepWriting writes until running ends. It pauses only while the journal says that it is busy.
-func (r *recorder) keepWriting(running, requests context.Context) {
+func (r *recording) keepWriting(running, requests context.Context) {
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
@@ -165,7 +165,7 @@ func (r *recorder) keepWriting(running, requests context.Context) {
 	}
 }
 
-func (r *recorder) write(ctx context.Context, run journal.Run) error {
+func (r *recording) write(ctx context.Context, run journal.Run) error {
 	if r.written = r.written || !run.Empty(); !r.written {
 		return nil
 	}
@@ -174,7 +174,7 @@ func (r *recorder) write(ctx context.Context, run journal.Run) error {
 	err := r.Journal.Update(ctx, func(j *journal.Journal) error { j.Put(run); return nil })
 	where := ""
 	if err != nil {
-		r.warn(err)
+		r.WarnNoJournal(err)
 	} else if !run.Empty() {
 		where = r.Journal.Store.String()
 	}
@@ -183,12 +183,12 @@ func (r *recorder) write(ctx context.Context, run journal.Run) error {
 }
 
 // finish leaves in the journal only what the next run has to know.
-func (r *recorder) finish(ctx context.Context, o step.Outcome, ending Ending) {
+func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 	run, saved := r.run, cmp.Or(ending.State.Saved, result.SavedNormally)
 	stored := !ending.Torn && (saved == result.SavedNormally || saved == result.SavedPushed)
 	run.Busy, run.Torn = false, ending.Torn
 	if o.Output != nil {
-		run.Made = madeBy(journal.Run{Entries: r.entries})
+		run.Made = MadeBy(journal.Run{Entries: r.entries})
 		run.Entries = leftOver(r.entries, o, stored)
 	}
 	if !slices.ContainsFunc(run.Entries, run.Searchable) {

@@ -1,4 +1,4 @@
-package recovery
+package recorder
 
 import (
 	"context"
@@ -80,7 +80,7 @@ const (
 // the plan is large or the backend needs that. The interval cannot be changed once the runtime has started, and the
 // size is only known then. So an apply that announces a large plan is stopped before its first change, and started
 // again. An ordinary plan pays nothing for that.
-func (r *Recovery) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run RunFunc) (step.Outcome, error) {
+func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run step.RunFunc) (step.Outcome, error) {
 	if when == CheckpointsNever || when == CheckpointsByProvider && !createsOutside(r.Dir.Providers()) {
 		return run(ctx, c)
 	}
@@ -110,7 +110,7 @@ func (r *Recovery) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 
 // runSaving runs a command with a setting that stands for this interval, and checks that it takes
 // effect. A runtime has no timer: it saves when a resource ends and the interval has passed.
-func (r *Recovery) runSaving(ctx context.Context, c step.Command, setting string, interval time.Duration, run RunFunc) (step.Outcome, error) {
+func (r *Recorder) runSaving(ctx context.Context, c step.Command, setting string, interval time.Duration, run step.RunFunc) (step.Outcome, error) {
 	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
 	before, unseen := r.Backend.Peek(looking)
@@ -129,7 +129,7 @@ func (r *Recovery) runSaving(ctx context.Context, c step.Command, setting string
 	return run(ctx, c)
 }
 
-func (r *Recovery) checkSaved(ctx context.Context, before tfstate.Header) {
+func (r *Recorder) checkSaved(ctx context.Context, before tfstate.Header) {
 	if !timeout.Sleep(ctx, saveTime) {
 		return
 	}
@@ -138,7 +138,7 @@ func (r *Recovery) checkSaved(ctx context.Context, before tfstate.Header) {
 	}
 }
 
-func (r *Recovery) withoutCheckpoints(outcome result.Checkpoint, why string, warn bool) {
+func (r *Recorder) withoutCheckpoints(outcome result.Checkpoint, why string, warn bool) {
 	if warn {
 		r.Steps.Console.Warn("checkpoints have no effect, so recovery relies on the journal: " + why)
 	} else {

@@ -1,0 +1,74 @@
+package recovery
+
+import (
+	"encoding/json"
+
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// acceptedImports has the attempts whose objects enter the state, with what an import does not record.
+type acceptedImports struct {
+	attempts     []*attempt
+	dependencies map[string][]string
+	settings     map[string]map[string]json.RawMessage
+	tainted      map[string]bool   // only a new create makes them whole
+	replaced     map[string]string // the argument for which an apply will replace the object, if any
+	renamed      []*attempt        // the journal has no ID for their objects, or another
+}
+
+// accept notes that these attempts have their objects.
+func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
+	in := acceptedImports{attempts: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}, replaced: map[string]string{}}
+	in.settings = map[string]map[string]json.RawMessage{}
+	for _, a := range passed {
+		imported, cutOff := p.changes[a.Address], a.inFlight() || !a.Began.IsZero()
+		a.Provisioning = a.Provisioning || cutOff && imported.Provisioned
+		a.tainted = a.Provisioning || cutOff && a.needsNewCreate(imported)
+		a.unfinished = cutOff && !a.tainted
+		in.dependencies[a.Address], in.tainted[a.Address], in.settings[a.Address] = a.parents, a.tainted, imported.Settings
+		if len(imported.Replacing) > 0 {
+			in.replaced[a.Address] = imported.Replacing[0]
+		}
+		id := imported.Before.ID()
+		if a.inFlight() {
+			a.made[a.Address] = id
+		}
+		if id != a.ID && id != "" {
+			a.ID, in.renamed = id, append(in.renamed, a)
+		}
+	}
+	return in
+}
+
+// needsNewCreate reports whether no update finishes the object of a create that was cut off. An object that a
+// person has named may be an old one that is in use, so it has to show that itself.
+func (a *attempt) needsNewCreate(imported object.Change) bool {
+	return provider.CutOff(a.kind(), imported.Before) ||
+		a.ImportID == "" && (a.Failed || len(imported.Replacing) > 0 || provider.HasHiddenSteps(a.kind(), imported.After))
+}
+
+// recordIDs tells the journal the IDs ahead of the push. If this run is killed, the next one then knows the
+// objects, whether the state has them or not.
+func (in acceptedImports) recordIDs(j *journal.Journal) {
+	for _, a := range in.renamed {
+		for _, run := range j.Runs {
+			for i := range run.Entries {
+				if e := &run.Entries[i]; run.ID == a.run && e.Address == a.Address {
+					e.Status, e.ID, e.Provisioning, e.Search, e.Unseen = journal.Created, a.ID, a.Provisioning, false, false
+					if a.inFlight() {
+						e.Began = a.earliest() // which says that it was cut off
+					}
+				}
+			}
+		}
+	}
+}
+
+func (in acceptedImports) mark(doc *tfstate.Document) {
+	doc.Depend(in.dependencies)
+	doc.Set(in.settings)
+	doc.Taint(in.tainted)
+}

@@ -1,0 +1,265 @@
+package recovery
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/search"
+)
+
+// attempt is the effort to bring the object of one finding into the state. Its methods decide,
+// and do no I/O.
+type attempt struct {
+	finding
+	stage stage
+	why   string // the object was not imported
+
+	made       map[string]string // the IDs of what the killed run has created, by address
+	parents    []string          // the resources that it depends on
+	sameInputs bool              // the root and its variables are those of the killed run
+	started    time.Time         // of the killed run
+
+	arguments object.Attributes // that the root sets; nil until a plan has shown them
+	byReceipt bool              // the offer comes from a receipt
+	tried     map[string]bool   // the import IDs from receipts that were not its object
+
+	planned object.Change // what the search has looked for; zero until then
+	answer  search.Answer // without the objects that are known not to be the one
+	offer   search.Candidate
+}
+
+type stage int
+
+const (
+	offered    stage = iota // the next plan imports the offer
+	unsearched              // it waits for the search
+	inState                 // the state has the object
+	absent                  // the object does not exist
+	doubtful                // there are candidates, and only a person may choose
+	unanswered              // nothing more is known
+)
+
+func (a *attempt) kind() string { return address.Type(a.Address) }
+
+// earliest returns when the create can have begun.
+func (a *attempt) earliest() time.Time { return cmp.Or(a.Began, a.started) }
+
+func (a *attempt) offerID(ofReceipt string) {
+	a.stage, a.offer, a.byReceipt = offered, search.Candidate{ImportID: ofReceipt}, true
+}
+
+func (a *attempt) searched() bool { return a.planned.Address != "" }
+
+// inFlight reports whether nobody knows that the object exists.
+func (a *attempt) inFlight() bool { return a.Search }
+
+func (a *attempt) open() bool { return a.stage == offered || a.stage == unsearched }
+
+// holder returns the address under which an object is already managed, or "" if it is not.
+func (a *attempt) holder(o object.Attributes, stored []object.Stored) string {
+	for _, s := range stored {
+		// A replacement may have the ID of the old object, but only once that is gone.
+		replaced := s.Address == a.Address && (!a.inFlight() || a.DeletesFirst)
+		if !replaced && address.Type(s.Address) == a.kind() && object.Same(a.kind(), s.Attributes, o) {
+			return s.Address
+		}
+	}
+	return ""
+}
+
+// inside returns the arguments by which an object lies inside one that the killed run has made. The
+// resource has to depend on that parent, since its name may also exist in another account or cluster.
+func (a *attempt) inside(o object.Attributes) []string {
+	parents := maps.Clone(a.made)
+	maps.DeleteFunc(parents, func(at, _ string) bool { return !slices.Contains(a.parents, address.WithoutKeys(at)) })
+	return a.planned.Parents(o, parents)
+}
+
+// useSearch takes in the answer of the search.
+func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
+	var whole, partial []search.Candidate
+	for _, found := range answer.Candidates {
+		switch match := a.planned.Match(found.Attributes); {
+		case found.Attributes == nil:
+			whole = append(whole, found)
+		case a.holder(found.Attributes, stored) != "":
+		case a.Unseen && !match.Named && len(a.inside(found.Attributes)) == 0:
+			answer.Complete = false // too little to stop a run for a create that probably never began
+		case len(match.Lacks) == 0:
+			whole = append(whole, found)
+		default:
+			partial = append(partial, found) // it may be half made
+		}
+	}
+	if answer.Candidates = whole; len(whole) == 0 {
+		answer.Candidates = partial
+	}
+	switch a.answer = answer; {
+	case len(answer.Candidates) == 1 && !answer.More:
+		a.stage, a.offer, a.byReceipt = offered, answer.Candidates[0], false
+	case len(answer.Candidates) == 0 && !answer.More:
+		a.notThere()
+	case len(answer.Candidates) == 0 && a.Unseen:
+		a.stage = unanswered
+	case len(answer.Candidates) == 0:
+		a.refuse("several objects match, and the provider does not name them")
+	default:
+		a.refuse("several objects match")
+	}
+}
+
+// notThere ends an attempt for which the search has found no object. That proves nothing if the root has
+// changed, since the object has the arguments of the old one.
+func (a *attempt) notThere() {
+	if a.stage = unanswered; a.inFlight() && a.answer.Complete && a.sameInputs && a.planned.Identified() {
+		a.stage = absent
+	}
+}
+
+// refuse records that an object which exists was not taken.
+func (a *attempt) refuse(why string) {
+	switch a.why = why; {
+	case a.inFlight():
+		a.stage = doubtful
+	case a.searched() || a.ImportID != "":
+		a.stage = unanswered
+	default:
+		a.stage = unsearched
+	}
+}
+
+// verdict is the judgement on one import.
+type verdict struct {
+	why     string // it must not enter the state; empty if it may
+	missing bool   // there is no such object
+	foreign bool   // the object is known not to be the one
+	later   bool   // another plan may judge it otherwise
+}
+
+const notImported = "an import does not yield it"
+
+// unimported is the verdict on an import that has failed. missing is true if there is no such object.
+func (a *attempt) unimported(missing bool) verdict {
+	return verdict{why: notImported, missing: missing, foreign: a.offer.Attributes == nil}
+}
+
+// conclude moves an attempt on after the verdict on its offer.
+func (a *attempt) conclude(v verdict) {
+	switch {
+	case v.why == "":
+		a.stage = inState
+	case a.byReceipt:
+		a.stage, a.why, a.tried[a.offer.ImportID] = unsearched, v.why, !v.later
+	case a.inFlight() && v.missing && a.offer.Attributes == nil: // a listed object may only be slow to show
+		a.notThere()
+	case a.inFlight() && v.foreign:
+		a.stage = unanswered
+	case a.searched() && !a.inFlight() && (v.missing || v.foreign):
+		a.stage = unanswered // what the import by its own ID did says more
+	default:
+		a.refuse(v.why)
+	}
+}
+
+// check judges an object that a plan has imported for the attempt.
+func (a *attempt) check(imported object.Change, p proof, stored []object.Stored) verdict {
+	o := imported.Before
+	if p.later {
+		return verdict{why: cmp.Or(p.doubt, "the object may be that of another resource"), later: true}
+	}
+	if holder := a.holder(o, stored); holder != "" {
+		return verdict{why: "the import yields the object of " + holder, foreign: true}
+	}
+	if argument := imported.Misplaced(); argument != "" && a.ImportID == "" {
+		return verdict{why: "the import yields an object with another " + argument + " than the root plans", foreign: true}
+	}
+	if differs := a.planned.Match(o).Differs; a.inFlight() && !p.holds && len(differs) > 0 {
+		return verdict{why: "it has another " + differs[0] + " than the root plans", foreign: true}
+	}
+	if argument := imported.ReplacedFor(); argument != "" {
+		return verdict{why: "the import yields an object that the root would replace, because of " + argument}
+	}
+	switch {
+	case p.holds && !o.Created().IsZero() && o.Created().Before(a.started.Add(-clockSkew)):
+		return verdict{why: "it is older than the killed run"}
+	case p.holds && a.sameInputs && imported.OtherTag() != "": // a runtime in a provisioner writes to the same log
+		return verdict{why: "it has another " + imported.OtherTag() + " than the root plans"}
+	case p.holds:
+		return verdict{}
+	case p.doubt != "":
+		return verdict{why: p.doubt}
+	case a.byReceipt:
+		return verdict{why: "the import yields another object than the cloud has accepted"}
+	case a.inFlight():
+		return verdict{why: a.unproven(o)}
+	case a.ImportID != "", o.ID() == a.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
+		return verdict{}
+	}
+	return verdict{why: "the import yields an object with another ID", foreign: true}
+}
+
+// derived reports whether the offer is the one object that can have the planned arguments.
+func (a *attempt) derived() bool { return a.offer.Attributes == nil && a.answer.Complete }
+
+const (
+	// clockSkew is how much earlier than its create an object may say that it was made. Clouds round
+	// down to seconds.
+	clockSkew = 2 * time.Second
+	// stampDelay is how much later.
+	stampDelay = 10 * time.Minute
+)
+
+// unproven says why an object without a receipt may be somebody else's, or nothing if it is the killed
+// run's. A name, tags and a creation time prove nothing: a create can run for minutes without an error and
+// without having made anything, while a stranger has all three.
+func (a *attempt) unproven(o object.Attributes) string {
+	match, parents := a.planned.Match(o), a.inside(o)
+	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.
+	singledOut := a.derived() || slices.ContainsFunc(match.Agrees, func(path string) bool {
+		return !a.planned.IsPlace(path) && !slices.Contains(parents, path)
+	})
+	switch {
+	case a.Failed:
+		return "the create had failed, perhaps because this object was there before"
+	case len(parents) == 0:
+		return "nothing proves that the killed run made it"
+	case !singledOut:
+		return "no name or tag shows that it is the same object"
+	}
+	return a.untimely(cmp.Or(o.Created(), a.offer.Attributes.Created()))
+}
+
+// untimely says why an object of this age is not that of the create, or nothing if it may be.
+func (a *attempt) untimely(created time.Time) string {
+	if created.IsZero() || !created.Before(a.earliest().Add(-clockSkew)) && !created.After(a.earliest().Add(stampDelay)) {
+		return ""
+	}
+	return "it was made at " + created.UTC().Format(time.RFC3339) + ", and the create began at " + a.earliest().Format(time.RFC3339)
+}
+
+// candidate is an object that a person may accept.
+type candidate struct {
+	importID string
+	remark   string // on its age, if that is known
+	failed   bool   // an import by this ID has failed
+}
+
+// candidates returns the objects among which a person has to choose.
+func (a *attempt) candidates() (all []candidate) {
+	for _, found := range a.answer.Candidates {
+		one := candidate{importID: found.ImportID, failed: a.why == notImported}
+		switch created := found.Attributes.Created(); {
+		case created.IsZero():
+		case created.Before(a.earliest().Add(-clockSkew)):
+			one.remark = " (older than the create, so probably somebody else's)"
+		default:
+			one.remark = " (made at " + created.UTC().Format(time.RFC3339) + ")"
+		}
+		all = append(all, one)
+	}
+	return all
+}

@@ -1,0 +1,101 @@
+package recovery
+
+import (
+	"context"
+	"io"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/graph"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+)
+
+// maxRounds limits the plans of one recovery. Each deals with all resources at once; another is needed
+// only to match receipts anew, or for what depends on an object that had to be searched for. A run that
+// needs more stops, and the next one goes on from there.
+const maxRounds = 8
+
+// importAll brings the objects of the worklist into the state, as far as it can prove which they are.
+func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.RunFunc) (err error) {
+	defer debug.FreeOSMemory() // the runtime needs the memory more
+	w := &r.worklist
+	finder := &search.Search{Dir: r.Dir, Steps: r.Steps, NotBefore: time.Now().Add(r.SearchDelay), Types: map[string]bool{}}
+	if err := r.readGraph(ctx); err != nil {
+		return err
+	}
+	for _, a := range w.attempts {
+		finder.Types[a.kind()], a.parents = true, w.graph.Dependencies(a.Address)
+		if w.graph.Lacks(a.Address) {
+			a.stage, a.why = unanswered, "the root no longer declares it: put it back for one run"
+		}
+	}
+	stored, err := w.readStored(state, finder.Types)
+	for round := 1; err == nil && round <= maxRounds && len(w.offers())+len(w.toSearch()) > 0; round++ {
+		var p importPlan
+		var failed map[string]bool
+		if p, failed, err = r.importOffers(ctx, state, stored, run); err != nil {
+			break
+		}
+		if !slices.ContainsFunc(w.attempts, func(a *attempt) bool { return a.stage != inState }) {
+			break
+		}
+		if state, err = r.Pull(ctx); err != nil { // a push picks its own serial
+			break
+		}
+		if stored, err = w.readStored(state, finder.Types); err == nil && round < maxRounds {
+			err = r.search(ctx, finder, p, failed, stored)
+		}
+	}
+	w.unfinished = len(w.offers())+len(w.toSearch()) > 0
+	return err
+}
+
+// readStored returns the objects of these types in a state, and offers the receipts that those leave over.
+func (w *worklist) readStored(state tfstate.File, types map[string]bool) (stored []object.Stored, err error) {
+	if state.Objects() > 0 {
+		stored, err = object.ReadState(state.Bytes, func(at string) bool { return types[address.Type(at)] })
+	}
+	w.spend(stored)
+	w.offerReceipts()
+	return stored, err
+}
+
+// readGraph goes on without the graph if the runtime prints none. The plan that follows says better
+// what is wrong with a root.
+func (r *Recovery) readGraph(ctx context.Context) error {
+	err := r.Steps.Read(ctx, step.Reading{Name: step.Graph, Args: []string{"graph", "-type=plan"}}, func(dot io.Reader) (err error) {
+		r.worklist.graph, err = graph.Read(dot)
+		return err
+	})
+	if err != nil && r.Steps.Stop.Cause() == nil {
+		r.worklist.graph = graph.Graph{}
+		r.Steps.Console.Warn("recovery goes on without knowing which resources depend on which", "error", err)
+		return nil
+	}
+	return err
+}
+
+// search looks for the objects of the attempts whose arguments the plan shows.
+func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPlan, failed map[string]bool, stored []object.Stored) error {
+	w := &r.worklist
+	asked := slices.DeleteFunc(w.toSearch(), func(a *attempt) bool {
+		return failed[address.WithoutKeys(a.Address)] || w.dependsOn(a.Address, failed) || p.changes == nil && len(failed) > 0 // the next plan shows them
+	})
+	var creates []search.Create
+	for _, a := range asked {
+		if change := p.changes[a.Address]; len(change.After) > 0 && !change.Imports {
+			a.planned = change
+			creates = append(creates, search.Create{Change: change, ID: a.ID})
+		}
+	}
+	answers, err := finder.Find(ctx, creates)
+	for _, a := range asked {
+		a.useSearch(answers[a.Address], stored)
+	}
+	return err
+}
