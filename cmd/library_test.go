@@ -62,7 +62,7 @@ func TestArrows(t *testing.T) {
 // layers has the parts of a run, lowest first. Each may link only those before it, so no part knows
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
-	"passenv", "setting", "failure", "timeout", "graph", "tfstate", "debuglog", "provider", "object", "console", "logtail", "report", "workdir", "input", "planhash", "home", "mirror", "backend",
+	"passenv", "reach", "setting", "failure", "timeout", "graph", "tfstate", "debuglog", "provider", "object", "console", "logtail", "report", "workdir", "input", "planhash", "home", "mirror", "backend",
 	"step", "providercache", "checkout", "source", "locking", "rescue", "search", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http",
 	"ownbackend", "local",
 }
