@@ -18,10 +18,13 @@ type Approval struct {
 	GuardDeletes                             bool
 	ExpectPlan, InputsHash, AllowDeletesHash string
 	Await                                    time.Duration
+	KeepDiff                                 bool
 }
 
 // needsPlan reports whether the run saves a plan, and applies that only once it is approved.
-func (a Approval) needsPlan() bool { return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 }
+func (a Approval) needsPlan() bool {
+	return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 || a.KeepDiff
+}
 
 // check returns an error if the plan is not approved. Nothing has been changed at that point.
 func (a Approval) check(s plan.Summary, hash string) *failure.Error {
@@ -56,10 +59,13 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 }
 
 // orStale returns the failure of a saved plan that the runtime refuses because the state was written
-// while the run waited for an answer, and any other error as it is.
+// since the plan, and any other error as it is.
 func (a Approval) orStale(err error) error {
 	f, failed := errors.AsType[*failure.Error](err)
-	if !failed || a.Await == 0 || !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
+	if !failed || (a.Await == 0 && !a.KeepDiff) {
+		return err
+	}
+	if !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
 		return err
 	}
 	return &failure.Error{Kind: result.KindPlanChanged, Step: f.Step,

@@ -56,7 +56,8 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (s plan.S
 	}
 	refusal := o.Approval.check(s, doc.Hash)
 	asks := refusal == nil && o.Approval.Await > 0 && changes
-	if refusal == nil && o.Op != naming.Plan && !asks {
+	wantsDiff := o.Op == naming.Plan || asks || (o.Approval.KeepDiff && changes)
+	if refusal == nil && !wantsDiff {
 		return s, nil
 	}
 	r := o.describe(shown, doc)
@@ -107,8 +108,8 @@ func (o *Operation) describe(shown *tfjson.Plan, doc result.Plan) review.Review 
 	return review.Review{Time: time.Now().UTC(), Hash: doc.Hash, KeyID: plan.KeyID(o.PlanKey), Summary: doc.Summary(), Commit: o.Commit, Changes: changes}
 }
 
-// diff returns the runtime's text for the saved plan. An apply plans with -json, and renders the plan
-// only once a guard has stopped it.
+// diff returns the runtime's text for the saved plan. An apply that nobody is going to read plans with -json,
+// and renders the plan only once a guard has stopped it.
 func (o *Operation) diff(ctx context.Context, out step.Outcome) string {
 	if !out.Readable && out.Exit.Code != 0 && (o.PrintDiff || o.Reviews != nil) {
 		var err error
