@@ -1,10 +1,11 @@
-// Package ownoutputs defines the copy of the outputs that a Job leaves of a state in its root's own backend.
-// It is in the Secret of the [state.Pointer], and has no value of a sensitive output: the team has chosen to
-// keep those elsewhere.
+// Package ownoutputs defines the copy of the outputs that a Job leaves of a state which captf cannot read. For
+// a state in its root's own backend, the copy is in the Secret of the [state.Pointer]. For an encrypted state it
+// has a Secret of its own. It has no value of a sensitive output: the team has chosen to protect those.
 package ownoutputs
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 
@@ -41,4 +42,28 @@ func Encode(plain []byte) ([]byte, error) {
 func Decode(data map[string][]byte) (outputs map[string]state.Output, found bool) {
 	found = json.Unmarshal(data[Key], &outputs) == nil
 	return outputs, found
+}
+
+// digestKey has the SHA-256 of the encrypted state that a copy was made from.
+const digestKey = "state-digest"
+
+// SecretName returns the name of the Secret with the copy for an encrypted state.
+func SecretName(suffix string) string { return "captf-outputs-" + suffix }
+
+// ForEncrypted returns the data of that Secret. stateData is the data of the state's first Secret.
+func ForEncrypted(encoded []byte, stateData map[string][]byte) map[string][]byte {
+	return map[string][]byte{Key: encoded, digestKey: digest(stateData)}
+}
+
+// DecodeForEncrypted is the inverse of [ForEncrypted]. It returns false if the state was written since.
+func DecodeForEncrypted(data, stateData map[string][]byte) (outputs map[string]state.Output, found bool) {
+	if !bytes.Equal(data[digestKey], digest(stateData)) {
+		return nil, false
+	}
+	return Decode(data)
+}
+
+func digest(stateData map[string][]byte) []byte {
+	sum := sha256.Sum256(stateData[state.DataKey])
+	return sum[:]
 }

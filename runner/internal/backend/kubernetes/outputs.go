@@ -1,0 +1,36 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/ownoutputs"
+	"github.com/captf/captf-runner/runner/kube"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Encrypted returns the Secret of the state if OpenTofu has encrypted it, and otherwise nil.
+func (b *Backend) Encrypted(ctx context.Context) (*kube.Secret, error) {
+	secret, err := b.state.Get(ctx, naming.StateSecret(b.suffix, 0))
+	if secret == nil {
+		return nil, err
+	}
+	chunk := state.Chunk{Name: secret.Name, Data: secret.Data[state.DataKey]}
+	_, err = state.Source{Suffix: b.suffix, Chunks: []state.Chunk{chunk}}.Read()
+	if !errors.Is(err, state.Encrypted) {
+		return nil, nil
+	}
+	return secret, nil
+}
+
+// KeepOutputsOf stores a copy of the outputs of an encrypted state, in a Secret that is deleted with the state.
+func (b *Backend) KeepOutputsOf(ctx context.Context, encrypted *kube.Secret, outputs []byte) error {
+	owner := metav1.OwnerReference{APIVersion: "v1", Kind: "Secret", Name: encrypted.Name, UID: encrypted.UID}
+	return b.overwrite(ctx, &kube.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: ownoutputs.SecretName(b.suffix), OwnerReferences: []metav1.OwnerReference{owner}},
+		Data:       ownoutputs.ForEncrypted(outputs, encrypted.Data),
+	})
+}
