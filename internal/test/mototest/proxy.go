@@ -37,6 +37,8 @@ type Fate struct {
 	Lost      bool // it never arrives, and gets no answer
 	// Held, unless it is nil, keeps the answer back until it is closed. The cloud carries the call out at once.
 	Held <-chan struct{}
+	// Edit, unless it is nil, changes the body of the answer.
+	Edit func(answer string) string
 }
 
 // Intercept lets decide choose the fate of each call, until release is called.
@@ -106,7 +108,7 @@ func (c *Cloud) serve(w http.ResponseWriter, r *http.Request) {
 		case <-fate.Held:
 		}
 	}
-	relay(w, answer, call)
+	relay(w, answer, call, fate.Edit)
 }
 
 func (c *Cloud) forward(w http.ResponseWriter, r *http.Request, call Call) {
@@ -123,9 +125,12 @@ func (c *Cloud) forward(w http.ResponseWriter, r *http.Request, call Call) {
 var queueURL = regexp.MustCompile(`("QueueUrl": ")http://[^/]*`)
 
 // relay sends moto's answer, mended where the provider cannot work with it.
-func relay(w http.ResponseWriter, answer *httptest.ResponseRecorder, call Call) {
+func relay(w http.ResponseWriter, answer *httptest.ResponseRecorder, call Call, edit func(string) string) {
 	body := queueURL.ReplaceAllString(answer.Body.String(), "${1}https://sqs."+call.Region+".amazonaws.com")
 	body = strings.ReplaceAll(body, "</natGatewayId>", "</natGatewayId><availabilityMode>zonal</availabilityMode>")
+	if edit != nil {
+		body = edit(body)
+	}
 	maps.Copy(w.Header(), answer.Header())
 	if body != answer.Body.String() {
 		w.Header().Set("Content-Length", strconv.Itoa(len(body)))

@@ -44,7 +44,7 @@ var aws = Provider{
 		"aws_subnet":               {"subnet_id", "subnet_ids", "subnets"},
 		"aws_vpc":                  {"vpc_id"},
 	},
-	hiddenSteps: map[string]string{"aws_security_group": ""}, // its rule that allows all egress is revoked
+	hiddenSteps: map[string]func(Attributes) bool{"aws_security_group": nil}, // its rule that allows all egress is revoked
 	// For these a query tells less: neither when an instance was launched, nor which route table came with its VPC.
 	listings: map[string]Listing{
 		"aws_instance": {
@@ -92,7 +92,7 @@ var awsTypes = map[string]awsType{
 	"aws_apigatewayv2_route":              {"CreateRoute", "{api_id=/apis}/{id=routeId}"},
 	"aws_apigatewayv2_stage":              {"CreateStage", "{api_id=/apis}/{name=stageName}"},
 	"aws_autoscaling_group":               {"CreateAutoScalingGroup", "{name=AutoScalingGroupName}"},
-	"aws_cloudfront_distribution":         {"CreateDistributionWithTags", "{id=Distribution.Id}"},
+	"aws_cloudfront_distribution":         {"CreateDistributionWithTags", "{id}"},
 	"aws_cloudwatch_event_rule":           {"PutRule", "[{event_bus_name}/]{name}"},
 	"aws_cloudwatch_event_target":         {"PutTargets", "[{event_bus_name}/]{rule}/{target_id=Id}"},
 	"aws_cloudwatch_log_group":            {"CreateLogGroup", "{name=logGroupName}"},

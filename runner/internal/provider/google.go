@@ -21,11 +21,17 @@ var google = Provider{
 	keys:            []string{"self_link", "id"},
 	likelyIDs:       []string{"self_link", "id"},
 	tags:            "labels",
-	hiddenSteps: map[string]string{
-		"google_compute_network":       "delete_default_routes_on_create",
-		"google_container_cluster":     "remove_default_node_pool",
-		"google_sql_database_instance": "", // its root user is deleted
+	hiddenSteps: map[string]func(Attributes) bool{
+		"google_compute_network":       func(a Attributes) bool { return a["delete_default_routes_on_create"] == "true" },
+		"google_container_cluster":     func(a Attributes) bool { return a["remove_default_node_pool"] == "true" },
+		"google_sql_database_instance": mayHaveRootUser,
 	},
+}
+
+// mayHaveRootUser reports whether a Cloud SQL instance may start with MySQL's user root, which its create deletes.
+func mayHaveRootUser(planned Attributes) bool {
+	engine, _, _ := strings.Cut(planned["database_version"], "_")
+	return engine != "POSTGRES" && engine != "SQLSERVER"
 }
 
 // googleServices has the services that have another name in resource types than in Google's API.

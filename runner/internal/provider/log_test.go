@@ -39,6 +39,20 @@ func recorded(t *testing.T, name string) string {
 	return string(text)
 }
 
+// recordedObjects returns the objects that providers have made in a recorded state, by address.
+func recordedObjects(t *testing.T, name string) map[string]provider.Attributes {
+	t.Helper()
+	stored, err := object.ReadState([]byte(recorded(t, name+".tfstate")), func(at string) bool { return address.Type(at) != "terraform_data" })
+	if err != nil {
+		t.Fatal(err)
+	}
+	objects := map[string]provider.Attributes{}
+	for _, o := range stored {
+		objects[o.Address] = o.Attributes
+	}
+	return objects
+}
+
 type sink map[string]provider.Receipt
 
 func (l sink) Accept(call string, r journal.Receipt) { l[call] = provider.Receipt(r) }
@@ -61,21 +75,23 @@ func read(text string) sink {
 
 func TestEachObjectOfAnApplyHasOneReceipt(t *testing.T) {
 	for name, unnamed := range map[string][]string{
-		"aws":        {"aws_iam_access_key.x"}, // the log masks its ID
-		"kubernetes": nil,
+		"aws":         {"aws_iam_access_key.x"},  // the log masks its ID
+		"aws-slow":    {"aws_lb_target_group.x"}, // and its ARN
+		"google-slow": nil,
+		"kubernetes":  nil,
 	} {
 		receipts := read(recorded(t, name+".log"))
-		objects, err := object.ReadState([]byte(recorded(t, name+".tfstate")), func(string) bool { return true })
-		if err != nil || len(objects) != len(receipts) {
-			t.Errorf("%s: %d objects (%v), and these %d receipts:\n%s", name, len(objects), err, len(receipts), receipts)
+		objects := recordedObjects(t, name)
+		if len(objects) != len(receipts) {
+			t.Errorf("%s: %d objects, and these %d receipts:\n%s", name, len(objects), len(receipts), receipts)
 		}
-		for _, o := range objects {
-			naming, kind := maps.Clone(receipts), address.Type(o.Address)
+		for at, o := range objects {
+			naming, kind := maps.Clone(receipts), address.Type(at)
 			maps.DeleteFunc(naming, func(_ string, r provider.Receipt) bool {
-				return !r.IsOf(kind, nil) || !r.Names(o.Attributes) || !r.Fits(o.Attributes) || len(r.ImportIDs(kind, o.Attributes)) == 0
+				return !r.IsOf(kind, nil) || !r.Names(o) || !r.Fits(o) || len(r.ImportIDs(kind, o)) == 0
 			})
-			if want := map[bool]int{false: 1}[slices.Contains(unnamed, o.Address)]; len(naming) != want {
-				t.Errorf("%s has the receipts %q, want %d", o.Address, naming, want)
+			if want := map[bool]int{false: 1}[slices.Contains(unnamed, at)]; len(naming) != want {
+				t.Errorf("%s has the receipts %q, want %d", at, naming, want)
 			}
 		}
 	}
@@ -136,6 +152,10 @@ func TestCallsOfAWS(t *testing.T) {
 		{"two objects", "aws_instance", "RunInstances", "", "<R><i><instanceId>i-1</instanceId></i><i><instanceId>i-2</instanceId></i></R>", "aws_instance: "},
 		{"an ID that is cut", "aws_vpc", "CreateVpc", "", "<R><vpcId>vpc-12[truncated...]", "aws_vpc: "},
 		{"a name that is cut", "aws_iam_role_policy", "PutRolePolicy", "PolicyName=p&RoleName=no[truncated...]", "<R/>", "aws_iam_role_policy: "},
+		{"a long form that is whole", "aws_iam_role_policy", "PutRolePolicy", "PolicyName=p&RoleName=r\n  | [truncated...]", "<R/>", "aws_iam_role_policy: name=p role=r"},
+		{"an error page", "aws_cloudfront_distribution", "CreateDistributionWithTags", "", "<Distribution><Id>E1</Id><Page><ErrorCode>404</ErrorCode></Page>", "aws_cloudfront_distribution: id=E1"},
+		{"a masked ARN", "aws_iam_role", "CreateRole", "RoleName=r", "<R><Arn>arn:****</Arn></R>", "aws_iam_role: arn=arn:**** name=r"},
+		{"only a masked ARN", "aws_lb_listener", "CreateListener", "", "<R><ListenerArn>arn:****</ListenerArn></R>", "aws_lb_listener: "},
 		{"a name that only the answer has", "aws_lambda_function", "CreateFunction", `{"Code": {"ZipFile": "UEs[truncated...]`,
 			`{"FunctionName": "f", "FunctionArn": "arn:f", "Environment": {"Variables": {"FunctionName": "hunter2"}}}`, "aws_lambda_function: arn=arn:f function_name=f"},
 		{"text that looks like fields", "aws_ssm_parameter", "PutParameter", `{"Name": "a", "Value": " tf_resource_type=aws_vpc timestamp=1"}`, "{}", "aws_ssm_parameter: name=a"},
@@ -149,13 +169,15 @@ func TestCallsOfAWS(t *testing.T) {
 func TestAReceiptNamesNoOtherObject(t *testing.T) {
 	type a = provider.Attributes
 	for name, tt := range map[string]struct{ receipt, other a }{
-		"another region":      {a{"name": "x", "region": "east"}, a{"name": "x", "region": "west"}},
-		"another account":     {a{"name": "x", "arn": "arn:1:x"}, a{"name": "x", "arn": "arn:2:x"}},
-		"only the same place": {a{"arn": "arn:1:x", "region": "east"}, a{"region": "east"}},
-		"another ID":          {a{"name": "x", "id": "1"}, a{"name": "x", "id": "2"}},
-		"a further part":      {a{"statement_id": "x", "qualifier": ""}, a{"statement_id": "x", "qualifier": "live"}},
-		"a part is missing":   {a{"route_table_id": "t", "destination_cidr_block": "c"}, a{"route_table_id": "t"}},
-		"no identifiers":      {nil, a{"name": "x"}},
+		"another region":          {a{"name": "x", "region": "east"}, a{"name": "x", "region": "west"}},
+		"another account":         {a{"name": "x", "arn": "arn:1:x"}, a{"name": "x", "arn": "arn:2:x"}},
+		"masked, another account": {a{"name": "x", "arn": "arn:1:***"}, a{"name": "x", "arn": "arn:2:abc"}},
+		"only a masked ARN":       {a{"arn": "arn:1:***"}, a{"arn": "arn:1:abc"}},
+		"only the same place":     {a{"arn": "arn:1:x", "region": "east"}, a{"region": "east"}},
+		"another ID":              {a{"name": "x", "id": "1"}, a{"name": "x", "id": "2"}},
+		"a further part":          {a{"statement_id": "x", "qualifier": ""}, a{"statement_id": "x", "qualifier": "live"}},
+		"a part is missing":       {a{"route_table_id": "t", "destination_cidr_block": "c"}, a{"route_table_id": "t"}},
+		"no identifiers":          {nil, a{"name": "x"}},
 	} {
 		if (provider.Receipt{Provider: "aws", Identifiers: tt.receipt}).Names(tt.other) {
 			t.Errorf("%s: %v names %v", name, tt.receipt, tt.other)
@@ -166,7 +188,7 @@ func TestAReceiptNamesNoOtherObject(t *testing.T) {
 // However a log arrives, and whatever part of it is lost, a receipt is right or absent.
 func TestPiecesAndGaps(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 3))
-	for name, rounds := range map[string]int{"aws": 4, "kubernetes": 100, "google": 100, "azurerm": 100} {
+	for name, rounds := range map[string]int{"aws": 4, "kubernetes": 100, "google": 100, "google-slow": 10, "azurerm": 100} {
 		text := recorded(t, name+".log")
 		whole := read(text)
 		for round := range rounds {

@@ -45,9 +45,9 @@ type Provider struct {
 	// containers has the types whose create always makes a new object, and fails rather than take over
 	// one that exists. The values are the arguments by which another object lies inside it.
 	containers map[string][]string
-	// hiddenSteps has the types whose create has steps that no later plan shows. The value is the
-	// argument that has to be true for that, if any.
-	hiddenSteps map[string]string
+	// hiddenSteps has the types whose create has steps that no later plan shows. The value says
+	// whether a create with these arguments has them, and is nil if every create does.
+	hiddenSteps map[string]func(planned Attributes) bool
 	// cutOff reports whether an object shows that its create has not ended, and that no update ends it.
 	cutOff   func(o Attributes) bool
 	listings map[string]Listing
@@ -129,7 +129,7 @@ func Inside(parent string) []string { return Of(parent).containers[unversioned(p
 // plan showing that.
 func HasHiddenSteps(kind string, planned Attributes) bool {
 	condition, listed := Of(kind).hiddenSteps[unversioned(kind)]
-	return listed && (condition == "" || planned[condition] == "true")
+	return listed && (condition == nil || condition(planned))
 }
 
 // CutOff reports whether the object itself shows that only a new create can finish it.
