@@ -143,7 +143,13 @@ func (g *googleReader) receiptOf(operation *element) (kind string, identifiers A
 	if service == "sql" { // its ID is only its name
 		key = "self_link"
 	}
-	return service + "/" + steps[len(steps)-2], Attributes{key: path.Join(steps...), "project": steps[1], "name": path.Base(name)}
+	collection := len(steps) - 2
+	kind = service + "/" + steps[collection]
+	identifiers = Attributes{key: path.Join(steps...), "project": steps[1], "name": path.Base(name)}
+	if kind == "container/nodePools" { // the pools of several clusters often have one name
+		identifiers["cluster"] = path.Join(steps[:collection]...)
+	}
+	return kind, identifiers
 }
 
 func isProjectName(project string) bool { return strings.Trim(project, "0123456789") != "" }

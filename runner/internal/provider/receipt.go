@@ -99,13 +99,15 @@ func (r Receipt) ImportIDs(kind string, configured Attributes) (ids []string) {
 }
 
 // same reports whether two values are one, although a cloud changes the case of some names, ends a
-// domain with a dot, and takes an ARN for a name.
+// domain with a dot, and takes an ARN or a path for a name.
 func same(a, b string) bool {
 	if len(a) < len(b) {
 		a, b = b, a
 	}
-	return b != "" && (strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, ".")) ||
-		strings.HasPrefix(a, "arn:") && (strings.HasSuffix(a, "/"+b) || strings.HasSuffix(a, ":"+b)))
+	equal := strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, "."))
+	isLongForm := strings.HasPrefix(a, "arn:") || (strings.Contains(a, "/locations/") && resourceName(a) != "")
+	endsInName := strings.HasSuffix(a, "/"+b) || strings.HasSuffix(a, ":"+b)
+	return b != "" && (equal || (isLongForm && endsInName))
 }
 
 // isMasked reports whether a provider has taken a part of a value for a secret, and put stars in its place.

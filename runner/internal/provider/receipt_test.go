@@ -58,6 +58,16 @@ func TestOperationsOfGoogle(t *testing.T) {
 	}
 }
 
+func TestAPoolFitsOnlyItsCluster(t *testing.T) {
+	const cluster = "projects/shop/locations/europe-west1-b/clusters/old"
+	pool := read(recorded(t, "google-slow.log"))["google container/nodePools "+cluster+"/nodePools/shop"]
+	for planned, want := range map[string]bool{"old": true, cluster: true, "new": false, strings.Replace(cluster, "west1", "west2", 1): false} {
+		if pool.Fits(provider.Attributes{"name": "shop", "cluster": planned}) != want {
+			t.Errorf("%s, in the cluster %s: want %t", pool, planned, want)
+		}
+	}
+}
+
 func TestComposedImportIDs(t *testing.T) {
 	receipts := read(recorded(t, "aws-slow.log"))
 	objects := recordedObjects(t, "aws-slow")
