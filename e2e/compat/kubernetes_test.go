@@ -79,30 +79,3 @@ func (s *shell) load(namespace string) (kubernetes.Interface, contents) {
 	s.namespace(server, namespace)
 	return server.Clientset(), s.create(server, namespace)
 }
-
-func (s *shell) create(server *kubetest.Server, namespace string) contents {
-	client, ctx := server.Clientset(), s.t.Context()
-	stored := decode[contents](s.t, read(s.t, s.path("objects.json")))
-	for _, secret := range stored.Secrets {
-		secret.ResourceVersion = ""
-		_, err := client.CoreV1().Secrets(namespace).Create(ctx, &secret, metav1.CreateOptions{})
-		check(s.t, err)
-	}
-	for _, lease := range stored.Leases {
-		lease.ResourceVersion = ""
-		_, err := client.CoordinationV1().Leases(namespace).Create(ctx, &lease, metav1.CreateOptions{})
-		check(s.t, err)
-	}
-	for _, job := range stored.Jobs {
-		// The API server derives these from the UID, which is a new one.
-		job.ResourceVersion, job.Spec.Selector = "", nil
-		delete(job.Spec.Template.Labels, "controller-uid")
-		delete(job.Spec.Template.Labels, "batch.kubernetes.io/controller-uid")
-		created, err := client.BatchV1().Jobs(namespace).Create(ctx, &job, metav1.CreateOptions{})
-		check(s.t, err)
-		created.Status = job.Status
-		_, err = client.BatchV1().Jobs(namespace).UpdateStatus(ctx, created, metav1.UpdateOptions{})
-		check(s.t, err)
-	}
-	return stored
-}

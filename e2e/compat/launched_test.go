@@ -48,6 +48,20 @@ func TestLaunched(t *testing.T) {
 	})
 }
 
+// TestReviewed reads the history and a log of 8c875b8, and applies a plan by the p3 hash that it gave.
+func TestReviewed(t *testing.T) {
+	p := person{unpack(t, "reviewed.tar.gz"), kubetest.Start(t)}
+	p.env = append(p.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Bin(t, "tofu"))
+	p.namespace(p.server, "launched")
+	p.create(p.server, "launched")
+	p.wantAnswers()
+	p.wantNoDrift("reviewed")
+	r := p.finish(0, p.detach("apply reviewed -f infra/prod --var n=2 --approve "+string(read(t, p.path("hash")))))
+	if r.Changes == nil || r.Changes.Add != 1 {
+		t.Errorf("changes = %+v, want one resource added", r.Changes)
+	}
+}
+
 // wantNoDrift checks that the applied record alone gives the root that the state was made with.
 func (p person) wantNoDrift(object string) {
 	p.t.Helper()

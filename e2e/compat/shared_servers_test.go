@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration || matrix
 
 package compat
 
@@ -117,4 +117,37 @@ func encode(t *testing.T, v any) string {
 	data, err := json.MarshalIndent(v, "", " ")
 	check(t, err)
 	return string(data) + "\n"
+}
+
+// configMapAccess returns the text of a kubeconfig for a provider that manages ConfigMaps in the namespace "killed".
+func (s *shell) configMapAccess(server *kubetest.Server) string {
+	rule := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}
+	return string(read(s.t, server.Kubeconfig(s.t, "killed", []rbacv1.PolicyRule{rule})))
+}
+
+func (s *shell) create(server *kubetest.Server, namespace string) contents {
+	client, ctx := server.Clientset(), s.t.Context()
+	stored := decode[contents](s.t, read(s.t, s.path("objects.json")))
+	for _, secret := range stored.Secrets {
+		secret.ResourceVersion = ""
+		_, err := client.CoreV1().Secrets(namespace).Create(ctx, &secret, metav1.CreateOptions{})
+		check(s.t, err)
+	}
+	for _, lease := range stored.Leases {
+		lease.ResourceVersion = ""
+		_, err := client.CoordinationV1().Leases(namespace).Create(ctx, &lease, metav1.CreateOptions{})
+		check(s.t, err)
+	}
+	for _, job := range stored.Jobs {
+		// The API server derives these from the UID, which is a new one.
+		job.ResourceVersion, job.Spec.Selector = "", nil
+		delete(job.Spec.Template.Labels, "controller-uid")
+		delete(job.Spec.Template.Labels, "batch.kubernetes.io/controller-uid")
+		created, err := client.BatchV1().Jobs(namespace).Create(ctx, &job, metav1.CreateOptions{})
+		check(s.t, err)
+		created.Status = job.Status
+		_, err = client.BatchV1().Jobs(namespace).UpdateStatus(ctx, created, metav1.UpdateOptions{})
+		check(s.t, err)
+	}
+	return stored
 }

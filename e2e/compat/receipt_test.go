@@ -1,0 +1,33 @@
+//go:build matrix
+
+package compat
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// TestReceipt recovers an object that only a receipt in the journal of 8c875b8 names.
+func TestReceipt(t *testing.T) {
+	s, server := unpack(t, "receipt.tar.gz"), kubetest.Start(t)
+	s.env = append(s.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Bin(t, "tofu"))
+	s.namespace(server, "killed")
+	lock := decode[struct{ ID string }](t, []byte(s.create(server, "killed").Leases[0].Annotations["app.terraform.io/lock-info"]))
+	made := decode[corev1.ConfigMap](t, read(t, s.path("made.json")))
+	made.ResourceVersion = ""
+	_, err := server.Clientset().CoreV1().ConfigMaps("killed").Create(t.Context(), &made, metav1.CreateOptions{})
+	check(t, err)
+	s.write("killed/kubeconfig", s.configMapAccess(server))
+
+	s.run(0, s.killedRun("recover")+s.inSecrets(server)+" --search-delay 1ms --providers "+tools.Providers(t)+" --force-unlock "+lock.ID)
+	state := s.run(0, "captf state pull -n killed --suffix killed")
+	if !strings.Contains(state, "killed/"+made.Name) {
+		t.Errorf("the state lacks %s:\n%s", made.Name, state)
+	}
+}
