@@ -118,6 +118,7 @@ func TestJobSeesWhatTheRootReads(t *testing.T) {
 		},
 		"an unknown path":             {config: unknown, script: large + track, options: Options{Repository: true}, refusal: "main.tf:1 looks for files"},
 		"a variable from a Secret":    {config: byVariable, options: Options{Unknown: []string{"d*"}}, refusal: "main.tf:2 looks for files"},
+		"a lookup without a default":  {config: `locals { a = fileset(try(lookup({ a = "x" }, "a"), "y"), "*") }`, refusal: "main.tf:1 looks for files"},
 		"a path in JSON":              {script: `echo '{"locals": {"a": "${fileexists(var.a)}"}}' > a.tf.json`, refusal: "a.tf.json:1 looks for files"},
 		"an ignored file":             {config: byVariable, script: `echo '*.json' > ../../.terraformignore`, options: Options{Variables: given}, refusal: "reads ../../policies/p.json"},
 		"a directory of this machine": {config: byVariable, script: `echo "dir = \"$PWD\"" > terraform.tfvars`, refusal: "another place in the Job"},

@@ -19,9 +19,9 @@ import (
 
 // module is the configuration in one directory, as either runtime reads it.
 type module struct {
-	defaults, locals hcl.Attributes // by the name of the variable or the local value
-	calls            map[string]hcl.Attributes
-	bodies           []*hclsyntax.Body // of the files that are not JSON
+	locals           hcl.Attributes
+	variables, calls map[string]hcl.Attributes // the arguments of each block, by its name
+	bodies           []*hclsyntax.Body         // of the files that are not JSON
 }
 
 var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
@@ -29,15 +29,16 @@ var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 }}
 
 var (
-	seesName   = lazyregexp.New(`\bpath\.cwd\b|\babspath\(`)
-	silentRead = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)
+	seesName    = lazyregexp.New(`\bpath\.cwd\b|\babspath\(`)
+	runsProgram = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\bpostrender\b`)
+	silentRead  = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)
 )
 
 func (w *walker) module(dir string) (*module, error) {
 	if m := w.modules[dir]; m != nil {
 		return m, nil
 	}
-	m := &module{defaults: hcl.Attributes{}, locals: hcl.Attributes{}, calls: map[string]hcl.Attributes{}}
+	m := &module{locals: hcl.Attributes{}, variables: map[string]hcl.Attributes{}, calls: map[string]hcl.Attributes{}}
 	w.modules[dir] = m
 	names, unsafe, err := configFiles(dir)
 	if err != nil {
@@ -50,6 +51,7 @@ func (w *walker) module(dir string) (*module, error) {
 			return nil, err
 		}
 		w.Name = w.Name || seesName().Match(src)
+		w.Programs = w.Programs || runsProgram().Match(src)
 		var body hcl.Body = hcl.EmptyBody()
 		if !slices.Contains(unsafe, name) {
 			body = parse(src, path)
@@ -129,8 +131,10 @@ func (m *module) add(body hcl.Body) {
 			m.calls[block.Labels[0]] = attributes
 		case block.Type == "module":
 			maps.Copy(m.calls[block.Labels[0]], attributes)
-		case attributes["default"] != nil:
-			m.defaults[block.Labels[0]] = attributes["default"]
+		case m.variables[block.Labels[0]] == nil:
+			m.variables[block.Labels[0]] = attributes
+		default:
+			maps.Copy(m.variables[block.Labels[0]], attributes)
 		}
 	}
 }

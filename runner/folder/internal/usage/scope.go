@@ -93,14 +93,10 @@ func (s *scope) lookUp(kind, name string) cty.Value {
 	}
 	s.known[key] = cty.DynamicVal // which ends a cycle
 	definition := s.module.locals[name]
-	if kind == "var" {
-		if value, given := s.argument(name); given {
-			s.known[key] = value
-			return value
-		}
-		definition = s.module.defaults[name]
-	}
-	if definition != nil {
+	switch {
+	case kind == "var":
+		s.known[key] = s.variable(name)
+	case definition != nil:
 		s.known[key] = s.eval(definition.Expr)
 	}
 	return s.known[key]
@@ -155,11 +151,25 @@ func (w *walker) newFunctions() map[string]function.Function {
 		}),
 		"basename":   onString(path.Base),
 		"pathexpand": onString(func(written string) string { return written }),
-		"try":        tryfunc.TryFunc, "format": stdlib.FormatFunc, "join": stdlib.JoinFunc, "lookup": stdlib.LookupFunc,
+		"try":        tryfunc.TryFunc, "format": stdlib.FormatFunc, "join": stdlib.JoinFunc, "lookup": lookup,
 		"lower": stdlib.LowerFunc, "merge": stdlib.MergeFunc, "trimprefix": stdlib.TrimPrefixFunc, "trimsuffix": stdlib.TrimSuffixFunc,
 		"toset": stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
 	}
 }
+
+// lookup has an unknown result where cty's function fails. The runtime's own also takes a null default or
+// none, so an error here would make try choose a fallback that the runtime does not.
+var lookup = function.New(&function.Spec{
+	VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true},
+	Type:     function.StaticReturnType(cty.DynamicPseudoType),
+	Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
+		value, err := stdlib.LookupFunc.Call(args)
+		if err != nil {
+			return cty.DynamicVal, nil
+		}
+		return value, nil
+	},
+})
 
 // declare gives any other function that is called an unknown result.
 func (w *walker) declare(node hclsyntax.Node) hcl.Diagnostics {

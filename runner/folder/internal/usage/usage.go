@@ -53,6 +53,8 @@ type Usage struct {
 	Splits bool
 	// Archives is true if it packs files, with their permissions.
 	Archives bool
+	// Programs is true if it starts a program, which may read any file.
+	Programs bool
 	// Remote is true if it calls a module that is not on this machine, and may do any of this.
 	Remote bool
 }
