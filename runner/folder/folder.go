@@ -64,6 +64,8 @@ type Upload struct {
 	UsesName bool
 	// Remote is true if it calls modules from elsewhere, which were not examined.
 	Remote bool
+	// Warnings say where the upload differs from what git tracks.
+	Warnings []string
 }
 
 // Options say more about what a Job needs.
@@ -88,7 +90,7 @@ func Pack(dir string) (Upload, error) { return Options{}.Pack(dir) }
 
 // Pack reads the root module in dir with all that is below it, and what it needs from above: local
 // modules, the targets of symbolic links, the files that it reads, and the paths with ../ in its strings.
-// It leaves out .git, .terraform, .captf, states, and what a .terraformignore names. It returns an error
+// It leaves out .git, .terraform, .captf, states, saved plans, and what a .terraformignore names. It returns an error
 // if the root could take a file that is left out as missing, without failing.
 func (o Options) Pack(dir string) (Upload, error) {
 	found, err := gather(dir, o)
@@ -96,6 +98,7 @@ func (o Options) Pack(dir string) (Upload, error) {
 		return Upload{}, err
 	}
 	u := Upload{Paths: found.files(), Omitted: found.relative(found.incomplete()), UsesName: found.usage.Name, Remote: found.usage.Remote}
+	u.Warnings = found.warnings()
 	if found.repository != "" {
 		u.Repository = within(found.root, found.repository)
 	}

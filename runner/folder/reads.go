@@ -77,7 +77,7 @@ func (t *tree) addRead(read usage.Read, path string) error {
 		return err
 	}
 	if excluded && read.Silent {
-		return fmt.Errorf("%s reads %s, which is left out as a state or by a %s, so the Job would take it as missing: "+
+		return fmt.Errorf("%s reads %s, which is left out as a state, as a saved plan or by a %s, so the Job would take it as missing: "+
 			"add --include %s, or keep the root from reading it, as with the excludes of an archive_file",
 			read.Where, within(t.root, path), ignoreFile, shell.Quote(path))
 	}

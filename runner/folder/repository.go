@@ -31,6 +31,7 @@ func (t *tree) addRepository() error {
 		t.repository = t.workTree
 		return nil
 	}
+	t.tooLarge = true
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(t.usage.Handed))) {
 		if err != nil || dir == t.root || !subpath.Contains(dir, t.root) || subpath.Contains(dir, t.workTree) {
 			continue
@@ -76,7 +77,7 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 	return true, nil
 }
 
-// trackedAround returns the top of the repository in which dir is, and its files. There are none if git is
+// trackedAround returns the top of the repository in which dir is, and its files and submodules. There are none if git is
 // missing or tracks nothing in dir: the repository may then be an unrelated one, such as a home directory.
 func trackedAround(dir string) (top string, files map[string]bool) {
 	for top = dir; ; top = filepath.Dir(top) {
@@ -87,9 +88,14 @@ func trackedAround(dir string) (top string, files map[string]bool) {
 			return "", nil
 		}
 	}
-	list, err := exec.Command("git", "-C", top, "-c", "core.fsmonitor=false", "ls-files", "-z", "--recurse-submodules").Output()
-	if err != nil {
-		return "", nil
+	var list []byte
+	// Only the second listing is sure to have a submodule that is not checked out.
+	for _, mode := range []string{"--recurse-submodules", "--cached"} {
+		names, err := exec.Command("git", "-C", top, "-c", "core.fsmonitor=false", "ls-files", "-z", mode).Output()
+		if err != nil {
+			return "", nil
+		}
+		list = append(list, names...)
 	}
 	files = map[string]bool{}
 	related := false

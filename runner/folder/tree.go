@@ -39,6 +39,7 @@ type tree struct {
 	included       []string        // by the user
 	exempt         []string        // those of them that are taken whatever a rule says
 	repository     string          // its top, if all that git tracks was added
+	tooLarge       bool            // the repository was to be added, and did not fit
 	workTree       string          // the top of the repository, if there is one
 	tracked        map[string]bool // by git
 	untracked      []listed        // files around the root that a listing did not add
@@ -302,26 +303,44 @@ var toolFolders = []string{".git", ".terraform", ".captf"}
 // stateName matches states, their backups and lock notes, and the folder of the workspaces.
 var stateName = lazyregexp.New(`\.tfstate(\.d|\.lock\.info|(\.\d+)?\.backup)?$`)
 
-// isOwn reports whether a path belongs to git, a runtime or a local run. A copy of a state under a similar
-// name is told from other data by its content.
+// isOwn reports whether a path belongs to git, a runtime or a local run. A saved plan, and a copy of a state
+// under a similar name, are told from other data by their content.
 func isOwn(path string) bool {
 	name := filepath.Base(path)
 	if slices.Contains(toolFolders, name) || stateName().MatchString(name) {
 		return true
 	}
-	if root.IsConfig(name) || !strings.Contains(name, ".tfstate.") {
+	if root.IsConfig(name) {
 		return false
 	}
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return false
+	start := startOf(path)
+	looksLikeState := bytes.Contains(start, []byte(`"lineage"`)) || bytes.HasPrefix(start, []byte("\x1f\x8b")) // or it is compressed
+	return isSavedPlan(start) || (looksLikeState && strings.Contains(name, ".tfstate."))
+}
+
+// startOf returns the first bytes of a regular file, and nil for anything else.
+func startOf(path string) []byte {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return false // packing it reports the error
+		return nil // packing it reports the error
 	}
 	defer file.Close()
 	start, _ := io.ReadAll(io.LimitReader(file, 4096))
-	return bytes.Contains(start, []byte(`"lineage"`)) || bytes.HasPrefix(start, []byte("\x1f\x8b")) // or it is compressed
+	return start
+}
+
+// isSavedPlan reports whether a file starts as a zip archive whose first entry is called tfplan. A saved plan
+// may have any name, and holds the whole state.
+func isSavedPlan(start []byte) bool {
+	const lengthAt, nameAt, name = 26, 30, "tfplan" // in the header of an entry
+	if len(start) < nameAt || !bytes.HasPrefix(start, []byte("PK\x03\x04")) {
+		return false
+	}
+	return int(start[lengthAt]) == len(name) && bytes.HasPrefix(start[nameAt:], []byte(name))
 }
 
 // rulesIn returns the rules of a directory and of those above it, up to the top of its repository.
