@@ -12,12 +12,13 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/subpath"
+	"github.com/captf/captf-runner/runner/internal/reach"
 	"github.com/captf/captf-runner/runner/root"
 )
 
 // Digest returns a digest of the fresh checkout in tree, as far as it may matter to the root in its folder sub.
 // It leaves out only the folders of other roots and modules, to which no string and no link of this root leads.
-// It leaves out nothing if a module may be called from the same remote.
+// It leaves out nothing if a module may be called from the same remote, or may read any file around the root.
 func Digest(tree, sub, remote string) (string, error) {
 	tree, err := filepath.EvalSymlinks(tree)
 	if err != nil {
@@ -35,8 +36,8 @@ func Digest(tree, sub, remote string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	others := slices.DeleteFunc(found.modules, func(module string) bool { return inside(dir, module) })
-	if found.mention(remote, reached) {
+	others := slices.DeleteFunc(slices.Clone(found.modules), func(module string) bool { return inside(dir, module) })
+	if found.mention(remote, reached) || found.unbounded(dir, reached) {
 		others = nil
 	}
 	sum := sha256.New()
@@ -116,6 +117,17 @@ func (l listing) reachedFrom(dir string) ([]string, error) {
 		}
 	}
 	return reached, nil
+}
+
+// unbounded reports whether a module in these folders may read any file around the root in dir.
+func (l listing) unbounded(dir string, folders []string) bool {
+	return slices.ContainsFunc(l.modules, func(module string) bool {
+		if !inside(module, folders...) {
+			return false
+		}
+		unbounded, err := reach.Unbounded(module, dir)
+		return unbounded || err != nil
+	})
 }
 
 // mention reports whether a configuration file in these folders has the remote's name, as the source of a

@@ -57,6 +57,18 @@ func TestDigestLeavesOutOnlyOtherRoots(t *testing.T) {
 		}
 	}
 
+	for config, counts := range map[string]bool{
+		`locals { a = file("${dirname(abspath(path.root))}/stage/a.txt") }`: true,
+		`locals { envs = "${path.root}/.." }`:                               true,
+		`# dirname(path.cwd) is not used`:                                   false,
+	} {
+		files["modules/b/main.tf"] = config
+		differs := digest(".git/HEAD") != digest("modules/c/a.txt")
+		if differs != counts {
+			t.Errorf("with %s, a file of another module changes the digest: %t", config, differs)
+		}
+	}
+
 	files["modules/b/main.tf"] = `module "c" { source = "git::ssh://git@example.test/team/infra//modules/c?ref=main" }`
 	if digest(".git/HEAD") == digest("modules/c/main.tf") {
 		t.Error("a module that is called by the repository's address does not count")

@@ -34,7 +34,7 @@ func (r Run) addFiles(inputs map[string]string, tree root.Tree, mentioned mentio
 			return err
 		}
 	}
-	return nil
+	return w.addSurroundings(tree)
 }
 
 // walker adds each file once, under a name that does not depend on where the run works.
