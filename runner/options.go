@@ -41,7 +41,8 @@ type Options struct {
 	Providers string    // filesystem mirror of providers; only the default may be missing
 	Workdir   string    // writable working directory
 
-	ProviderCache string // directory in which runs share the providers that they download
+	ProviderCache    string   // directory in which runs share the providers that they download
+	ProviderVersions []string // SOURCE=VERSION of providers that the root's lock file lacks
 
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
 	BackendConfig []string // key=value pairs

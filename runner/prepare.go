@@ -123,12 +123,20 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
+	if err := s.root.PinProviders(o.ProviderVersions, mirror, mirrored); err != nil {
+		return err
+	}
 	s.providers, err = providercache.Use(o.ProviderCache, mirror, mirrored, s.root, s.dir, s.steps)
 	if err != nil {
 		return err
 	}
 	if s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env); err != nil {
 		return err
+	}
+	if s.request.StartsProviders() && o.Op != naming.Fetch {
+		if err := s.root.CheckPassed(); err != nil {
+			return err
+		}
 	}
 	s.steps.Report.Runtime(s.steps.Runtime, mirrored)
 	s.steps.Args = runtime.Args{

@@ -29,6 +29,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.StringVar(&o.Root, "root", "", "the `source` of a root module to run as it is, instead of --config: a directory, ARCHIVE.tar.gz//DIRECTORY, or git::URL//DIRECTORY?ref=REF")
 	f.StringVar(&o.Providers, "providers", runner.DefaultProviders, "the `directory` of a provider mirror, used when it exists")
 	f.StringVar(&o.ProviderCache, "provider-cache", "", "a `directory` in which runs share the providers that they download")
+	f.Var(newList(&o.ProviderVersions), "provider-version", "`source=version` of a provider that the root's lock file lacks; repeatable")
 	f.StringVar(&o.Workdir, "workdir", runner.DefaultWorkdir, "a writable `directory`")
 	f.StringVar(&o.Backend, "backend", "", "the `type` of the backend that --backend-config configures; inferred for kubernetes and http")
 	f.Var(&listFlag{values: &o.BackendConfig, adds: true}, "backend-config", "a `key=value` for init, in addition to those in CAPTF_BACKEND_CONFIG; repeatable")

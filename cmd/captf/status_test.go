@@ -108,7 +108,7 @@ func TestWhoDidWhat(t *testing.T) {
 	reader.run(t, "logs", "prod").want(t, 1, "run "+runs[0].ID+" has no saved log")
 	reader.run(t, "logs", "prod", "").want(t, 1, `no run "" is recorded`)
 	reader.run(t, "history", "tc/other").want(t, 1, "no state, run or Job of other")
-	ann.run(t, "launch", "plan", "prod", "--note", strings.Repeat("x", history.MaxText+1)).want(t, 2, "--note has 257 bytes")
+	ann.run(t, "launch", "plan", "prod", "--note", strings.Repeat("x", history.MaxText+1), "--image", "module", "--dry-run").want(t, 0, "--note is cut to 256 bytes")
 }
 
 // A release has left states and Jobs, but no history.

@@ -68,7 +68,7 @@ func TestBadBackend(t *testing.T) {
 			"config_path", "/nowhere", "no such file", "localhost"),
 		badUsage("another backend declared", nil, "backend.tf", `"s3"`, `"http"`, "remove the block or change the settings").
 			with(file("config/backend.tf", s3)),
-		badUsage("cloud block", nil, "cloud.tf", "cloud block", "remove it").
+		badUsage("cloud block", nil, "cloud.tf", "cloud block", "first move that state in").
 			with(file("config/cloud.tf", "terraform {\n  cloud {}\n}\n")),
 		badUsage("no backend at all", harness.OnlyFlags(), "no backend", "--backend-config", "--local"),
 		badUsage("state in the working directory", harness.OnlyFlags("--backend", "local", "--backend-config", "path=here.tfstate"),

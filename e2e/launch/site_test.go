@@ -52,6 +52,11 @@ type site struct {
 
 func newSite(t *testing.T, runtime tools.Runtime, module string) *site {
 	t.Parallel()
+	return newSerialSite(t, runtime, module)
+}
+
+// newSerialSite is for a test that sets variables of the person's shell.
+func newSerialSite(t *testing.T, runtime tools.Runtime, module string) *site {
 	server := kubetest.Shared(t)
 	s := &site{T: t, client: server.Clientset(), runtime: runtime.Path, dir: t.TempDir()}
 	s.object = naming.Object{Kind: naming.Cluster, Namespace: server.Namespace(t), Name: "prod", Cluster: "prod"}

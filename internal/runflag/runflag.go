@@ -25,12 +25,13 @@ type Flag struct {
 
 // The flags. A test of captf-runner fails unless each of its flags is here.
 var (
-	CLIConfig = define("cli-config", Root)
-	Image     = define("image", Root)
-	Module    = define("module", Root)
-	Source    = define("root", Root)
-	Var       = define("var", Root)
-	VarFile   = define("var-file", Root)
+	CLIConfig       = define("cli-config", Root)
+	Image           = define("image", Root)
+	Module          = define("module", Root)
+	ProviderVersion = define("provider-version", Root)
+	Source          = define("root", Root)
+	Var             = define("var", Root)
+	VarFile         = define("var-file", Root)
 
 	Backend       = define("backend", Input)
 	BackendConfig = define("backend-config", Input)

@@ -19,6 +19,8 @@ func filled(word string) (t Template) {
 			*p = word
 		case *[]string:
 			*p = []string{word}
+		case *map[string]string:
+			*p = map[string]string{"key": word}
 		}
 	}
 	return t
@@ -26,7 +28,7 @@ func filled(word string) (t Template) {
 
 func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
 	mark := filled("THEN").record().mark()
-	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"],"root":"THEN","module":"THEN","runnerImage":"THEN","pullSecrets":["THEN"]}`; mark != want {
+	if want := `{"image":"THEN","runtime":"THEN","cliConfig":"THEN","varFiles":["THEN"],"vars":["THEN"],"root":"THEN","module":"THEN","folder":"THEN","providers":{"key":"THEN"},"runnerImage":"THEN","pullSecrets":["THEN"]}`; mark != want {
 		t.Errorf("the record is %s, want %s", mark, want)
 	}
 	var kept Record
@@ -37,6 +39,10 @@ func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
 	args, err := order(t, naming.Destroy, func(o *Order) { o.Template = template.Defaulted() }).args()
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, variable := range (Order{Template: template}).env() {
+		name, _ := runflag.NameOfEnv(variable.Name)
+		args = append(args, runflag.All[name].Arg(variable.Value))
 	}
 	for _, flag := range runflag.All {
 		kept := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, flag.Arg("")) && strings.HasSuffix(arg, "THEN") })

@@ -2,6 +2,8 @@ package launch
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -282,7 +284,8 @@ func (o Order) eventObject() string {
 }
 
 // env returns the variables of the runner. They set the flags that an older runner may ignore: it saves
-// no log and no checkpoints, reads no receipts, gives p2 hashes, and refuses both a root with another backend and a state.Pointer by itself.
+// no log and no checkpoints, reads no receipts, pins no providers, gives p2 hashes,
+// and refuses both a root with another backend and a state.Pointer by itself.
 func (o Order) env() []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: runflag.KeepLog.Env(), Value: "true"}}
 	if o.Desired.Op == naming.Apply {
@@ -296,6 +299,13 @@ func (o Order) env() []corev1.EnvVar {
 	}
 	if o.Template.OwnBackend {
 		env = append(env, corev1.EnvVar{Name: runflag.OwnBackend.Env(), Value: "true"})
+	}
+	var pins []string
+	for _, source := range slices.Sorted(maps.Keys(o.Template.Providers)) {
+		pins = append(pins, escape(source+"="+o.Template.Providers[source]))
+	}
+	if len(pins) > 0 {
+		env = append(env, corev1.EnvVar{Name: runflag.ProviderVersion.Env(), Value: strings.Join(pins, "\n")})
 	}
 	return append(env, o.Template.Env...)
 }

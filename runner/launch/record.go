@@ -32,6 +32,10 @@ type Record struct {
 	Vars      []string `json:"vars,omitempty"`
 	Root      string   `json:"root,omitempty"`
 	Module    string   `json:"module,omitempty"`
+	Folder    string   `json:"folder,omitempty"`
+
+	// Providers has the versions that the apply used. It is empty if its runner did not report them.
+	Providers map[string]string `json:"providers,omitempty"`
 
 	// These say how the image was run. [Desired.UseApplied] takes today's instead.
 	RunnerImage string            `json:"runnerImage,omitempty"`
@@ -94,6 +98,7 @@ func (t Template) record() *Record {
 	return &Record{
 		Image: t.Image, Runtime: t.Runtime, CLIConfig: t.CLIConfig, VarFiles: t.VarFiles, Vars: t.Vars, Root: t.Root, Module: t.Module,
 		RunnerImage: t.RunnerImage, PullPolicy: t.PullPolicy, PullSecrets: t.PullSecrets, Omitted: passenv.Variables(t.PassEnv),
+		Folder: t.Folder, Providers: t.Providers,
 	}
 }
 
@@ -106,6 +111,7 @@ func (r *Record) mark() string {
 func (r *Record) onto(t Template) Template {
 	t.Image, t.Runtime, t.CLIConfig, t.VarFiles, t.Vars = r.Image, r.Runtime, r.CLIConfig, r.VarFiles, r.Vars
 	t.Root, t.Module = r.Root, r.Module
+	t.Providers = r.Providers
 	return t
 }
 
@@ -113,6 +119,7 @@ func (r *Record) onto(t Template) Template {
 // ephemeral variables go. Without a result, any variable may be ephemeral.
 func (r *Record) settle(res *result.Result) {
 	res = cmp.Or(res, &result.Result{Ephemeral: []string{result.AnyVariable}})
+	r.Providers = res.Providers
 	if res.Commit != "" {
 		r.Root = gitsource.Pin(r.Root, res.Commit)
 	}

@@ -80,6 +80,10 @@ type Template struct {
 	// value of folder.Upload, or git::URL//DIRECTORY?ref=REF, whose login comes from EnvFrom. The object's
 	// files then hold no configuration, only what VarFiles and CLIConfig name.
 	Root string
+	// Folder says for people where the root was uploaded from. It only goes into the [Record].
+	Folder string
+	// Providers has versions by source, as in result.Result, for the providers that the root's lock file lacks.
+	Providers map[string]string
 	// Module is where the rendered root finds its module in the image. Empty means naming.ModulePath.
 	Module string
 	// VarFiles names files of the rendered root with variables. They override those that a runtime

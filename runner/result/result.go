@@ -30,6 +30,8 @@ type Result struct {
 	// Ephemeral names the variables of an apply whose values must not be kept. [AnyVariable] stands
 	// for a list that did not fit.
 	Ephemeral []string `json:"ephemeral,omitempty"`
+	// Providers has the versions of an apply's providers by source, such as registry.opentofu.org/hashicorp/aws.
+	Providers map[string]string `json:"providers,omitempty"`
 	// Targeted is true if the operation was limited to some resources. Its success says nothing
 	// about the others.
 	Targeted bool `json:"targeted,omitempty"`

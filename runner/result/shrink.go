@@ -10,7 +10,8 @@ const tailBite = 64
 // shares, and reports whether there was anything to remove. The unsaved resources go last.
 func bites() []func(*Result) bool {
 	return []func(*Result) bool{
-		halveRecovered, dropChanges, halveErrorResources, cutTail, halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, halveUnsaved,
+		halveRecovered, dropChanges, halveErrorResources, cutTail, halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv,
+		dropProviders, halveUnsaved,
 	}
 }
 
@@ -19,6 +20,12 @@ func halveRecovered(r *Result) bool { return r.Recovery != nil && halve(&r.Recov
 func dropChanges(r *Result) bool {
 	had := r.Changes != nil
 	r.Changes = nil
+	return had
+}
+
+func dropProviders(r *Result) bool {
+	had := len(r.Providers) > 0
+	r.Providers = nil
 	return had
 }
 

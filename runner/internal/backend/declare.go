@@ -51,7 +51,8 @@ func (s *Settings) Declare(module *root.Module, dir *workdir.Dir) (added bool, e
 func (s *Settings) kindOf(module *root.Module) (string, error) {
 	switch b, kind := module.Backend, cmp.Or(s.Kind, s.infer()); {
 	case module.Cloud != nil:
-		return "", failure.Usagef("root: %s declares a cloud block, which keeps the state elsewhere: remove it", module.Cloud.File)
+		return "", failure.Usagef("root: %s declares a cloud block, which keeps the state elsewhere: "+
+			"first move that state in, as with `terraform state pull | captf state push STACK -`, or everything is created again; then remove the block", module.Cloud.File)
 	case b != nil:
 		_, owner := s.foreign(b.Type)
 		if kind = cmp.Or(s.Kind, owner, b.Type); kind != b.Type {

@@ -34,6 +34,7 @@ func (o *Operation) SettleModules(context.Context) error {
 			return err
 		}
 		o.Steps.Report.Ephemeral(names)
+		o.Steps.Report.Providers(o.Dir.ProviderVersions())
 	}
 	return cmp.Or(o.Root.MarkOutputs(), mirror.Called(o.Dir))
 }

@@ -115,6 +115,11 @@ func (r *Report) Commit(commit, digest string) {
 	r.Save()
 }
 
+// Providers records the versions of the providers that init has installed.
+func (r *Report) Providers(versions map[string]string) {
+	r.locked(func() { r.doc.Providers = versions })
+}
+
 // Ephemeral records the variables whose values must not be kept.
 func (r *Report) Ephemeral(names []string) { r.locked(func() { r.doc.Ephemeral = names }) }
 

@@ -2,12 +2,11 @@ package request
 
 import (
 	"slices"
-	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -46,7 +45,7 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	}
 	take("--service-account "+last.ServiceAccount, in.ServiceAccount == "", last.ServiceAccount != launch.DefaultServiceAccount, func() { in.ServiceAccount = last.ServiceAccount })
 	take("--env-from-secret", len(in.EnvFrom) == 0, len(last.EnvFrom) > 0, func() { in.EnvFrom = last.EnvFrom })
-	passed := in.stillPassed(last, d)
+	passed := in.stillPassed(last)
 	take("--pass-env", true, len(passed) > 0, func() { in.PassEnv = slices.Concat(in.PassEnv, passed) })
 	take("--job-patch", in.Patch == nil, last.Patch != nil, func() { in.Patch = last.Patch })
 	take("--memory", in.Resources.Limits == nil, last.Resources.Limits != nil, func() { in.Resources.Limits = last.Resources.Limits })
@@ -60,13 +59,14 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	return taken, nil
 }
 
-// stillPassed returns the patterns of --pass-env that a run repeats. Other Secrets may lack those variables,
-// and a plan or an apply takes over no variable of the root.
-func (in inputs) stillPassed(last *launch.Access, d launch.Desired) []string {
-	if len(last.EnvFrom) == 0 || !equality.Semantic.DeepEqual(in.EnvFrom, last.EnvFrom) {
+// stillPassed returns the patterns of --pass-env that a run repeats. There are none unless it has all Secrets
+// of the last apply, because others may lack those variables.
+func (in inputs) stillPassed(last *launch.Access) []string {
+	lacks := func(source corev1.EnvFromSource) bool {
+		return !slices.ContainsFunc(in.EnvFrom, func(given corev1.EnvFromSource) bool { return equality.Semantic.DeepEqual(given, source) })
+	}
+	if len(last.EnvFrom) == 0 || slices.ContainsFunc(last.EnvFrom, lacks) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(last.PassEnv), func(pattern string) bool {
-		return slices.Contains(in.PassEnv, pattern) || !d.Maintains() && strings.HasPrefix(pattern, passenv.VariablePrefix)
-	})
+	return slices.DeleteFunc(slices.Clone(last.PassEnv), func(pattern string) bool { return slices.Contains(in.PassEnv, pattern) })
 }

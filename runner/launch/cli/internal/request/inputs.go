@@ -33,6 +33,7 @@ type inputs struct {
 	call launch.Root
 	// variables has a file for each variable, in the order of Template.VarFiles.
 	variables map[string][]byte
+	shell     shellVariables
 	cliConfig []byte
 	// usesRecord is false if nothing may be taken from the last apply.
 	usesRecord bool
@@ -78,7 +79,7 @@ func recorded(r *launch.Record) inputs {
 // the outputs, the credentials and the settings. The notes say what was taken, and what could not be.
 func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs, notes []string, err error) {
 	if record == nil {
-		return in, nil, nil
+		return in.withShell(false)
 	}
 	last, taken := recorded(record), []string{}
 	access, err := in.takeAccess(record.Access, d)
@@ -101,7 +102,15 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 	if d.Maintains() && in.takeVariables(last) {
 		taken = append(taken, "variables")
 	}
+	if d.Maintains() && len(record.Providers) > 0 {
+		in.Providers = record.Providers
+		taken = append(taken, "provider versions")
+	}
 	taken = append(taken, access...)
+	in, notes, err = in.withShell(d.Maintains())
+	if err != nil {
+		return in, nil, err
+	}
 	if warning := in.accessWarning(record.Access); warning != "" {
 		notes = append(notes, warning)
 	}
@@ -179,13 +188,18 @@ func (in *inputs) takeVariables(last inputs) bool {
 }
 
 // variableNames returns the variables that have a file of their own, or come from the environment.
-func (in inputs) variableNames() (names []string) {
+func (in inputs) variableNames() []string {
+	return append(in.fileVariables(), passenv.Variables(in.PassEnv)...)
+}
+
+// fileVariables returns the variables that have a file of their own.
+func (in inputs) fileVariables() (names []string) {
 	for _, file := range in.VarFiles {
 		if name, single := runflag.VariableOf(file); single {
 			names = append(names, name)
 		}
 	}
-	return append(names, passenv.Variables(in.PassEnv)...)
+	return names
 }
 
 // lacking returns those of the variables that have no value.

@@ -31,6 +31,17 @@ func ownBackendOf(module *root.Module) *root.Backend {
 	return nil
 }
 
+// checkCloud refuses a root whose state is in HCP Terraform or the like.
+func (e Env) checkCloud(id naming.Object, dir string, module *root.Module) error {
+	if module.Cloud == nil {
+		return nil
+	}
+	return cmdline.Usagef("%s has a cloud block, which a Job cannot use, and without that state the Job would create everything again: "+
+		"first run `terraform state pull | %s state push -n %s %s - --runtime terraform` in that folder (or both with tofu), "+
+		"then remove the block and .terraform, and give the workspace's variables with --var-file",
+		filepath.Join(dir, module.Cloud.File), e.Name(), id.Namespace, inventory.Name(id))
+}
+
 // checkLocalState refuses a folder that the bare runtime or a local run has applied, unless the object's
 // state has taken over from there.
 func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, id naming.Object, o *Options, own *root.Backend) error {

@@ -101,13 +101,17 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err != nil {
 		return nil, err
 	}
+	given.shell = readShell(ctx, client.CoreV1().Secrets(namespace))
 	id, err := e.identity(ctx, inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan, given.OwnBackend)
 	if err != nil {
 		return nil, err
 	}
-	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: o.note}, note: func(text string) { e.Say("%s", text) }}
+	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}
 	found.check = func(in inputs) error { return e.checkShell(ctx, client.CoreV1().Secrets(namespace), o, in) }
 	if o.dir != "" {
+		if err := e.checkCloud(id, o.dir, given.folder.module); err != nil {
+			return nil, err
+		}
 		if err := e.checkLocalState(ctx, client, id, o, found.given.backend); err != nil {
 			return nil, err
 		}
@@ -124,8 +128,8 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve, Await: await},
 		Restore:  launch.Restore{Set: o.backup, Lineage: o.lineage},
 	}
-	if err == nil && o.dir != "" && (o.keepNothing || !found.desired.Maintains()) { // no variable is still to come
-		err = found.given.folder.pack(found.given)
+	if err == nil && o.dir != "" && (o.keepNothing || !found.desired.Maintains()) {
+		err = found.given.folder.packEarly(found.given)
 	}
 	return found, err
 }

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/gitsource"
-	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/internal/textfile"
@@ -228,8 +226,6 @@ func (o *Options) validate() error {
 		return cmdline.Usagef("--approve %q: want the hash that launch plan printed, p3: and 64 hex digits", o.approve)
 	case o.module != "" && !path.IsAbs(o.module):
 		return cmdline.Usagef("--module %q: want a path in the image from its root, such as %s", o.module, naming.ModulePath)
-	case len(o.note) > history.MaxText || !utf8.ValidString(o.note):
-		return cmdline.Usagef("--note has %d bytes: want at most %d, in UTF-8", len(o.note), history.MaxText)
 	case o.deadline <= 0 || o.grace <= 0:
 		return cmdline.Usagef("--deadline %s, --grace %s: want more than 0", o.deadline, o.grace)
 	case o.lockTimeout >= o.deadline:

@@ -2,13 +2,16 @@ package request
 
 import (
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 
+	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // origin is what the history says about where a run came from.
@@ -28,6 +31,25 @@ func (o origin) mark(job *batchv1.Job) {
 	if o.changed {
 		job.Annotations[jobmark.LocalChanges] = "true"
 	}
+}
+
+// cutNote returns as much of --note as the history keeps. Pipelines put a commit's message there, whose length
+// must not stop a run.
+func (e Env) cutNote(note string) string {
+	note = strings.ToValidUTF8(note, "\uFFFD")
+	if len(note) > history.MaxText {
+		e.Say("--note is cut to %d bytes", history.MaxText)
+	}
+	return result.Cut(note, history.MaxText)
+}
+
+// locationOf returns the path of dir in its repository, which is the same in every clone, or else dir itself.
+func locationOf(dir string) string {
+	prefix, err := exec.Command("git", "-C", dir, "rev-parse", "--show-prefix").Output()
+	if err != nil {
+		return filepath.ToSlash(dir)
+	}
+	return path.Clean(strings.TrimSuffix(string(prefix), "\n"))
 }
 
 // checkout is how an upload relates to git.

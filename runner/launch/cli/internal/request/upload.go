@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/gitsource"
@@ -17,16 +19,18 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// upload is the folder of -f. It is packed once, as soon as the variables are known on which the files
-// that the root reads may depend.
+// upload is the folder of -f. The files that the root reads may depend on its variables, so it is packed again
+// if the last apply adds any.
 type upload struct {
 	options *Options
 	module  *root.Module
 	say     func(format string, args ...any)
 
 	packed    *folder.Upload
+	variables []string // the names of those that it was packed with
 	checkout  checkout
-	transient bool // it has something that no record may keep
+	location  string // for [launch.Template.Folder]
+	transient bool   // it has something that no record may keep
 }
 
 // addTo makes the folder the root of in. last may be nil.
@@ -36,12 +40,34 @@ func (u *upload) addTo(in *inputs, last *launch.Record, hasResources bool) error
 	}
 	in.root, in.Root = u.packed.Files, u.packed.Root
 	in.KeepApplied = in.KeepApplied && !u.transient
+	in.Folder = u.location
+	if last != nil && last.Folder != "" && !sameFolder(last.Folder, in.Folder) {
+		u.say("warning: -f: the last apply of this stack had the folder %q, and this run has %q", last.Folder, in.Folder)
+	}
 	return u.checkName(*u.packed, last, hasResources)
+}
+
+// sameFolder compares two values of [launch.Template.Folder]. One may be from a copy without git.
+func sameFolder(a, b string) bool {
+	if path.IsAbs(b) {
+		a, b = b, a
+	}
+	return a == b || (path.IsAbs(a) && strings.HasSuffix(a, "/"+b))
+}
+
+// packEarly packs the folder before the launch waits for other Jobs, so that it is refused at once.
+func (u *upload) packEarly(given inputs) error {
+	in, _, err := given.withShell(false)
+	if err != nil {
+		return err
+	}
+	return u.pack(in)
 }
 
 // pack reads the folder, and says what it takes from around it.
 func (u *upload) pack(in inputs) error {
-	if u.packed != nil {
+	variables := slices.Concat(in.VarFiles, passenv.Variables(in.PassEnv))
+	if u.packed != nil && slices.Equal(u.variables, variables) {
 		return nil
 	}
 	o := u.options
@@ -63,8 +89,13 @@ func (u *upload) pack(in inputs) error {
 		return unread("-f "+o.dir, err)
 	}
 	u.packed, u.checkout = &packed, checkoutOf(dir, packed.Paths)
+	u.variables = variables
+	u.location = locationOf(dir)
 	if packed.Repository != "" {
-		u.say("-f: the Job gets all that git tracks in %s", filepath.Join(dir, packed.Repository))
+		u.say("-f: the Job gets the files that git tracks in %s", filepath.Join(dir, packed.Repository))
+	}
+	for _, warning := range packed.Warnings {
+		u.say("warning: -f: %s", warning)
 	}
 	if len(packed.Omitted) > 0 {
 		u.say("warning: -f: the configuration names %q as a whole, but the Job gets only a part of the files in there: --include adds more", packed.Omitted)

@@ -1,0 +1,157 @@
+//go:build integration
+
+package launch
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/gittest"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// secret creates a Secret with one variable, and gives that to the pods as a kubelet would.
+func (s *site) secret(name, key, value string) {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, StringData: map[string]string{key: value}}
+	_, err := s.client.CoreV1().Secrets(s.object.Namespace).Create(s.Context(), secret, metav1.CreateOptions{})
+	s.check(err)
+	s.env = append(s.env, key+"="+value)
+}
+
+func TestShellVariablesHaveTheLowestPrecedence(t *testing.T) {
+	s := newSerialSite(t, tools.AnyRuntime(t), `
+variable "n" { default = 1 }
+variable "empty" { default = "default" }
+variable "file" {}
+variable "flag" {}
+variable "job" {}
+resource "terraform_data" "a" { count = var.n }
+output "all" { value = "${var.n},${var.empty},${var.file},${var.flag},${var.job}" }`)
+	s.write("a.auto.tfvars", `file = "file"`)
+	s.secret("values", "TF_VAR_job", "job")
+	for name, value := range map[string]string{"n": "3", "empty": "", "file": "shell", "flag": "shell", "job": "shell", "other": "undeclared"} {
+		t.Setenv("TF_VAR_"+name, value)
+	}
+	s.launch(0, "apply --image stock -f DIR --var flag=flag --env-from-secret values --pass-env TF_VAR_*", `all = "3,,file,flag,job"`, "3 added",
+		"taken from your shell: TF_VAR_empty, TF_VAR_n", "precedence: TF_VAR_file, TF_VAR_flag", "environment: TF_VAR_job", "no such variable: TF_VAR_other")
+	if strings.Contains(s.kept(), "undeclared") {
+		t.Errorf("the record has\n%s", s.kept())
+	}
+	s.launch(0, "plan -f DIR --var flag=flag", "no changes")
+	t.Setenv("TF_VAR_n", "1")
+	s.launch(0, "drift -f DIR --fail-on-drift", "replace the variables of the last apply: TF_VAR_empty")
+}
+
+func TestPassedVariableNeverFallsBackToItsDefault(t *testing.T) {
+	s := newSite(t, tools.AnyRuntime(t), `
+variable "password" { default = "" }
+output "length" { value = length(var.password) }`)
+	s.secret("db", "TF_VAR_password", "hunter2")
+	s.secret("more", "REGION", "north")
+	s.launch(0, "apply --image stock -f DIR --env-from-secret db --pass-env TF_VAR_password", "length = 7")
+	s.launch(0, "apply -f DIR", "length = 7")
+	s.launch(0, "plan -f DIR --dry-run --env-from-secret more --env-from-secret db", "--pass-env=TF_VAR_password")
+	s.launch(0, "plan -f DIR --dry-run --env-from-secret more", "had a value for password")
+
+	s.env = nil // the Secret has lost its key
+	s.launch(2, "apply -f DIR", "nothing else sets password")
+	s.launch(0, "apply -f DIR --var password=other", "length = 5")
+	s.write("main.tf", `output "length" { value = 0 }`)
+	s.launch(0, "apply -f DIR", "length = 0")
+}
+
+// readsAround makes the site's folder envs/prod of a repository, with a root that reads a template only during
+// the apply. top is its expression for the top of the repository.
+func (s *site) readsAround(top string) {
+	repos := gittest.New(s.T)
+	repos.Commit("r", map[string]string{"templates/start.tpl": "reviewed", "envs/prod/main.tf": `
+locals { repo = ` + top + ` }
+resource "terraform_data" "address" {}
+resource "terraform_data" "server" { input = templatefile("${local.repo}/templates/start.tpl", { at = terraform_data.address.id }) }`})
+	repos.Git("r", "reset", "--hard")
+	s.dir = filepath.Join(repos.Git("r", "rev-parse", "--show-toplevel"), "envs/prod")
+}
+
+func TestApprovalCoversFilesAroundTheRoot(t *testing.T) {
+	t.Parallel()
+	for name, top := range map[string]string{"named": `"${path.module}/../.."`, "built": `dirname(dirname(abspath(path.root)))`} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, tools.AnyRuntime(t), "")
+			s.readsAround(top)
+			apply := "apply --image stock -f DIR --approve " + s.launch(0, "plan --image stock -f DIR")
+			s.write("../../templates/start.tpl", "unseen")
+			s.launch(4, apply, "file ../../templates/start.tpl has changed")
+			s.wantResources(0)
+			s.write("../../templates/start.tpl", "reviewed")
+			s.launch(0, apply)
+			s.wantResources(2)
+		})
+	}
+}
+
+func TestLocalApprovalCoversOnlyMentionedFilesAroundTheRoot(t *testing.T) {
+	s := newSite(t, tools.AnyRuntime(t), "")
+	s.readsAround(`"${path.module}/../.."`)
+	apply := "--local --op apply --expect-plan " + regexp.MustCompile(`p3:\w{64}`).FindString(s.runner(0, "--local --op plan"))
+	s.write("../../templates/start.tpl", "unseen")
+	s.runner(4, apply)
+	s.write("../../templates/start.tpl", "reviewed")
+	s.write("../../plan.log", "planned")
+	s.write("plan.log", "planned")
+	s.runner(0, apply)
+}
+
+func TestLaterRunsUseTheProvidersOfTheApply(t *testing.T) {
+	const probe, platform = "example.test/captf/probe", runtime.GOOS + "_" + runtime.GOARCH
+	eachRuntime(t, `
+terraform {
+  required_providers {
+    probe = { source = "`+probe+`" }
+  }
+}
+variable "path" {}
+resource "probe_file" "a" { path = var.path }`, func(s *site) {
+		mirror, started := s.TempDir(), filepath.Join(s.TempDir(), "started")
+		s.env = []string{"CAPTF_PROVIDERS=" + mirror}
+		release := func(version string) {
+			program := filepath.Join(tools.Mirror(s), probe, "0.1.0", platform, "terraform-provider-probe_v0.1.0")
+			starter := filepath.Join(mirror, probe, version, platform, "terraform-provider-probe_v"+version)
+			filetest.Put(s.T, starter, "#!/bin/sh\nprintf "+version+" >"+shell.Quote(started)+"\nexec "+shell.Quote(program)+"\n")
+			s.check(os.Chmod(starter, 0o700))
+		}
+		uses := func(version, command string) {
+			s.Helper()
+			s.launch(0, command)
+			got, err := os.ReadFile(started)
+			if string(got) != version {
+				s.Errorf("%s used version %s (%v), want %s", command, got, err, version)
+			}
+			s.check(os.Remove(started))
+		}
+		apply := "apply --image stock -f DIR --var path=" + filepath.Join(s.TempDir(), "a")
+		release("1.0.0")
+		uses("1.0.0", apply)
+		release("2.0.0")
+		uses("1.0.0", "drift")
+
+		s.write(".terraform.lock.hcl", `provider "`+probe+`" { version = "2.0.0" }`)
+		uses("2.0.0", "drift -f DIR")
+		s.check(os.Remove(filepath.Join(s.dir, ".terraform.lock.hcl")))
+		s.check(os.RemoveAll(filepath.Join(mirror, probe, "1.0.0")))
+		uses("2.0.0", "drift")
+
+		release("1.0.0")
+		uses("2.0.0", apply)
+		release("3.0.0")
+		uses("2.0.0", "destroy --approve "+s.launch(0, "plan --destroy"))
+	})
+}

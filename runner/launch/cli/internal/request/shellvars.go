@@ -1,0 +1,135 @@
+package request
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	typedv1 "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// shellVariables are the TF_VAR_ variables of the shell that runs captf launch.
+type shellVariables struct {
+	values map[string]string // by their names in the environment
+	// inJob reports whether the Job has a variable of this name in its own environment.
+	inJob func(t launch.Template, key string) bool
+}
+
+func readShell(ctx context.Context, secrets typedv1.SecretInterface) shellVariables {
+	inJob := func(t launch.Template, key string) bool {
+		for _, source := range t.EnvFrom {
+			if source.SecretRef == nil {
+				continue
+			}
+			secret, err := secrets.Get(ctx, source.SecretRef.Name, metav1.GetOptions{})
+			if err != nil {
+				return true // the shell must not override a value that may be there
+			}
+			if _, has := secret.Data[key]; has {
+				return true
+			}
+		}
+		return bytes.Contains(t.Patch, []byte(key)) || bytes.Contains(t.Patch, []byte("envFrom"))
+	}
+	return shellVariables{values: passenv.Select(os.Environ(), []string{passenv.VariablePrefix + "*"}, ""), inJob: inJob}
+}
+
+// withShell returns the inputs with the shell's values for those variables of the root that nothing else sets,
+// which is their precedence in Terraform. The notes name each variable of the shell, and never its value.
+func (in inputs) withShell(keepsRecorded bool) (_ inputs, notes []string, err error) {
+	if len(in.shell.values) == 0 {
+		return in, nil, nil
+	}
+	overridden, err := in.setByFiles()
+	if err != nil {
+		return in, nil, err
+	}
+	in.variables = maps.Clone(in.variables)
+	in.VarFiles = slices.Clone(in.VarFiles)
+	byNote := map[string][]string{}
+	for _, key := range slices.Sorted(maps.Keys(in.shell.values)) {
+		note := in.whyLeft(key, overridden, keepsRecorded)
+		if note == "" {
+			name := strings.TrimPrefix(key, passenv.VariablePrefix)
+			file, err := in.folder.module.Assign(name + "=" + in.shell.values[key])
+			if err != nil {
+				return in, nil, unread(key, err)
+			}
+			fileName := runflag.VarFileName(name, file.Ext())
+			in.variables[fileName] = file.Content
+			in.VarFiles = append(in.VarFiles, fileName)
+			note = "taken from your shell"
+		}
+		byNote[note] = append(byNote[note], key)
+	}
+	for _, note := range slices.Sorted(maps.Keys(byNote)) {
+		notes = append(notes, note+": "+strings.Join(byNote[note], ", "))
+	}
+	return in, notes, nil
+}
+
+// whyLeft returns the note for a variable of the shell that the run does not take, or "".
+func (in inputs) whyLeft(key string, overridden []string, keepsRecorded bool) string {
+	const left = "not taken from your shell, because "
+	name := strings.TrimPrefix(key, passenv.VariablePrefix)
+	passed := slices.ContainsFunc(in.PassEnv, func(pattern string) bool { return passenv.Match(pattern, key) })
+	switch {
+	case keepsRecorded:
+		return left + "only --var and --var-file replace the variables of the last apply"
+	case slices.Contains(overridden, name):
+		return left + "--var or a variable file has precedence"
+	case passed && in.shell.inJob(in.Template, key):
+		return "warning: " + left + "--pass-env takes the value from the Job's environment"
+	case in.folder == nil:
+		return "warning: " + left + "the root's variables are known only with -f (use --var)"
+	}
+	_, declared := in.folder.module.Variables[name]
+	switch {
+	case declared:
+		return ""
+	case len(in.folder.module.Broken) > 0:
+		return "warning: " + left + "the variables in " + in.folder.module.Broken[0] + " cannot be read (use --var-file)"
+	}
+	return left + "the root declares no such variable"
+}
+
+// maxOwnVarFile is the size in bytes up to which the runner reads a variable file of the root.
+const maxOwnVarFile = 64 << 20
+
+// setByFiles returns the variables that the flags or the folder's own variable files set.
+func (in inputs) setByFiles() ([]string, error) {
+	names := in.fileVariables()
+	if in.folder == nil {
+		return names, nil
+	}
+	dir := in.folder.options.dir
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, unread("-f "+dir, err)
+	}
+	var own root.Inputs
+	for _, entry := range entries {
+		if !root.IsAutoLoaded(entry.Name()) || entry.IsDir() {
+			continue
+		}
+		content, err := textfile.ReadFile(filepath.Join(dir, entry.Name()), maxOwnVarFile)
+		if err == nil {
+			err = own.Add(root.VarFile{Name: entry.Name(), Content: content})
+		}
+		if err != nil {
+			return nil, unread("-f "+dir, err)
+		}
+	}
+	return append(names, own.Names()...), nil
+}
