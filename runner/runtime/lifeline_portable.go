@@ -11,13 +11,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lifeline sends a child one SIGINT if the runner is killed, so that the child saves its state. It
-// is a pipe of which only the runner holds the writing end, and a shell that waits for its end.
+// lifeline sends a child one SIGINT if the runner is killed, so that the child saves its state, and
+// SIGCONT, because the child may be paused.
+//
+// It is a pipe of which only the runner holds the writing end, and a shell that waits for its end.
 type lifeline struct{ watcher, runner *os.File }
 
 // watch also takes over reading the child's output. Those pipes do not block, so cat fails whenever
 // one is empty.
-const watch = `read -r _; kill -INT "$0"
+const watch = `read -r _; kill -INT "$0"; kill -CONT "$0"
 drain() { while /bin/cat; [ $? = 1 ]; do /bin/sleep 0.1; done; }
 drain <&3 & drain <&4`
 

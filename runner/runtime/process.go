@@ -32,6 +32,8 @@ type process struct {
 	// Inherited is an open file that the process and its descendants inherit, or nil. A flock on it
 	// is held until the last of them has ended.
 	Inherited *os.File
+	// Creating, unless it is nil, reports whether a create is in flight.
+	Creating func() bool
 }
 
 // Exit describes how a process ended.
@@ -82,7 +84,7 @@ func (p process) Run(ctx context.Context, stop *Stop) (Exit, error) {
 	}
 	line.tie(cmd.Process.Pid, out)
 	out.copy()
-	exit := waitFor(ctx, cmd, stop)
+	exit := p.waitFor(ctx, cmd, stop)
 	exit.Duration = time.Since(start)
 	// Providers and provisioners are in the same group. If they outlived the runtime, they would go
 	// on changing things.
@@ -92,7 +94,7 @@ func (p process) Run(ctx context.Context, stop *Stop) (Exit, error) {
 }
 
 // waitFor waits for a started command, and makes it end if it has to.
-func waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
+func (p process) waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 	ended := make(chan struct{})
 	go func() {
 		_ = cmd.Wait() // ProcessState has all that matters
@@ -110,9 +112,26 @@ func waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 			press(cmd, ended, localLadder, &exit)
 		}
 	case <-stop.Done():
+		if p.Creating != nil && p.Creating() {
+			pause(cmd, ended, min(pauseTime, stop.ladder().again/2))
+		}
 		press(cmd, ended, stop.ladder(), &exit)
 	}
 	return exitOf(cmd.ProcessState, exit)
+}
+
+// pauseTime is how long a cloud gets to answer the requests that are on their way at a stop.
+const pauseTime = 3 * time.Second
+
+// pause suspends a runtime until [press] lets it go on. At a SIGINT a runtime cancels the calls of its
+// providers, and never learns the ID of an object whose request had no answer yet. The providers are
+// processes of their own, so they get their answers during the pause, while the runtime starts nothing new.
+func pause(cmd *exec.Cmd, ended <-chan struct{}, d time.Duration) {
+	_ = cmd.Process.Signal(syscall.SIGSTOP)
+	select {
+	case <-ended:
+	case <-time.After(d):
+	}
 }
 
 // ask sends one SIGINT, and lets the process take its time unless the run is stopped: a second one
@@ -132,6 +151,7 @@ func ask(cmd *exec.Cmd, ended <-chan struct{}, stop *Stop, exit *Exit) {
 func press(cmd *exec.Cmd, ended <-chan struct{}, l ladder, exit *Exit) {
 	exit.Asked = true
 	_ = cmd.Process.Signal(os.Interrupt)
+	_ = cmd.Process.Signal(syscall.SIGCONT) // it may be paused
 	escalate(cmd, ended, l, exit)
 }
 

@@ -29,12 +29,12 @@ func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) 
 // judge returns why a command failed.
 func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	stopped, out := r.Stop.Cause() != nil, o.Output
-	if o.Exit.Asked && stopped && causedByStop(out) {
+	if o.Exit.Asked && stopped && o.causedByStop() {
 		f := failure.Interrupted(r.Stop, o.Name, "the step was interrupted")
 		f.Tail = f.Err.Error() + "\n" + out.Tail() // which may be only a banner
 		return f, ""
 	}
-	if o.Output.TooLarge && len(out.Changes) > 0 && causedByStop(out) {
+	if o.Output.TooLarge && len(out.Changes) > 0 && o.causedByStop() {
 		return &failure.Error{Kind: result.KindInterrupted, Step: o.Name, Tail: out.Tail(),
 			Err: errors.New("the runner meant to restart it before its first change, and was too late: run it again")}, ""
 	}
@@ -183,14 +183,15 @@ var cancelled = lazyregexp.New(`\bcontext\s+canceled\b|rpc\s+error:\s+code\s+=\s
 	`\binstallation\s+was\s+canceled\s+by\s+an\s+interrupt\s+signal\b`)
 
 // causedByStop reports whether the interruption is the only cause of the failure, with or without a
-// final SIGKILL. Any other error during a stop is a failure of its own. A step that prints no
-// events works on only one thing, so whatever else it reports next to the interruption is part of
-// it.
-func causedByStop(out *runtime.Output) bool {
+// final SIGKILL. A change that had failed before, or a state that cannot be saved, is a failure of its
+// own. A step that prints no events works on only one thing, so whatever else it reports next to the
+// interruption is part of it.
+func (o Outcome) causedByStop() bool {
+	out := o.Output
 	if len(out.Errors) == 0 && cancelled().MatchString(out.Text()) {
 		return true
 	}
 	return !slices.ContainsFunc(out.Diagnostics(), func(d runtime.Diagnostic) bool {
-		return !byStop().MatchString(d.Summary) && !cancelled().MatchString(d.Text())
+		return !o.cancelled[d.Address] && !byStop().MatchString(d.Summary) && !cancelled().MatchString(d.Text())
 	})
 }

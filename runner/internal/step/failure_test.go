@@ -44,7 +44,7 @@ func TestCausedByStop(t *testing.T) {
 		{"an operation that the provider cancelled", errors(runtime.Diagnostic{Summary: "deploying x", Detail: "the operation was canceled by an administrator", Address: "a"}), false},
 		{"a request that the provider cancelled", errors(runtime.Diagnostic{Summary: "spot request cancelled", Address: "a"}), false},
 		{"a provider's own deadline", errors(runtime.Diagnostic{Summary: "waiting for x", Detail: "context deadline exceeded", Address: "a"}), false},
-		{"a provider error during the drain", errors(halted, runtime.Diagnostic{Summary: "quota exceeded", Address: "a"}), false},
+		{"a provider error from before the stop", errors(halted, runtime.Diagnostic{Summary: "quota exceeded", Address: "a"}), false},
 		{"init that is interrupted", runtime.TextOutput("Error: Failed to query available provider packages\n\nTLS handshake timeout\n\nError: Provider installation was canceled by an interrupt signal."), true},
 		{"init whose request is cancelled", runtime.TextOutput("Error: Failed to query available provider packages\n\nGet \"https://r.example\": context\ncanceled"), true},
 		{"init that says nothing", runtime.TextOutput("Initializing the backend..."), true},
@@ -52,7 +52,7 @@ func TestCausedByStop(t *testing.T) {
 		{"a push that is refused", runtime.TextOutput("Failed to write state: cannot import state with lineage x over y"), false},
 	}
 	for _, tt := range tests {
-		if got := causedByStop(tt.out); got != tt.want {
+		if got := (Outcome{Output: tt.out}).causedByStop(); got != tt.want {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
 		}
 	}

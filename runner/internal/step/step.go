@@ -98,6 +98,9 @@ type Outcome struct {
 	GaveUp  error           // why the runner stopped it: it waited too long for the lock or an answer
 	Class   runtime.Failure // empty unless it failed by itself
 	Failure *failure.Error  // nil if it succeeded
+
+	// cancelled has the addresses of the changes that failed after the run was asked to stop.
+	cancelled map[string]bool
 }
 
 func (o Outcome) succeeded() bool {
@@ -108,7 +111,7 @@ func (o Outcome) succeeded() bool {
 
 // TooLarge reports whether the command was stopped for its MaxPlanned, and has done nothing.
 func (o Outcome) TooLarge() bool {
-	return o.Output.TooLarge && o.Exit.Code == 1 && len(o.Output.Changes) == 0 && causedByStop(o.Output)
+	return o.Output.TooLarge && o.Exit.Code == 1 && len(o.Output.Changes) == 0 && o.causedByStop()
 }
 
 // Concluded reports whether the command reached its own end: nobody killed it or pressed it to stop,
@@ -143,6 +146,12 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	if rt.Readable, rt.MaxPlanned = c.Readable, c.MaxPlanned; c.Name == Init {
 		rt = rt.ForInit()
 	}
+	o.cancelled = map[string]bool{}
+	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
+		if r.Cancelled(e) {
+			o.cancelled[e.Hook.Resource.Addr] = true
+		}
+	})
 	out, end := r.watch(ctx, c, observer, giveUp)
 	o.Exit, o.Output, err = rt.Run(ctx, r.Argv(c), out)
 	o.Command, o.GaveUp = c, context.Cause(ctx)
@@ -164,6 +173,10 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	}
 	return o, nil
 }
+
+// Cancelled reports whether an event that has just come says that the stop has ended a change. Any error
+// after the request to stop counts, because providers have many words for it, such as "empty result".
+func (r *Runner) Cancelled(e runtime.Event) bool { return e.Fails() && r.Stop.Cause() != nil }
 
 // watch starts everything that runs alongside a command and depends on its output, until end is
 // called. None of it delays the command.
