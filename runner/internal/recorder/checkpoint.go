@@ -21,13 +21,44 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
+// persistEvery returns the setting for an interval of whole seconds, or for a save after each change if that is 0.
+//
 // A runtime multiplies the seconds in TF_STATE_PERSIST_INTERVAL into an int64 of nanoseconds, after it
 // has refused fewer than 20. These values wrap around. That is not documented, so a run checks that it works.
+func persistEvery(interval time.Duration) string {
+	if interval == 0 {
+		return "TF_STATE_PERSIST_INTERVAL=9223372037" // to a negative interval
+	}
+	return fmt.Sprint("TF_STATE_PERSIST_INTERVAL=", 1<<55+int64(interval/time.Second))
+}
+
+// Every save of a state in Secrets stays in etcd until the next compaction, so the saves are limited in bytes too.
 const (
-	persistAlways = "TF_STATE_PERSIST_INTERVAL=9223372037"        // to a negative interval
-	persistOften  = "TF_STATE_PERSIST_INTERVAL=36028797018963971" // 2^55 + 3, to oftenTime
-	oftenTime     = 3 * time.Second
+	maxBytes       = 16 << 20 // of one apply that saves after each change
+	bytesPerSecond = 32 << 10 // of one that saves at intervals
 )
+
+// The limits of such an interval. The longest is the runtime's own.
+const (
+	shortestInterval = 3 * time.Second
+	longestInterval  = 20 * time.Second
+)
+
+// savesAfterEach reports whether a state of this compressed size may be saved after each of the changes, which
+// are nil if they are not known yet.
+func savesAfterEach(changes []plan.Change, size int64) bool {
+	saves := len(changes)
+	if changes == nil {
+		saves = maxCheckpoints
+	}
+	return saves <= maxCheckpoints && int64(saves)*size <= maxBytes
+}
+
+// intervalFor returns the time between two saves of a state of this compressed size.
+func intervalFor(size int64) time.Duration {
+	seconds := (size + bytesPerSecond - 1) / bytesPerSecond
+	return min(max(time.Duration(seconds)*time.Second, shortestInterval), longestInterval)
+}
 
 // maxCheckpoints is the number of changes up to which the state is saved after each. One save takes
 // 0.2 to 0.4 s on the kubernetes backend.
@@ -77,7 +108,7 @@ const (
 )
 
 // RunCheckpointed runs an apply so that the runtime saves after every resource, or every few seconds if
-// the plan is large or the backend needs that. The interval cannot be changed once the runtime has started, and the
+// the plan or the state is large, or the backend needs that. The interval cannot be changed once the runtime has started, and the
 // size is only known then. So an apply that announces a large plan is stopped before its first change, and started
 // again. An ordinary plan pays nothing for that.
 func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run step.RunFunc) (step.Outcome, error) {
@@ -96,21 +127,21 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 		return run(ctx, c)
 	}
 	r.Steps.Report.Checkpoint(result.CheckpointOn)
-	if len(c.Planned) <= maxCheckpoints && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
+	if savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
 		small := c
 		small.MaxPlanned = maxCheckpoints
-		if out, err := r.runSaving(ctx, small, persistAlways, 0, run); err != nil || !out.TooLarge() {
+		if out, err := r.runSaving(ctx, small, 0, run); err != nil || !out.TooLarge() {
 			return out, err
 		}
-		r.Steps.Console.Info(fmt.Sprintf("the plan has more than %d changes: starting it again, to save the state every %s and not after each", maxCheckpoints, oftenTime))
+		r.Steps.Console.Info(fmt.Sprintf("the plan has more than %d changes: starting it again, to save the state every %s and not after each", maxCheckpoints, intervalFor(size)))
 		c.Retries++
 	}
-	return r.runSaving(ctx, c, persistOften, oftenTime, run)
+	return r.runSaving(ctx, c, intervalFor(size), run)
 }
 
 // runSaving runs a command with a setting that stands for this interval, and checks that it takes
 // effect. A runtime has no timer: it saves when a resource ends and the interval has passed.
-func (r *Recorder) runSaving(ctx context.Context, c step.Command, setting string, interval time.Duration, run step.RunFunc) (step.Outcome, error) {
+func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.Duration, run step.RunFunc) (step.Outcome, error) {
 	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
 	before, unseen := r.Backend.Peek(looking)
@@ -120,7 +151,7 @@ func (r *Recorder) runSaving(ctx context.Context, c step.Command, setting string
 	defer stop()
 	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(running, before) }) })
 	first := sync.OnceValue(time.Now)
-	c.Env = append(slices.Clip(c.Env), setting)
+	c.Env = append(slices.Clip(c.Env), persistEvery(interval))
 	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
 		if unseen == nil && e.Completes() && e.Hook.Action == plan.Create && time.Since(first()) >= interval {
 			check()
