@@ -87,6 +87,9 @@ type Entry struct {
 	// Began is when a creation that has not ended was begun. Failed is true if it had an error.
 	Began  time.Time `json:"began,omitzero"`
 	Failed bool      `json:"failed,omitempty"`
+	// Stopped is true if a request to stop the run has cancelled the creation. The runtime has then saved its
+	// object as tainted, if the provider knew the ID by that time.
+	Stopped bool `json:"stopped,omitempty"`
 	// Lasted is true in some stored journals for a creation that ran for three seconds without an error.
 	//
 	// Deprecated: That proves nothing, so it is neither set nor read.

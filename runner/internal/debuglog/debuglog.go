@@ -32,6 +32,8 @@ type Reader interface {
 // Log is the receiving end.
 type Log struct {
 	master, terminal *os.File
+	link             string // by which a runtime opens the terminal
+	sealed           sync.Once
 	done             sync.WaitGroup
 }
 
@@ -41,13 +43,17 @@ type chunk struct {
 }
 
 // Open starts to pass the log to r, and a whole copy to file. The runtime never waits for r: what r is too
-// slow for is dropped.
-func Open(r Reader, file io.Writer) (*Log, error) {
+// slow for is dropped. The log is reached through a symbolic link, which Open makes at the path link.
+func Open(link string, r Reader, file io.Writer) (*Log, error) {
 	master, terminal, err := openTerminal()
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{master: master, terminal: terminal}
+	l := &Log{master: master, terminal: terminal, link: link}
+	if err := l.linkTo(terminal.Name()); err != nil {
+		l.Close()
+		return nil, err
+	}
 	chunks := make(chan chunk, maxChunks)
 	l.done.Go(func() { l.drain(chunks, file) })
 	l.done.Go(func() { deliver(chunks, r) })
@@ -55,7 +61,23 @@ func Open(r Reader, file io.Writer) (*Log, error) {
 }
 
 // Env returns the variables that make a runtime and its providers write here.
-func (l *Log) Env() []string { return []string{"TF_LOG=DEBUG", "TF_LOG_PATH=" + l.terminal.Name()} }
+func (l *Log) Env() []string { return []string{"TF_LOG=DEBUG", "TF_LOG_PATH=" + l.link} }
+
+// Seal discards the log of every process that opens it from now on. A provisioner inherits the variables, and
+// may start a runtime for another root, whose creates must not pass for those of this run.
+func (l *Log) Seal() {
+	l.sealed.Do(func() { _ = l.linkTo(os.DevNull) }) // a recovery asks if it has more receipts than creates
+}
+
+// linkTo replaces the link in one step. If the link were missing, a runtime would create a file and fill it with secrets.
+func (l *Log) linkTo(target string) error {
+	next := l.link + ".next"
+	_ = os.Remove(next) // a killed run may have left it
+	if err := os.Symlink(target, next); err != nil {
+		return err
+	}
+	return os.Rename(next, l.link)
+}
 
 func (l *Log) drain(chunks chan<- chunk, file io.Writer) {
 	defer close(chunks)
@@ -86,6 +108,7 @@ func deliver(chunks <-chan chunk, r Reader) {
 
 // Close returns once the reader has had the rest of the log. Call it after the runtime has ended.
 func (l *Log) Close() {
+	l.Seal()
 	l.terminal.Close()
 	_ = l.master.SetReadDeadline(time.Now().Add(drainTime))
 	l.done.Wait()

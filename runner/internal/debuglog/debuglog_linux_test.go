@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,7 +23,7 @@ func (s *sink) Gap()              { s.gaps++ }
 // open returns a log, and its other end as a runtime opens it.
 func open(t *testing.T, r Reader, file io.Writer) (*Log, *os.File) {
 	t.Helper()
-	l, err := Open(r, file)
+	l, err := Open(filepath.Join(t.TempDir(), "log"), r, file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,4 +77,22 @@ func TestDeadReaderFailsTheWrite(t *testing.T) {
 		t.Error("the write has succeeded")
 	}
 	l.Close()
+}
+
+func TestSealedLogTakesNoNewWriter(t *testing.T) {
+	got := &sink{may: make(chan struct{})}
+	close(got.may)
+	l, writer := open(t, got, io.Discard)
+	l.Seal()
+	if err := os.WriteFile(l.link, []byte("inner"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := writer.WriteString("outer"); err != nil {
+		t.Fatal(err)
+	}
+	writer.Close()
+	l.Close()
+	if got.String() != "outer" {
+		t.Errorf("the log is %q", got.String())
+	}
 }

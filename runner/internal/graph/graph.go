@@ -70,13 +70,24 @@ func (g Graph) ancestors(of string) ancestors {
 }
 
 // above returns the nodes of one kind that can be reached from the given ones.
-func (g Graph) above(kind map[string]bool, queue ...string) []string {
+func (g Graph) above(kind map[string]bool, start ...string) []string {
+	return g.walk(kind, start, func(string) bool { return true })
+}
+
+// DependenciesThrough returns those of the Dependencies to which a way leads through no other resources than
+// the passable ones.
+func (g Graph) DependenciesThrough(of string, passable func(resource string) bool) []string {
+	return g.walk(g.resources, []string{address.WithoutKeys(of)}, passable)
+}
+
+func (g Graph) walk(kind map[string]bool, queue []string, passable func(resource string) bool) []string {
 	reached := map[string]bool{}
 	for i := 0; i < len(queue); i++ {
 		for _, next := range g.edges[queue[i]] {
-			if !reached[next] {
-				reached[next], queue = true, append(queue, next)
+			if !reached[next] && (!g.resources[next] || passable(next)) {
+				queue = append(queue, next)
 			}
+			reached[next] = true
 		}
 	}
 	maps.DeleteFunc(reached, func(node string, _ bool) bool { return !kind[node] })

@@ -7,6 +7,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/internal/jsonscan"
+	"github.com/captf/captf-runner/runner/internal/provider"
 )
 
 // Change is what a plan says about one resource instance.
@@ -21,6 +22,8 @@ type Change struct {
 	Provider      Provider
 	// Settings has the arguments of an imported object that steer the provider, as the root sets them.
 	Settings map[string]json.RawMessage
+
+	neverReturned map[string]json.RawMessage // the planned values of [provider.NeverReturned], by path
 }
 
 // Provider is the configuration of a provider.
@@ -75,6 +78,7 @@ func (r resourceChange) read() (Change, error) {
 	c := Change{Address: r.Address, Type: r.Type, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
 	if c.Imports {
 		c.Settings = c.settings(r.Change)
+		c.neverReturned = plannedValues(r.Change, provider.NeverReturned(c.Type))
 	}
 	for path, unknown := range doc.Unknown {
 		if unknown == "true" {

@@ -85,10 +85,10 @@ func (c Change) match(identity Attributes, paths, names []string, o Attributes) 
 	return m
 }
 
-// Misplaced returns the argument that shows that an imported object has another name or place than
+// Misplaced returns the argument that shows that an object has another name or place than
 // planned, or "" if there is none.
-func (c Change) Misplaced() string {
-	for _, path := range c.Match(c.Before).Differs {
+func (c Change) Misplaced(o Attributes) string {
+	for _, path := range c.Match(o).Differs {
 		if c.IsPlace(path) || c.isName(path) {
 			return path
 		}
@@ -126,18 +126,6 @@ func (c Change) Arguments() Attributes {
 		}
 	}
 	return arguments
-}
-
-// Compare returns how many of the arguments an object has with the same value, and how many with another.
-func Compare(arguments, o Attributes) (same, other int) {
-	for path, value := range arguments {
-		if o[path] == value {
-			same++
-		} else if o[path] != "" {
-			other++
-		}
-	}
-	return same, other
 }
 
 // Parents returns the planned arguments by which an object lies inside one of these, given as IDs by

@@ -2,6 +2,9 @@ package object
 
 import (
 	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/lazyregexp"
 )
@@ -27,4 +30,41 @@ func (c Change) settings(change json.RawMessage) map[string]json.RawMessage {
 		}
 	}
 	return settings
+}
+
+// plannedValues returns the values at these paths after a change, as far as the plan has them.
+func plannedValues(change json.RawMessage, paths []string) map[string]json.RawMessage {
+	values := map[string]json.RawMessage{}
+	for _, path := range paths {
+		value := change
+		for step := range strings.SplitSeq("after."+path, ".") {
+			value = member(value, step)
+		}
+		if value != nil {
+			values[path] = value
+		}
+	}
+	return values
+}
+
+// member returns a field of an object or an element of a list, or nil.
+func member(outer json.RawMessage, step string) json.RawMessage {
+	var list []json.RawMessage
+	index, err := strconv.Atoi(step)
+	if err == nil && json.Unmarshal(outer, &list) == nil && index < len(list) {
+		return list[index]
+	}
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(outer, &fields) // anything else has no fields
+	return fields[step]
+}
+
+// AssumePlanned gives an imported object the planned values of the arguments that its cloud never returns. An
+// import makes those up, which may force a replacement. The root has to be the one that created the object.
+func (c *Change) AssumePlanned() {
+	for path, value := range c.neverReturned {
+		c.Settings[path] = value
+		c.Before[path] = c.After[path]
+		c.Replacing = slices.DeleteFunc(c.Replacing, func(replacing string) bool { return replacing == path })
+	}
 }

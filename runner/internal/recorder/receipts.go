@@ -2,15 +2,9 @@ package recorder
 
 import (
 	"context"
-	"fmt"
-	"io"
-	"os"
 	"slices"
 
-	"github.com/hashicorp/go-version"
-
 	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/debuglog"
 	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
@@ -29,19 +23,16 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 		r.Steps.Report.Receipts(result.ReceiptsOff)
 		return func() {}
 	}
-	reader, file := provider.NewLog(r), r.debugFile()
-	log, err := r.openLog(ctx, reader, file)
+	reader := provider.NewLog(r)
+	closeLog, err := r.ReadLog(ctx, c, reader)
 	if err != nil {
-		file.Close()
 		r.Steps.Console.Warn("there are no receipts, so after a kill a recovery may have to ask you", "error", err)
 		r.Steps.Report.Receipts(result.ReceiptsOff)
 		return func() {}
 	}
-	c.Override = log.Env()
 	r.Steps.Report.Receipts(result.ReceiptsOn)
 	return func() {
-		log.Close()
-		file.Close()
+		closeLog()
 		if slices.ContainsFunc(r.entries, func(e journal.Entry) bool {
 			return e.Status == journal.Created && reader.Missed(address.Type(e.Address))
 		}) {
@@ -50,28 +41,6 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 		}
 	}
 }
-
-// openLog refuses a runtime that escapes nothing in its log. There the end of a field cannot be told from its content.
-func (r *Recorder) openLog(ctx context.Context, reader *provider.Log, file io.Writer) (*debuglog.Log, error) {
-	_, release, _ := r.Steps.Runtime.Identify(ctx)
-	v, err := version.NewVersion(release)
-	if err == nil && v.Core().LessThan(version.Must(version.NewVersion("1.6.0"))) {
-		return nil, fmt.Errorf("the log of version %s of this runtime cannot be read", release)
-	}
-	return debuglog.Open(reader, file)
-}
-
-// debugFile returns where a copy of the log goes, which is nowhere without --debug-log.
-func (r *Recorder) debugFile() io.WriteCloser {
-	if file, err := os.OpenFile(r.Root.DebugLog, os.O_WRONLY|os.O_APPEND, 0); err == nil {
-		return file
-	}
-	return nowhere{io.Discard}
-}
-
-type nowhere struct{ io.Writer }
-
-func (nowhere) Close() error { return nil }
 
 // Accept adds a receipt to the journal. The log may be ahead of the events, so the run counts as busy.
 func (r *recording) Accept(call string, receipt journal.Receipt) {

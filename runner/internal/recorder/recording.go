@@ -124,7 +124,10 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 			}
 		})
 	case (e.ChangesResource() || e.Provisions()) && (len(r.index) > 0 || e.Hook.Action == plan.Create):
-		r.note(func() { r.change(e); r.run.Busy = true })
+		r.note(func() {
+			r.change(e, r.Steps.Cancelled(e))
+			r.run.Busy = true
+		})
 	}
 }
 

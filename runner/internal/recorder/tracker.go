@@ -3,7 +3,6 @@ package recorder
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -40,8 +39,9 @@ func (t *createTracker) plan(address, action string) {
 	}
 }
 
-// change notes that a change has begun or ended, or has reached a provisioner.
-func (t *createTracker) change(event runtime.Event) {
+// change notes that a change has begun or ended, or has reached a provisioner. cancelled is true if a
+// stop has ended it.
+func (t *createTracker) change(event runtime.Event, cancelled bool) {
 	address, id := event.Hook.Resource.Addr, event.Hook.IDValue
 	_, known := t.index[address]
 	switch action := event.Hook.Action; {
@@ -53,7 +53,10 @@ func (t *createTracker) change(event runtime.Event) {
 		e.Status, e.ID, e.Provisioning, e.Began = journal.Created, id, false, time.Time{}
 	case action == plan.Create:
 		e := t.entry(address)
-		e.Status, e.Failed, e.Began = journal.Started, event.Fails(), cmp.Or(e.Began, time.Now().UTC())
+		e.Status = journal.Started
+		e.Began = cmp.Or(e.Began, time.Now().UTC())
+		e.Failed = event.Fails() && !cancelled
+		e.Stopped = cancelled
 	case action == plan.Delete && known && event.Starts():
 		e := t.entry(address)
 		if e.OldID = cmp.Or(e.OldID, id); e.OldID == id { // not an object that was deposed earlier
@@ -82,9 +85,22 @@ func leftOver(entries []journal.Entry, o step.Outcome, stored bool) []journal.En
 	for _, c := range o.Unsaved() {
 		unsaved[c.Address] = unsaved[c.Address] || c.Action == plan.Create
 	}
-	left := slices.DeleteFunc(entries, func(e journal.Entry) bool { return !unsaved[e.Address] && (stored || e.Status != journal.Created) })
-	for i := range left {
-		left[i].Failed = left[i].Failed && !o.Concluded() // then it was the provider that died, and not the cloud that refused
+	var left []journal.Entry
+	for _, e := range entries {
+		lostWithState := e.Status == journal.Created && !stored
+		mayExist := e.Stopped && !e.StateOnly() // a cancellation is not the cloud's answer
+		if !unsaved[e.Address] && !lostWithState && !mayExist {
+			continue
+		}
+		if o.Concluded() {
+			e.Failed = false // it was the provider that died, and not the cloud that refused
+		}
+		oldIsForgotten := e.DeletesFirst && stored && o.Concluded()
+		if e.Stopped && oldIsForgotten { // so an object in the state is the new one, even if it has the old ID
+			e.Replaces = false
+			e.OldID = ""
+		}
+		left = append(left, e)
 	}
 	return left
 }

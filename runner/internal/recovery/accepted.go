@@ -3,6 +3,7 @@ package recovery
 import (
 	"encoding/json"
 
+	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
@@ -24,10 +25,10 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 	in := acceptedImports{attempts: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}, replaced: map[string]string{}}
 	in.settings = map[string]map[string]json.RawMessage{}
 	for _, a := range passed {
-		imported, cutOff := p.changes[a.Address], a.inFlight() || !a.Began.IsZero()
-		a.Provisioning = a.Provisioning || cutOff && imported.Provisioned
-		a.tainted = a.Provisioning || cutOff && a.needsNewCreate(imported)
-		a.unfinished = cutOff && !a.tainted
+		imported := p.changes[a.Address]
+		a.Provisioning = a.Provisioning || (a.cutOff() && imported.Provisioned)
+		a.tainted = a.Provisioning || (a.cutOff() && a.needsNewCreate(imported, p.statuses[a.Address]))
+		a.unfinished = a.cutOff() && !a.tainted
 		in.dependencies[a.Address], in.tainted[a.Address], in.settings[a.Address] = a.parents, a.tainted, imported.Settings
 		if len(imported.Replacing) > 0 {
 			in.replaced[a.Address] = imported.Replacing[0]
@@ -45,9 +46,14 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 
 // needsNewCreate reports whether no update finishes the object of a create that was cut off. An object that a
 // person has named may be an old one that is in use, so it has to show that itself.
-func (a *attempt) needsNewCreate(imported object.Change) bool {
-	return provider.CutOff(a.kind(), imported.Before) ||
-		a.ImportID == "" && (a.Failed || len(imported.Replacing) > 0 || provider.HasHiddenSteps(a.kind(), imported.After))
+func (f finding) needsNewCreate(change object.Change, status provider.Status) bool {
+	kind := address.Type(f.Address)
+	if provider.CutOff(kind, change.Before) {
+		return true
+	}
+	failed := f.Failed || status.Phase == provider.Failed
+	hasUnreadArgument := !f.stopTainted && len(change.Replacing) > 0
+	return f.ImportID == "" && (failed || hasUnreadArgument || provider.HasHiddenSteps(kind, change.After))
 }
 
 // recordIDs tells the journal the IDs ahead of the push. If this run is killed, the next one then knows the
@@ -71,4 +77,11 @@ func (in acceptedImports) mark(doc *tfstate.Document) {
 	doc.Depend(in.dependencies)
 	doc.Set(in.settings)
 	doc.Taint(in.tainted)
+	oldIDs := map[string]string{}
+	for _, a := range in.attempts {
+		if a.Replaces {
+			oldIDs[a.Address] = a.OldID
+		}
+	}
+	doc.Depose(oldIDs)
 }

@@ -23,8 +23,12 @@ type attempt struct {
 	sameInputs bool              // the root and its variables are those of the killed run
 	started    time.Time         // of the killed run
 
+	neverEnded bool // the create is known not to have succeeded while its run lived
+
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
-	byReceipt bool              // the offer comes from a receipt
+	create    *object.Change    // from a plan without its import; nil until one has shown it
+	previewed bool              // such a plan was made, whether it has shown the create or not
+	receipt   *receipt          // from which the offer comes, or nil
 	tried     map[string]bool   // the import IDs from receipts that were not its object
 
 	planned object.Change // what the search has looked for; zero until then
@@ -48,14 +52,21 @@ func (a *attempt) kind() string { return address.Type(a.Address) }
 // earliest returns when the create can have begun.
 func (a *attempt) earliest() time.Time { return cmp.Or(a.Began, a.started) }
 
-func (a *attempt) offerID(ofReceipt string) {
-	a.stage, a.offer, a.byReceipt = offered, search.Candidate{ImportID: ofReceipt}, true
+func (a *attempt) offerReceipt(r *receipt) {
+	a.stage = offered
+	a.offer = search.Candidate{ImportID: r.nextID(a)}
+	a.receipt = r
 }
 
 func (a *attempt) searched() bool { return a.planned.Address != "" }
 
 // inFlight reports whether nobody knows that the object exists.
 func (a *attempt) inFlight() bool { return a.Search }
+
+// cutOff reports whether the provider was not seen to finish the create.
+func (a *attempt) cutOff() bool { return a.inFlight() || !a.Began.IsZero() }
+
+func (a *attempt) finishedButMissing() bool { return !a.inFlight() && a.stage != inState }
 
 func (a *attempt) open() bool { return a.stage == offered || a.stage == unsearched }
 
@@ -95,12 +106,16 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 			partial = append(partial, found) // it may be half made
 		}
 	}
-	if answer.Candidates = whole; len(whole) == 0 {
+	answer.Candidates = whole
+	if len(whole) == 0 {
 		answer.Candidates = partial
 	}
-	switch a.answer = answer; {
+	a.answer = answer
+	switch {
 	case len(answer.Candidates) == 1 && !answer.More:
-		a.stage, a.offer, a.byReceipt = offered, answer.Candidates[0], false
+		a.stage = offered
+		a.offer = answer.Candidates[0]
+		a.receipt = nil
 	case len(answer.Candidates) == 0 && !answer.More:
 		a.notThere()
 	case len(answer.Candidates) == 0 && a.Unseen:
@@ -115,14 +130,17 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 // notThere ends an attempt for which the search has found no object. That proves nothing if the root has
 // changed, since the object has the arguments of the old one.
 func (a *attempt) notThere() {
-	if a.stage = unanswered; a.inFlight() && a.answer.Complete && a.sameInputs && a.planned.Identified() {
+	a.stage = unanswered
+	searchWasConclusive := a.answer.Complete && a.sameInputs && a.planned.Identified()
+	if a.inFlight() && searchWasConclusive {
 		a.stage = absent
 	}
 }
 
 // refuse records that an object which exists was not taken.
 func (a *attempt) refuse(why string) {
-	switch a.why = why; {
+	a.why = why
+	switch {
 	case a.inFlight():
 		a.stage = doubtful
 	case a.searched() || a.ImportID != "":
@@ -152,7 +170,7 @@ func (a *attempt) conclude(v verdict) {
 	switch {
 	case v.why == "":
 		a.stage = inState
-	case a.byReceipt:
+	case a.receipt != nil:
 		a.stage, a.why, a.tried[a.offer.ImportID] = unsearched, v.why, !v.later
 	case a.inFlight() && v.missing && a.offer.Attributes == nil: // a listed object may only be slow to show
 		a.notThere()
@@ -174,7 +192,7 @@ func (a *attempt) check(imported object.Change, p proof, stored []object.Stored)
 	if holder := a.holder(o, stored); holder != "" {
 		return verdict{why: "the import yields the object of " + holder, foreign: true}
 	}
-	if argument := imported.Misplaced(); argument != "" && a.ImportID == "" {
+	if argument := imported.Misplaced(o); argument != "" && a.ImportID == "" {
 		return verdict{why: "the import yields an object with another " + argument + " than the root plans", foreign: true}
 	}
 	if differs := a.planned.Match(o).Differs; a.inFlight() && !p.holds && len(differs) > 0 {
@@ -186,13 +204,13 @@ func (a *attempt) check(imported object.Change, p proof, stored []object.Stored)
 	switch {
 	case p.holds && !o.Created().IsZero() && o.Created().Before(a.started.Add(-clockSkew)):
 		return verdict{why: "it is older than the killed run"}
-	case p.holds && a.sameInputs && imported.OtherTag() != "": // a runtime in a provisioner writes to the same log
+	case p.holds && a.sameInputs && imported.OtherTag() != "": // a released runner also took receipts from a runtime in a provisioner
 		return verdict{why: "it has another " + imported.OtherTag() + " than the root plans"}
 	case p.holds:
 		return verdict{}
 	case p.doubt != "":
 		return verdict{why: p.doubt}
-	case a.byReceipt:
+	case a.receipt != nil:
 		return verdict{why: "the import yields another object than the cloud has accepted"}
 	case a.inFlight():
 		return verdict{why: a.unproven(o)}
@@ -215,7 +233,7 @@ const (
 
 // unproven says why an object without a receipt may be somebody else's, or nothing if it is the killed
 // run's. A name, tags and a creation time prove nothing: a create can run for minutes without an error and
-// without having made anything, while a stranger has all three.
+// without having made anything, while a foreign object has all three.
 func (a *attempt) unproven(o object.Attributes) string {
 	match, parents := a.planned.Match(o), a.inside(o)
 	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.

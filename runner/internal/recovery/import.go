@@ -5,17 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
-	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -37,15 +34,12 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 			state, err = r.Pull(ctx) // a push picks its own serial
 		}
 	}
-	var moves bool
 	if err == nil {
-		p, moves, err = r.planImports(ctx, offers, run)
+		p, err = r.planImports(ctx, offers, run)
 	}
 	if err == nil {
 		failed = r.worklist.judge(offers, p, stored)
-	}
-	if passed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return a.stage != inState }); len(passed) > 0 {
-		err = r.pushImports(ctx, state, r.worklist.accept(passed, p), moves, run)
+		err = r.importPassed(ctx, state, offers, p, run)
 	}
 	for at := range addresses(offers, func(a *attempt) bool { return a.stage == inState }) {
 		delete(aside, at)
@@ -56,61 +50,16 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 	return p, failed, err
 }
 
-// planImports saves a plan that imports the offers. The plan is never applied, since that would change
-// infrastructure too. moves is true if it also moves an object.
-func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.RunFunc) (p importPlan, moves bool, err error) {
-	if err := os.RemoveAll(r.Dir.Plan()); err != nil { // a killed run leaves its plan
-		return p, false, failure.Workdir(err)
+// importPassed adds the offers that have passed the check to the state, once their objects are ready.
+func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
+	passed := func() []*attempt {
+		return slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return a.stage != inState })
 	}
-	for name, content := range importFiles(offers, r.Root.Module.Providers, r.Dir.Providers()) {
-		remove, err := r.Dir.Generate(name, content)
-		if err != nil {
-			return p, false, err
-		}
-		defer remove()
+	p, err := r.awaitImports(ctx, passed(), p, run)
+	if err != nil || len(passed()) == 0 {
+		return err
 	}
-	p.read = map[string]bool{}
-	out, err := run(ctx, step.Command{
-		Name: step.ImportPlan, Locks: true, Quiet: true, Excused: r.refused,
-		Args: func(a runtime.Args) []string {
-			a.Targets, a.Replace = nil, nil
-			return a.Plan(r.Dir.Plan(), false)
-		},
-		Watch: []func(runtime.Event, *runtime.Output){func(e runtime.Event, _ *runtime.Output) {
-			if e.Refreshes() {
-				p.read[e.Hook.Resource.Addr] = true
-			}
-		}},
-	})
-	if err != nil {
-		return p, false, err
-	}
-	if p.errors = out.Output.Errors; out.Exit.Code == 1 {
-		r.refusals = append(r.refusals, out.Output.Tail())
-	}
-	if saved, _ := workdir.Exists(r.Dir.Plan()); saved { // most runtimes save a plan that has failed too
-		open, inFlight := addresses(r.worklist.attempts, (*attempt).open), r.worklist.kinds((*attempt).inFlight)
-		wanted := func(at string) bool { return open[at] || len(r.worklist.receipts) > 0 && inFlight[address.Type(at)] } // for namesakes
-		err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
-			p.changes, err = object.ReadChanges(plan, wanted)
-			return err
-		})
-	}
-	return p, slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves), err
-}
-
-// refused tells an error about the root or an object from one that ends the run as it is. A provider's
-// error about an import names no resource, so it can read like one of the backend. But a runtime saves
-// a plan only if the backend has worked.
-func (r *Recovery) refused(out *runtime.Output) bool {
-	switch runtime.Classify(runtime.Exit{Code: 1}, out, false) {
-	case runtime.FailureConfig, runtime.FailureProvider:
-		return true
-	case runtime.FailureRBAC, runtime.FailureQuota:
-		saved, _ := workdir.Exists(r.Dir.Plan())
-		return saved && !out.LeftLock()
-	}
-	return false
+	return r.pushImports(ctx, state, r.worklist.accept(passed(), p), p.moves, run)
 }
 
 // pushImports pushes the state that the saved plan holds, with the imports that have passed the check.

@@ -11,18 +11,21 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// receipt is one of a dead run. A log does not say for which resource a call was made, so this file decides
-// that, from what the plans of a recovery show. It does no I/O.
+// receipt is one of a dead run, with what the plans of a recovery have shown about it.
 type receipt struct {
 	provider.Receipt
-	run    string
-	object object.Attributes // once an import has shown it
-	spent  bool              // the state has its object, so it proves no other
+	run      string
+	object   object.Attributes // once an import has shown it
+	importID string            // of that import
+	spent    bool              // the state has its object, so it proves no other
+
+	unreachable map[*attempt]bool // the creates whose provider has not found its object
+	ambiguity   string            // why only a person can say whose object it is
 }
 
 func receiptsOf(run journal.Run) (all []*receipt) {
 	for _, r := range run.Receipts {
-		all = append(all, &receipt{Receipt: provider.Receipt(r), run: run.ID})
+		all = append(all, &receipt{Receipt: provider.Receipt(r), run: run.ID, unreachable: map[*attempt]bool{}})
 	}
 	return all
 }
@@ -64,11 +67,36 @@ func (w *worklist) spend(stored []object.Stored) {
 	}
 }
 
+// fits reports whether a create may have made the call, going by its type, name and place.
+func (r *receipt) fits(a *attempt) bool {
+	if !r.isFor(a) || !r.Fits(a.arguments) {
+		return false
+	}
+	return a.create == nil || a.create.Misplaced(r.object) == ""
+}
+
+// mayBelongTo reports whether nothing rules out that a create has made the object. An import that was
+// refused does not: the object would then go to the next best create.
+func (r *receipt) mayBelongTo(a *attempt) bool {
+	return r.fits(a) && (!r.unreachable[a] || r.untriedID(a) != "")
+}
+
+func (r *receipt) traits() object.Traits {
+	if r.object == nil {
+		return object.Attributes(r.Identifiers).Traits()
+	}
+	return r.object.Traits()
+}
+
 // nextID returns the import ID of a receipt that an attempt has not tried yet, or "" if it has no use for it.
 func (r *receipt) nextID(a *attempt) string {
-	if r.spent || !r.isFor(a) || !r.Fits(a.arguments) {
+	if r.spent || r.ambiguity != "" || !r.fits(a) {
 		return ""
 	}
+	return r.untriedID(a)
+}
+
+func (r *receipt) untriedID(a *attempt) string {
 	ids := r.ImportIDs(a.kind(), a.arguments)
 	return cmp.Or(slices.DeleteFunc(ids, func(id string) bool { return a.tried[id] })...)
 }
@@ -78,64 +106,24 @@ func (w *worklist) hasReceiptToTry(a *attempt) bool {
 	return slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.nextID(a) != "" })
 }
 
-// contenders returns the attempts that may get a receipt now. Finished creates come first, because their
-// receipts look the same. A create cannot have begun before all that it depends on existed.
-func (w *worklist) contenders() []*attempt {
-	unsettled := w.kinds(func(a *attempt) bool { return !a.inFlight() && a.stage != inState })
-	open := w.resources((*attempt).open)
-	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool {
-		return !a.open() || !a.inFlight() || unsettled[a.kind()] || w.lostSetting(a) != nil || a.Unseen && w.dependsOn(a.Address, open)
-	})
-}
-
-// offerReceipts gives each receipt to the attempt that fits it best. In the first round that is a guess, which
-// the check of the import corrects.
-func (w *worklist) offerReceipts() {
-	type pair struct {
-		*attempt
-		*receipt
-		rank []int
-	}
-	var pairs []pair
-	for _, a := range w.contenders() {
-		if a.byReceipt {
-			a.stage = unsearched // the last plan has not judged its offer
-		}
-		for _, r := range w.receipts {
-			if r.nextID(a) != "" {
-				pairs = append(pairs, pair{a, r, a.rank(r.object)})
-			}
-		}
-	}
-	slices.SortStableFunc(pairs, func(a, b pair) int { return slices.Compare(a.rank, b.rank) })
-	given := map[*receipt]bool{}
-	for _, p := range pairs {
-		if p.stage == unsearched && !given[p.receipt] {
-			given[p.receipt] = true
-			p.offerID(p.nextID(p.attempt))
-		}
-	}
-}
-
-// rank is lower the better an object fits an attempt. An argument that the object lacks may only be unfinished,
-// so it does not count. Of two attempts that fit equally, one that was seen to begin wins.
-func (a *attempt) rank(o object.Attributes) []int {
-	same, other := object.Compare(a.arguments, o)
-	if a.Unseen {
-		return []int{other, -same, 1}
-	}
-	return []int{other, -same, 0}
-}
-
 // learn keeps what a plan shows about the arguments of the attempts, and the objects of the receipts.
-func (w *worklist) learn(p importPlan) {
-	for at, change := range p.changes {
-		if a := w.byAddress[at]; a != nil && len(change.After) > 0 {
+func (w *worklist) learn(p importPlan, offers []*attempt) {
+	for _, a := range w.attempts {
+		change := p.changes[a.Address]
+		if len(change.After) > 0 && (!change.Imports || a.arguments == nil) {
 			a.arguments = change.Arguments()
+		}
+	}
+	for _, a := range offers {
+		change := p.changes[a.Address]
+		if a.receipt != nil && (change.Imports || p.missing(a.Address)) {
+			a.receipt.unreachable[a] = true // unless the import has yielded its object
 		}
 		for _, r := range w.receipts {
 			if change.Imports && r.names(change.Type, change.Before) {
 				r.object = change.Before
+				r.importID = a.offer.ImportID
+				delete(r.unreachable, a)
 			}
 		}
 	}
@@ -146,10 +134,12 @@ type proof struct {
 	holds bool   // the killed run has made it
 	doubt string // why a receipt that names it is no proof
 	later bool   // another plan may settle whose it is
+
+	ambiguous *receipt // no plan can settle whose this is
 }
 
 // prove looks for the receipt of the object that a plan has imported for a create in flight.
-func (w *worklist) prove(a *attempt, p importPlan) proof {
+func (w *worklist) prove(a *attempt, p importPlan, groups []*group) proof {
 	if !a.inFlight() {
 		return proof{}
 	}
@@ -160,13 +150,20 @@ func (w *worklist) prove(a *attempt, p importPlan) proof {
 		return proof{}
 	}
 	r := naming[i]
-	fitsBetter := func(other *attempt) bool {
-		return other.arguments != nil && (a.Unseen || !other.Unseen) && r.nextID(other) != "" && slices.Compare(other.rank(o), a.rank(o)) < 0
+	if r.ambiguity != "" {
+		return proof{doubt: r.ambiguity}
 	}
-	if slices.ContainsFunc(p.contenders, fitsBetter) {
-		return proof{later: true}
+	made := w.proveMade(a, r, len(naming), p)
+	if !made.holds || len(naming) > 1 { // with one receipt for each account, each provider finds its own object
+		return made
 	}
-	if r.Singles(o) {
+	own := slices.IndexFunc(groups, func(g *group) bool { return slices.Contains(g.receipts, r) })
+	return w.checkAssignment(a, r, groups[own])
+}
+
+// proveMade says whether the dead run has made an imported object, which this many receipts such as r name.
+func (w *worklist) proveMade(a *attempt, r *receipt, receipts int, p importPlan) proof {
+	if r.Singles(p.changes[a.Address].Before) {
 		return proof{holds: true}
 	}
 	if !a.sameInputs {
@@ -175,7 +172,7 @@ func (w *worklist) prove(a *attempt, p importPlan) proof {
 	// The object has only the name of the receipt. If another resource has that name too, it is in another
 	// account or cluster, and the cloud may have accepted its create and not this one.
 	namesakes, unseen := w.namesakes(a, r, p)
-	if len(namesakes) < len(naming) {
+	if len(namesakes) < receipts {
 		return proof{holds: true}
 	}
 	return proof{doubt: "the cloud has accepted a create of this name, but it may have been that of " + namesakes[0], later: unseen}

@@ -3,12 +3,14 @@
 //  1. Package recorder has left an entry in the journal for each create, and a receipt for each that a cloud accepted.
 //  2. Once the lock is free, each entry is compared with the state. What the state lacks is a finding (triage.go).
 //  3. A finding that may have an object gets an import attempt on the worklist (worklist.go).
-//  4. The attempt offers an import ID: the entry's own, one from a receipt (receipts.go), or one from package search.
+//  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
 //  5. One plan imports all the offers. That plan is never applied (import.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
-//  7. The objects that pass are pushed into the state, tainted if only a new create can finish them (accepted.go).
+//  7. Once it is ready (wait.go), it is pushed into the state, tainted if only a new create can finish it (accepted.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
 //  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
+//
+// An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
 package recovery
 
 import (
@@ -91,10 +93,11 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) 
 	}
 	if found := triage(j, state); changes {
 		r.worklist = newWorklist(j, found, state, r.Root.Digest)
-		if len(r.worklist.attempts) > 0 {
+		resources := len(r.worklist.attempts) + len(r.worklist.stopped)
+		if resources > 0 {
 			r.reportResult(found, changes) // in case this run is killed too
-			r.Steps.Console.Info("recovering what an earlier run was creating, before anything else", "resources", len(r.worklist.attempts))
-			if err := r.importAll(ctx, state, run); err != nil {
+			r.Steps.Console.Info("recovering what an earlier run was creating, before anything else", "resources", resources)
+			if err := r.workOff(ctx, j, state, run); err != nil {
 				return r.duringRecovery(err)
 			}
 		}
@@ -148,7 +151,7 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 		return err
 	}
 	findings := func(j journal.Journal) []finding {
-		found := triage(j, state)
+		found := slices.DeleteFunc(triage(j, state), func(f finding) bool { return f.stopTainted })
 		for i, f := range found {
 			found[i] = f.abandoned()
 		}

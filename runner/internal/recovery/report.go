@@ -62,7 +62,7 @@ func (r *Recovery) report(found []finding, changes bool) {
 		send(reason, text+": "+some(all))
 	}
 	say(result.FateImported, slog.LevelInfo, "Recovered", "imported what an earlier run had created")
-	say(result.FateFound, slog.LevelInfo, "Recovered", "found what an earlier run was creating, and imported it")
+	say(result.FateFound, slog.LevelInfo, "Recovered", "found what an earlier run was creating, and the state has it now")
 	warn := func(text string, match func(finding) bool) {
 		if all := addresses(found, match); len(all) > 0 {
 			con.Warn(text, "resources", strings.Join(slices.Sorted(maps.Keys(all)), ", "))
@@ -72,11 +72,11 @@ func (r *Recovery) report(found []finding, changes bool) {
 	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.unfinished })
 	accepted := r.worklist.unmatchedReceipts()
 	if absent := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil }); len(absent) > 0 {
-		con.Info("an earlier run may have begun to create these, and the search shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
+		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
 	}
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")
 	say(result.FateNotBegun, slog.LevelInfo, "Recovered", "an earlier run had planned to create these, and was not seen to begin")
-	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and no state has them until an apply, a destroy or the operation recover imports them; until then no plan shows what an apply would do")
+	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and the state lacks them or has them tainted until an apply, a destroy or the operation recover has run; until then no plan shows what an apply would do")
 	byHand := "; look for them, then import or dismiss them with `" + r.command + "`"
 	next := "an apply creates them again" + byHand
 	switch {
@@ -114,7 +114,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 	for _, s := range stuck {
 		why := cmp.Or(s.obstacle, "it may exist, and --on-unknown is stop")
 		for i, c := range s.candidates {
-			why += []string{"; the search has found ", ", "}[min(i, 1)] + c.importID + c.remark
+			why += []string{"; it may be ", ", "}[min(i, 1)] + c.importID + c.remark
 		}
 		f.Resources = append(f.Resources, result.ErrorResource{Address: s.Address, Summary: why})
 		r.Steps.Console.Print(s.String() + ": " + why)
@@ -127,7 +127,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate == result.FateUnknown }) {
 		created, next = "may have created", "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
 	}
-	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that no state has: %s: %s; answer with `%s`: %s",
+	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that could not be recovered: %s: %s; answer with `%s`: %s",
 		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
 	refusals := slices.Compact(r.refusals)
 	for _, text := range refusals {

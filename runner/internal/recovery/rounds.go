@@ -13,12 +13,29 @@ import (
 	"github.com/captf/captf-runner/runner/internal/search"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/journal"
 )
 
 // maxRounds limits the plans of one recovery. Each deals with all resources at once; another is needed
 // only to match receipts anew, or for what depends on an object that had to be searched for. A run that
 // needs more stops, and the next one goes on from there.
-const maxRounds = 8
+const maxRounds = 10
+
+// workOff deals with the whole worklist. The stopped creates come first: once their objects are refreshed,
+// their receipts can be told from the others.
+func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate.File, run step.RunFunc) (err error) {
+	if len(r.worklist.stopped) > 0 {
+		state, err = r.keepStopped(ctx, state, run)
+	}
+	if err != nil || len(r.worklist.attempts) == 0 {
+		return err
+	}
+	if err := r.importAll(ctx, state, run); err != nil {
+		return err
+	}
+	r.worklist.dropUnbegun(j, state)
+	return nil
+}
 
 // importAll brings the objects of the worklist into the state, as far as it can prove which they are.
 func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.RunFunc) (err error) {
@@ -35,7 +52,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 		}
 	}
 	stored, err := w.readStored(state, finder.Types)
-	for round := 1; err == nil && round <= maxRounds && len(w.offers())+len(w.toSearch()) > 0; round++ {
+	for round := 1; err == nil && round <= maxRounds && w.hasWork(); round++ {
 		var p importPlan
 		var failed map[string]bool
 		if p, failed, err = r.importOffers(ctx, state, stored, run); err != nil {
@@ -51,7 +68,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 			err = r.search(ctx, finder, p, failed, stored)
 		}
 	}
-	w.unfinished = len(w.offers())+len(w.toSearch()) > 0
+	w.unfinished = w.hasWork()
 	return err
 }
 
@@ -65,13 +82,19 @@ func (w *worklist) readStored(state tfstate.File, types map[string]bool) (stored
 	return stored, err
 }
 
-// readGraph goes on without the graph if the runtime prints none. The plan that follows says better
-// what is wrong with a root.
-func (r *Recovery) readGraph(ctx context.Context) error {
-	err := r.Steps.Read(ctx, step.Reading{Name: step.Graph, Args: []string{"graph", "-type=plan"}}, func(dot io.Reader) (err error) {
-		r.worklist.graph, err = graph.Read(dot)
+// Graph asks the runtime what depends on what.
+func (r *Recovery) Graph(ctx context.Context) (g graph.Graph, err error) {
+	err = r.Steps.Read(ctx, step.Reading{Name: step.Graph, Args: []string{"graph", "-type=plan"}}, func(dot io.Reader) (err error) {
+		g, err = graph.Read(dot)
 		return err
 	})
+	return g, err
+}
+
+// readGraph goes on without the graph if the runtime prints none. The plan that follows says better
+// what is wrong with a root.
+func (r *Recovery) readGraph(ctx context.Context) (err error) {
+	r.worklist.graph, err = r.Graph(ctx)
 	if err != nil && r.Steps.Stop.Cause() == nil {
 		r.worklist.graph = graph.Graph{}
 		r.Steps.Console.Warn("recovery goes on without knowing which resources depend on which", "error", err)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
@@ -20,6 +22,8 @@ type finding struct {
 	occupied   bool        // the state has an object at the address that has to give way
 	tainted    bool        // this run has imported it so that an apply replaces it
 	unfinished bool        // this run has imported it although its create had not ended
+
+	stopTainted bool // the state has the object, and it is tainted only because a stop cancelled its create
 }
 
 // triage returns the entries that the state does not account for.
@@ -63,7 +67,12 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 	f.Search = false
 	remake := e.StateOnly() && e.ImportID == ""
 	halfDone := e.Status == journal.Started && e.Provisioning && saved(e, state)
+	taintedByStop := e.Status == journal.Started && e.Stopped && saved(e, state) && state.Tainted(e.Address)
 	switch {
+	case taintedByStop && mayBeKept(run, e, state):
+		f.fate = result.FatePending
+		f.stopTainted = true
+	case taintedByStop: // an apply replaces it
 	case halfDone && remake:
 		f.fate, f.occupied = result.FateRemade, true
 	case halfDone:
@@ -81,6 +90,17 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 		f.fate, f.obstacle = result.FatePending, obstacle(run, e, state)
 	}
 	return f
+}
+
+// mayBeKept reports whether a plan may show that an object which a stop has tainted has a receipt and is complete.
+func mayBeKept(run journal.Run, e journal.Entry, state tfstate.File) bool {
+	name := provider.Of(address.Type(e.Address)).Name()
+	hasReceipts := slices.ContainsFunc(run.Receipts, func(r journal.Receipt) bool { return r.Provider == name })
+	return hasReceipts && !e.Provisioning && sameLineage(run, state)
+}
+
+func sameLineage(run journal.Run, state tfstate.File) bool {
+	return run.Lineage == "" || run.Lineage == state.Lineage
 }
 
 // saved reports whether the state has the object of an entry.
@@ -103,7 +123,7 @@ func saved(e journal.Entry, state tfstate.File) bool {
 // vacant reports whether the state has room for the object of a create that was in flight.
 func vacant(run journal.Run, e journal.Entry, state tfstate.File) bool {
 	id, occupied := state.Current(e.Address)
-	return (run.Lineage == "" || run.Lineage == state.Lineage) && (!occupied || e.Begun() && e.Replaces && id == e.OldID)
+	return sameLineage(run, state) && (!occupied || e.Begun() && e.Replaces && id == e.OldID)
 }
 
 func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
@@ -113,7 +133,7 @@ func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
 	case e.ImportID != "":
 	case e.ID == "":
 		return "its provider reported no ID"
-	case run.Lineage != "" && run.Lineage != state.Lineage:
+	case !sameLineage(run, state):
 		return "it was created for a state of lineage " + run.Lineage + ", and this one has another"
 	}
 	return ""
@@ -132,7 +152,9 @@ func addresses[F interface{ at() string }](found []F, match func(F) bool) map[st
 
 func (f finding) at() string { return f.Address }
 
-func (f finding) importable() bool { return f.fate == result.FatePending && f.obstacle == "" }
+func (f finding) importable() bool {
+	return f.fate == result.FatePending && f.obstacle == "" && !f.stopTainted
+}
 
 // due reports whether a recovery would change the state, or stop the run, so that a plan made now cannot
 // be applied.

@@ -3,8 +3,6 @@ package recovery
 import (
 	"cmp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/runner/internal/graph"
@@ -13,7 +11,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // worklist has the attempts of a run, and decides in which order they are dealt with. It does no I/O.
@@ -22,6 +19,7 @@ type worklist struct {
 	byAddress map[string]*attempt
 	graph     graph.Graph
 	receipts  []*receipt
+	stopped   []*stoppedCreate
 	made      map[string]map[string]string // [attempt.made] of each run that has attempts
 	// lost has what killed runs have or may have created and the state lacked, by resource.
 	lost       map[string][]finding
@@ -36,6 +34,10 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 		made, same := recorder.MadeBy(run), run.Inputs != "" && run.Inputs == inputs(run.ID)
 		for _, f := range found {
 			if f.run != run.ID {
+				continue
+			}
+			if f.stopTainted {
+				w.stopped = append(w.stopped, &stoppedCreate{f, receiptsOf(run)})
 				continue
 			}
 			if _, there := state.Current(f.Address); f.Begun() && (!there || f.importable() || f.Search) {
@@ -55,22 +57,6 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 		}
 	}
 	return w
-}
-
-// importPlan is what a plan with imports has shown.
-type importPlan struct {
-	changes map[string]object.Change // by address; nil if the runtime has saved no plan
-	read    map[string]bool          // the addresses whose object the runtime has read
-	errors  []runtime.Diagnostic
-
-	contenders []*attempt // for the receipts, before the verdicts on this plan
-}
-
-// missing reports whether the runtime has found no object for an import.
-func (p importPlan) missing(at string) bool {
-	return slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
-		return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
-	})
 }
 
 func (w *worklist) attemptOf(f finding) *attempt {
@@ -133,18 +119,27 @@ func (w *worklist) toSearch() []*attempt {
 	})
 }
 
+// hasWork reports whether another plan would get further.
+func (w *worklist) hasWork() bool {
+	return len(w.offers()) > 0 || len(w.toSearch()) > 0 || w.needsPreview()
+}
+
 // judge concludes the offers on which a plan has a verdict, and returns the resources with one that
 // was not taken. What depends on those stays offered: the runtime has not tried it, or has compared it
 // with the wrong object's values.
 func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored) (failed map[string]bool) {
 	verdicts := map[*attempt]verdict{}
 	var passed []object.Stored
-	w.learn(p)
-	p.contenders = w.contenders()
+	w.learn(p, offers)
+	groups := w.groups()
 	for _, a := range offers {
 		switch change := p.changes[a.Address]; {
 		case change.Imports:
-			verdicts[a] = a.check(change, w.prove(a, p), stored)
+			proven := w.prove(a, p, groups)
+			if proven.ambiguous != nil {
+				proven.ambiguous.ambiguity = proven.doubt
+			}
+			verdicts[a] = a.check(change, proven, stored)
 			if verdicts[a].why == "" {
 				passed = append(passed, object.Stored{Address: a.Address, Attributes: change.Before})
 			}
@@ -177,6 +172,7 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 			a.conclude(v)
 		}
 	}
+	w.preview(p, offers, failed)
 	return failed
 }
 
@@ -194,18 +190,28 @@ func (w *worklist) outcomes(found []finding) (left []finding) {
 
 // outcome returns one such finding. accepted, unless it is nil, shows that its object was made.
 func (w *worklist) outcome(f finding, accepted *receipt) finding {
+	for _, s := range w.stopped {
+		if f.stopTainted && s.run == f.run && s.Address == f.Address {
+			return s.finding
+		}
+	}
 	a := w.attemptOf(f)
 	if a == nil || a.ImportID != f.ImportID { // a person has answered meanwhile
 		return f
 	}
 	f.tainted, f.unfinished, f.Searched = a.tainted, a.unfinished, false
-	switch setting := w.lostSetting(a); {
+	setting := w.lostSetting(a)
+	ambiguity, choices := w.ambiguity(a)
+	switch {
 	case a.stage == inState && (a.searched() || a.inFlight()):
 		f.fate = result.FateFound
 	case a.stage == inState:
 		f.fate = result.FateImported
 	case a.stage == absent && accepted == nil:
 		f.fate = ""
+	case accepted != nil && ambiguity != "":
+		f.obstacle = ambiguity
+		f.candidates = choices
 	case a.stage == doubtful:
 		f.obstacle, f.candidates = a.why, a.candidates()
 	case w.unfinished && a.open():

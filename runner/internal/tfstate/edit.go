@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
 )
@@ -31,7 +33,7 @@ func (o object) text(key string) (s string) {
 	return s
 }
 
-func encode[T bool | string | []string | uint64 | object | []object](v T) json.RawMessage {
+func encode[T bool | string | []string | uint64 | object | []object | []json.RawMessage](v T) json.RawMessage {
 	data, _ := json.Marshal(v) // cannot fail for what was read as JSON
 	return data
 }
@@ -73,23 +75,70 @@ func (d *Document) Taint(addresses map[string]bool) {
 	for _, r := range d.resources {
 		for _, i := range r.instances {
 			if addresses[r.addressOf(i)] {
-				i["status"] = encode("tainted")
+				i["status"] = encode(tainted)
 			}
 		}
 	}
 }
 
-// Set gives the objects at these addresses these attributes.
-func (d *Document) Set(attributes map[string]map[string]json.RawMessage) {
+// current returns the objects that are not deposed, by address.
+func (d *Document) current() map[string]object {
+	all := map[string]object{}
 	for _, r := range d.resources {
 		for _, i := range r.instances {
-			var all object
-			if values := attributes[r.addressOf(i)]; len(values) > 0 && i["deposed"] == nil && json.Unmarshal(i["attributes"], &all) == nil && all != nil {
-				maps.Copy(all, values)
-				i["attributes"] = encode(all)
+			if i["deposed"] == nil {
+				all[r.addressOf(i)] = i
 			}
 		}
 	}
+	return all
+}
+
+// Untaint removes that mark from the objects at these addresses.
+func (d *Document) Untaint(addresses map[string]bool) {
+	for at, i := range d.current() {
+		if addresses[at] {
+			delete(i, "status")
+		}
+	}
+}
+
+// Refresh takes the objects at these addresses from a refreshed version of the state.
+func (d *Document) Refresh(addresses map[string]bool, refreshed *Document) {
+	fresh := refreshed.current()
+	for at, i := range d.current() {
+		if addresses[at] {
+			maps.Copy(i, fresh[at])
+		}
+	}
+}
+
+// Set gives the objects at these addresses these attributes, each by a path such as access_config.0.mode.
+func (d *Document) Set(attributes map[string]map[string]json.RawMessage) {
+	for at, i := range d.current() {
+		for path, value := range attributes[at] {
+			i["attributes"] = withValue(i["attributes"], strings.Split(path, "."), value)
+		}
+	}
+}
+
+// withValue returns JSON with the value at a path. It changes nothing if what should contain the value is missing.
+func withValue(outer json.RawMessage, path []string, value json.RawMessage) json.RawMessage {
+	if len(path) == 0 {
+		return value
+	}
+	var fields object
+	if json.Unmarshal(outer, &fields) == nil && fields != nil {
+		fields[path[0]] = withValue(fields[path[0]], path[1:], value)
+		return encode(fields)
+	}
+	var list []json.RawMessage
+	index, err := strconv.Atoi(path[0])
+	if err != nil || json.Unmarshal(outer, &list) != nil || index >= len(list) {
+		return outer
+	}
+	list[index] = withValue(list[index], path[1:], value)
+	return encode(list)
 }
 
 // Depend records on which resources the objects at these addresses depend. A destroy goes by that if
@@ -110,16 +159,18 @@ type Aside map[string]Keys
 // Keys are the instance keys of an object.
 type Keys struct{ before, now json.RawMessage }
 
-// SetAside gives the objects at these addresses keys that no configuration has, so that the next apply
-// deletes them once nothing depends on them. A deposed object would go the same way, but would still
-// be in the way of an import.
+// asidePrefix starts the key of an object that is set aside.
+const asidePrefix = "replaced-"
+
+// SetAside gives the objects at these addresses keys that no configuration has, to make room for an
+// import. A deposed object would still be in its way.
 func (d *Document) SetAside(addresses map[string]bool) Aside {
 	aside := Aside{}
 	for _, r := range d.resources {
 		for _, i := range r.instances {
 			if at := r.addressOf(i); addresses[at] {
 				if aside[at].now == nil {
-					aside[at] = Keys{i["index_key"], encode("replaced-" + NewUUID()[:8])}
+					aside[at] = Keys{i["index_key"], encode(asidePrefix + NewUUID()[:8])}
 				}
 				i["index_key"], i["create_before_destroy"] = aside[at].now, encode(true)
 			}
@@ -128,7 +179,38 @@ func (d *Document) SetAside(addresses map[string]bool) Aside {
 	return aside
 }
 
-// PutBack gives such objects their keys again.
+// Depose makes the objects that were set aside deposed objects of their successors, so that an apply deletes
+// each only once its successor is complete. oldIDs has their IDs by the address of the successor.
+func (d *Document) Depose(oldIDs map[string]string) {
+	for _, r := range d.resources {
+		for _, successor := range r.instances {
+			if id, replaces := oldIDs[r.addressOf(successor)]; replaces {
+				r.depose(id, successor["index_key"])
+			}
+		}
+	}
+}
+
+// depose gives the key to the set-aside object with this ID, and to the deposed objects that went with it.
+func (r *resource) depose(id string, key json.RawMessage) {
+	old := slices.IndexFunc(r.instances, func(i object) bool {
+		var attributes object
+		isAside := strings.HasPrefix(i.text("index_key"), asidePrefix) && i["deposed"] == nil
+		return isAside && json.Unmarshal(i["attributes"], &attributes) == nil && cmp.Or(attributes.text("id"), attributes.text("name")) == id
+	})
+	if old < 0 {
+		return
+	}
+	r.instances[old]["deposed"] = encode(NewUUID()[:8])
+	aside := r.instances[old].text("index_key")
+	for _, i := range r.instances {
+		if i.text("index_key") == aside {
+			i["index_key"] = key
+		}
+	}
+}
+
+// PutBack gives objects that were set aside their keys again.
 func (d *Document) PutBack(aside Aside) {
 	for _, keys := range aside {
 		for _, r := range d.resources {

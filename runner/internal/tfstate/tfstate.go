@@ -34,6 +34,7 @@ type File struct {
 type Instance struct {
 	ID      string // by which a runtime identifies it: its id, or else its name
 	Deposed bool
+	Tainted bool
 }
 
 // Parse returns false if data is not a state, such as one that is cut off. It accepts any version,
@@ -50,6 +51,7 @@ func Parse(data []byte) (File, bool) {
 			Instances                []struct {
 				IndexKey   json.RawMessage `json:"index_key"`
 				Deposed    string
+				Status     text
 				Attributes struct{ ID, Name text }
 			}
 		}
@@ -65,7 +67,7 @@ func Parse(data []byte) (File, bool) {
 		for _, i := range r.Instances {
 			at := address.Instance(address.Resource(r.Module, r.Mode, r.Type, r.Name), i.IndexKey)
 			id := cmp.Or(i.Attributes.ID, i.Attributes.Name)
-			f.Instances[at] = append(f.Instances[at], Instance{ID: string(id), Deposed: i.Deposed != ""})
+			f.Instances[at] = append(f.Instances[at], Instance{ID: string(id), Deposed: i.Deposed != "", Tainted: i.Status == tainted})
 		}
 	}
 	return f, true
@@ -92,6 +94,14 @@ func (f File) Current(address string) (id string, ok bool) {
 		}
 	}
 	return "", false
+}
+
+// tainted is the status of an object that the next apply replaces.
+const tainted = "tainted"
+
+// Tainted reports whether the current object at address is tainted.
+func (f File) Tainted(address string) bool {
+	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return !i.Deposed && i.Tainted })
 }
 
 // Objects returns the number of managed objects, deposed ones included.

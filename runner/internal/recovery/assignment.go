@@ -1,0 +1,220 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/matching"
+	"github.com/captf/captf-runner/runner/internal/object"
+)
+
+// group has the unspent receipts of one run and type, and the creates in flight that may have made those
+// calls. A log does not say for which resource a call was made, so all of a group are judged together.
+type group struct {
+	receipts []*receipt
+	creates  []*attempt
+}
+
+// groups leaves out a create that was not seen to begin until the state has all that it depends on.
+func (w *worklist) groups() []*group {
+	var all []*group
+	byType := map[[3]string]*group{}
+	for _, r := range w.receipts {
+		if r.spent {
+			continue
+		}
+		key := [3]string{r.run, r.Provider, r.Type}
+		if byType[key] == nil {
+			byType[key] = &group{}
+			all = append(all, byType[key])
+		}
+		byType[key].receipts = append(byType[key].receipts, r)
+	}
+	open := w.resources((*attempt).open)
+	for _, a := range w.attempts {
+		mayHaveBegun := !a.Unseen || (a.open() && !w.dependsOn(a.Address, open))
+		if a.stage == inState || !mayHaveBegun {
+			continue
+		}
+		for _, g := range all {
+			if slices.ContainsFunc(g.receipts, func(r *receipt) bool { return r.isFor(a) }) {
+				g.creates = append(g.creates, a)
+			}
+		}
+	}
+	return all
+}
+
+// hasChoice reports whether there is more than one way to assign the receipts.
+func (g *group) hasChoice() bool { return len(g.creates)*len(g.receipts) > 1 }
+
+// toPreview returns the creates whose arguments are needed before a receipt can be offered.
+func (g *group) toPreview() []*attempt {
+	if !g.hasChoice() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(g.creates), func(a *attempt) bool { return a.previewed || !a.open() })
+}
+
+// previewable returns a test of whether a plan shows the real arguments of a create. For that the state
+// needs the finished objects that the create depends on.
+func (w *worklist) previewable() func(*attempt) bool {
+	missing := w.resources((*attempt).finishedButMissing)
+	return func(a *attempt) bool { return !w.dependsOn(a.Address, missing) && w.lostSetting(a) == nil }
+}
+
+// needsPreview reports whether a plan without imports would let a group go on.
+func (w *worklist) needsPreview() bool {
+	previewable := w.previewable()
+	return slices.ContainsFunc(w.groups(), func(g *group) bool { return slices.ContainsFunc(g.toPreview(), previewable) })
+}
+
+// preview keeps the creates that a plan shows without an import. With an import, a plan takes all that is in
+// ignore_changes from the object, so every guess would confirm itself. failed is the result of [worklist.judge].
+func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bool) {
+	previewable := w.previewable()
+	for _, a := range w.attempts {
+		if !a.inFlight() || slices.Contains(offers, a) || !previewable(a) {
+			continue
+		}
+		change := p.changes[a.Address]
+		switch {
+		case len(change.After)+len(change.Unknown) > 0:
+			a.create = &change
+			a.previewed = true
+		case len(failed) == 0: // no later plan shows it either
+			a.previewed = true
+		}
+	}
+}
+
+// weights rates each allowed pair of a receipt and a create. It matters most that every receipt gets a create,
+// then that the objects have many of the planned values, and last that the creates were seen to begin. A value
+// that an object lacks does not count against a pair, since the object may be unfinished.
+func (g *group) weights(allowed func(*receipt, *attempt) bool) matching.Weights {
+	const perBegun = 1
+	perTrait := perBegun*len(g.receipts) + 1
+	perReceipt := perTrait
+	planned := make([]object.Traits, len(g.creates))
+	for i, a := range g.creates {
+		if a.create != nil {
+			planned[i] = a.create.After.Traits()
+			perReceipt += perTrait * len(planned[i])
+		}
+	}
+	var weights matching.Weights
+	for _, r := range g.receipts {
+		traits := r.traits()
+		row := make([]int, len(g.creates))
+		for i, a := range g.creates {
+			if !allowed(r, a) {
+				continue
+			}
+			row[i] = perReceipt + perTrait*planned[i].Shared(traits)
+			if !a.Unseen {
+				row[i] += perBegun
+			}
+		}
+		weights = append(weights, row)
+	}
+	return weights
+}
+
+// offerable returns a test of whether the next plan may import the object of a receipt for a create. Finished
+// creates of its type come first, because their receipts look the same.
+func (w *worklist) offerable() func(*receipt, *attempt) bool {
+	unsettled := w.kinds((*attempt).finishedButMissing)
+	return func(r *receipt, a *attempt) bool {
+		return a.open() && !unsettled[a.kind()] && r.nextID(a) != "" && w.lostSetting(a) == nil
+	}
+}
+
+// offerReceipts offers each receipt to its create in a best assignment. Until an import has shown the
+// objects that is a guess, which [worklist.checkAssignment] corrects.
+func (w *worklist) offerReceipts() {
+	for _, a := range w.attempts {
+		if a.stage == offered && a.receipt != nil {
+			a.stage = unsearched // the last plan has not judged its offer
+		}
+	}
+	for _, g := range w.groups() {
+		if len(g.toPreview()) > 0 {
+			continue
+		}
+		columns, _ := g.weights(w.offerable()).Best()
+		for row, column := range columns {
+			if column != matching.None && g.creates[column].stage == unsearched {
+				g.creates[column].offerReceipt(g.receipts[row])
+			}
+		}
+	}
+}
+
+// checkAssignment says whether the object of a receipt belongs to this create, and to no other of its group.
+func (w *worklist) checkAssignment(a *attempt, r *receipt, g *group) proof {
+	row := slices.Index(g.receipts, r)
+	column := slices.Index(g.creates, a)
+	if column < 0 || len(g.toPreview()) > 0 {
+		return proof{later: true}
+	}
+	if !g.hasChoice() {
+		return proof{holds: true}
+	}
+	if why := g.missingFact(r); why != "" {
+		return proof{doubt: why, ambiguous: r}
+	}
+	possible := g.weights((*receipt).mayBelongTo)
+	if !possible.Allows(row, column) {
+		wasGuess := a.receipt != nil && !g.weights(w.offerable()).Allows(row, column)
+		return proof{doubt: "the object fits another resource better", later: wasGuess}
+	}
+	if possible.Needs(row, func(other int) bool { return a.interchangeable(g.creates[other]) }) {
+		return proof{holds: true}
+	}
+	if g.hasUnreadObject(w.offerable()) {
+		return proof{later: true}
+	}
+	return proof{doubt: "several resources of this type were being created, and nothing shows which object belongs to which", ambiguous: r}
+}
+
+// missingFact says why no assignment of a receipt can be trusted, or nothing.
+func (g *group) missingFact(r *receipt) string {
+	fitting := 0
+	for _, other := range g.receipts {
+		if slices.ContainsFunc(g.creates, other.fits) {
+			fitting++
+		}
+	}
+	if fitting > len(g.creates) {
+		return "the cloud has accepted more creates of this type than were in flight, so an object may be another root's"
+	}
+	for _, a := range g.creates {
+		if a.create == nil && !a.Unseen && r.mayBelongTo(a) {
+			return "the object may belong to " + a.Address + ", which the plan does not show"
+		}
+	}
+	return ""
+}
+
+// hasUnreadObject reports whether another plan may show an object that none has shown yet.
+func (g *group) hasUnreadObject(offerable func(*receipt, *attempt) bool) bool {
+	return slices.ContainsFunc(g.receipts, func(r *receipt) bool {
+		return r.object == nil && slices.ContainsFunc(g.creates, func(a *attempt) bool { return offerable(r, a) })
+	})
+}
+
+func (a *attempt) interchangeable(other *attempt) bool {
+	bothShown := a.create != nil && other.create != nil
+	return a == other || (bothShown && object.Interchangeable(*a.create, *other.create))
+}
+
+// ambiguity returns the objects that may or may not belong to a create, and why a person has to choose.
+func (w *worklist) ambiguity(a *attempt) (why string, candidates []candidate) {
+	for _, r := range w.receipts {
+		if r.ambiguity == "" || r.spent || !r.mayBelongTo(a) {
+			continue
+		}
+		why = r.ambiguity
+		candidates = append(candidates, candidate{importID: r.importID})
+	}
+	return why, candidates
+}

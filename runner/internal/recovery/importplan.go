@@ -1,0 +1,148 @@
+package recovery
+
+import (
+	"context"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// importPlan is what a plan with imports has shown.
+type importPlan struct {
+	changes  map[string]object.Change // by address; nil if the runtime has saved no plan
+	read     map[string]bool          // the addresses whose object the runtime has read
+	errors   []runtime.Diagnostic
+	statuses map[string]provider.Status // of the objects that it has read, by address
+	moves    bool                       // it also moves an object
+}
+
+// missing reports whether the runtime has found no object for an import.
+func (p importPlan) missing(at string) bool {
+	return slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
+		return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
+	})
+}
+
+// planImports saves a plan that imports the offers. The plan is never applied, since that would change
+// infrastructure too.
+func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.RunFunc) (p importPlan, err error) {
+	if err := os.RemoveAll(r.Dir.Plan()); err != nil { // a killed run leaves its plan
+		return p, failure.Workdir(err)
+	}
+	for name, content := range importFiles(offers, r.Root.Module.Providers, r.Dir.Providers()) {
+		remove, err := r.Dir.Generate(name, content)
+		if err != nil {
+			return p, err
+		}
+		defer remove()
+	}
+	p.read = map[string]bool{}
+	c := r.planCommand(offers)
+	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
+		if e.Refreshes() {
+			p.read[e.Hook.Resource.Addr] = true
+		}
+	})
+	log, closeLog := r.readStatuses(ctx, &c, offers)
+	out, err := run(ctx, c)
+	closeLog()
+	if err != nil {
+		return p, err
+	}
+	p.errors = out.Output.Errors
+	p.moves = slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves)
+	if out.Exit.Code == 1 {
+		r.refusals = append(r.refusals, out.Output.Tail())
+	}
+	p.changes, err = r.readChanges(ctx, offers)
+	p.statuses = map[string]provider.Status{}
+	for at, change := range p.changes {
+		p.statuses[at] = log.Status(change.Type, change.Before)
+	}
+	return p, err
+}
+
+func (r *Recovery) planCommand(offers []*attempt) step.Command {
+	// The dead run may have had --replace. Without it, the plan would show the arguments of the old object.
+	replaced := addresses(r.worklist.attempts, func(a *attempt) bool {
+		return a.inFlight() && a.occupied && a.open() && !slices.Contains(offers, a)
+	})
+	refresh := len(r.worklist.undecidedStops()) > 0
+	args := func(a runtime.Args) []string {
+		a.Targets = nil
+		a.Replace = slices.Sorted(maps.Keys(replaced))
+		a.SkipRefresh = false
+		return a.Plan(r.Dir.Plan(), refresh)
+	}
+	return step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true, Excused: r.refused}
+}
+
+// readStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
+// the log, only a status that the resource itself shows is known.
+func (r *Recovery) readStatuses(ctx context.Context, c *step.Command, offers []*attempt) (log *provider.Log, end func()) {
+	log = provider.NewStatusLog()
+	unfinished := addresses(offers, (*attempt).cutOff)
+	maps.Copy(unfinished, r.worklist.undecidedStops())
+	hasStatus := func(at string) bool { return provider.HasStatus(address.Type(at)) }
+	if r.Recorder.NoReceipts || !slices.ContainsFunc(slices.Collect(maps.Keys(unfinished)), hasStatus) {
+		return log, func() {}
+	}
+	end, err := r.Recorder.ReadLog(ctx, c, log)
+	if err != nil {
+		r.Steps.Console.Warn("the providers' log cannot be read, so the run may not notice that an object is still being created", "error", err)
+		return log, func() {}
+	}
+	return log, end
+}
+
+// readChanges returns what the saved plan says about the worklist. Most runtimes save a plan that has failed too.
+func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes map[string]object.Change, err error) {
+	if saved, _ := workdir.Exists(r.Dir.Plan()); !saved {
+		return nil, nil
+	}
+	w := &r.worklist
+	listed := addresses(w.attempts, func(a *attempt) bool { return a.open() || slices.Contains(offers, a) })
+	maps.Copy(listed, w.undecidedStops())
+	inFlight := w.kinds((*attempt).inFlight)
+	wanted := func(at string) bool {
+		mayBeNamesake := len(w.receipts) > 0 && inFlight[address.Type(at)]
+		return listed[at] || mayBeNamesake
+	}
+	err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
+		changes, err = object.ReadChanges(plan, wanted)
+		return err
+	})
+	for _, a := range offers {
+		change := changes[a.Address]
+		if change.Imports && a.sameInputs {
+			change.AssumePlanned()
+			changes[a.Address] = change
+		}
+	}
+	return changes, err
+}
+
+// refused tells an error about the root or an object from one that ends the run as it is. A provider's
+// error about an import names no resource, so it can read like one of the backend. But a runtime saves
+// a plan only if the backend has worked.
+func (r *Recovery) refused(out *runtime.Output) bool {
+	switch runtime.Classify(runtime.Exit{Code: 1}, out, false) {
+	case runtime.FailureConfig, runtime.FailureProvider:
+		return true
+	case runtime.FailureRBAC, runtime.FailureQuota:
+		saved, _ := workdir.Exists(r.Dir.Plan())
+		return saved && !out.LeftLock()
+	}
+	return false
+}

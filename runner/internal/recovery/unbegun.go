@@ -1,0 +1,64 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// dropUnbegun ends the attempts of creates that cannot have begun, because they had to wait for a create that
+// never ended. The journal only has them because it was being written at the kill.
+func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
+	instances := map[string][]string{} // by resource
+	add := func(at string) {
+		resource := address.WithoutKeys(at)
+		instances[resource] = append(instances[resource], at)
+	}
+	for at := range state.Instances {
+		add(at)
+	}
+	for _, run := range j.Runs {
+		for _, e := range run.Entries {
+			add(e.Address)
+		}
+	}
+	unmatched := w.unmatchedReceipts()
+	for _, a := range w.attempts {
+		madeNothing := a.stage == absent && unmatched[a] == nil
+		a.neverEnded = a.neverEnded || madeNothing || a.Failed
+	}
+	for dropped := true; dropped; {
+		dropped = false
+		for _, a := range w.attempts {
+			hasNoTrace := a.Unseen && (a.stage == unsearched || a.stage == unanswered) && !w.hasFittingReceipt(a)
+			if hasNoTrace && a.sameInputs && w.waitedInVain(a, instances) {
+				a.stage = absent
+				a.neverEnded = true
+				dropped = true
+			}
+		}
+	}
+}
+
+func (w *worklist) hasFittingReceipt(a *attempt) bool {
+	return slices.ContainsFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.fits(a) })
+}
+
+// waitedInVain reports whether a create depends on a resource of which no instance was finished. One
+// unfinished instance is not enough: the graph has no keys, and a reference with a literal key waits only for
+// that instance. A resource without instances passes no dependency on.
+func (w *worklist) waitedInVain(a *attempt, instances map[string][]string) bool {
+	awaited := func(resource string) []string {
+		return slices.DeleteFunc(slices.Clone(instances[resource]), func(at string) bool { return address.InOtherModuleInstance(at, a.Address) })
+	}
+	exists := func(resource string) bool { return len(awaited(resource)) > 0 }
+	mayHaveEnded := func(at string) bool {
+		other := w.byAddress[at]
+		return other == nil || other.run != a.run || !other.neverEnded
+	}
+	return slices.ContainsFunc(w.graph.DependenciesThrough(a.Address, exists), func(resource string) bool {
+		return exists(resource) && !slices.ContainsFunc(awaited(resource), mayHaveEnded)
+	})
+}

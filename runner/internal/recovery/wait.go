@@ -1,0 +1,72 @@
+package recovery
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+)
+
+// The pauses between two looks at an object that is still being created. Each look is a plan.
+const (
+	firstPoll   = 3 * time.Second
+	longestPoll = 30 * time.Second
+)
+
+// awaitReady repeats a plan until the cloud is no longer creating an object at one of these addresses, and
+// returns the last plan. Before that an object lacks values such as its address, and its dependents would get null.
+func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	pauses := timeout.Backoff(firstPoll, longestPoll)
+	forgetPolls := r.Steps.Report.MarkSteps()
+	for {
+		creating := p.creating(addresses)
+		if len(creating) == 0 {
+			return p, nil
+		}
+		const text = "waiting for objects that are still being created"
+		r.Steps.Console.Info(text, "resources", strings.Join(creating, ", "))
+		r.Steps.Console.Notify("Progress", text+": "+some(creating))
+		if !timeout.Pause(ctx, r.Steps.Stop, pauses.NextBackOff()) {
+			return p, failure.Interrupted(r.Steps.Stop, step.Recover, "no resource was changed, and the next run goes on waiting for "+some(creating))
+		}
+		forgetPolls()
+		var err error
+		p, err = again()
+		if err != nil {
+			return p, err
+		}
+	}
+}
+
+// creating names those of the objects that are still being created, each with its status.
+func (p importPlan) creating(addresses map[string]bool) (names []string) {
+	for _, at := range slices.Sorted(maps.Keys(addresses)) {
+		status := p.statuses[at]
+		if status.Phase == provider.Creating {
+			names = append(names, at+" ("+status.Text+")")
+		}
+	}
+	return names
+}
+
+// awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
+// is taken back: a cloud may delete the object of a create that fails.
+func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
+	last, err := r.awaitReady(ctx, addresses(passed, (*attempt).cutOff), first, func() (importPlan, error) {
+		return r.planImports(ctx, passed, run)
+	})
+	for _, a := range passed {
+		now := last.changes[a.Address]
+		if err != nil || !now.Imports {
+			a.stage = offered // the next round judges it again
+		}
+		a.neverEnded = a.neverEnded || first.statuses[a.Address].Phase == provider.Creating
+	}
+	return last, err
+}
