@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,7 +73,7 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	show := step.Command{Name: step.Show, Args: func(a runtime.Args) []string { return a.Show(dir.Plan()) }}
 	push := step.Command{Name: step.StatePush, Locks: true, Args: func(a runtime.Args) []string { return a.StatePush(dir.Restore(), true) }}
 	exec := step.Command{Name: step.Exec, Locks: r.Exec.Locks, Args: func(a runtime.Args) []string { return r.Exec.Args(a.LockTimeoutFlag()) }}
-	if r.Approval.Await > 0 {
+	if r.Approval.Await > 0 || r.Approval.KeepDiff {
 		plan = readable // a person is going to read it
 	}
 	if r.Approval.needsPlan() {
@@ -154,7 +155,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 		case c.Name == step.Show:
 			o.approved, err = o.review(ctx, done[step.Plan])
 		case c.Name == step.Apply:
-			_, err = o.Recorder.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
+			err = o.apply(ctx, c)
 		case c.Name != step.StatePush || !o.noPush:
 			done[c.Name], err = o.run(ctx, c)
 		}
@@ -172,6 +173,11 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, error) {
 	if c.Planned != nil {
 		debug.FreeOSMemory() // reading a plan of 20 MiB took 100 MiB, which the runtime and its providers now need
+	}
+	if c.Changes {
+		env, remove := o.Root.RelativeDataDir()
+		defer remove()
+		c.Override = slices.Concat(c.Override, env)
 	}
 	recorded := o.Recorder.Record(ctx, &c)
 	out, err := o.Locks.Run(ctx, c)

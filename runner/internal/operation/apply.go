@@ -1,0 +1,90 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/writeonly"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// apply runs the command that applies, and names what an earlier, unfinished apply has left that no recovery repairs.
+func (o *Operation) apply(ctx context.Context, c step.Command) error {
+	var before writeonly.Versions
+	if o.Root.Mentions(writeonly.Generator()) {
+		state, err := o.Recovery.Pull(ctx)
+		if err != nil {
+			return err
+		}
+		before = writeonly.Read(state.Bytes)
+	}
+	out, err := o.Recorder.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
+	if out.Output == nil || o.Steps.Stop.Cause() != nil {
+		return err
+	}
+	if len(before) > 0 && len(out.Output.Changes) > 0 {
+		if err := o.warnOfDivergedSecrets(ctx, before, out.Output); err != nil {
+			o.Steps.Console.Warn("the run could not check that write-only arguments which share a generated secret have got the same one", "error", err)
+		}
+	}
+	if out.Failure != nil {
+		o.adviseRollback(ctx, out)
+	}
+	return err
+}
+
+func (o *Operation) warnOfDivergedSecrets(ctx context.Context, before writeonly.Versions, out *runtime.Output) error {
+	state, err := o.Recovery.Pull(ctx)
+	if err != nil {
+		return err
+	}
+	created := map[string]bool{}
+	for _, c := range out.Changes {
+		if c.Action == plan.Create {
+			created[c.Address] = true
+		}
+	}
+	writes := writeonly.Compare(before, writeonly.Read(state.Bytes), created)
+	if len(writes.Sent) == 0 || len(writes.Kept) == 0 {
+		return nil
+	}
+	dependencies, err := o.Recovery.Graph(ctx)
+	if err != nil {
+		return err
+	}
+	diverged := strings.Join(writes.Diverged(dependencies), ", ")
+	if diverged != "" {
+		const text = "these resources take one generated secret in write-only arguments, but have got it from different runs, so their secrets " +
+			"probably differ and no plan shows that: raise the version of that argument in all of them, and apply again"
+		o.Steps.Console.Warn(text, "resources", diverged)
+		o.Steps.Console.Alert("SecretsDiffer", text+": "+diverged)
+	}
+	return nil
+}
+
+// adviseRollback adds the way out to the failure of an apply that has met a Helm release with an unfinished upgrade.
+func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
+	pending := map[string]bool{}
+	for _, d := range out.Output.Errors {
+		if provider.HelmIsPending(address.Type(d.Address), d.Text()) {
+			pending[d.Address] = true
+		}
+	}
+	if len(pending) == 0 {
+		return
+	}
+	state, _ := o.Recovery.Pull(ctx) // without it, Helm's own words have to do
+	releases, _ := object.ReadState(state.Bytes, func(at string) bool { return pending[at] })
+	for _, release := range releases {
+		advice := release.Address + " has an unfinished upgrade, as a stopped or killed run leaves it: unless somebody else is upgrading it now, run `" +
+			provider.HelmRollback(release.Attributes) + "` in its cluster, and apply again"
+		out.Failure.Err = fmt.Errorf("%w; %s", out.Failure.Err, advice)
+		out.Failure.Tail = advice + "\n" + out.Failure.Tail
+	}
+}
