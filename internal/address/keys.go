@@ -1,9 +1,12 @@
 package address
 
-import "github.com/captf/captf-runner/internal/lazyregexp"
+import (
+	"regexp"
+	"sync"
+)
 
 // step matches a name in an address, with its instance key if it has one.
-var step = lazyregexp.New(`([^.\[]+)(\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?`)
+var step = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`([^.\[]+)(\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?`) })
 
 // Keys returns the instance keys in an address, with their brackets, from the outermost module inwards.
 func Keys(address string) (keys []string) {
