@@ -45,7 +45,7 @@ func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
 		args = append(args, runflag.All[name].Arg(variable.Value))
 	}
 	for _, flag := range runflag.All {
-		kept := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, flag.Arg("")) && strings.HasSuffix(arg, "THEN") })
+		kept := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, flag.Arg("")) && strings.Contains(arg, "THEN") })
 		if want := flag.Role == runflag.Root; kept != want {
 			t.Errorf("%s comes from the record: %t, want %t", flag, kept, want)
 		}

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -305,7 +306,8 @@ func (o Order) env() []corev1.EnvVar {
 		pins = append(pins, escape(source+"="+o.Template.Providers[source]))
 	}
 	if len(pins) > 0 {
-		env = append(env, corev1.EnvVar{Name: runflag.ProviderVersion.Env(), Value: strings.Join(pins, "\n")})
+		list, _ := json.Marshal(pins) // cannot fail for strings; captf debug could not repeat a list of lines
+		env = append(env, corev1.EnvVar{Name: runflag.ProviderVersion.Env(), Value: string(list)})
 	}
 	return append(env, o.Template.Env...)
 }
