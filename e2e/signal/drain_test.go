@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -136,8 +135,8 @@ func TestSignalIsObeyed(t *testing.T) {
 	})
 }
 
-// TestSignalAndProviderError has a provider fail by itself after the signal. The step must count as
-// failed, not as interrupted, because the next run would fail in the same way.
+// TestSignalAndProviderError has a provider fail after the signal, in words that do not name a
+// cancellation. The step must count as interrupted, and still show the error.
 func TestSignalAndProviderError(t *testing.T) {
 	t.Parallel()
 	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
@@ -147,9 +146,8 @@ func TestSignalAndProviderError(t *testing.T) {
 		l.Says(t, harness.CreatingFirst)
 		l.Signal(t, syscall.SIGTERM)
 		o := l.Finish(t)
-		if e := o.Result.Error; o.Code != result.ExitFailed || e.Kind != result.KindStep || e.Reason != result.ReasonProvider || !strings.Contains(e.Tail, "no capacity") {
-			t.Errorf("exit %d, error = %+v; want the provider's\n%s", o.Code, e, o)
-		}
+		harness.WantInterrupted(t, o, "apply")
+		harness.CheckText(t, o.Result.Error.Tail, []string{"no capacity"})
 		harness.WantFree(t, f, o)
 	})
 }

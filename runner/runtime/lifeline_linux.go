@@ -11,7 +11,7 @@ import (
 )
 
 // lifeline makes the kernel send a child one SIGINT if the runner is killed, so that the child
-// saves its state and releases its lock. It also sends SIGCONT, because the child may be paused.
+// saves its state and releases its lock. It also sends SIGCONT to the child's group, which may be paused.
 //
 // PR_SET_PDEATHSIG is no alternative: it can send the signal several times, once for each thread of
 // a dying parent that the child is handed on to, and after a second SIGINT a runtime abandons what
@@ -49,7 +49,11 @@ func (l lifeline) tie(pid int, _ *pipes) {
 		if err != nil {
 			return
 		}
-		_, _ = unix.FcntlInt(fd, unix.F_SETOWN, pid)
+		owner := pid
+		if p.signal == syscall.SIGCONT {
+			owner = -pid
+		}
+		_, _ = unix.FcntlInt(fd, unix.F_SETOWN, owner)
 		_, _ = unix.FcntlInt(fd, unix.F_SETSIG, int(p.signal))
 		_, _ = unix.FcntlInt(fd, unix.F_SETFL, flags|unix.O_ASYNC)
 	}

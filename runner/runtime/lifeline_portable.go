@@ -19,7 +19,7 @@ type lifeline struct{ watcher, runner *os.File }
 
 // watch also takes over reading the child's output. Those pipes do not block, so cat fails whenever
 // one is empty.
-const watch = `read -r _; kill -INT "$0"; kill -CONT "$0"
+const watch = `read -r _; kill -INT "$0"; kill -CONT 0
 drain() { while /bin/cat; [ $? = 1 ]; do /bin/sleep 0.1; done; }
 drain <&3 & drain <&4`
 

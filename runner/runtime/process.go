@@ -113,25 +113,14 @@ func (p process) waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 		}
 	case <-stop.Done():
 		if p.Creating != nil && p.Creating() {
-			pause(cmd, ended, min(pauseTime, stop.ladder().again/2))
+			exit.Asked = true
+			interruptBetweenRequests(cmd.Process, ended, stop.ladder().again)
+			escalate(cmd, ended, stop.ladder(), &exit)
+		} else {
+			press(cmd, ended, stop.ladder(), &exit)
 		}
-		press(cmd, ended, stop.ladder(), &exit)
 	}
 	return exitOf(cmd.ProcessState, exit)
-}
-
-// pauseTime is how long a cloud gets to answer the requests that are on their way at a stop.
-const pauseTime = 3 * time.Second
-
-// pause suspends a runtime until [press] lets it go on. At a SIGINT a runtime cancels the calls of its
-// providers, and never learns the ID of an object whose request had no answer yet. The providers are
-// processes of their own, so they get their answers during the pause, while the runtime starts nothing new.
-func pause(cmd *exec.Cmd, ended <-chan struct{}, d time.Duration) {
-	_ = cmd.Process.Signal(syscall.SIGSTOP)
-	select {
-	case <-ended:
-	case <-time.After(d):
-	}
 }
 
 // ask sends one SIGINT, and lets the process take its time unless the run is stopped: a second one
@@ -151,7 +140,6 @@ func ask(cmd *exec.Cmd, ended <-chan struct{}, stop *Stop, exit *Exit) {
 func press(cmd *exec.Cmd, ended <-chan struct{}, l ladder, exit *Exit) {
 	exit.Asked = true
 	_ = cmd.Process.Signal(os.Interrupt)
-	_ = cmd.Process.Signal(syscall.SIGCONT) // it may be paused
 	escalate(cmd, ended, l, exit)
 }
 

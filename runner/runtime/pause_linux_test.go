@@ -1,0 +1,52 @@
+//go:build !portable
+
+package runtime
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestRunnerKilledDuringThePause(t *testing.T) {
+	if dir := os.Getenv(asRunner); dir != "" {
+		stop := NewStop(time.Minute)
+		go func() {
+			awaitText(t, filepath.Join(dir, "runtime"), "\n")
+			stop.Request(context.Canceled)
+		}()
+		p := shell(`trap ': >interrupted' INT; (until [ -e interrupted ]; do sleep 0.05; done) & echo $! >provider; echo $$ >runtime
+			until wait; do :; done; echo saved >log`)
+		p.Dir = dir
+		p.Creating = func() bool { return true }
+		_, err := p.Run(t.Context(), stop)
+		t.Fatalf("the runner outlived its child: %v", err)
+	}
+	// The kernel itself wakes a paused process only if its new parent is in another session.
+	if !adopts() {
+		if err := becomeSubreaper(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0) })
+	}
+	for _, paused := range []string{"runtime", "provider"} {
+		dir := t.TempDir()
+		runner := exec.Command(os.Args[0], "-test.run=^TestRunnerKilledDuringThePause$")
+		runner.Env = append(os.Environ(), asRunner+"="+dir)
+		if err := runner.Start(); err != nil {
+			t.Fatal(err)
+		}
+		awaitText(t, filepath.Join(dir, "runtime"), "\n")
+		group := pidIn(t, filepath.Join(dir, "runtime"))
+		t.Cleanup(func() { endGroup(group) })
+		awaitText(t, procFile(pidIn(t, filepath.Join(dir, paused)), "status"), "(stopped)")
+		_ = runner.Process.Kill()
+		_ = runner.Wait()
+		awaitText(t, filepath.Join(dir, "log"), "saved")
+	}
+}
