@@ -130,7 +130,7 @@ func watchSignals(signals chan os.Signal, stop *runtime.Stop, log *slog.Logger) 
 		for s := range signals {
 			if stop.Request(fmt.Errorf("%w: %s", runner.ErrSignal, s)) {
 				left := time.Until(stop.Deadline()).Round(time.Second)
-				log.Warn("asked to stop: the running step may finish what it is doing", "signal", s.String(), "for at most", left)
+				log.Warn("asked to stop: the running step ends its work and saves the state", "signal", s.String(), "for at most", left)
 				continue
 			}
 			log.Warn("already stopping: another signal changes nothing", "signal", s.String())

@@ -10,7 +10,7 @@ import (
 var (
 	localExec = lazyregexp.New(`local-exec`)
 	// listsOwnFolder matches a fileset or an archive of the module's whole folder.
-	listsOwnFolder = lazyregexp.New(`(fileset\(|source_dir\s*=)\s*("?(\$\{)?path\.\w+\}?|"\.)[./]*"?\s*(,\s*"\*\*|[\n#}])`)
+	listsOwnFolder = lazyregexp.New(`(fileset\(|source_dir\s*=)\s*("?(\$\{)?path\.\w+\}?|"\.)[./]*"?\s*(,\s*"\*\*|[\n#]| \})`)
 )
 
 // RelativeDataDir returns the NAME=value pairs for a command that may run provisioners. Call remove once it has ended.

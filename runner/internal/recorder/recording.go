@@ -9,7 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/internal/timeout"
@@ -125,10 +127,16 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 		})
 	case (e.ChangesResource() || e.Provisions()) && (len(r.index) > 0 || e.Hook.Action == plan.Create):
 		r.note(func() {
-			r.change(e, r.Steps.Cancelled(e))
+			r.change(e, r.cancelled(e))
 			r.run.Busy = true
 		})
 	}
+}
+
+// cancelled reports whether an event says that a stop has cut a change off.
+func (r *recording) cancelled(e runtime.Event) bool {
+	mayBeUnfinished := e.Completes() && r.Steps.Stop.Cause() != nil && provider.SucceedsAtStop(address.Type(e.Hook.Resource.Addr))
+	return mayBeUnfinished || r.Steps.Cancelled(e)
 }
 
 func (r *recording) note(change func()) {

@@ -48,7 +48,7 @@ func (t *createTracker) change(event runtime.Event, cancelled bool) {
 	case event.Provisions() && known:
 		e := t.entry(address)
 		e.Provisioning = e.Status == journal.Started // and not for the destruction of the old one
-	case action == plan.Create && event.Completes():
+	case action == plan.Create && event.Completes() && !cancelled:
 		e := t.entry(address)
 		e.Status, e.ID, e.Provisioning, e.Began = journal.Created, id, false, time.Time{}
 	case action == plan.Create:

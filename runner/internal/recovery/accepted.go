@@ -52,7 +52,7 @@ func (f finding) needsNewCreate(change object.Change, status provider.Status) bo
 		return true
 	}
 	failed := f.Failed || status.Phase == provider.Failed
-	hasUnreadArgument := !f.stopTainted && len(change.Replacing) > 0
+	hasUnreadArgument := !f.savedAtStop && len(change.Replacing) > 0
 	return f.ImportID == "" && (failed || hasUnreadArgument || provider.HasHiddenSteps(kind, change.After))
 }
 

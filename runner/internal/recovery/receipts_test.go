@@ -38,6 +38,9 @@ func planOf(resources []resource, offers []*attempt) importPlan {
 			}
 			change.After = maps.Clone(change.Before)
 			maps.Copy(change.After, r.arguments)
+			if ignored := change.Before["user_data"]; ignored != "" { // as with ignore_changes
+				change.After["user_data"] = ignored
+			}
 		}
 		t.changes[r.address] = change
 	}

@@ -151,7 +151,7 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 		return err
 	}
 	findings := func(j journal.Journal) []finding {
-		found := slices.DeleteFunc(triage(j, state), func(f finding) bool { return f.stopTainted })
+		found := slices.DeleteFunc(triage(j, state), func(f finding) bool { return f.savedAtStop })
 		for i, f := range found {
 			found[i] = f.abandoned()
 		}

@@ -70,6 +70,7 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	if refreshed, err := tfstate.Edit(inPlan); err == nil {
 		doc.Refresh(found, refreshed)
 	}
+	doc.Taint(addresses(stopped, func(s *stoppedCreate) bool { return s.tainted })) // for [provider.SucceedsAtStop]
 	doc.Untaint(addresses(stopped, func(s *stoppedCreate) bool { return found[s.Address] && !s.tainted }))
 	if err := r.push(ctx, doc.After(state)); err != nil {
 		return state, err

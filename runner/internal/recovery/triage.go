@@ -23,7 +23,7 @@ type finding struct {
 	tainted    bool        // this run has imported it so that an apply replaces it
 	unfinished bool        // this run has imported it although its create had not ended
 
-	stopTainted bool // the state has the object, and it is tainted only because a stop cancelled its create
+	savedAtStop bool // the state has the object as the runtime saved it when a stop cancelled its create
 }
 
 // triage returns the entries that the state does not account for.
@@ -67,12 +67,13 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 	f.Search = false
 	remake := e.StateOnly() && e.ImportID == ""
 	halfDone := e.Status == journal.Started && e.Provisioning && saved(e, state)
-	taintedByStop := e.Status == journal.Started && e.Stopped && saved(e, state) && state.Tainted(e.Address)
+	unfinished := state.Tainted(e.Address) || provider.SucceedsAtStop(address.Type(e.Address))
+	savedAtStop := e.Status == journal.Started && e.Stopped && saved(e, state) && unfinished
 	switch {
-	case taintedByStop && mayBeKept(run, e, state):
+	case savedAtStop && mayBeKept(run, e, state):
 		f.fate = result.FatePending
-		f.stopTainted = true
-	case taintedByStop: // an apply replaces it
+		f.savedAtStop = true
+	case savedAtStop: // it stays as the runtime has saved it
 	case halfDone && remake:
 		f.fate, f.occupied = result.FateRemade, true
 	case halfDone:
@@ -153,7 +154,7 @@ func addresses[F interface{ at() string }](found []F, match func(F) bool) map[st
 func (f finding) at() string { return f.Address }
 
 func (f finding) importable() bool {
-	return f.fate == result.FatePending && f.obstacle == "" && !f.stopTainted
+	return f.fate == result.FatePending && f.obstacle == "" && !f.savedAtStop
 }
 
 // due reports whether a recovery would change the state, or stop the run, so that a plan made now cannot

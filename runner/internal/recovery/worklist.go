@@ -36,7 +36,7 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 			if f.run != run.ID {
 				continue
 			}
-			if f.stopTainted {
+			if f.savedAtStop {
 				w.stopped = append(w.stopped, &stoppedCreate{f, receiptsOf(run)})
 				continue
 			}
@@ -191,7 +191,7 @@ func (w *worklist) outcomes(found []finding) (left []finding) {
 // outcome returns one such finding. accepted, unless it is nil, shows that its object was made.
 func (w *worklist) outcome(f finding, accepted *receipt) finding {
 	for _, s := range w.stopped {
-		if f.stopTainted && s.run == f.run && s.Address == f.Address {
+		if f.savedAtStop && s.run == f.run && s.Address == f.Address {
 			return s.finding
 		}
 	}

@@ -72,26 +72,11 @@ func (d *Document) Remove(addresses map[string]bool) {
 
 // Taint marks the objects at these addresses as a runtime does after a failed provisioner.
 func (d *Document) Taint(addresses map[string]bool) {
-	for _, r := range d.resources {
-		for _, i := range r.instances {
-			if addresses[r.addressOf(i)] {
-				i["status"] = encode(tainted)
-			}
+	for at, i := range d.current() {
+		if addresses[at] {
+			i["status"] = encode(tainted)
 		}
 	}
-}
-
-// current returns the objects that are not deposed, by address.
-func (d *Document) current() map[string]object {
-	all := map[string]object{}
-	for _, r := range d.resources {
-		for _, i := range r.instances {
-			if i["deposed"] == nil {
-				all[r.addressOf(i)] = i
-			}
-		}
-	}
-	return all
 }
 
 // Untaint removes that mark from the objects at these addresses.
@@ -235,4 +220,17 @@ func (d *Document) After(base File) File {
 	d.fields["serial"], d.fields["lineage"] = encode(base.Serial+1), encode(cmp.Or(base.Lineage, NewUUID()))
 	next, _ := Parse(encode(d.fields))
 	return next
+}
+
+// current returns the objects that are not deposed, by address.
+func (d *Document) current() map[string]object {
+	all := map[string]object{}
+	for _, r := range d.resources {
+		for _, i := range r.instances {
+			if i["deposed"] == nil {
+				all[r.addressOf(i)] = i
+			}
+		}
+	}
+	return all
 }

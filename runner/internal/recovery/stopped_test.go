@@ -1,0 +1,58 @@
+package recovery
+
+import (
+	"testing"
+
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func TestWhichTaintGoes(t *testing.T) {
+	const at = "aws_db_instance.a"
+	type facts struct {
+		entry   journal.Entry
+		receipt attributes
+		lineage string
+		change  object.Change
+		phase   provider.Phase
+	}
+	for name, tt := range map[string]struct {
+		vary func(*facts)
+		kept bool
+	}{
+		"ready":                    {func(*facts) {}, true},
+		"no status":                {func(f *facts) { f.phase = provider.Unread }, true},
+		"failed in the cloud":      {func(f *facts) { f.phase = provider.Failed }, false},
+		"failed before the signal": {func(f *facts) { f.entry = journal.Entry{Address: at, Status: journal.Started, Failed: true} }, false},
+		"tainted before the run":   {func(f *facts) { f.entry.Replaces = true; f.entry.OldID = "1" }, false},
+		"tainted by a later run":   {func(f *facts) { f.entry.Status = journal.Unknown }, false},
+		"another object's receipt": {func(f *facts) { f.receipt = attributes{"id": "2"} }, false},
+		"a receipt without a name": {func(f *facts) { f.receipt = nil }, false},
+		"another state":            {func(f *facts) { f.lineage = "other" }, false},
+		"provisioners":             {func(f *facts) { f.change.Provisioned = true }, false},
+		"gone":                     {func(f *facts) { f.change.Before = nil }, false},
+		"no longer in the root":    {func(f *facts) { f.change.After = nil }, false},
+	} {
+		o := attributes{"id": "1"}
+		f := facts{
+			entry: journal.Entry{Address: at, Status: journal.Started, Stopped: true}, receipt: o, phase: provider.Ready,
+			change: object.Change{Type: "aws_db_instance", Before: o, After: attributes{"engine": "postgres"}},
+		}
+		tt.vary(&f)
+		receipts := []journal.Receipt{{Provider: "aws", Type: "aws_db_instance", Identifiers: f.receipt}}
+		j := journal.Journal{Runs: []journal.Run{{ID: "1", Lineage: f.lineage, Entries: []journal.Entry{f.entry}, Receipts: receipts}}}
+		state := tfstate.File{Instances: map[string][]tfstate.Instance{at: {{ID: "1", Tainted: true}}}}
+		j.Runs[0] = settled(j.Runs[0], triage(j, state), false) // a plan comes between
+		kept := false
+		for _, s := range newWorklist(j, triage(j, state), state, func(string) string { return "" }).stopped {
+			s.conclude(importPlan{changes: map[string]object.Change{at: f.change}, statuses: map[string]provider.Status{at: {Phase: f.phase}}})
+			kept = s.fate == result.FateFound && !s.tainted
+		}
+		if kept != tt.kept {
+			t.Errorf("%s: kept %t", name, kept)
+		}
+	}
+}
