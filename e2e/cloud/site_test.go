@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -47,7 +48,8 @@ type site struct {
 	*harness.Fixture
 	kube    *harness.Kubernetes
 	cloud   *mototest.Cloud
-	foreign []string // the objects that the runs have not made
+	foreign []string       // the objects that the runs have not made
+	signal  syscall.Signal // that ends an apply
 }
 
 func newSite(t *testing.T, name, root string) *site {
@@ -69,7 +71,7 @@ func newState(t *testing.T, name, root string) *site {
 	f.Mirror, f.Timeout = tools.Clouds(t), 15*time.Minute
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "main.tf", root)
-	return &site{Fixture: f, kube: k}
+	return &site{Fixture: f, kube: k, signal: syscall.SIGKILL}
 }
 
 // nextJob returns the flags of a new pod that is handed the stale lock.
@@ -89,7 +91,21 @@ func await(t *testing.T, l *harness.Live, what string, condition func() bool) {
 	}
 }
 
-// killWhen starts an apply, and kills its pod once the journal is at rest and ready. It checks that neither the
+// end kills the pod of a run, or stops the run as an eviction does.
+func (s *site) end(t *testing.T, l *harness.Live) {
+	t.Helper()
+	if s.signal == syscall.SIGKILL {
+		l.KillPod(t)
+		return
+	}
+	l.Signal(t, s.signal)
+	o := l.Finish(t)
+	if o.Code != 0 { // the last create may end during the pause
+		harness.WantInterrupted(t, o, "apply")
+	}
+}
+
+// killWhen starts an apply, and ends it once the journal is at rest and ready. It checks that neither the
 // journal nor the output has a secret.
 func (s *site) killWhen(t *testing.T, what string, ready func(journal.Run) bool, flags ...string) {
 	t.Helper()
@@ -97,7 +113,7 @@ func (s *site) killWhen(t *testing.T, what string, ready func(journal.Run) bool,
 	await(t, l, what, func() bool {
 		return slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return !r.Busy && ready(r) })
 	})
-	l.KillPod(t)
+	s.end(t, l)
 	stored, _ := json.Marshal(s.kube.Journal(t))
 	if kept := string(stored) + l.Stdout.String() + l.Stderr.String(); strings.Contains(kept, planted) {
 		t.Errorf("a secret is kept or shown:\n%s", kept)

@@ -185,7 +185,7 @@ func TestRuntimeEndsWithoutTheReaderOfItsLog(t *testing.T) {
 	s := newSite(t, tools.Default(t, "tofu").Runtime, configMaps("named", 1, "name", "a", "")+`
 resource "terraform_data" "flood" {
   depends_on = [kubernetes_config_map_v1.named]
-  provisioner "local-exec" { command = "exec 3<>$TF_LOG_PATH; echo flooding; head -c 100000000000 /dev/zero >&3" }
+  provisioner "local-exec" { command = "exec 3<>$(readlink /proc/$PPID/fd/* | grep ^/dev/pts/); echo flooding; head -c 100000000000 /dev/zero >&3" }
 }`)
 	l := s.Start(t, "apply")
 	l.Says(t, "(local-exec): flooding")
