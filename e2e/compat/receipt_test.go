@@ -3,7 +3,7 @@
 package compat
 
 import (
-	"strings"
+	"bytes"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // TestReceipt recovers an object that only a receipt in the journal of 8c875b8 names.
@@ -21,13 +22,23 @@ func TestReceipt(t *testing.T) {
 	lock := decode[struct{ ID string }](t, []byte(s.create(server, "killed").Leases[0].Annotations["app.terraform.io/lock-info"]))
 	made := decode[corev1.ConfigMap](t, read(t, s.path("made.json")))
 	made.ResourceVersion = ""
-	_, err := server.Clientset().CoreV1().ConfigMaps("killed").Create(t.Context(), &made, metav1.CreateOptions{})
+	again, err := server.Clientset().CoreV1().ConfigMaps("killed").Create(t.Context(), &made, metav1.CreateOptions{})
 	check(t, err)
+
+	// The receipt also has the object's UID, which the API server has chosen anew.
+	secrets := server.Clientset().CoreV1().Secrets("killed")
+	journal, err := secrets.Get(t.Context(), "captf-journal-killed", metav1.GetOptions{})
+	check(t, err)
+	journal.Data["journal"] = bytes.ReplaceAll(journal.Data["journal"], []byte(made.UID), []byte(again.UID))
+	_, err = secrets.Update(t.Context(), journal, metav1.UpdateOptions{})
+	check(t, err)
+
 	s.write("killed/kubeconfig", s.configMapAccess(server))
 
 	s.run(0, s.killedRun("recover")+s.inSecrets(server)+" --search-delay 1ms --providers "+tools.Providers(t)+" --force-unlock "+lock.ID)
-	state := s.run(0, "captf state pull -n killed --suffix killed")
-	if !strings.Contains(state, "killed/"+made.Name) {
-		t.Errorf("the state lacks %s:\n%s", made.Name, state)
+	r, err := result.Decode(read(t, s.path("result")))
+	check(t, err)
+	if r.Recovery == nil || r.Recovery.Found != 1 {
+		t.Errorf("recovery = %+v, want one object found", r.Recovery)
 	}
 }
