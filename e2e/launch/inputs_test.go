@@ -73,7 +73,7 @@ output "length" { value = length(var.password) }`)
 // the apply. top is its expression for the top of the repository.
 func (s *site) readsAround(top string) {
 	repos := gittest.New(s.T)
-	repos.Commit("r", map[string]string{"templates/start.tpl": "reviewed", "envs/prod/main.tf": `
+	repos.Commit("r", map[string]string{"templates/start.tpl": "${at} reviewed", "envs/prod/main.tf": `
 locals { repo = ` + top + ` }
 resource "terraform_data" "address" {}
 resource "terraform_data" "server" { input = templatefile("${local.repo}/templates/start.tpl", { at = terraform_data.address.id }) }`})
@@ -88,10 +88,10 @@ func TestApprovalCoversFilesAroundTheRoot(t *testing.T) {
 			s := newSite(t, tools.AnyRuntime(t), "")
 			s.readsAround(top)
 			apply := "apply --image stock -f DIR --approve " + s.launch(0, "plan --image stock -f DIR")
-			s.write("../../templates/start.tpl", "unseen")
+			s.write("../../templates/start.tpl", "${at} unseen")
 			s.launch(4, apply, "file ../../templates/start.tpl has changed")
 			s.wantResources(0)
-			s.write("../../templates/start.tpl", "reviewed")
+			s.write("../../templates/start.tpl", "${at} reviewed")
 			s.launch(0, apply)
 			s.wantResources(2)
 		})
@@ -102,9 +102,9 @@ func TestLocalApprovalCoversOnlyMentionedFilesAroundTheRoot(t *testing.T) {
 	s := newSite(t, tools.AnyRuntime(t), "")
 	s.readsAround(`"${path.module}/../.."`)
 	apply := "--local --op apply --expect-plan " + regexp.MustCompile(`p3:\w{64}`).FindString(s.runner(0, "--local --op plan"))
-	s.write("../../templates/start.tpl", "unseen")
+	s.write("../../templates/start.tpl", "${at} unseen")
 	s.runner(4, apply)
-	s.write("../../templates/start.tpl", "reviewed")
+	s.write("../../templates/start.tpl", "${at} reviewed")
 	s.write("../../plan.log", "planned")
 	s.write("plan.log", "planned")
 	s.runner(0, apply)
