@@ -81,5 +81,4 @@ func TestEachObjectGoesToItsOwnAddress(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s\n%s", diff, o)
 	}
-	t.Log(o.Steps())
 }

@@ -98,7 +98,7 @@ func (s *site) end(t *testing.T, l *harness.Live) {
 		l.KillPod(t)
 		return
 	}
-	l.Signal(t, s.signal)
+	_ = l.Cmd.Process.Signal(s.signal) // it may have ended
 	o := l.Finish(t)
 	if o.Code != 0 { // the last create may end during the pause
 		harness.WantInterrupted(t, o, "apply")

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -80,21 +81,33 @@ func recovered(o harness.Outcome) string {
 // applyTime is the time from the stack's first create to its last: the provider waits a minute for the balancer.
 const applyTime = 64 * time.Second
 
-// TestTortureMoments kills once in each 24th of the apply.
 func TestTortureMoments(t *testing.T) {
+	t.Run("killed", func(t *testing.T) { atEachMoment(t, 22, func(*site) {}) })
+	t.Run("terminated", func(t *testing.T) { atEachMoment(t, 24, func(s *site) { s.signal = syscall.SIGTERM }) })
+	t.Run("slow-writes", func(t *testing.T) {
+		atEachMoment(t, 24, func(s *site) {
+			s.signal = syscall.SIGTERM
+			s.slowWrites()
+		})
+	})
+}
+
+// atEachMoment ends an apply once in each 24th of its time, and wants so many of the next runs to converge.
+func atEachMoment(t *testing.T, converging float64, prepare func(*site)) {
 	const kills = 24
 	tally, random := &score{}, rand.New(rand.NewPCG(24, 24))
-	tally.want(t, 22.0/kills)
+	tally.want(t, converging/kills)
 	for i := range kills {
 		moment := time.Duration((float64(i) + random.Float64()) / kills * float64(applyTime)).Round(time.Millisecond)
 		runtime, next := runtimes[i%2], []string{"apply", "apply", "destroy"}[i%3]
 		t.Run(fmt.Sprint(moment, "/", runtime), func(t *testing.T) {
 			s := newSite(t, runtime, stack)
 			s.stranger(t)
+			prepare(s)
 			l := s.Start(t, "apply", s.nextJob(t)...)
 			await(t, l, "the first create", func() bool { return strings.Contains(l.Stdout.String(), "Creating...") })
 			time.Sleep(moment)
-			l.KillPod(t)
+			s.end(t, l)
 			s.next(t, tally, next, stackObjects+1)
 		})
 	}
