@@ -5,6 +5,7 @@ package cloud
 import (
 	"fmt"
 	"slices"
+	"syscall"
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -30,6 +31,16 @@ resource "google_compute_firewall" "a" {
   source_ranges = ["10.0.0.0/8"]
   allow { protocol = "icmp" }
 }`, startCompute},
+		"redis": {"tofu", "google_redis_instance", `
+resource "google_redis_instance" "a" {
+  for_each       = toset(["ours", "throttled"])
+  name           = each.key
+  region         = "europe-west1"
+  memory_size_gb = 1
+}`, func(t *testing.T) (*standIn, []string) {
+			g, env := startGoogleServices(t)
+			return &g.standIn, env
+		}},
 		"azurerm": {"tofu", "azurerm_route", `
 provider "azurerm" {
   features {}
@@ -48,9 +59,13 @@ resource "azurerm_route" "a" {
 			cloud, env := tt.start(t)
 			s.Env = append(s.Env, env...)
 			s.killWhen(t, "one create is accepted", func(r journal.Run) bool { return len(r.Receipts) > 0 && cloud.hasThrottled() })
-			cloud.settle()
 			cloud.copyAs("throttled")
-			o := s.Run(t, "destroy", s.nextJob(t)...)
+			l := s.Start(t, "destroy", s.nextJob(t)...)
+			if name != "google" { // a firewall has no status
+				awaitWaiting(t, l, cloud, tt.kind+".a")
+			}
+			cloud.settle()
+			o := l.Finish(t)
 			if found := fates(o, result.FateFound); !slices.Equal(found, []string{tt.kind + `.a["ours"]`}) {
 				t.Fatalf("found %v\n%s", found, o)
 			}
@@ -93,4 +108,18 @@ resource "helm_release" "shop" {
 	if err != nil || len(releases.Items) != 1 || releases.Items[0].Labels["status"] != "deployed" {
 		t.Errorf("want one deployed release: %v, %v", releases, err)
 	}
+
+	upgradeIsPending := func() bool {
+		pending, err := client.CoreV1().Secrets(namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm,status=pending-upgrade"})
+		return err == nil && len(pending.Items) == 1
+	}
+	l := s.Start(t, "apply", s.nextJob(t, "--stop-timeout", harness.StopBudget.String())...)
+	await(t, l, "the upgrade waits", upgradeIsPending)
+	l.Signal(t, syscall.SIGTERM)
+	stopped := l.Finish(t)
+	if !upgradeIsPending() {
+		t.Fatalf("the stop has ended the upgrade\n%s", stopped)
+	}
+	o := s.Must(t, 1, "apply", s.nextJob(t)...)
+	harness.CheckText(t, o.LastLine(), []string{"`helm rollback shop -n " + namespace + "`"})
 }

@@ -28,6 +28,7 @@ type standIn struct {
 	objects   map[string]document // by path
 	settled   bool
 	throttled int
+	written   []string // the method and path of each request that is no read
 }
 
 type document map[string]json.RawMessage
@@ -44,6 +45,12 @@ func (s *standIn) hasThrottled() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.throttled > 0
+}
+
+func (s *standIn) writes() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.written)
 }
 
 // names returns those of the objects that exist.
@@ -102,6 +109,9 @@ func (s *standIn) serving(serve func(http.ResponseWriter, *http.Request, documen
 		w.Header().Set("Content-Type", "application/json")
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		if r.Method != http.MethodGet && !strings.HasSuffix(r.URL.Path, "/token") {
+			s.written = append(s.written, r.Method+" "+r.URL.Path)
+		}
 		serve(w, r, sent)
 	})
 }
@@ -186,6 +196,16 @@ func (s *standIn) resourceManager(w http.ResponseWriter, r *http.Request, sent d
 		w.Header().Set("Retry-After", "1")
 		w.WriteHeader(http.StatusAccepted)
 	default:
+		s.setProvisioningState(s.objects[at])
 		s.read(w, at)
 	}
+}
+
+func (s *standIn) setProvisioningState(object document) {
+	var properties document
+	if err := json.Unmarshal(object["properties"], &properties); err != nil {
+		return
+	}
+	properties.set("provisioningState", map[bool]string{false: "Updating", true: "Succeeded"}[s.settled])
+	object["properties"], _ = json.Marshal(properties)
 }
