@@ -19,6 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/upsert"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -163,7 +164,7 @@ func (k Kubelet) WriteState(ctx context.Context, serial int, outputs string) err
 	}
 	secrets := k.Client.CoreV1().Secrets(k.Object.Namespace)
 	_, err = secrets.Create(ctx, secret, metav1.CreateOptions{})
-	if apierrors.IsAlreadyExists(err) {
+	if upsert.MayExist(err) {
 		old, errGet := secrets.Get(ctx, secret.Name, metav1.GetOptions{})
 		if errGet != nil {
 			return errGet

@@ -7,9 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
+	"github.com/captf/captf-runner/internal/upsert"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/naming"
@@ -35,10 +33,7 @@ func (b *Backend) TakeCopy(ctx context.Context) (taken journal.Copy, err error) 
 }
 
 func (b *Backend) overwrite(ctx context.Context, secret *kube.Secret) error {
-	_, err := b.secrets.Create(ctx, secret, metav1.CreateOptions{})
-	if apierrors.IsAlreadyExists(err) {
-		_, err = b.secrets.Update(ctx, secret, metav1.UpdateOptions{})
-	}
+	_, err := upsert.Put(ctx, b.secrets, secret)
 	return err
 }
 

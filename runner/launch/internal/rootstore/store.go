@@ -6,10 +6,10 @@ import (
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/upsert"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -43,9 +43,5 @@ const (
 
 // put creates a Secret, or overwrites it.
 func (s Store) put(ctx context.Context, secret *corev1.Secret) (*corev1.Secret, error) {
-	written, err := s.Secrets.Create(ctx, secret, metav1.CreateOptions{})
-	if apierrors.IsAlreadyExists(err) {
-		return s.Secrets.Update(ctx, secret, metav1.UpdateOptions{})
-	}
-	return written, err
+	return upsert.Put(ctx, s.Secrets, secret)
 }
