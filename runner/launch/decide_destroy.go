@@ -29,7 +29,7 @@ func cleaning(o Observed) *Decision {
 		return nil // another destroy imports them
 	case untracked:
 		return refuse(ReasonStateUnsaved, "the state is destroyed, but a killed run has created more: import or dismiss it with captf state recover")
-	case o.destroyed() || never || o.neverCreated():
+	case o.destroyed() || never || o.neverCreated() || o.onlyPlanned():
 		if wait := held(o); wait != nil {
 			return wait // the holder may be about to write a state
 		}
@@ -75,6 +75,38 @@ func (o Observed) neverCreated() bool {
 		accounted := res != nil && !res.Partial && res.Unsaved == nil && res.ExitCode() != result.ExitPerson
 		return mutates(r.Op) && !accounted && (r.Outcome == nil || !r.Outcome.Untouched)
 	})
+}
+
+// onlyPlanned reports whether a launched stack has nothing but the empty state that the init of a plan has
+// written. No apply is recorded then, so a destroy would have no root to run with.
+func (o Observed) onlyPlanned() bool {
+	if !o.Ownerless || len(o.Runs) == 0 || o.unseen() || o.applied() || o.State.Journaled || o.State.Err != nil {
+		return false
+	}
+	sum := o.State.Summary
+	initial := sum != nil && sum.Serial <= 1 && sum.Resources == 0 && len(sum.Outputs) == 0
+	wentFurther := func(r Run) bool {
+		return r.Op != naming.Plan && r.verdict() != Blocked && r.verdict() != PlanChanged
+	}
+	return initial && !slices.ContainsFunc(o.Runs, wentFurther)
+}
+
+// outlivingDestroy returns the runs without an owner that came before a controller's successful destroy. The Job
+// of that destroy goes with its owner, and an apply that is left would then stand for a lost state.
+func (o Observed) outlivingDestroy() (runs []Run) {
+	destroy := o.lastWriter()
+	if !o.destroyed() || destroy.Owner.UID == "" {
+		return nil
+	}
+	for _, r := range o.Runs {
+		if r.Name == destroy.Name {
+			break
+		}
+		if r.Owner.UID == "" {
+			runs = append(runs, r)
+		}
+	}
+	return runs
 }
 
 // unproven reports whether a destroy succeeded but left an encrypted state that may not be empty.

@@ -34,6 +34,9 @@ func (p *pass) cleanup(ctx context.Context) error {
 		return err
 	}
 	p.recordDestroyed(ctx)
+	if err := p.Clients.deleteJobs(ctx, p.seen.outlivingDestroy()); err != nil {
+		return err
+	}
 	p.report.Gone = true
 	last := p.seen.lastWriter()
 	if last == nil || len(p.set.Found) == 0 {

@@ -2,12 +2,14 @@ package launch
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 
 	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // optionalTimeout limits the requests that a run can do without. If they fail, the pass goes on.
@@ -62,8 +64,29 @@ func (p *pass) expireHistories(ctx context.Context) {
 	now, last := p.now(), &p.memory().expired
 	before := last.Load()
 	if now.Sub(time.Unix(before, 0)) >= expireEvery && last.CompareAndSwap(before, now.Unix()) {
-		p.optionally(ctx, "expired histories could not be removed", func(ctx context.Context) error { return p.histories().Expire(ctx, now) })
+		p.optionally(ctx, "expired histories could not be removed", func(ctx context.Context) error {
+			return p.histories().Expire(ctx, now, p.expireJobs)
+		})
 	}
+}
+
+// expireJobs deletes the Jobs of an object whose history has expired, and so their pods, diffs and ConfigMaps.
+// An apply that outlives its destroy would stand for a lost state. So the oldest Job goes first, and all stay
+// if one has to.
+func (p *pass) expireJobs(ctx context.Context, o naming.Object) error {
+	clients := p.Launcher.Clients
+	jobs, err := clients.live(o).Jobs(ctx)
+	if err != nil {
+		return err
+	}
+	runs, _ := runsOf(o, jobs)
+	needed := func(r Run) bool {
+		return !r.Booked || r.Owner.UID != "" || p.now().Sub(r.CreatedAt) < history.Retention
+	}
+	if Applied(runs) || slices.ContainsFunc(runs, needed) {
+		return nil
+	}
+	return clients.deleteJobs(ctx, runs)
 }
 
 // recordDestroyed starts the time after which the history expires.

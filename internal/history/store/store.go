@@ -2,6 +2,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/upsert"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -39,6 +42,15 @@ func RunOf(job *batchv1.Job) history.Run {
 		}
 	}
 	return history.FromJob(job.ObjectMeta, end)
+}
+
+// OwnerOf returns the object that the labels of a Job or a Secret name. A name that is too long for a label
+// is in an annotation.
+func OwnerOf(meta metav1.ObjectMeta) naming.Object {
+	return naming.Object{
+		Kind: naming.Kind(meta.Labels[naming.LabelOwnerKind]), Namespace: meta.Namespace,
+		Name: cmp.Or(meta.Annotations[jobmark.OwnerName], meta.Labels[naming.LabelOwnerName]),
+	}
 }
 
 // Read returns the history of a state, which is empty if there is none.
@@ -67,7 +79,7 @@ func (s Store) read(ctx context.Context, suffix string) (history.History, *corev
 // Begin is [Store.Change] for an object that probably has no history yet, which then takes one request.
 func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	err := s.write(ctx, o, change(history.History{}), nil)
-	if apierrors.IsAlreadyExists(err) {
+	if upsert.MayExist(err) {
 		return s.Change(ctx, o, change)
 	}
 	return err
@@ -118,22 +130,23 @@ func overlay(theirs, ours map[string]string) map[string]string {
 }
 
 // Expire removes the histories and logs of the states that were destroyed over [history.Retention] ago.
-func (s Store) Expire(ctx context.Context, now time.Time) error {
+// It first calls removeJobs with the object of each, and keeps the history if that fails.
+func (s Store) Expire(ctx context.Context, now time.Time, removeJobs func(context.Context, naming.Object) error) error {
 	cutoff := now.Add(-history.Retention)
 	list, err := s.Secrets.List(ctx, metav1.ListOptions{LabelSelector: fmt.Sprintf("%s,%s<%d", history.Label, history.LabelDestroyed, cutoff.Unix())})
 	if err != nil {
 		return fmt.Errorf("list the expired histories: %w", err)
 	}
 	for _, secret := range list.Items {
-		if err := s.remove(ctx, secret.ObjectMeta, cutoff); err != nil {
+		if err := s.remove(ctx, secret.ObjectMeta, cutoff, removeJobs); err != nil {
 			return fmt.Errorf("remove the expired history %s: %w", secret.Name, err)
 		}
 	}
 	return nil
 }
 
-// remove deletes the logs first, since nothing leads to them afterwards.
-func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff time.Time) error {
+// remove deletes the Jobs and the logs first, since nothing leads to them afterwards.
+func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff time.Time, removeJobs func(context.Context, naming.Object) error) error {
 	suffix := expired.Labels[history.Label]
 	if expired.Name != history.SecretName(suffix) {
 		return nil // somebody's copy
@@ -142,6 +155,12 @@ func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff tim
 	_, err := s.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
 	if !absent.Is(err) {
 		return err
+	}
+	owner := OwnerOf(expired)
+	if owner.Validate() == nil && naming.Suffix(owner) == suffix {
+		if err := removeJobs(ctx, owner); err != nil {
+			return err
+		}
 	}
 	logs, err := s.Secrets.List(ctx, metav1.ListOptions{LabelSelector: history.LabelLog + "=" + suffix})
 	if err != nil {
