@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/history"
@@ -21,11 +22,16 @@ import (
 func (m *managed) mounts(job *batchv1.Job, want map[string][]byte) {
 	m.Helper()
 	got := map[string][]byte{}
-	for _, source := range job.Spec.Template.Spec.Volumes[2].Projected.Sources {
+	owner := job.UID
+	for i, source := range job.Spec.Template.Spec.Volumes[2].Projected.Sources {
 		secret, err := m.launcher.Clients.Secrets.Get(m.Context(), source.Secret.Name, metav1.GetOptions{})
 		m.must(err)
-		if maps.Copy(got, secret.Data); !ownedBy(secret, job.UID) {
+		maps.Copy(got, secret.Data)
+		if len(secret.OwnerReferences) != 1 || !ownedBy(secret, owner) {
 			m.Errorf("%s would outlive its Job", secret.Name)
+		}
+		if i == 0 {
+			owner = secret.UID
 		}
 	}
 	if !maps.EqualFunc(got, want, bytes.Equal) {
@@ -81,4 +87,29 @@ func TestRootInParts(t *testing.T) {
 			t.Errorf("%s is left", secret.Name)
 		}
 	}
+}
+
+func TestUploadIsWrittenOnce(t *testing.T) {
+	m := manage(t)
+	const size = 100 << 10
+	m.spec.Files = map[string][]byte{"main.tf": make([]byte, size)}
+	writes, err := m.client.CoreV1().Secrets(m.object.id.Namespace).Watch(t.Context(), metav1.ListOptions{ResourceVersion: "0"})
+	m.must(err)
+	defer writes.Stop()
+	job := m.starts(naming.Apply)
+	m.put(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "last"}})
+	written := 0
+	for event := range writes.ResultChan() {
+		secret := event.Object.(*corev1.Secret)
+		if secret.Name == "last" {
+			break
+		}
+		written += len(secret.Data["main.tf"])
+	}
+	if written != size {
+		t.Errorf("%d bytes were written for a root of %d", written, size)
+	}
+	m.end(job, jobtest.Failed)
+	m.comesTo(ReasonBackingOff)
+	m.mounts(job, m.spec.Files) // for captf debug
 }

@@ -29,8 +29,9 @@ func (p *pass) bookAll(ctx context.Context) error {
 	if !current {
 		return err
 	}
-	for _, r := range p.report.Decision.Book {
+	for i, r := range p.report.Decision.Book {
 		err := (&booking{pass: p, Run: &r}).book(ctx)
+		p.report.Decision.Book[i].Outcome = r.Outcome // the caller learns it even if a later step has failed
 		if errors.Is(err, errMoved) {
 			p.report.After = changedAfter
 			return nil // the other launcher continues, or the next pass does
@@ -235,6 +236,7 @@ func (b *booking) keepRoot(ctx context.Context) error {
 		return err
 	}
 	r := b.Run
+	handedOver := slices.ContainsFunc(all, func(c rootstore.ConfigSecret) bool { return ownedBy(c.Secret, r.UID) })
 	for _, config := range all {
 		if config.Job != r.Name {
 			continue
@@ -245,7 +247,7 @@ func (b *booking) keepRoot(ctx context.Context) error {
 			}
 		}
 		wanted := r.verdict() != Succeeded || config.Keep
-		if wanted && ownedBy(config.Secret, r.UID) { // it must not outlive the Job
+		if wanted && handedOver { // it must not outlive the Job
 			continue
 		}
 		if err := b.roots.DeleteConfig(ctx, config); err != nil {

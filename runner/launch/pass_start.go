@@ -96,7 +96,7 @@ func (p *pass) render(ctx context.Context) (rootstore.Parts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("render the root: %w", err)
 	}
-	return rootstore.Split(files)
+	return rootstore.SplitConfig(files)
 }
 
 // order builds the Job that was decided on. An error is due to the template, and stays until the

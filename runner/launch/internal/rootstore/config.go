@@ -49,8 +49,28 @@ type ConfigSecret struct {
 // First reports whether the Secret holds the first part of its root.
 func (c ConfigSecret) First() bool { return c.Name == ConfigName(c.Job) }
 
+// maxRewritten is how many bytes of files the first config Secret may hold.
+const maxRewritten = 32 << 10
+
+// SplitConfig is [Split] for the root of a Job. [Store.HandOver] makes etcd store the first Secret a second
+// time, so a large root leaves that Secret empty.
+func SplitConfig(files map[string][]byte) (Parts, error) {
+	parts, err := Split(files)
+	if err != nil {
+		return nil, err
+	}
+	size := 0
+	for _, content := range parts[0] {
+		size += len(content)
+	}
+	if size > maxRewritten {
+		parts = append(Parts{{}}, parts...)
+	}
+	return parts, nil
+}
+
 // WriteConfig writes the config Secrets of a Job that does not exist yet, and overwrites any that a
-// dead launcher has left. After an error it returns those that it has written.
+// dead launcher has left. The first Secret owns the others. After an error it returns those that it has written.
 func (s Store) WriteConfig(ctx context.Context, c Config, parts Parts, owners []metav1.OwnerReference) ([]ConfigSecret, error) {
 	marks, err := label.Of(s.Object)
 	if err != nil {
@@ -68,7 +88,10 @@ func (s Store) WriteConfig(ctx context.Context, c Config, parts Parts, owners []
 		first.Annotations[annotationKeep] = "true"
 	}
 	var written []ConfigSecret
-	for _, part := range parts.secrets(first) {
+	for i, part := range parts.secrets(first) {
+		if i > 0 {
+			part.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Secret", Name: written[0].Name, UID: written[0].UID}}
+		}
 		secret, err := s.put(ctx, part)
 		if err != nil {
 			return written, fmt.Errorf("write config secret %s: %w", part.Name, err)
@@ -78,8 +101,8 @@ func (s Store) WriteConfig(ctx context.Context, c Config, parts Parts, owners []
 	return written, nil
 }
 
-// HandOver makes the Job the only owner of its config Secrets. They may contain credentials, and so
-// must be deleted with it.
+// HandOver makes the Job the only owner of its first config Secret, and through that of the others. They may
+// contain credentials, and so must be deleted with the Job.
 func (s Store) HandOver(ctx context.Context, written []ConfigSecret, job *batchv1.Job) error {
 	var patch struct {
 		Metadata struct {
@@ -88,12 +111,8 @@ func (s Store) HandOver(ctx context.Context, written []ConfigSecret, job *batchv
 	}
 	patch.Metadata.Owners = []metav1.OwnerReference{{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: job.Name, UID: job.UID}}
 	text, _ := json.Marshal(patch) // cannot fail for strings
-	for _, c := range written {
-		if _, err := s.Secrets.Patch(ctx, c.Name, types.MergePatchType, text, metav1.PatchOptions{}); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := s.Secrets.Patch(ctx, written[0].Name, types.MergePatchType, text, metav1.PatchOptions{})
+	return err
 }
 
 // TakeBack deletes config Secrets that no Job is known to use. It leaves any that another launcher has
