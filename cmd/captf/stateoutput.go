@@ -18,7 +18,6 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/hclvalue"
 	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/ownoutputs"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -75,7 +74,7 @@ func (a *app) printOutputs(ctx context.Context, f *outputFlags, args []string) e
 		f.format = asJSON
 	}
 	outputs, err := a.readOutputs(ctx, &f.sourceFlags, object)
-	if errors.Is(err, state.Elsewhere) {
+	if errors.Is(err, state.Elsewhere) || errors.Is(err, state.Encrypted) {
 		outputs, err = a.copiedOutputs(ctx, f, object, name, err)
 	}
 	if err != nil {
@@ -107,7 +106,7 @@ func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []stri
 		sum, err = state.ReadJSON(doc)
 	}
 	if errors.Is(err, state.Encrypted) || errors.Is(err, state.Elsewhere) {
-		return nil, fmt.Errorf("%w; only the runtime can read its outputs: run its output command in the root", err)
+		return nil, fmt.Errorf("%w; only the runtime can read its outputs, and no Job has copied the current ones: launch drift does that, unless its runner is older", err)
 	}
 	if err != nil {
 		return nil, err
@@ -115,7 +114,7 @@ func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []stri
 	return sum.Outputs, nil
 }
 
-// copiedOutputs returns the outputs that a Job has copied from its root's own backend, or else the error none.
+// copiedOutputs returns the outputs that a Job has copied from a state that only the runtime reads, or else the error none.
 // A sensitive one has no value there, so it is left out wherever its value would be printed.
 func (a *app) copiedOutputs(ctx context.Context, f *outputFlags, object, name []string, none error) (map[string]state.Output, error) {
 	cl, o, err := a.object(ctx, &f.objectFlags, object)
@@ -123,20 +122,26 @@ func (a *app) copiedOutputs(ctx context.Context, f *outputFlags, object, name []
 		return nil, err
 	}
 	set, err := cl.chunks().Gather(ctx, o)
-	if err != nil || len(set.Found) == 0 {
+	if err != nil {
+		return nil, err
+	}
+	outputs, err := cl.inventory().CopiedOutputs(ctx, set)
+	if outputs == nil {
 		return nil, cmp.Or(err, none)
 	}
-	outputs, found := ownoutputs.Decode(set.Found[0].Data)
-	if !found {
-		return nil, none
+	place := "the root's own backend"
+	advice := "run the runtime's output command in the root"
+	if errors.Is(none, state.Encrypted) {
+		place = "the encrypted state"
+		advice = "save " + cl.captf + " state pull as terraform.tfstate in an empty folder, and run tofu output there with TF_ENCRYPTION"
 	}
 	for _, key := range slices.Sorted(maps.Keys(outputs)) {
 		switch {
 		case !outputs[key].Sensitive:
 		case len(name) > 0 && (name[0] == key || len(outputs) == 1):
-			return nil, fmt.Errorf("the output %s is sensitive, and stays in the root's own backend: run the runtime's output command in the root", key)
+			return nil, fmt.Errorf("the output %s is sensitive, and stays in %s: %s", key, place, advice)
 		case len(name) == 0 && (f.format == asJSON || f.format == asYAML):
-			fmt.Fprintf(a.streams.ErrOut, "warning: the sensitive output %q is left out: it stays in the root's own backend\n", key)
+			fmt.Fprintf(a.streams.ErrOut, "warning: the sensitive output %q is left out: it stays in %s\n", key, place)
 			delete(outputs, key)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/jsontext"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -96,7 +97,7 @@ func (r *Report) printOutputs(w io.Writer) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.outputs)) {
-		value := string(r.outputs[name].Value)
+		value := jsontext.Line(r.outputs[name].Value)
 		var text string
 		if r.outputs[name].Sensitive {
 			value = "(sensitive)"

@@ -39,7 +39,7 @@ func TestOutputsCannotBeRead(t *testing.T) {
 	done := jobtest.Succeeded
 	done.Outputs = `{"endpoint":{"value":"https://prod","type":"string"}}`
 	job := term.end(done)
-	term.code(ended, 1)
+	term.code(ended, 3)
 	term.says(term.err, "apply succeeded", "could not be read", "the server is down", "captf launch attach "+job)
 	down.Store(false)
 	term.clear()

@@ -1,13 +1,13 @@
 package display
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/jsontext"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state"
@@ -49,10 +49,7 @@ func (s *Screen) Outputs(outputs map[string]state.Output) {
 	for _, name := range slices.Sorted(maps.Keys(outputs)) {
 		value := "(sensitive)"
 		if o := outputs[name]; !o.Sensitive {
-			var compact bytes.Buffer
-			if json.Compact(&compact, o.Value) == nil {
-				value = compact.String()
-			}
+			value = jsontext.Line(o.Value)
 		}
 		fmt.Fprintln(s.Out, table.Printable(name+" = "+value))
 	}

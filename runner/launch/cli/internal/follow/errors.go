@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"strings"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -38,6 +39,24 @@ func Transient(err error) bool {
 		return code >= 500 || code == 429 || code == 409
 	}
 	return !errors.As(err, new(Exit)) && (requestFailed(err) || errors.Is(err, context.DeadlineExceeded))
+}
+
+// readAttempts is how often a read is tried once the run has ended.
+const readAttempts = 3
+
+// retry repeats a read whose error is [Transient].
+func retry[T any](ctx context.Context, pause time.Duration, read func() (T, error)) (T, error) {
+	for attempt := 1; ; attempt++ {
+		value, err := read()
+		if err == nil || !Transient(err) || attempt == readAttempts {
+			return value, err
+		}
+		select {
+		case <-ctx.Done():
+			return value, err
+		case <-time.After(pause):
+		}
+	}
 }
 
 // requestFailed reports whether err comes from a request without a response.

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/internal/attachment"
 	"github.com/captf/captf-runner/internal/inventory"
-	"github.com/captf/captf-runner/internal/ownoutputs"
 	"github.com/captf/captf-runner/internal/planjson"
 	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
@@ -32,7 +32,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 	succeeded := run.Outcome.Verdict == launch.Succeeded
 	if f.request.PlanJSON != "" && succeeded {
 		if err := f.savePlanJSON(ctx, run); err != nil { // before the hash is printed, which a script would approve
-			return fmt.Errorf("--plan-json: the JSON of job %s: %w; plan again", run.Name, err)
+			return Exit{Code: result.ExitRetry, Err: fmt.Errorf("plan succeeded, but --plan-json failed: the JSON of job %s: %w; plan again", run.Name, err)}
 		}
 	}
 	run = withoutVoidHash(run)
@@ -61,7 +61,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 	case code != result.ExitDone:
 		return Exit{Code: code}
 	case unread != nil:
-		return Exit{Code: result.ExitFailed, Err: fmt.Errorf("%s succeeded, but its outputs could not be read: %w; %s launch attach %s -n %s prints them",
+		return Exit{Code: result.ExitRetry, Err: fmt.Errorf("%s succeeded, but its outputs could not be read: %w; %s launch attach %s -n %s prints them",
 			run.Op, unread, f.Screen.Captf(), run.Name, f.id.Namespace)}
 	}
 	return nil
@@ -93,9 +93,11 @@ func (f *follower) outputs(ctx context.Context) (map[string]state.Output, error)
 		return nil, err
 	}
 	sum, err := set.Read(false)
-	if errors.Is(err, state.Elsewhere) {
-		if outputs, found := ownoutputs.Decode(set.Found[0].Data); found {
-			return outputs, nil
+	if errors.Is(err, state.Elsewhere) || errors.Is(err, state.Encrypted) {
+		in := inventory.Namespace{Client: f.request.Client, Name: f.id.Namespace}
+		copied, unread := retry(ctx, f.Poll, func() (map[string]state.Output, error) { return in.CopiedOutputs(ctx, set) })
+		if copied != nil || unread != nil {
+			return copied, unread
 		}
 	}
 	if err != nil {
@@ -105,7 +107,14 @@ func (f *follower) outputs(ctx context.Context) (map[string]state.Output, error)
 }
 
 func (f *follower) gatherState(ctx context.Context) (*chunks.Set, error) {
-	return chunks.API{Secrets: f.launcher.Clients.Secrets, Leases: f.launcher.Clients.Leases}.Gather(ctx, f.id)
+	api := chunks.API{Secrets: f.launcher.Clients.Secrets, Leases: f.launcher.Clients.Leases}
+	return retry(ctx, f.Poll, func() (*chunks.Set, error) { return api.Gather(ctx, f.id) })
+}
+
+func (f *follower) secret(ctx context.Context, name string) (*corev1.Secret, error) {
+	return retry(ctx, f.Poll, func() (*corev1.Secret, error) {
+		return f.launcher.Clients.Secrets.Get(ctx, name, metav1.GetOptions{})
+	})
 }
 
 // printDiff prints the diff that a run has kept for review, unless the person has seen it with the question.
@@ -121,7 +130,7 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 		return
 	}
 	var kept review.Review
-	secret, err := f.launcher.Clients.Secrets.Get(ctx, name, metav1.GetOptions{})
+	secret, err := f.secret(ctx, name)
 	if err == nil {
 		kept, err = review.FromData(secret.Data)
 	}
@@ -184,7 +193,7 @@ func (f *follower) savePlanJSON(ctx context.Context, run launch.Run) error {
 	}
 	name := attachment.PlanJSON(run.Name)
 	document, err := attachment.Join(func(n int) ([]byte, error) {
-		secret, err := f.launcher.Clients.Secrets.Get(ctx, naming.Part(name, n), metav1.GetOptions{})
+		secret, err := f.secret(ctx, naming.Part(name, n))
 		switch {
 		case absent.Is(err):
 			return nil, nil

@@ -4,6 +4,7 @@ package follow
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,6 +53,8 @@ type follower struct {
 	job  string // name of the run's Job, once it exists
 	over bool   // the Job is booked
 	gone bool   // the state was removed
+	// ended is the last run that was seen with its outcome, booked or not.
+	ended *launch.Run
 	// stopped is true if the person chose to stop the Job.
 	stopped bool
 	// hindrance is what last kept the Job's pod from starting. The outcome of the Job does not say.
@@ -72,7 +75,11 @@ func Run(ctx context.Context, e Env, r *request.Request) error {
 		return f.preview(ctx)
 	}
 	f.launcher.Policy = f.admit
-	return f.run(ctx)
+	err := f.run(ctx)
+	if err == nil || f.job == "" || errors.As(err, new(Exit)) {
+		return err
+	}
+	return f.giveUp(ctx, err)
 }
 
 // preview prints the Job that would be created.
@@ -103,10 +110,12 @@ func (f *follower) run(ctx context.Context) error {
 	defer f.log.close()
 	for {
 		report, err := f.pass(ctx)
+		f.noteEnd(slices.Concat(report.Runs, report.Decision.Book))
 		if usage, ok := errors.AsType[cmdline.Exit](err); ok { // from Complete
 			return usage
 		}
 		if err != nil && !Transient(err) {
+			f.job = cmp.Or(report.Created, f.job)
 			return err
 		}
 		if err != nil {

@@ -39,7 +39,7 @@ func (f *follower) interrupted(ctx context.Context) (bool, error) {
 	if f.Terminal && f.ask() {
 		return false, f.stopJob(ctx)
 	}
-	f.Screen.Say("job %s continues: %s launch attach %s -n %s follows it again", f.job, f.Screen.Captf(), f.job, f.id.Namespace)
+	f.Screen.Say("job %s continues: %s follows it again", f.job, f.attachCommand())
 	return true, Exit{Code: result.ExitRetry}
 }
 

@@ -1,0 +1,46 @@
+package follow
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// giveUp ends a command that cannot go on although its Job exists, for example because the login has
+// expired. That is no failure of the run, so it reports the run's own end if that is known.
+func (f *follower) giveUp(ctx context.Context, cause error) error {
+	if !f.knowsEnd() {
+		looking, cancel := context.WithTimeout(ctx, passTimeout)
+		defer cancel()
+		runs, _ := f.launcher.Clients.Look(looking, f.id) // most likely it fails for the same cause
+		f.noteEnd(runs)
+	}
+	if !f.knowsEnd() {
+		return Exit{Code: result.ExitRetry, Err: fmt.Errorf("job %s goes on without this command, and %s tells how it ends: %w", f.job, f.attachCommand(), cause)}
+	}
+	run := *f.ended
+	f.log.drain(ctx, run)
+	err := f.finish(ctx, run)
+	if f.cleans(run) {
+		return Exit{Code: result.ExitRetry, Err: fmt.Errorf("the resources are destroyed, but %s still has to remove the state: %w", f.attachCommand(), cause)}
+	}
+	f.Screen.Say("warning: job %s has ended, but %s or the next launch still has to finish recording it: %v", f.job, f.attachCommand(), cause)
+	return err
+}
+
+// noteEnd remembers the outcome of the Job that is followed, if one of the runs has it.
+func (f *follower) noteEnd(runs []launch.Run) {
+	for _, run := range runs {
+		if run.Name == f.job && run.Outcome != nil {
+			f.ended = &run
+		}
+	}
+}
+
+func (f *follower) knowsEnd() bool { return f.ended != nil && f.ended.Name == f.job }
+
+func (f *follower) attachCommand() string {
+	return fmt.Sprintf("%s launch attach %s -n %s", f.Screen.Captf(), f.job, f.id.Namespace)
+}
