@@ -117,6 +117,11 @@ func (d *declarations) addVariable(block *hcl.Block, src []byte) hcl.Diagnostics
 		v.Sensitive = v.Sensitive || marksSecret(a)
 		v.Ephemeral = v.Ephemeral || a.Name == "ephemeral" && marksSecret(a)
 	}
+	sensitive := content.Attributes["sensitive"]
+	if sensitive != nil && plainlyFalse(sensitive.Expr) {
+		value, _ := sensitive.Expr.Value(nil)
+		v.NotSensitive = !value.IsNull()
+	}
 	if a := content.Attributes["type"]; a != nil {
 		v.Type = typeText(a.Expr, src)
 	}

@@ -53,6 +53,8 @@ type Variable struct {
 	Sensitive bool
 	// Ephemeral is true if it has ephemeral, in the same sense.
 	Ephemeral bool
+	// NotSensitive is true if it says sensitive = false. Sensitive takes precedence.
+	NotSensitive bool
 	// Type is the type constraint as it is written, or empty if there is none.
 	Type string
 	// Default has the strings and numbers in the default value, at any depth.
@@ -130,6 +132,7 @@ func (m *Module) addVariables(variables map[string]Variable) {
 	for name, v := range variables {
 		known := m.Variables[name]
 		v.Sensitive = v.Sensitive || known.Sensitive
+		v.NotSensitive = v.NotSensitive || known.NotSensitive
 		v.Default = slices.Concat(known.Default, v.Default) // either may be the one in effect, and neither may be shown
 		if v.Type == "" {
 			v.Type = known.Type

@@ -41,6 +41,8 @@ type Root struct {
 	backend string           // its type, empty until that is known
 	values  root.Inputs      // until the called modules are known
 	runtime *runtime.Runtime // nil until it is needed
+
+	maskedByName []string // variables; known once the called modules are
 }
 
 // Read reads what the root in dir declares.

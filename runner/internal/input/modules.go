@@ -62,6 +62,7 @@ func (r *Root) InspectModules(ctx context.Context) error {
 		return failure.Module(err)
 	}
 	r.console.Secrets.Add(secrets...)
+	r.noteMaskedByName(secrets)
 	r.values = root.Inputs{}
 	return nil
 }

@@ -65,16 +65,25 @@ func (r *Root) add(file root.VarFile) error {
 
 // sensitive reports whether a variable of the root is secret, by its name, its declaration or --hide-var.
 func (r *Root) sensitive(name string) bool {
-	return redact.SecretVariable(name) || r.Module.Variables[name].Sensitive || slices.Contains(r.HideVars, name)
+	return r.markedSensitive(name) || (secretName(name) && !r.Module.Variables[name].NotSensitive)
 }
 
-// secrets returns the values of those variables.
+func (r *Root) markedSensitive(name string) bool {
+	return r.Module.Variables[name].Sensitive || slices.Contains(r.HideVars, name)
+}
+
+// leaves returns the strings and numbers in a variable's default and in its values.
+func (r *Root) leaves(name string) []string {
+	return slices.Concat(r.Module.Variables[name].Default, r.values.Leaves(name))
+}
+
+// secrets returns the values of the sensitive variables.
 func (r *Root) secrets() (found []string) {
 	names := slices.AppendSeq(r.values.Names(), maps.Keys(r.Module.Variables))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if r.sensitive(name) {
-			found = slices.Concat(found, r.Module.Variables[name].Default, r.values.Leaves(name))
+			found = append(found, r.leaves(name)...)
 		}
 	}
 	return found

@@ -118,7 +118,12 @@ func (o *Operation) diff(ctx context.Context, out step.Outcome) string {
 			return ""
 		}
 	}
-	return review.Cut(o.Steps.Console.Safe(out.Output.Diff), out.Output.DiffCut)
+	diff := o.Steps.Console.Safe(out.Output.Diff)
+	note := o.Root.MaskingNote()
+	if note != "" && diff != out.Output.Diff { // a reviewer may never see the log
+		diff = "Note: " + note + "\n\n" + diff
+	}
+	return review.Cut(diff, out.Output.DiffCut)
 }
 
 // publish shows and stores a review. A log gets no values.

@@ -1,0 +1,22 @@
+package input
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOnlyOrdinaryNamesAreExempt(t *testing.T) {
+	for want, names := range map[bool]string{
+		false: `region key_name private_subnets authorized_networks master_authorized_networks private_subnet_ids
+			PRIVATE-SUBNET-CIDR-BLOCKS private_ip_address api_server_authorized_ip_ranges cert_manager_version session_timeout`,
+		true: `private_key db_password api_token auth private session_id auth_ids private_endpoint authorized_keys
+			keycloak_admin subnet_auth network_private_id secret_tags passwords_by_zone token_list privatekey_version privateSubnets
+			auth_by_region cert_per_domain`,
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if secretName(name) != want {
+				t.Errorf("secretName(%q) is not %v", name, want)
+			}
+		}
+	}
+}
