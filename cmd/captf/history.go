@@ -7,11 +7,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	batchv1 "k8s.io/api/batch/v1"
 
 	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/history/store"
-	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -71,24 +69,15 @@ func (a *app) runs(ctx context.Context, which *objectFlags, args []string) (*clu
 	if err != nil {
 		return nil, nil, err
 	}
-	jobs := runsOfJobs(stack)
-	h = h.With(jobs...)
+	h = h.With(stack.Jobs...)
 	for _, log := range logs {
 		h = h.With(history.FromLog(log.ObjectMeta))
 	}
 	views := []runView{}
-	for _, r := range slices.Backward(h.WithJobs(jobs).Runs) {
+	for _, r := range slices.Backward(h.WithJobs(stack.Jobs).Runs) {
 		views = append(views, *viewRun(&r))
 	}
 	return cl, views, nil
-}
-
-// runsOfJobs returns the runs of the stack's Jobs, oldest first.
-func runsOfJobs(s *inventory.Stack) (runs []history.Run) {
-	for _, job := range slices.SortedStableFunc(slices.Values(s.Jobs), func(a, b *batchv1.Job) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) }) {
-		runs = append(runs, store.RunOf(job))
-	}
-	return runs
 }
 
 func (a *app) historyTable(out *output, views []runView) error {
@@ -102,7 +91,7 @@ func (a *app) historyTable(out *output, views []runView) error {
 	}
 	var rows [][]string
 	for _, v := range views {
-		row := []string{v.ID, table.Stamp(v.Started), v.Who, v.operation(), v.commit(), prefix(v.Approved, len("p2:")+8), v.counts(), v.outcome()}
+		row := []string{v.ID, table.Stamp(v.Started), v.Who, v.operation(), v.commit(), prefix(v.Approved, shortHash), v.counts(), v.outcome()}
 		if noted {
 			row = append(row, v.Note)
 		}

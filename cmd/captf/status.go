@@ -94,7 +94,7 @@ func viewStatus(s *inventory.Stack) statusView {
 			v.Problem = fmt.Sprintf("secret %s: %v", s.History.Name, err)
 		}
 	}
-	h := digest.WithJobs(runsOfJobs(s))
+	h := digest.WithJobs(s.Jobs)
 	summary := history.Summarize(h.Runs)
 	v.Last, v.Check, v.WaitsFor = viewRun(summary.Last), viewRun(summary.Check), summary.Waits
 	if len(s.Chunks) == 0 && !h.Destroyed.IsZero() {
