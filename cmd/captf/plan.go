@@ -16,10 +16,14 @@ import (
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/review"
 )
 
 const asMarkdown = "markdown"
+
+// shortHash is the length of a plan's hash as history prints it.
+const shortHash = len("p3:") + 8
 
 // shownPlan is a plan with what has become of it.
 type shownPlan struct {
@@ -28,16 +32,21 @@ type shownPlan struct {
 	AppliedBy string `json:"appliedBy,omitempty"`
 	// LaterFailure names the newest plan Job, if that came after this plan and has failed.
 	LaterFailure string `json:"laterFailure,omitempty"`
+
+	secret string // that holds the review
 }
 
 func (a *app) newPlanCommand() *cobra.Command {
 	which, out, hash, drift := &objectFlags{}, &output{}, "", false
 	show := &cobra.Command{
-		Use: "show STACK", Short: "Print the newest plan, or that of an apply which a guard stopped",
+		Use: "show STACK", Short: "Print the diff of the newest plan or apply",
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			if drift && hash != "" {
 				return cmdline.Usagef("want --drift or --hash, got both: the diff of a drift check has no hash")
+			}
+			if strings.TrimSpace(hash) != hash {
+				return cmdline.Usagef("--hash %q has a space or a line ending in it: remove that", hash)
 			}
 			cl, suffix, err := a.suffix(c.Context(), which, args)
 			if err != nil {
@@ -45,9 +54,9 @@ func (a *app) newPlanCommand() *cobra.Command {
 			}
 			var p shownPlan
 			if drift {
-				p.Review, err = cl.newestLabelled(c.Context(), naming.LabelDrift, suffix, "")
+				p, err = cl.newestLabelled(c.Context(), naming.LabelDrift, suffix, "")
 			} else {
-				p.Review, err = cl.newestReview(c.Context(), suffix, hash)
+				p, err = cl.newestLabelled(c.Context(), naming.LabelPlan, suffix, hash)
 			}
 			if err != nil {
 				return err
@@ -73,7 +82,7 @@ func (a *app) newPlanCommand() *cobra.Command {
 	}
 	which.flags(show)
 	out.flags(show, asMarkdown)
-	show.Flags().StringVar(&hash, "hash", "", "the plan with this hash, instead of the newest")
+	show.Flags().StringVar(&hash, "hash", "", "the plan with this hash, whole or as history prints it, instead of the newest")
 	show.Flags().BoolVar(&drift, "drift", false, "the diff of the newest drift check that found drift, instead of a plan")
 	return a.group("plan", "Review the plans of Jobs", show)
 }
@@ -85,12 +94,12 @@ func (a *app) addFate(ctx context.Context, p *shownPlan, which *objectFlags, arg
 		return err
 	}
 	runs, err := cl.Look(ctx, o)
-	p.AppliedBy, p.LaterFailure = fate(p.Hash, runs)
+	p.AppliedBy, p.LaterFailure = p.fate(runs)
 	return err
 }
 
-// fate goes through the runs, oldest first, from the last one that has planned this hash.
-func fate(hash string, runs []launch.Run) (appliedBy, laterFailure string) {
+// fate goes through the runs, oldest first, from the last one that has made this plan.
+func (p shownPlan) fate(runs []launch.Run) (appliedBy, laterFailure string) {
 	planned := false
 	p2 := "" // an apply that an older hash has approved reports that one
 	for _, r := range runs {
@@ -98,7 +107,7 @@ func fate(hash string, runs []launch.Run) (appliedBy, laterFailure string) {
 			continue
 		}
 		res, succeeded := r.Outcome.Result, r.Outcome.Verdict == launch.Succeeded
-		same := hash != "" && res != nil && res.Plan != nil && (res.Plan.Hash == hash || p2 != "" && res.Plan.Hash == p2)
+		same := res != nil && res.Plan != nil && p.is(res.Plan, p2)
 		if same {
 			p2 = cmp.Or(res.Plan.P2, p2)
 		}
@@ -114,6 +123,14 @@ func fate(hash string, runs []launch.Run) (appliedBy, laterFailure string) {
 		}
 	}
 	return appliedBy, laterFailure
+}
+
+// is reports whether a run's plan is this one. An apply without an approval has no hash.
+func (p shownPlan) is(plan *result.Plan, p2 string) bool {
+	if p.Hash == "" {
+		return plan.Review == p.secret
+	}
+	return plan.Hash == p.Hash || (p2 != "" && plan.Hash == p2)
 }
 
 func (p shownPlan) notes() (notes []string) {
@@ -133,10 +150,11 @@ func (a *app) reviewText(r review.Review) string {
 
 // newestReview returns the newest plan of a state, with this hash unless that is empty.
 func (cl *cluster) newestReview(ctx context.Context, suffix, hash string) (review.Review, error) {
-	return cl.newestLabelled(ctx, naming.LabelPlan, suffix, hash)
+	p, err := cl.newestLabelled(ctx, naming.LabelPlan, suffix, hash)
+	return p.Review, err
 }
 
-func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash string) (newest review.Review, err error) {
+func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash string) (newest shownPlan, err error) {
 	list, err := cl.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set{label: suffix}.String()})
 	if err != nil {
 		return newest, fmt.Errorf("list the plans: %w", err)
@@ -146,8 +164,12 @@ func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash strin
 		if err != nil {
 			return newest, fmt.Errorf("secret %s: %w", secret.Name, err)
 		}
-		if (hash == "" || r.Hash == hash) && r.Time.After(newest.Time) {
-			newest = r
+		abbreviates := len(hash) >= shortHash && strings.HasPrefix(r.Hash, hash)
+		if abbreviates && newest.Hash != "" && newest.Hash != r.Hash {
+			return newest, cmdline.Usagef("the hashes of several plans begin with %s: give the whole hash", hash)
+		}
+		if (hash == "" || r.Hash == hash || abbreviates) && r.Time.After(newest.Time) {
+			newest = shownPlan{Review: r, secret: secret.Name}
 		}
 	}
 	if newest.Time.IsZero() && label == naming.LabelDrift {
