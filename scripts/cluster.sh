@@ -52,6 +52,12 @@ await() { # NAME SECONDS COMMAND...
 # alive reports whether the node is running. Its PID may belong to an unrelated process by now.
 alive() { [ -e "$DIR/node.pid" ] && grep -qaF "$root/scripts/cluster/node.sh" "/proc/$(cat "$DIR/node.pid")/cmdline" 2>/dev/null; }
 
+# abandoned reports whether the network of a cluster is left without any process in it. That cluster's folder may be gone.
+abandoned() {
+	local pids
+	[ -e "/run/netns/$NS" ] && pids=$(ip netns pids "$NS") && [ -z "$pids" ]
+}
+
 kubectl() { "$BIN/kubectl" --kubeconfig "$PKI/admin.kubeconfig" "$@"; }
 node_ready() { kubectl get node node0 -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status} {.spec.taints}' | grep -qx 'True '; }
 
@@ -62,6 +68,7 @@ up() { # IMAGES
 	[ -x "$BIN/kubelet" ] || die "no $BIN/kubelet: run make tools"
 	packages
 	[ ! -e "$DIR/node.pid" ] || down
+	! abandoned || die "a dead cluster has left its network behind: cluster.sh down removes it"
 	[ ! -e "/run/netns/$NS" ] || die "another cluster is up: take it down with the cluster.sh that brought it up"
 	mkdir -p "$DIR"/{logs,cni,fake,off,pids}
 	[ -n "$(find "$PKI/kubelet.kubeconfig" -mtime -20 2>/dev/null)" ] || "$root/scripts/cluster/pki.sh" "$PKI" $IP 10.96.0.1
@@ -116,7 +123,7 @@ join() {
 
 down() {
 	if alive; then power_off; fi
-	if [ -e "$DIR/node.pid" ]; then
+	if [ -e "$DIR/node.pid" ] || abandoned; then
 		ip netns del "$NS" 2>/dev/null || true
 		ip link del "$link" 2>/dev/null || true
 	fi
