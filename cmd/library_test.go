@@ -25,7 +25,7 @@ var arrows = map[string][]string{
 	"state/chunks": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
 	"state/backup": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/shell", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
 	"launch": {"event", "internal/absent", "internal/address", "internal/atomicfile", "internal/attachment", "internal/envelope", "internal/gitsource", "internal/history", "internal/history/store", "internal/jobmark", "internal/jsonscan", "internal/lazyregexp", "internal/ownoutputs", "internal/passenv", "internal/plural",
-		"internal/runflag", "internal/shell", "internal/statecmd", "internal/trust", "journal",
+		"internal/runflag", "internal/shell", "internal/statecmd", "internal/trust", "internal/upsert", "journal",
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/reader", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars", "launch/internal/witness",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
@@ -64,7 +64,7 @@ func TestArrows(t *testing.T) {
 var layers = []string{
 	"passenv", "reach", "setting", "failure", "timeout", "graph", "tfstate", "debuglog", "provider", "object", "console", "logtail", "report", "workdir", "input", "planhash", "home", "mirror", "backend",
 	"step", "providercache", "checkout", "source", "locking", "rescue", "search", "matching", "recorder", "writeonly", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http",
-	"ownbackend", "local",
+	"outputs", "ownbackend", "local",
 }
 
 func TestLayers(t *testing.T) {

@@ -55,6 +55,7 @@ func readOptions(s *setup, o *Options) (err error) {
 		PlanDestroy: o.Scope.Destroy, AlwaysHash: o.JobName != "", PrefixP2: o.JobName != "" && !o.P3Prefix, Stack: s.stack,
 		Approval: operation.Approval{
 			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
+			KeepDiff: o.KeepDiff && o.Op == naming.Apply,
 		},
 	}
 	s.request.Exec, _ = statecmd.Of(o.Op, &o.Scope) // the options are valid

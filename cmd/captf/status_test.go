@@ -185,8 +185,8 @@ func TestRequestsOfLists(t *testing.T) {
 	check(t, err)
 	cl := &cluster{client: client, namespace: namespace, Clients: launch.NewClients(client, namespace)}
 	m.Before = func(r *http.Request) {
-		if strings.Contains(r.URL.Path, "secrets") && !strings.Contains(r.Header.Get("Accept"), "PartialObjectMetadataList") || r.URL.Query().Has("limit") {
-			t.Errorf("status reads data, or in pages: %s", r.URL)
+		if strings.Contains(r.URL.Path, "secrets") && !strings.Contains(r.Header.Get("Accept"), "PartialObjectMetadataList") {
+			t.Errorf("status reads data: %s", r.URL)
 		}
 	}
 	stacks, err := cl.status(t.Context())

@@ -67,6 +67,7 @@ var (
 	InputsHash       = define("inputs-hash", Duty)
 	JobName          = define("job-name", Duty)
 	JobUID           = define("job-uid", Duty)
+	KeepDiff         = define("keep-diff", Duty)
 	KeepLog          = define("keep-log", Duty)
 	Local            = define("local", Duty)
 	LockTimeout      = define("lock-timeout", Duty)

@@ -84,6 +84,7 @@ type Options struct {
 	guardDeletes  bool
 	checkpoint    bool
 	stopOnUnknown bool
+	diff          bool
 	receipts      bool
 	keepRoot      bool // after a success, for captf debug
 	keepNothing   bool // --keep-root=false
@@ -155,6 +156,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	case naming.Apply:
 		f.BoolVar(&o.guardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
+		f.BoolVar(&o.diff, "diff", true, "plan first, and print and keep the diff; false saves time if no approval needs a plan")
 		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created")
 	case naming.Plan:
 		f.BoolVar(&o.planDestroy, "destroy", false, "show what a destroy would do")
@@ -253,6 +255,7 @@ func (o *Options) template() (launch.Template, error) {
 	t := launch.Template{
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
+		Env:     o.runnerEnv(),
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, NoReceipts: !o.receipts, KeepRoot: o.keepRoot,
 		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module,
 	}
@@ -314,4 +317,12 @@ func (o *Options) readPatch() ([]byte, error) {
 		o.patch = append([]byte{}, text...) // an empty file is a bad patch, and nil is none
 	}
 	return o.patch, nil
+}
+
+// runnerEnv sets flags by their variables, which an older runner ignores.
+func (o *Options) runnerEnv() []corev1.EnvVar {
+	if !o.diff {
+		return nil
+	}
+	return []corev1.EnvVar{{Name: runflag.KeepDiff.Env(), Value: "true"}}
 }
