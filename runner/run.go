@@ -12,9 +12,11 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/locking"
 	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/outputs"
 	"github.com/captf/captf-runner/runner/internal/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/rescue"
@@ -67,6 +69,9 @@ func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	if o.KeepLog && !s.keepsLog {
 		s.steps.Console.Warn("the log is not saved: --keep-log needs --job-name, --job-uid and the Secrets of the kubernetes backend")
 	}
+	if s.request.Approval.KeepDiff && s.reviews == nil {
+		s.steps.Console.Warn("the diff is not kept: --keep-diff needs --job-name, --job-uid and the Secrets of the kubernetes backend")
+	}
 	if o.Op == naming.Fetch { // preparing the root has done that
 		return s.finish(nil, "")
 	}
@@ -79,8 +84,12 @@ func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	op := &operation.Operation{Request: s.request, Parts: s.recovery.Parts, Recovery: &s.recovery, Reviews: s.reviews, Providers: s.providers}
 	opening, leave := []phase{op.Init, s.confirmBackend, s.unlocking(locks.ForceUnlock)}, func(context.Context) {}
 	operate := op.Run
+	cluster, inSecrets := s.backend.(*kubernetes.Backend)
+	if inSecrets && o.JobUID != "" {
+		operate = outputs.OfEncrypted(op, cluster)
+	}
 	if s.own != nil {
-		operate = s.own.KeepingOutputs(op.Run)
+		operate = outputs.OfOwnBackend(op, s.own.Cluster)
 		proxy := locking.NewProxy(s.own.Cluster, s.staleLock, locks)
 		opening, leave = []phase{s.own.CheckVacant, proxy.Enter, op.Init, s.confirmBackend, s.own.Point, s.unlocking(proxy.ForceUnlock)}, proxy.Leave
 	}

@@ -152,6 +152,6 @@ state { method = method.aes_gcm.m }`}
 	_, err = secrets.Update(t.Context(), old, metav1.UpdateOptions{}) // as if an older runner had applied
 	s.check(err)
 	s.read(1, "output tc/prod zone", "launch drift")
-	s.launch(0, "drift")
+	s.launch(0, "drift --pass-env TF_ENCRYPTION")
 	s.read(0, "output tc/prod zone", "south")
 }
