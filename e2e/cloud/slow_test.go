@@ -46,18 +46,17 @@ func wantExitCode(t *testing.T, l *harness.Live, code int) harness.Outcome {
 func awaitWaiting(t *testing.T, l *harness.Live, cloud slowCloud, addresses ...string) {
 	t.Helper()
 	before := len(cloud.writes())
-	var line string
-	await(t, l, "it waits", func() bool {
-		_, rest, _ := strings.Cut(l.Stdout.String()+l.Stderr.String(), "waiting for objects that are still being created")
+	wanted := append([]string{"waiting for objects that are still being created"}, addresses...)
+	hasAll := func(line string) bool {
+		return !slices.ContainsFunc(wanted, func(text string) bool { return !strings.Contains(line, text) })
+	}
+	await(t, l, "it says "+strings.Join(wanted, ", "), func() bool {
 		writes := cloud.writes()[before:]
 		if len(writes) > 0 {
 			t.Fatalf("the run has written to the cloud before the objects were ready: %v\n%s", writes, l.Outcome(t))
 		}
-		var whole bool
-		line, _, whole = strings.Cut(rest, "\n")
-		return whole
+		return slices.ContainsFunc(strings.Split(l.Stderr.String(), "\n"), hasAll)
 	})
-	harness.CheckText(t, line, addresses)
 }
 
 // wantOutputs checks the output of each terraform_data in the state, and that recovery has left nothing to do.
