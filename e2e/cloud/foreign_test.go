@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -199,7 +200,12 @@ func contest() (decide func(mototest.Call) mototest.Fate, refused func() int) {
 }
 
 func TestNoForeignObjectIsTaken(t *testing.T) {
+	withEitherSignal(t, syscall.SIGKILL, noForeignObjectIsTaken)
+}
+
+func noForeignObjectIsTaken(t *testing.T, signal syscall.Signal) {
 	s := newSite(t, "terraform", contested)
+	s.signal = signal
 	s.Write(t, "f.zip", functionZip(t))
 	describe := s.strangers(t)
 	decide, refused := contest()
@@ -214,10 +220,15 @@ func TestNoForeignObjectIsTaken(t *testing.T) {
 		"aws_cloudwatch_log_group.taken", "aws_db_instance.taken", "aws_dynamodb_table.taken", "aws_instance.taken", "aws_lambda_function.taken",
 		"aws_security_group.taken", "aws_ssm_parameter.ours", "aws_ssm_parameter.taken", "aws_vpc.taken",
 	}
+	adopted := []string{"aws_cloudwatch_log_group.ours", "aws_default_vpc.there", "aws_dynamodb_table.ours", "aws_rds_cluster.ours", "aws_route53_zone.ours", "aws_security_group.ours"}
+	if signal == syscall.SIGTERM { // the runtime has saved it, which settles whose it is
+		adopted = append(adopted, "aws_ssm_parameter.ours")
+		want = without(want, adopted)
+	}
 	if diff := cmp.Diff(want, asked(o)); diff != "" {
 		t.Fatalf("asked about (-want +got):\n%s\n%s", diff, o)
 	}
-	s.WantState(t, "aws_cloudwatch_log_group.ours", "aws_default_vpc.there", "aws_dynamodb_table.ours", "aws_rds_cluster.ours", "aws_route53_zone.ours", "aws_security_group.ours")
+	s.WantState(t, adopted...)
 	if state := string(s.kube.State(t)); strings.Count(state, `"tainted"`) != 1 || !regexp.MustCompile(`"aws_security_group"[^{]*\{\s*"status": "tainted"`).MatchString(state) {
 		t.Errorf("want that only the security group is tainted\n%s", state)
 	}

@@ -25,7 +25,7 @@ var slowAWSRoot string
 
 func TestSlowCreatesOnAWS(t *testing.T) {
 	slow := []string{"aws_cloudfront_distribution.shop", "aws_db_instance.shop", "aws_eks_cluster.shop", "aws_lambda_function.large", "aws_nat_gateway.failing"}
-	withEitherSignal(t, syscall.SIGTERM, func(t *testing.T, signal syscall.Signal) {
+	withEitherSignal(t, syscall.SIGKILL, func(t *testing.T, signal syscall.Signal) {
 		s := newSite(t, "tofu", provider+slowAWSRoot)
 		s.Write(t, "large.zip", largeZip(t))
 		cloud := &slowAWS{}

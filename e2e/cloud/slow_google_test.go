@@ -19,7 +19,7 @@ var slowGoogleRoot string
 
 func TestSlowCreatesOnGoogle(t *testing.T) {
 	slow := []string{"google_cloud_run_v2_service.shop", "google_redis_instance.shop", "google_sql_database_instance.shop"}
-	withEitherSignal(t, syscall.SIGKILL, func(t *testing.T, signal syscall.Signal) {
+	withEitherSignal(t, syscall.SIGTERM, func(t *testing.T, signal syscall.Signal) {
 		s := newState(t, "terraform", slowGoogleRoot)
 		cloud, env := startGoogleServices(t)
 		s.Env = append(s.Env, env...)

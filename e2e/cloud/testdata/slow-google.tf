@@ -37,5 +37,5 @@ resource "terraform_data" "endpoint" { input = google_container_cluster.shop.end
 resource "google_container_node_pool" "shop" {
   name     = "shop"
   location = "europe-west1-b"
-  cluster  = "old"
+  cluster  = "projects/shop/locations/europe-west1-b/clusters/old" # an import reads only its name
 }

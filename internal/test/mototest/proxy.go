@@ -128,6 +128,7 @@ var queueURL = regexp.MustCompile(`("QueueUrl": ")http://[^/]*`)
 func relay(w http.ResponseWriter, answer *httptest.ResponseRecorder, call Call, edit func(string) string) {
 	body := queueURL.ReplaceAllString(answer.Body.String(), "${1}https://sqs."+call.Region+".amazonaws.com")
 	body = strings.ReplaceAll(body, "</natGatewayId>", "</natGatewayId><availabilityMode>zonal</availabilityMode>")
+	body = strings.ReplaceAll(body, `"remoteAccess": {"ec2SshKey": "eksKeypair"}`, `"remoteAccess": null`) // made up, and every apply would replace the node group
 	if edit != nil {
 		body = edit(body)
 	}

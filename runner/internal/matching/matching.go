@@ -7,18 +7,18 @@ import (
 )
 
 // Weights says how good each pair of a row and a column is. A pair with the weight 0 is not allowed.
-type Weights [][]int
+type Weights [][]int64
 
 // None stands for no row, or no column.
 const None = -1
 
 // Best returns the column of each row in an assignment with the highest total weight, and that total.
-func (w Weights) Best() (columns []int, total int) {
+func (w Weights) Best() (columns []int, total int64) {
 	if len(w) == 0 {
 		return nil, 0
 	}
 	width := max(len(w), len(w[0])) // every row needs a column, if only one of the weight 0
-	s := solver{weights: w, rowPrice: make([]int, len(w)), columnPrice: make([]int, width), rowOf: slices.Repeat([]int{None}, width)}
+	s := solver{weights: w, rowPrice: make([]int64, len(w)), columnPrice: make([]int64, width), rowOf: slices.Repeat([]int{None}, width)}
 	for row := range w {
 		s.add(row)
 	}
@@ -56,7 +56,7 @@ func (w Weights) Allows(row, column int) bool {
 	return w[row][column] > 0 && raised > best
 }
 
-func (w Weights) at(row, column int) int {
+func (w Weights) at(row, column int) int64 {
 	if column >= len(w[row]) {
 		return 0
 	}
@@ -67,14 +67,14 @@ func (w Weights) at(row, column int) int {
 // whose pairs all weigh exactly their price is a best one.
 type solver struct {
 	weights               Weights
-	rowPrice, columnPrice []int
+	rowPrice, columnPrice []int64
 	rowOf                 []int // by column
 }
 
 // add assigns one more row. It looks for the cheapest chain of moves that ends in a free column.
 func (s *solver) add(newRow int) {
-	slack := slices.Repeat([]int{math.MaxInt}, len(s.rowOf)) // what it loses to reach each column
-	previous := make([]int, len(s.rowOf))                    // the column before each in its chain
+	slack := slices.Repeat([]int64{math.MaxInt64}, len(s.rowOf)) // what it loses to reach each column
+	previous := make([]int, len(s.rowOf))                        // the column before each in its chain
 	reached := make([]bool, len(s.rowOf))
 	last := None
 	for row := newRow; row != None; row = s.rowOf[last] {
@@ -103,7 +103,7 @@ func (s *solver) add(newRow int) {
 }
 
 // reprice moves an amount from the rows of the chains to their columns.
-func (s *solver) reprice(newRow, amount int, reached []bool, slack []int) {
+func (s *solver) reprice(newRow int, amount int64, reached []bool, slack []int64) {
 	s.rowPrice[newRow] -= amount
 	for column, row := range s.rowOf {
 		if reached[column] {

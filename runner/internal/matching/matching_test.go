@@ -8,7 +8,7 @@ import (
 )
 
 // everyAssignment calls visit with each way to go on from the columns chosen so far.
-func everyAssignment(w Weights, chosen []int, total int, visit func(columns []int, total int)) {
+func everyAssignment(w Weights, chosen []int, total int64, visit func(columns []int, total int64)) {
 	if len(chosen) == len(w) {
 		visit(slices.Clone(chosen), total)
 		return
@@ -27,11 +27,11 @@ func TestAgreesWithTryingEveryAssignment(t *testing.T) {
 		w := make(Weights, 1+random.IntN(5))
 		for range 1 + random.IntN(5) {
 			for row := range w {
-				w[row] = append(w[row], random.IntN(4))
+				w[row] = append(w[row], random.Int64N(4))
 			}
 		}
-		byTotal := map[int][][]int{}
-		everyAssignment(w, nil, 0, func(columns []int, total int) { byTotal[total] = append(byTotal[total], columns) })
+		byTotal := map[int64][][]int{}
+		everyAssignment(w, nil, 0, func(columns []int, total int64) { byTotal[total] = append(byTotal[total], columns) })
 		highest := slices.Max(slices.Collect(maps.Keys(byTotal)))
 		some := func(match func(columns []int) bool) bool { return slices.ContainsFunc(byTotal[highest], match) }
 

@@ -3,6 +3,7 @@ package object
 import (
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/address"
@@ -78,7 +79,7 @@ func (r resourceChange) read() (Change, error) {
 	c := Change{Address: r.Address, Type: r.Type, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
 	if c.Imports {
 		c.Settings = c.settings(r.Change)
-		c.neverReturned = plannedValues(r.Change, provider.NeverReturned(c.Type))
+		c.neverReturned = plannedValues(r.Change, slices.Concat(provider.NeverReturned(c.Type), provider.Shortened(c.Type, c.Before, c.After)))
 	}
 	for path, unknown := range doc.Unknown {
 		if unknown == "true" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/provider"
 )
 
 // Traits are the values by which objects of one type can be told apart.
@@ -26,14 +27,34 @@ func (a Attributes) Traits() Traits {
 	return traits
 }
 
-// Shared returns how many traits both have.
-func (t Traits) Shared(other Traits) (n int) {
-	for one := range t {
-		if other[one] {
-			n++
+// Traits returns those that a create plans, and that an import can read.
+func (c Change) Traits() Traits {
+	readable := maps.Clone(c.After)
+	for _, path := range provider.NeverReturned(c.Type) {
+		delete(readable, path)
+	}
+	return readable.Traits()
+}
+
+// Shared returns the traits that both have.
+func (t Traits) Shared(other Traits) Traits {
+	shared := maps.Clone(t)
+	maps.DeleteFunc(shared, func(one trait, _ bool) bool { return !other[one] })
+	return shared
+}
+
+// LeavesOpen returns those of the traits whose value a create leaves to the cloud.
+func (c Change) LeavesOpen(t Traits) Traits {
+	open := Traits{}
+	for _, unknown := range c.Unknown {
+		unknown = listIndex().ReplaceAllString(unknown, "")
+		for one := range t {
+			if within(one.path, unknown) {
+				open[one] = true
+			}
 		}
 	}
-	return n
+	return open
 }
 
 // Interchangeable reports whether two planned creates ask for the same, so that either can have the object

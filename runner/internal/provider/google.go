@@ -176,3 +176,12 @@ func (g *googleReader) targetOf(operation *element) (service, link string) {
 	}
 	return "", ""
 }
+
+// Shortened returns the arguments that the root gives as a link, and that an import reads as only the name at
+// its end. The provider would replace the object for that.
+func Shortened(kind string, imported, planned Attributes) []string {
+	if kind == "google_container_node_pool" && strings.HasSuffix(planned["cluster"], "/clusters/"+imported["cluster"]) {
+		return []string{"cluster"}
+	}
+	return nil
+}

@@ -21,6 +21,13 @@ type Status struct {
 	Text  string // for a person, such as "state is CREATING"
 }
 
+// NeverReady reports whether only an object that has never been ready has the status. A create also waits
+// through a status such as modifying, which an object can have again later.
+func (s Status) NeverReady() bool {
+	_, value, _ := strings.Cut(strings.ToLower(s.Text), " is ")
+	return s.Phase == Creating && slices.Contains([]string{"creating", "provisioning", "pending_create"}, value)
+}
+
 // statusField is a field that holds a status. Each phase has its values, with spaces between them. A value
 // that says nothing about the create, such as "stopped" or "deleting", is not listed.
 type statusField struct {

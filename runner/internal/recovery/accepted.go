@@ -77,11 +77,5 @@ func (in acceptedImports) mark(doc *tfstate.Document) {
 	doc.Depend(in.dependencies)
 	doc.Set(in.settings)
 	doc.Taint(in.tainted)
-	oldIDs := map[string]string{}
-	for _, a := range in.attempts {
-		if a.Replaces {
-			oldIDs[a.Address] = a.OldID
-		}
-	}
-	doc.Depose(oldIDs)
+	doc.PutBack()
 }

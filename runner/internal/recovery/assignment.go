@@ -12,6 +12,7 @@ import (
 type group struct {
 	receipts []*receipt
 	creates  []*attempt
+	rated    [][]likeness // by receipt and create; nil until it is needed
 }
 
 // groups leaves out a create that was not seen to begin until the state has all that it depends on.
@@ -85,38 +86,6 @@ func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bo
 			a.previewed = true
 		}
 	}
-}
-
-// weights rates each allowed pair of a receipt and a create. It matters most that every receipt gets a create,
-// then that the objects have many of the planned values, and last that the creates were seen to begin. A value
-// that an object lacks does not count against a pair, since the object may be unfinished.
-func (g *group) weights(allowed func(*receipt, *attempt) bool) matching.Weights {
-	const perBegun = 1
-	perTrait := perBegun*len(g.receipts) + 1
-	perReceipt := perTrait
-	planned := make([]object.Traits, len(g.creates))
-	for i, a := range g.creates {
-		if a.create != nil {
-			planned[i] = a.create.After.Traits()
-			perReceipt += perTrait * len(planned[i])
-		}
-	}
-	var weights matching.Weights
-	for _, r := range g.receipts {
-		traits := r.traits()
-		row := make([]int, len(g.creates))
-		for i, a := range g.creates {
-			if !allowed(r, a) {
-				continue
-			}
-			row[i] = perReceipt + perTrait*planned[i].Shared(traits)
-			if !a.Unseen {
-				row[i] += perBegun
-			}
-		}
-		weights = append(weights, row)
-	}
-	return weights
 }
 
 // offerable returns a test of whether the next plan may import the object of a receipt for a create. Finished

@@ -11,10 +11,11 @@ import (
 )
 
 // Whichever creates the cloud has accepted, in whatever order, an object gets its own address, that of an
-// equal resource, or none. It always gets one if all were accepted.
+// equal resource, or none. It always gets one if all were accepted, and none spells out a default.
 func TestNoObjectGetsAnotherAddress(t *testing.T) {
 	random := rand.New(rand.NewPCG(43, 4))
-	for range 500 {
+	for trial := range 500 {
+		spellsOut := trial%2 == 0
 		var resources []resource
 		var receipts []attributes
 		cloud := map[string]attributes{}
@@ -23,16 +24,19 @@ func TestNoObjectGetsAnotherAddress(t *testing.T) {
 			if random.IntN(2) == 0 {
 				arguments["tags.Backup"] = "daily"
 			}
+			if spellsOut && random.IntN(2) == 0 {
+				arguments["tenancy"] = "default"
+			}
 			resources = append(resources, resource{fmt.Sprintf("aws_instance.a[%d]", i), arguments, cloud})
 			if random.IntN(5) > 0 {
 				id := fmt.Sprint("i-", i)
-				cloud[id] = with(arguments, "id", id, "owner", fmt.Sprint(arguments))
+				cloud[id] = with(arguments, "id", id, "tenancy", "default", "owner", fmt.Sprint(arguments))
 				receipts = slices.Insert(receipts, random.IntN(len(receipts)+1), attributes{"id": id})
 			}
 		}
 		owners := recoverByReceipts(resources, receipts, nil, "same")
 		for i, owner := range owners {
-			mayLack := len(receipts) < len(resources) && (owner == "" || owner == "stop")
+			mayLack := (len(receipts) < len(resources) || spellsOut) && (owner == "" || owner == "stop")
 			if owner != fmt.Sprint(resources[i].arguments) && !mayLack {
 				t.Fatalf("%v with %v: %q", resources, receipts, owners)
 			}

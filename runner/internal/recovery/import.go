@@ -24,11 +24,10 @@ import (
 func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
 	offers := r.worklist.offers()
-	var aside tfstate.Aside
 	if occupied := addresses(offers, func(a *attempt) bool { return a.occupied }); len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
 			doc.Remove(addresses(offers, func(a *attempt) bool { return a.DeletesFirst }))
-			aside = doc.SetAside(occupied)
+			doc.SetAside(occupied)
 		})
 		if err == nil {
 			state, err = r.Pull(ctx) // a push picks its own serial
@@ -41,11 +40,9 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		failed = r.worklist.judge(offers, p, stored)
 		err = r.importPassed(ctx, state, offers, p, run)
 	}
-	for at := range addresses(offers, func(a *attempt) bool { return a.stage == inState }) {
-		delete(aside, at)
-	}
-	if len(aside) > 0 {
-		err = cmp.Or(err, r.edit(ctx, func(doc *tfstate.Document) { doc.PutBack(aside) }))
+	pushed := slices.ContainsFunc(offers, func(a *attempt) bool { return a.stage == inState })
+	if state.HasAside() && !pushed {
+		err = cmp.Or(err, r.edit(ctx, (*tfstate.Document).PutBack))
 	}
 	return p, failed, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // receipt is one of a dead run, with what the plans of a recovery have shown about it.
@@ -229,7 +230,8 @@ func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
 // deleted, its receipt would prove whatever gets its name. But all receipts of a type stay while one that
 // names nothing is left over, because only their number shows that.
 func (w *worklist) withoutSpent(run journal.Run) journal.Run {
-	if w.made[run.ID] == nil || len(run.Receipts) == 0 {
+	stillNeeded := slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.run == run.ID && s.fate == result.FatePending })
+	if w.made[run.ID] == nil || len(run.Receipts) == 0 || stillNeeded {
 		return run
 	}
 	counted := map[string]bool{}

@@ -28,6 +28,9 @@ func planOf(resources []resource, offers []*attempt) importPlan {
 	t := importPlan{changes: map[string]object.Change{}}
 	for _, r := range resources {
 		change := object.Change{Address: r.address, Type: address.Type(r.address), After: r.arguments, Configured: map[string]bool{}}
+		if r.arguments != nil && r.arguments["tenancy"] == "" {
+			change.Unknown = []string{"tenancy"}
+		}
 		for path := range r.arguments {
 			change.Configured[strings.Split(path, ".")[0]] = true
 		}

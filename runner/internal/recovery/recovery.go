@@ -87,7 +87,7 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) 
 	if err := r.pushRescued(ctx, j); err != nil {
 		return err
 	}
-	state, err := r.Pull(ctx)
+	state, err := r.pullInOrder(ctx)
 	if err != nil {
 		return err
 	}

@@ -33,6 +33,18 @@ func (r *Recovery) Pull(ctx context.Context) (tfstate.File, error) {
 // pullTime limits reading the state through the runtime.
 const pullTime = 2 * time.Minute
 
+// pullInOrder returns the state, after putting back what an interrupted recovery had set aside.
+func (r *Recovery) pullInOrder(ctx context.Context) (tfstate.File, error) {
+	state, err := r.Pull(ctx)
+	if err != nil || !state.HasAside() {
+		return state, err
+	}
+	if err := r.edit(ctx, (*tfstate.Document).PutBack); err != nil {
+		return state, err
+	}
+	return r.Pull(ctx)
+}
+
 func (r *Recovery) pushRescued(ctx context.Context, j journal.Journal) error {
 	for _, run := range j.Runs {
 		if run.Rescue == "" {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/result"
@@ -18,19 +19,29 @@ type stoppedCreate struct {
 	receipts []*receipt // of its run
 }
 
-// hasReceipt reports whether the stopped run has provably made the object that a plan has refreshed.
-func (s *stoppedCreate) hasReceipt(p importPlan) bool {
+// isProven reports whether the stopped run has provably made the object that a plan has refreshed.
+func (s *stoppedCreate) isProven(p importPlan) bool {
 	change := p.changes[s.Address]
+	if provider.SucceedsAtStop(change.Type) { // the provider itself has said so
+		return len(change.Before) > 0
+	}
 	return slices.ContainsFunc(s.receipts, func(r *receipt) bool { return r.names(change.Type, change.Before) })
+}
+
+// hides reports whether a plan has failed before it got to an object.
+func (p importPlan) hides(s *stoppedCreate) bool {
+	_, shown := p.changes[s.Address]
+	return !shown && len(p.errors) > 0
 }
 
 // conclude decides from a plan whether the taint goes.
 func (s *stoppedCreate) conclude(p importPlan) {
-	change, shown := p.changes[s.Address]
+	change := p.changes[s.Address]
 	switch {
-	case !shown && len(p.errors) > 0:
-		s.obstacle = "a stop has left it tainted, and the plan that would show whether it is complete has failed"
-	case !s.hasReceipt(p) || len(change.After)+len(change.Unknown) == 0:
+	case p.hides(s):
+		s.obstacle = "a stop has left it tainted, and the plan that would show whether it is complete has failed: " +
+			"correct that and run again, or keep the object with exec untaint; after --import or --dismiss an apply replaces it"
+	case !s.isProven(p) || len(change.After)+len(change.Unknown) == 0:
 		s.fate = "" // it is an ordinary tainted object, or the root no longer wants it
 	default:
 		s.fate = result.FateFound
@@ -44,12 +55,18 @@ func (s *stoppedCreate) conclude(p importPlan) {
 func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step.RunFunc) (tfstate.File, error) {
 	defer os.Remove(r.Dir.Plan())
 	stopped := r.worklist.stopped
-	look := func() (importPlan, error) { return r.planImports(ctx, nil, run) }
+	look := func() (importPlan, error) {
+		p, err := r.planImports(ctx, nil, run)
+		if err == nil && slices.ContainsFunc(stopped, p.hides) { // one failed read must not end a long wait
+			return r.planImports(ctx, nil, run)
+		}
+		return p, err
+	}
 	p, err := look()
 	if err != nil {
 		return state, err
 	}
-	proven := addresses(stopped, func(s *stoppedCreate) bool { return s.hasReceipt(p) })
+	proven := addresses(stopped, func(s *stoppedCreate) bool { return s.isProven(p) })
 	p, err = r.awaitReady(ctx, proven, p, look)
 	if err != nil {
 		return state, err

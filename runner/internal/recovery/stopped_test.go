@@ -8,6 +8,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 func TestWhichTaintGoes(t *testing.T) {
@@ -54,5 +55,23 @@ func TestWhichTaintGoes(t *testing.T) {
 		if kept != tt.kept {
 			t.Errorf("%s: kept %t", name, kept)
 		}
+	}
+}
+
+func TestAFailedPlanCostsNoReceipt(t *testing.T) {
+	const at = "aws_instance.a"
+	run := journal.Run{
+		Entries:  []journal.Entry{{Address: at, Status: journal.Started, Stopped: true}, {Address: "aws_instance.b", Status: journal.Started, Stopped: true}},
+		Receipts: []journal.Receipt{{Provider: "aws", Type: "aws_instance", Identifiers: attributes{"id": "1"}}},
+	}
+	j := journal.Journal{Runs: []journal.Run{run}}
+	state := tfstate.File{Instances: map[string][]tfstate.Instance{at: {{ID: "1", Tainted: true}}}}
+	w := newWorklist(j, triage(j, state), state, func(string) string { return "" })
+	w.stopped[0].conclude(importPlan{errors: []runtime.Diagnostic{{}}})
+	w.spend([]object.Stored{{Address: at, Attributes: attributes{"id": "1"}}})
+	found := w.outcomes(triage(j, state))
+	j.Runs[0] = settled(w.withoutSpent(run), found, false)
+	if len(stuck(found, false)) != 1 || !triage(j, state)[0].savedAtStop {
+		t.Errorf("want that the run stops, and the next one looks again: %s", journal.Encode(j))
 	}
 }

@@ -95,9 +95,9 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 
 // mayBeKept reports whether a plan may show that an object which a stop has tainted has a receipt and is complete.
 func mayBeKept(run journal.Run, e journal.Entry, state tfstate.File) bool {
-	name := provider.Of(address.Type(e.Address)).Name()
-	hasReceipts := slices.ContainsFunc(run.Receipts, func(r journal.Receipt) bool { return r.Provider == name })
-	return hasReceipts && !e.Provisioning && sameLineage(run, state)
+	kind := address.Type(e.Address)
+	hasReceipts := slices.ContainsFunc(run.Receipts, func(r journal.Receipt) bool { return r.Provider == provider.Of(kind).Name() })
+	return (hasReceipts || provider.SucceedsAtStop(kind)) && !e.Provisioning && sameLineage(run, state)
 }
 
 func sameLineage(run journal.Run, state tfstate.File) bool {

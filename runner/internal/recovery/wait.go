@@ -30,7 +30,7 @@ func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p 
 			return p, nil
 		}
 		const text = "waiting for objects that are still being created"
-		r.Steps.Console.Info(text, "resources", strings.Join(creating, ", "))
+		r.Steps.Console.Info(text, "resources", strings.Join(creating, ", "), "if one is stuck", "delete it in its cloud")
 		r.Steps.Console.Notify("Progress", text+": "+some(creating))
 		if !timeout.Pause(ctx, r.Steps.Stop, pauses.NextBackOff()) {
 			return p, failure.Interrupted(r.Steps.Stop, step.Recover, "no resource was changed, and the next run goes on waiting for "+some(creating))
@@ -66,7 +66,7 @@ func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first im
 		if err != nil || !now.Imports {
 			a.stage = offered // the next round judges it again
 		}
-		a.neverEnded = a.neverEnded || first.statuses[a.Address].Phase == provider.Creating
+		a.neverEnded = a.neverEnded || first.statuses[a.Address].NeverReady()
 	}
 	return last, err
 }

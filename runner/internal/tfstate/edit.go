@@ -1,7 +1,6 @@
 package tfstate
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -133,76 +132,6 @@ func (d *Document) Depend(on map[string][]string) {
 		for _, i := range r.instances {
 			if resources := on[r.addressOf(i)]; len(resources) > 0 {
 				i["dependencies"] = encode(resources)
-			}
-		}
-	}
-}
-
-// Aside has the keys of the objects that were set aside, by their former address.
-type Aside map[string]Keys
-
-// Keys are the instance keys of an object.
-type Keys struct{ before, now json.RawMessage }
-
-// asidePrefix starts the key of an object that is set aside.
-const asidePrefix = "replaced-"
-
-// SetAside gives the objects at these addresses keys that no configuration has, to make room for an
-// import. A deposed object would still be in its way.
-func (d *Document) SetAside(addresses map[string]bool) Aside {
-	aside := Aside{}
-	for _, r := range d.resources {
-		for _, i := range r.instances {
-			if at := r.addressOf(i); addresses[at] {
-				if aside[at].now == nil {
-					aside[at] = Keys{i["index_key"], encode(asidePrefix + NewUUID()[:8])}
-				}
-				i["index_key"], i["create_before_destroy"] = aside[at].now, encode(true)
-			}
-		}
-	}
-	return aside
-}
-
-// Depose makes the objects that were set aside deposed objects of their successors, so that an apply deletes
-// each only once its successor is complete. oldIDs has their IDs by the address of the successor.
-func (d *Document) Depose(oldIDs map[string]string) {
-	for _, r := range d.resources {
-		for _, successor := range r.instances {
-			if id, replaces := oldIDs[r.addressOf(successor)]; replaces {
-				r.depose(id, successor["index_key"])
-			}
-		}
-	}
-}
-
-// depose gives the key to the set-aside object with this ID, and to the deposed objects that went with it.
-func (r *resource) depose(id string, key json.RawMessage) {
-	old := slices.IndexFunc(r.instances, func(i object) bool {
-		var attributes object
-		isAside := strings.HasPrefix(i.text("index_key"), asidePrefix) && i["deposed"] == nil
-		return isAside && json.Unmarshal(i["attributes"], &attributes) == nil && cmp.Or(attributes.text("id"), attributes.text("name")) == id
-	})
-	if old < 0 {
-		return
-	}
-	r.instances[old]["deposed"] = encode(NewUUID()[:8])
-	aside := r.instances[old].text("index_key")
-	for _, i := range r.instances {
-		if i.text("index_key") == aside {
-			i["index_key"] = key
-		}
-	}
-}
-
-// PutBack gives objects that were set aside their keys again.
-func (d *Document) PutBack(aside Aside) {
-	for _, keys := range aside {
-		for _, r := range d.resources {
-			for _, i := range r.instances {
-				if bytes.Equal(i["index_key"], keys.now) {
-					i["index_key"] = keys.before
-				}
 			}
 		}
 	}
