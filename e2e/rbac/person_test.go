@@ -132,7 +132,7 @@ func (p *person) stops(t *testing.T) bool {
 			return p.ends(t, job, jobtest.End{NoPod: true, Condition: batchv1.JobReasonBackoffLimitExceeded}) == result.ExitRetry
 		}
 		if len(p.code) > 0 {
-			return p.exit(t) != result.ExitFailed // forbidden
+			return p.exit(t) != result.ExitRetry // forbidden, so the Job goes on
 		}
 	}
 	t.Fatal("it neither stops the Job nor ends")
