@@ -70,3 +70,20 @@ func TestLargePlanIsAppliedOnce(t *testing.T) {
 		}
 	})
 }
+
+// Each save raises the serial. The first apply makes the state large, and the second one finds it so.
+func TestALargeStateIsSavedLessOften(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, tools.Default(t, "tofu").Runtime, `
+variable "round" {}
+resource "terraform_data" "a" {
+  count            = 60
+  triggers_replace = [for i in range(120) : base64sha512("${var.round} ${count.index} ${i}")]
+}`)
+	s.Write(t, "site.tf", "")
+	s.Must(t, 0, "apply", "--checkpoint", "--var", "round=1", "--guard-deletes")
+	o := s.Must(t, 0, "apply", "--checkpoint", "--var", "round=2")
+	if saves := harness.ParseState(t, s.kube.State(t)).Serial; saves > 20 || o.Result.Checkpoint != result.CheckpointOn {
+		t.Errorf("%d saves\n%s", saves, o)
+	}
+}

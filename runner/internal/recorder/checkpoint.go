@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"archive/zip"
 	"context"
 	"fmt"
 	"path"
@@ -52,6 +53,22 @@ func savesAfterEach(changes []plan.Change, size int64) bool {
 		saves = maxCheckpoints
 	}
 	return saves <= maxCheckpoints && int64(saves)*size <= maxBytes
+}
+
+// plannedSize estimates how large the compressed state grows, from the values in a saved plan. It returns 0 if
+// the plan is encrypted.
+func plannedSize(file string) int64 {
+	archive, err := zip.OpenReader(file)
+	if err != nil {
+		return 0
+	}
+	defer archive.Close()
+	for _, entry := range archive.File {
+		if entry.Name == "tfplan" {
+			return int64(entry.CompressedSize64)
+		}
+	}
+	return 0
 }
 
 // intervalFor returns the time between two saves of a state of this compressed size.
@@ -119,7 +136,8 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
 	var size int64
-	if secrets, ok := r.Backend.(backend.Secrets); ok {
+	secrets, inSecrets := r.Backend.(backend.Secrets)
+	if inSecrets {
 		size = secrets.SecretSize(looking)
 	}
 	if why := againstCheckpoints(tofu, release, size); why != "" {
@@ -127,6 +145,9 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 		return run(ctx, c)
 	}
 	r.Steps.Report.Checkpoint(result.CheckpointOn)
+	if inSecrets && c.Planned != nil {
+		size = max(size, plannedSize(r.Dir.Plan()))
+	}
 	if savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
 		small := c
 		small.MaxPlanned = maxCheckpoints
