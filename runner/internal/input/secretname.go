@@ -13,9 +13,9 @@ var (
 		cert certificate session bypass keycloak keyvault`)
 	// ordinary things are no secrets, whichever qualifiers they have.
 	ordinary = strings.Fields(`subnet subnetwork network vpc vnet cidr ip ipv4 ipv6 range zone port domain hostname
-		region table group tag label version mode affinity timeout duration ttl count enabled`)
+		region route group label version mode affinity timeout duration ttl count enabled`)
 	// references leave it to the word before them: subnet_id is ordinary, and session_id is not.
-	references = strings.Fields("id block list address addresses prefix prefixes suffix")
+	references = strings.Fields("id block list address addresses prefix prefixes suffix table tag")
 	// After prepositions, the last word no longer says what the value is, as in auth_by_region.
 	prepositions = strings.Fields("by per for of")
 )

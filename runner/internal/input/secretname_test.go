@@ -8,10 +8,11 @@ import (
 func TestOnlyOrdinaryNamesAreExempt(t *testing.T) {
 	for want, names := range map[bool]string{
 		false: `region key_name private_subnets authorized_networks master_authorized_networks private_subnet_ids
-			PRIVATE-SUBNET-CIDR-BLOCKS private_ip_address api_server_authorized_ip_ranges cert_manager_version session_timeout`,
+			PRIVATE-SUBNET-CIDR-BLOCKS private_ip_address api_server_authorized_ip_ranges cert_manager_version session_timeout
+			private_route_table_ids private_subnet_tags`,
 		true: `private_key db_password api_token auth private session_id auth_ids private_endpoint authorized_keys
 			keycloak_admin subnet_auth network_private_id secret_tags passwords_by_zone token_list privatekey_version privateSubnets
-			auth_by_region cert_per_domain`,
+			auth_by_region cert_per_domain auth_table authorization_table auth_tag`,
 	} {
 		for name := range strings.FieldsSeq(names) {
 			if secretName(name) != want {
