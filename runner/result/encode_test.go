@@ -376,3 +376,16 @@ func random(text string, steps, failed, planned, drifted, dropped uint16, parts 
 	}
 	return r
 }
+
+func TestProvidersYieldOnlyToAnError(t *testing.T) {
+	providers := map[string]string{strings.Repeat("p", MaxSize-600): "1.0.0"}
+	tail := strings.Repeat("e", 500)
+	failed := decode(t, Encode(&Result{Op: "apply", Providers: providers, Error: &Error{Kind: KindStep, Tail: tail}}))
+	if failed.Error.Tail != tail {
+		t.Errorf("the error has %d of %d bytes", len(failed.Error.Tail), len(tail))
+	}
+	succeeded := decode(t, Encode(&Result{Op: "apply", Providers: providers, Plan: full(100).Plan}))
+	if len(succeeded.Providers) == 0 {
+		t.Error("a success has lost its providers")
+	}
+}

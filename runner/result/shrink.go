@@ -10,8 +10,8 @@ const tailBite = 64
 // shares, and reports whether there was anything to remove. The unsaved resources go last.
 func bites() []func(*Result) bool {
 	return []func(*Result) bool{
-		halveRecovered, dropChanges, halveErrorResources, cutTail, halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv,
-		dropProviders, halveUnsaved,
+		halveRecovered, dropChanges, dropProvidersOfFailure, halveErrorResources, cutTail, halvePlanResources, halveDriftResources,
+		dropMiddleSteps, halveEnv, dropProviders, halveUnsaved,
 	}
 }
 
@@ -28,6 +28,9 @@ func dropProviders(r *Result) bool {
 	r.Providers = nil
 	return had
 }
+
+// dropProvidersOfFailure makes room for the error. Without the versions, later runs pin none.
+func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProviders(r) }
 
 func halveErrorResources(r *Result) bool { return r.Error != nil && halve(&r.Error.Resources) }
 
