@@ -82,7 +82,7 @@ func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	s.recorder.Parts = recorder.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Saver: saver}
 	s.recovery.Parts = recovery.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver, Recorder: &s.recorder}
 	op := &operation.Operation{Request: s.request, Parts: s.recovery.Parts, Recovery: &s.recovery, Reviews: s.reviews, Providers: s.providers}
-	opening, leave := []phase{op.Init, s.confirmBackend, s.unlocking(locks.ForceUnlock)}, func(context.Context) {}
+	opening, leave := []phase{op.InitPinned, s.confirmBackend, s.unlocking(locks.ForceUnlock)}, func(context.Context) {}
 	operate := op.Run
 	cluster, inSecrets := s.backend.(*kubernetes.Backend)
 	if inSecrets && o.JobUID != "" {
@@ -91,7 +91,7 @@ func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	if s.own != nil {
 		operate = outputs.OfOwnBackend(op, s.own.Cluster)
 		proxy := locking.NewProxy(s.own.Cluster, s.staleLock, locks)
-		opening, leave = []phase{s.own.CheckVacant, proxy.Enter, op.Init, s.confirmBackend, s.own.Point, s.unlocking(proxy.ForceUnlock)}, proxy.Leave
+		opening, leave = []phase{s.own.CheckVacant, proxy.Enter, op.InitPinned, s.confirmBackend, s.own.Point, s.unlocking(proxy.ForceUnlock)}, proxy.Leave
 	}
 	err := inOrder(ctx, append(opening,
 		saver.PushEarlier,

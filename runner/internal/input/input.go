@@ -43,6 +43,9 @@ type Root struct {
 	runtime *runtime.Runtime // nil until it is needed
 
 	maskedByName []string // variables; known once the called modules are
+
+	pins    map[string]string // the versions that were added to the lock file, by source
+	ownLock []byte            // the lock file without them
 }
 
 // Read reads what the root in dir declares.

@@ -3,6 +3,7 @@ package input
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +21,7 @@ var providerVersion = lazyregexp.New(`^[^\s/="]+/[\w-]+/[\w-]+=\d[\w.+-]*$`)
 // the provider already. mirror is the only source of providers if mirrored is true.
 func (r *Root) PinProviders(pairs []string, mirror string, mirrored bool) error {
 	locked := r.dir.Providers()
-	var blocks []byte
+	r.pins = map[string]string{}
 	for _, pair := range pairs {
 		if !providerVersion().MatchString(pair) {
 			return failure.Usagef("--provider-version %q: want HOST/NAMESPACE/TYPE=VERSION", pair)
@@ -33,18 +34,44 @@ func (r *Root) PinProviders(pairs []string, mirror string, mirrored bool) error 
 			r.console.Warn("the mirror lacks the pinned version of a provider, so init chooses another", "provider", source, "version", version)
 		default:
 			r.console.Info("pinned a provider; a lock file in the root overrides that", "provider", source, "version", version)
-			blocks = fmt.Appendf(blocks, "\nprovider %q {\n  version = %q\n}\n", source, version)
+			r.pins[source] = version
 		}
 	}
-	if blocks == nil {
+	if len(r.pins) == 0 {
 		return nil
 	}
 	own, err := os.ReadFile(r.dir.LockFile())
 	if err != nil && !workdir.Absent(err) {
 		return failure.Module(err)
 	}
+	r.ownLock = own
+	return r.writePins()
+}
+
+// UnpinRejected removes the pins that do not meet a version constraint, according to what a failed init has
+// printed. It reports whether there were any. The entries of the root's own lock file stay.
+func (r *Root) UnpinRejected(printed string) (bool, error) {
+	unwrapped := strings.Join(strings.Fields(printed), " ")
+	before := len(r.pins)
+	for source, version := range r.pins {
+		if strings.Contains(unwrapped, "locked provider "+source+" "+version+" does not match") {
+			r.console.Warn("the configuration rules out the pinned version of a provider, so init chooses another", "provider", source, "version", version)
+			delete(r.pins, source)
+		}
+	}
+	if len(r.pins) == before {
+		return false, nil
+	}
+	return true, r.writePins()
+}
+
+func (r *Root) writePins() error {
+	text := slices.Clone(r.ownLock)
+	for _, source := range slices.Sorted(maps.Keys(r.pins)) {
+		text = fmt.Appendf(text, "\nprovider %q {\n  version = %q\n}\n", source, r.pins[source])
+	}
 	// The file is replaced, because it may be a link to the user's own.
-	if err := atomicfile.Write(r.dir.LockFile(), bytes.NewReader(append(own, blocks...)), 0o600); err != nil {
+	if err := atomicfile.Write(r.dir.LockFile(), bytes.NewReader(text), 0o600); err != nil {
 		return failure.Workdir(err)
 	}
 	return nil
