@@ -60,13 +60,40 @@ output "length" { value = length(var.password) }`)
 	s.launch(0, "apply --image stock -f DIR --env-from-secret db --pass-env TF_VAR_password", "length = 7")
 	s.launch(0, "apply -f DIR", "length = 7")
 	s.launch(0, "plan -f DIR --dry-run --env-from-secret more --env-from-secret db", "--pass-env=TF_VAR_password")
-	s.launch(0, "plan -f DIR --dry-run --env-from-secret more", "had a value for password")
+	s.launch(0, "plan -f DIR --dry-run --env-from-secret more", "--pass-env=TF_VAR_password")
 
 	s.env = nil // the Secret has lost its key
 	s.launch(2, "apply -f DIR", "nothing else sets password")
+	s.launch(2, "apply -f DIR --env-from-secret more", "nothing else sets password")
+	s.launch(0, "plan -f DIR --pass-env TF_VAR_password*")
 	s.launch(0, "apply -f DIR --var password=other", "length = 5")
+	s.launch(0, "refresh", "length = 5")
 	s.write("main.tf", `output "length" { value = 0 }`)
 	s.launch(0, "apply -f DIR", "length = 0")
+}
+
+func TestModuleDoesWithoutAPassedVariable(t *testing.T) {
+	s := newSite(t, tools.AnyRuntime(t), `variable "optional" { default = "" }`)
+	s.secret("values", "TF_VAR_optional", "set")
+	const apply = "apply --image stock --module DIR --env-from-secret values"
+	s.launch(0, apply+" --pass-env TF_VAR_optional")
+	s.env = nil // the Secret has lost its key
+	s.launch(2, apply, "nothing else sets optional")
+	s.launch(0, apply+" --keep-root=false")
+	s.launch(0, apply)
+}
+
+func TestEphemeralShellVariableIsTakenEachTime(t *testing.T) {
+	s := newSerialSite(t, tools.AnyRuntime(t), `
+variable "tokens" {
+  type      = list(string)
+  ephemeral = true
+}
+resource "terraform_data" "a" {}`)
+	t.Setenv("TF_VAR_tokens", `["hunter2"]`)
+	for _, command := range []string{"apply --image stock -f DIR", "drift -f DIR", "destroy"} {
+		s.launch(0, command, "taken from your shell: TF_VAR_tokens")
+	}
 }
 
 // readsAround makes the site's folder envs/prod of a repository, with a root that reads a template only during
@@ -112,14 +139,15 @@ func TestLocalApprovalCoversOnlyMentionedFilesAroundTheRoot(t *testing.T) {
 
 func TestLaterRunsUseTheProvidersOfTheApply(t *testing.T) {
 	const probe, platform = "example.test/captf/probe", runtime.GOOS + "_" + runtime.GOARCH
-	eachRuntime(t, `
+	const module = `
 terraform {
   required_providers {
-    probe = { source = "`+probe+`" }
+    probe = { source = "` + probe + `" }
   }
 }
 variable "path" {}
-resource "probe_file" "a" { path = var.path }`, func(s *site) {
+resource "probe_file" "a" { path = var.path }`
+	eachRuntime(t, module, func(s *site) {
 		mirror, started := s.TempDir(), filepath.Join(s.TempDir(), "started")
 		s.env = []string{"CAPTF_PROVIDERS=" + mirror}
 		release := func(version string) {
@@ -142,6 +170,12 @@ resource "probe_file" "a" { path = var.path }`, func(s *site) {
 		uses("1.0.0", apply)
 		release("2.0.0")
 		uses("1.0.0", "drift")
+		s.write("main.tf", strings.Replace(module, "source =", `version = ">= 2", source =`, 1))
+		uses("2.0.0", "drift -f DIR")
+		s.write("main.tf", module+"\n"+`output "unplanned" { value = tonumber(var.path) }`)
+		s.launch(1, apply)
+		s.write("main.tf", module)
+		uses("1.0.0", "drift -f DIR")
 
 		s.write(".terraform.lock.hcl", `provider "`+probe+`" { version = "2.0.0" }`)
 		uses("2.0.0", "drift -f DIR")
@@ -152,6 +186,8 @@ resource "probe_file" "a" { path = var.path }`, func(s *site) {
 		release("1.0.0")
 		uses("2.0.0", apply)
 		release("3.0.0")
-		uses("2.0.0", "destroy --approve "+s.launch(0, "plan --destroy"))
+		uses("3.0.0", apply+" --target probe_file.a")
+		release("4.0.0")
+		uses("3.0.0", "destroy --approve "+s.launch(0, "plan --destroy"))
 	})
 }

@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // filled returns a template that has word in every text, so that it also covers fields added later.
@@ -48,6 +50,33 @@ func TestAppliedRecordKeepsTheFlagsOfTheRoot(t *testing.T) {
 		kept := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, flag.Arg("")) && strings.Contains(arg, "THEN") })
 		if want := flag.Role == runflag.Root; kept != want {
 			t.Errorf("%s comes from the record: %t, want %t", flag, kept, want)
+		}
+	}
+}
+
+func TestProvidersAreThoseOfTheLastWriter(t *testing.T) {
+	failedIn := func(step, version string) Run {
+		res := &result.Result{Error: &result.Error{Step: step}, Providers: map[string]string{"aws": version}}
+		return Run{Job: naming.Job{Op: naming.Apply}, Outcome: &Outcome{Verdict: Failed, Result: res}}
+	}
+	origin := Run{Name: "origin"}
+	killed := Run{Job: naming.Job{Op: naming.Apply}, Outcome: &Outcome{Verdict: Interrupted}}
+	unstarted := Run{Job: naming.Job{Op: naming.Apply}, Outcome: &Outcome{Verdict: Failed, Untouched: true}}
+	record := Record{Providers: map[string]string{"aws": "1"}}
+	for name, row := range map[string]struct {
+		runs []Run
+		want string
+	}{
+		"no Jobs":            {nil, "1"},
+		"an earlier failure": {[]Run{failedIn("apply", "0"), origin}, "1"},
+		"a later failure":    {[]Run{origin, failedIn("apply", "2"), failedIn("plan", "3")}, "2"},
+		"nothing written":    {[]Run{origin, failedIn("plan", "2"), unstarted}, "1"},
+		"killed":             {[]Run{origin, killed}, ""},
+		"pruned":             {[]Run{unstarted}, ""},
+	} {
+		got := record.providersSince(rootstore.ConfigName(origin.Name), row.runs)["aws"]
+		if got != row.want {
+			t.Errorf("%s: version %q, want %q", name, got, row.want)
 		}
 	}
 }

@@ -199,6 +199,9 @@ func (p *pass) chooseRoot(ctx context.Context) error {
 		return nil
 	}
 	last, origin, err := readRecord(ctx, p.roots)
+	if last != nil {
+		last.Providers = last.providersSince(origin, p.seen.Runs)
+	}
 	switch {
 	case err != nil:
 		return err

@@ -173,6 +173,40 @@ func (r *Record) since(origin string, runs []Run) *Record {
 	return r
 }
 
+// providersSince returns the versions of the newest apply that may have written the state, or nil if they are
+// not known. An older provider cannot read what a newer one has written, even in an apply that has failed.
+// The arguments are those of [Record.since].
+func (r *Record) providersSince(origin string, runs []Run) map[string]string {
+	versions := r.Providers
+	for _, run := range slices.Backward(runs) {
+		switch {
+		case rootstore.ConfigName(run.Name) == origin:
+			return r.Providers
+		case run.Op != naming.Apply:
+		case wroteNothing(run):
+			versions = nil // if the origin has been pruned, an apply in between may have been too
+		case run.result() == nil:
+			return nil
+		default:
+			return run.result().Providers
+		}
+	}
+	return versions
+}
+
+// wroteNothing reports whether an apply is known to have ended before it could write the state.
+func wroteNothing(apply Run) bool {
+	if apply.Outcome != nil && apply.Outcome.Untouched {
+		return true
+	}
+	res := apply.result()
+	if res == nil || res.Error == nil || res.Partial || res.Recovery != nil {
+		return false
+	}
+	refused := apply.verdict() == Blocked || apply.verdict() == PlanChanged
+	return refused || res.Error.Step == "init" || res.Error.Step == "plan"
+}
+
 // replenish gives the record today's values for the variables that it has left out.
 func (r *Record) replenish(ctx context.Context, today Template, render renderFunc) error {
 	for _, file := range today.VarFiles {

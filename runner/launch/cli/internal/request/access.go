@@ -2,11 +2,13 @@ package request
 
 import (
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/runner/internal/passenv"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -59,14 +61,21 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	return taken, nil
 }
 
-// stillPassed returns the patterns of --pass-env that a run repeats. There are none unless it has all Secrets
-// of the last apply, because others may lack those variables.
+// stillPassed returns the patterns of --pass-env that a run repeats. The name of a variable of the root stays
+// with any Secret, so that the runner stops if it has no value. Other patterns need all Secrets of the last apply.
+// A given pattern replaces those that it matches.
 func (in inputs) stillPassed(last *launch.Access) []string {
 	lacks := func(source corev1.EnvFromSource) bool {
 		return !slices.ContainsFunc(in.EnvFrom, func(given corev1.EnvFromSource) bool { return equality.Semantic.DeepEqual(given, source) })
 	}
-	if len(last.EnvFrom) == 0 || slices.ContainsFunc(last.EnvFrom, lacks) {
-		return nil
+	sameSecrets := len(last.EnvFrom) > 0 && !slices.ContainsFunc(last.EnvFrom, lacks)
+	var kept []string
+	for _, pattern := range last.PassEnv {
+		namesVariable := strings.HasPrefix(pattern, passenv.VariablePrefix) && !strings.HasSuffix(pattern, "*")
+		replaced := slices.ContainsFunc(in.PassEnv, func(given string) bool { return passenv.Match(given, pattern) })
+		if (sameSecrets || namesVariable) && !replaced {
+			kept = append(kept, pattern)
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(last.PassEnv), func(pattern string) bool { return slices.Contains(in.PassEnv, pattern) })
+	return kept
 }

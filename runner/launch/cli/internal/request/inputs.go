@@ -79,9 +79,10 @@ func recorded(r *launch.Record) inputs {
 // the outputs, the credentials and the settings. The notes say what was taken, and what could not be.
 func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs, notes []string, err error) {
 	if record == nil {
-		return in.withShell(false)
+		return in.withShell(nil)
 	}
 	last, taken := recorded(record), []string{}
+	given := in.variableNames() // before a remembered --pass-env adds to them
 	access, err := in.takeAccess(record.Access, d)
 	if err := cmp.Or(in.checkRoot(record, last, d), err, in.checkOmitted(record, d)); err != nil {
 		return in, nil, err
@@ -99,7 +100,7 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 		in.call.Outputs, in.call.SensitiveOutputs = last.call.Outputs, last.call.SensitiveOutputs
 		taken = append(taken, "outputs")
 	}
-	if d.Maintains() && in.takeVariables(last) {
+	if d.Maintains() && in.takeVariables(last, given) {
 		taken = append(taken, "variables")
 	}
 	if d.Maintains() && len(record.Providers) > 0 {
@@ -107,7 +108,11 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 		taken = append(taken, "provider versions")
 	}
 	taken = append(taken, access...)
-	in, notes, err = in.withShell(d.Maintains())
+	var repeated *launch.Record
+	if d.Maintains() {
+		repeated = record
+	}
+	in, notes, err = in.withShell(repeated)
 	if err != nil {
 		return in, nil, err
 	}
@@ -162,8 +167,7 @@ func (in *inputs) takeImage(last inputs) {
 }
 
 // takeVariables puts those of the last apply below the given ones, and reports whether there were any.
-func (in *inputs) takeVariables(last inputs) bool {
-	given := in.variableNames()
+func (in *inputs) takeVariables(last inputs, given []string) bool {
 	kept := slices.DeleteFunc(slices.Clone(last.VarFiles), func(file string) bool {
 		name, single := runflag.VariableOf(file)
 		return single && slices.Contains(given, name)

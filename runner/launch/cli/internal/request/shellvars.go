@@ -47,7 +47,8 @@ func readShell(ctx context.Context, secrets typedv1.SecretInterface) shellVariab
 
 // withShell returns the inputs with the shell's values for those variables of the root that nothing else sets,
 // which is their precedence in Terraform. The notes name each variable of the shell, and never its value.
-func (in inputs) withShell(keepsRecorded bool) (_ inputs, notes []string, err error) {
+// repeated is the record whose variables the run repeats, or nil.
+func (in inputs) withShell(repeated *launch.Record) (_ inputs, notes []string, err error) {
 	if len(in.shell.values) == 0 {
 		return in, nil, nil
 	}
@@ -59,15 +60,14 @@ func (in inputs) withShell(keepsRecorded bool) (_ inputs, notes []string, err er
 	in.VarFiles = slices.Clone(in.VarFiles)
 	byNote := map[string][]string{}
 	for _, key := range slices.Sorted(maps.Keys(in.shell.values)) {
-		note := in.whyLeft(key, overridden, keepsRecorded)
+		note := in.whyLeft(key, overridden, repeated)
 		if note == "" {
 			name := strings.TrimPrefix(key, passenv.VariablePrefix)
-			file, err := in.folder.module.Assign(name + "=" + in.shell.values[key])
+			fileName, content, err := in.shellFile(name, in.shell.values[key])
 			if err != nil {
 				return in, nil, unread(key, err)
 			}
-			fileName := runflag.VarFileName(name, file.Ext())
-			in.variables[fileName] = file.Content
+			in.variables[fileName] = content
 			in.VarFiles = append(in.VarFiles, fileName)
 			note = "taken from your shell"
 		}
@@ -79,18 +79,31 @@ func (in inputs) withShell(keepsRecorded bool) (_ inputs, notes []string, err er
 	return in, notes, nil
 }
 
+// shellFile returns the file for a variable of the shell. Without a folder, only the runner sees its type.
+func (in inputs) shellFile(name, value string) (fileName string, content []byte, err error) {
+	assignment := name + "=" + value
+	if in.folder == nil {
+		return runflag.VarFileName(name, runflag.AssignmentExt), []byte(assignment), nil
+	}
+	file, err := in.folder.module.Assign(assignment)
+	return runflag.VarFileName(name, file.Ext()), file.Content, err
+}
+
 // whyLeft returns the note for a variable of the shell that the run does not take, or "".
-func (in inputs) whyLeft(key string, overridden []string, keepsRecorded bool) string {
+func (in inputs) whyLeft(key string, overridden []string, repeated *launch.Record) string {
 	const left = "not taken from your shell, because "
 	name := strings.TrimPrefix(key, passenv.VariablePrefix)
 	passed := slices.ContainsFunc(in.PassEnv, func(pattern string) bool { return passenv.Match(pattern, key) })
+	ephemeral := repeated != nil && slices.Contains(repeated.Ephemeral, name)
 	switch {
-	case keepsRecorded:
+	case repeated != nil && !ephemeral:
 		return left + "only --var and --var-file replace the variables of the last apply"
 	case slices.Contains(overridden, name):
 		return left + "--var or a variable file has precedence"
 	case passed && in.shell.inJob(in.Template, key):
 		return "warning: " + left + "--pass-env takes the value from the Job's environment"
+	case in.folder == nil && ephemeral && !in.calls():
+		return ""
 	case in.folder == nil:
 		return "warning: " + left + "the root's variables are known only with -f (use --var)"
 	}

@@ -57,7 +57,7 @@ func sameFolder(a, b string) bool {
 
 // packEarly packs the folder before the launch waits for other Jobs, so that it is refused at once.
 func (u *upload) packEarly(given inputs) error {
-	in, _, err := given.withShell(false)
+	in, _, err := given.withShell(nil)
 	if err != nil {
 		return err
 	}
