@@ -20,8 +20,8 @@ func (t *tree) warnings() (all []string) {
 		return nil
 	}
 	if t.tooLarge && t.usage.Programs {
-		all = append(all, fmt.Sprintf("the repository is not uploaded, because it has more than %d MiB when compressed, and the root runs a program: "+
-			"name the files outside the root that the program needs with --include PATH", maxRepository>>20))
+		all = append(all, fmt.Sprintf("only the root and what it refers to are uploaded, because the repository has more than %d MiB when compressed: "+
+			"if a program that the root runs needs other files, name them with --include PATH", maxRepository>>20))
 	}
 	untracked := slices.DeleteFunc(t.files(), t.isExpected)
 	if len(untracked) > 0 {

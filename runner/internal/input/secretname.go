@@ -69,5 +69,5 @@ func (r *Root) MaskingNote() string {
 	if len(r.maskedByName) == 0 {
 		return ""
 	}
-	return "these variables are masked only for their names, unless the root declares them with sensitive = false: " + strings.Join(r.maskedByName, ", ")
+	return "these variables are masked because their names look secret, unless the root declares them with sensitive = false: " + strings.Join(r.maskedByName, ", ")
 }

@@ -57,7 +57,7 @@ func TestDestroyDoesNotGuess(t *testing.T) {
 		code   int
 		says   string
 	}{
-		"a variable from the environment": {func(t *terminal) { t.applies("--image one --pass-env TF_VAR_region", jobtest.Succeeded) }, 0, "root, --pass-env"},
+		"a variable from the environment": {func(t *terminal) { t.applies("--image one --pass-env TF_VAR_region", jobtest.Succeeded) }, 2, "a value for region"},
 		"an apply without a result":       {func(t *terminal) { t.applies("--image one --var region=eu", jobtest.End{Serial: 1}) }, 2, "a value for region"},
 		"an unknown commit":               {func(t *terminal) { t.applies("--image one --root git::https://example.com/a.git", jobtest.Succeeded) }, 2, "commit"},
 		"a targeted apply": {func(t *terminal) {

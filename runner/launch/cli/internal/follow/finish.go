@@ -138,6 +138,9 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 		f.Screen.Say("the diff cannot be read: %v", err)
 		return
 	}
+	if run.Op == naming.Apply { // its log has come first
+		f.Screen.Say("this was the plan of the apply:")
+	}
 	f.Screen.Diff(kept)
 }
 

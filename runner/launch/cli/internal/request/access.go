@@ -47,7 +47,7 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	}
 	take("--service-account "+last.ServiceAccount, in.ServiceAccount == "", last.ServiceAccount != launch.DefaultServiceAccount, func() { in.ServiceAccount = last.ServiceAccount })
 	take("--env-from-secret", len(in.EnvFrom) == 0, len(last.EnvFrom) > 0, func() { in.EnvFrom = last.EnvFrom })
-	passed := in.stillPassed(last)
+	passed := in.stillPassed(last, d)
 	take("--pass-env", true, len(passed) > 0, func() { in.PassEnv = slices.Concat(in.PassEnv, passed) })
 	take("--job-patch", in.Patch == nil, last.Patch != nil, func() { in.Patch = last.Patch })
 	take("--memory", in.Resources.Limits == nil, last.Resources.Limits != nil, func() { in.Resources.Limits = last.Resources.Limits })
@@ -64,11 +64,14 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 // stillPassed returns the patterns of --pass-env that a run repeats. The name of a variable of the root stays
 // with any Secret, so that the runner stops if it has no value. Other patterns need all Secrets of the last apply.
 // A given pattern replaces those that it matches.
-func (in inputs) stillPassed(last *launch.Access) []string {
+func (in inputs) stillPassed(last *launch.Access, d launch.Desired) []string {
 	lacks := func(source corev1.EnvFromSource) bool {
 		return !slices.ContainsFunc(in.EnvFrom, func(given corev1.EnvFromSource) bool { return equality.Semantic.DeepEqual(given, source) })
 	}
 	sameSecrets := len(last.EnvFrom) > 0 && !slices.ContainsFunc(last.EnvFrom, lacks)
+	if !sameSecrets && d.Maintains() { // the launch then asks for the values itself, which also protects an older runner
+		return nil
+	}
 	var kept []string
 	for _, pattern := range last.PassEnv {
 		namesVariable := strings.HasPrefix(pattern, passenv.VariablePrefix) && !strings.HasSuffix(pattern, "*")
