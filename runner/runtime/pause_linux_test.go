@@ -50,3 +50,19 @@ func TestRunnerKilledDuringThePause(t *testing.T) {
 		awaitText(t, filepath.Join(dir, "log"), "saved")
 	}
 }
+
+func TestStopDoesNotWakeWhatSomebodyElseHasPaused(t *testing.T) {
+	p := shell(`echo $$ >runtime; kill -STOP $$`)
+	p.Dir = t.TempDir()
+	p.Creating = func() bool {
+		file := filepath.Join(p.Dir, "runtime")
+		awaitText(t, file, "\n")
+		awaitText(t, procFile(pidIn(t, file), "status"), "(stopped)")
+		return true
+	}
+	stop := NewStop(2 * time.Second)
+	stop.Request(context.Canceled)
+	if exit, err := p.Run(t.Context(), stop); err != nil || !exit.Killed {
+		t.Errorf("want that only SIGKILL ends it: %+v, %v", exit, err)
+	}
+}

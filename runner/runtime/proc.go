@@ -13,6 +13,7 @@ func procFile(pid int, name string) string { return "/proc/" + strconv.Itoa(pid)
 // procStat is the content of /proc/PID/stat. It is zero for a process that is gone.
 type procStat struct {
 	parent, group int
+	paused        bool          // by a signal such as SIGSTOP
 	cpu           time.Duration // user and system
 }
 
@@ -32,7 +33,7 @@ func statOf(pid int) procStat {
 		return procStat{}
 	}
 	number := func(i int) int { n, _ := strconv.Atoi(fields[i]); return n }
-	return procStat{parent: number(1), group: number(2), cpu: time.Duration(number(11)+number(12)) * tick}
+	return procStat{parent: number(1), group: number(2), paused: fields[0] == "T", cpu: time.Duration(number(11)+number(12)) * tick}
 }
 
 // pluginCookie is a variable in the environment of a provider, which shows the provider that a

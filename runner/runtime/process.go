@@ -112,7 +112,8 @@ func (p process) waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 			press(cmd, ended, localLadder, &exit)
 		}
 	case <-stop.Done():
-		if p.Creating != nil && p.Creating() {
+		creating := p.Creating != nil && p.Creating()
+		if creating && !statOf(cmd.Process.Pid).paused { // the runner ends no pause but its own
 			exit.Asked = true
 			interruptBetweenRequests(cmd.Process, ended, stop.ladder().again)
 			escalate(cmd, ended, stop.ladder(), &exit)

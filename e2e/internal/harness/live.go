@@ -190,12 +190,22 @@ func (l *Live) KillPod(t *testing.T) {
 	t.Helper()
 	Until(t, "every process of the run is gone", func() bool {
 		left := ProcessesIn(l.F.Dir)
-		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} { // none may see another die
-			for _, p := range left {
-				_ = syscall.Kill(p.PID, signal)
-			}
+		for _, p := range left { // none may see another die
+			_ = syscall.Kill(p.PID, syscall.SIGSTOP)
+		}
+		for _, p := range left {
+			killFromBelow(p.PID)
 		}
 		return len(left) == 0
 	})
 	<-l.Ended
+}
+
+// killFromBelow kills a process after its descendants. The death of a runner would wake its runtime, which
+// would then save its state.
+func killFromBelow(pid int) {
+	for _, child := range ChildrenOf(pid) {
+		killFromBelow(child.PID)
+	}
+	_ = syscall.Kill(pid, syscall.SIGKILL)
 }
