@@ -18,6 +18,8 @@ const (
 	LocalChanges = "captf.io/local-changes"
 	// Cancelled is "true" once somebody has cancelled the Job.
 	Cancelled = "captf.io/cancelled"
+	// Command is the command line of the launch, as package relaunch encodes it.
+	Command = "captf.io/command"
 	// Note is the value of --note.
 	Note = "captf.io/note"
 )

@@ -80,6 +80,8 @@ type Access struct {
 	Patch          []byte                      `json:"patch,omitempty"`
 	// PatchOmitted is true if there was a patch that is not kept, because it is large or sets variables.
 	PatchOmitted bool `json:"patchOmitted,omitempty"`
+	// CLIConfigOmitted is true if there was a [TransientCLIConfig].
+	CLIConfigOmitted bool `json:"cliConfigOmitted,omitempty"`
 }
 
 // maxKeptPatch leaves room in the annotation that holds a record.
@@ -91,7 +93,8 @@ func (t Template) access() *Access {
 	a := &Access{
 		ServiceAccount: t.ServiceAccount, EnvFrom: t.EnvFrom, PassEnv: t.PassEnv, Resources: t.Resources, ProviderCache: t.ProviderCache,
 		OwnBackend: t.OwnBackend, BackendConfig: t.BackendConfig, Workspace: t.Workspace,
-		PatchOmitted: len(t.Patch) > maxKeptPatch || setsVariables().Match(t.Patch),
+		PatchOmitted:     len(t.Patch) > maxKeptPatch || setsVariables().Match(t.Patch),
+		CLIConfigOmitted: t.CLIConfig == TransientCLIConfig,
 	}
 	if !a.PatchOmitted {
 		a.Patch = t.Patch

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/lazyregexp"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/internal/shell"
@@ -21,6 +22,8 @@ type Ending struct {
 	Run    launch.Run
 	// StartProblem is what last kept the Job's pod from starting.
 	StartProblem string
+	// OmittedFlags has the flags that the last apply had, and this run had not.
+	OmittedFlags []string
 	// TakeFinalLine returns the line in which the runner has summed up its failure, or "". The log leaves
 	// that line out once it is taken.
 	TakeFinalLine func() string
@@ -38,6 +41,10 @@ func (s *Screen) End(e Ending) {
 		s.Say("%s cancelled: %s", op, oneLine(o.Message))
 	case o.Reason == launch.ReasonDisruption:
 		s.Say("%s: %s (its pod was evicted, or lost with its node): %s", op, o.Verdict, launchAdvice.Replace(e.why()))
+	case e.lacksFlagsForInit():
+		e.TakeFinalLine() // the runner cannot know this cause, and advises something else
+		s.Say("%s: %s (%s): init has failed, probably because this run lacks the %s of the last apply: give that again: %s",
+			op, o.Verdict, o.Reason, strings.Join(e.OmittedFlags, " and the "), oneLine(o.Message))
 	default:
 		s.Say("%s: %s (%s): %s", op, o.Verdict, cmp.Or(o.Reason, e.cause()), launchAdvice.Replace(e.why()))
 	}
@@ -51,6 +58,18 @@ func (s *Screen) End(e Ending) {
 		s.printResult(e, o.Result)
 		s.printState(e, o.Result)
 	}
+}
+
+// aboutDownload matches the errors of init about a provider or a module that it could not get.
+var aboutDownload = lazyregexp.New(`(?i)provider\s+packages|install\s+provider|download\s+module|module\s+not\s+found|registry`)
+
+// lacksFlagsForInit reports whether a download has failed without a flag that may bring a login, a mirror or a proxy.
+func (e Ending) lacksFlagsForInit() bool {
+	o := e.Run.Outcome
+	if len(e.OmittedFlags) == 0 || o.Verdict != launch.Failed || o.Result == nil || o.Result.Error == nil {
+		return false
+	}
+	return o.Result.Error.Step == "init" && aboutDownload().MatchString(o.Message)
 }
 
 // cause describes an outcome that has no reason.

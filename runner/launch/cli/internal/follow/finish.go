@@ -83,7 +83,9 @@ func withoutVoidHash(run launch.Run) launch.Run {
 }
 
 func (f *follower) printEnd(run launch.Run) {
-	f.Screen.End(display.Ending{Object: f.id, Run: run, StartProblem: f.startProblem, TakeFinalLine: f.log.takeFinalLine})
+	f.Screen.End(display.Ending{
+		Object: f.id, Run: run, StartProblem: f.startProblem, OmittedFlags: f.request.Object.OmittedFlags(), TakeFinalLine: f.log.takeFinalLine,
+	})
 }
 
 func keepsOutputs(op naming.Op) bool {
@@ -144,7 +146,10 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 		f.Screen.Say("the diff cannot be read: %v", err)
 		return
 	}
-	if run.Op == naming.Apply { // its log has come first
+	switch { // the log has come first
+	case run.Outcome.Verdict == launch.Blocked, run.Outcome.Verdict == launch.PlanChanged:
+		f.Screen.Say("this plan was not applied:")
+	case run.Op == naming.Apply:
 		f.Screen.Say("this was the plan of the apply:")
 	}
 	f.Screen.Diff(kept)

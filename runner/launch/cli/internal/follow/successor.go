@@ -1,9 +1,7 @@
 package follow
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,7 +10,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
 	"github.com/captf/captf-runner/runner/naming"
@@ -105,7 +103,7 @@ func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, c
 	exit := f.finish(ctx, run)
 	f.log.close()
 	refusal := refusalOf(cause)
-	next := "run " + f.nextCommand(run, refusal) + " with the same root and flags"
+	next := "run " + f.nextCommand(run, refusal)
 	if refusal.First != "" {
 		next = refusal.First + ", and then " + next
 	}
@@ -115,25 +113,14 @@ func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, c
 
 // nextCommand never turns an approved run into one without an approval.
 func (f *follower) nextCommand(run launch.Run, refusal successor.Refusal) string {
-	var approval launch.Approval
-	_ = json.Unmarshal([]byte(run.Approval), &approval) // it is empty for most runs
-	hash := cmp.Or(refusal.Approved, approval.ExpectPlan)
-	command := func(op naming.Op) string {
-		return fmt.Sprintf("%s launch %s %s", f.Screen.Captf(), op, f.Screen.Target(f.id))
+	command := relaunch.Of(run, f.request.Command).Approving(refusal.Approved)
+	if run.Outcome != nil {
+		command = command.After(*run.Outcome)
 	}
-	root := ""
-	if f.request.Dir != "" {
-		root = " -f " + shell.Quote(f.request.Dir)
+	if refusal.NeedsPlan {
+		command = command.Plan()
 	}
-	switch {
-	case hash == "": // pasted with the root but without its variables and targets, it would apply something else
-		return command(run.Op)
-	case !refusal.NeedsPlan:
-		return command(run.Op) + " --approve " + hash + root
-	case run.Op == naming.Destroy:
-		return command(naming.Plan) + " --destroy" + root
-	}
-	return command(naming.Plan) + root
+	return command.Line(f.Screen.Captf(), f.Screen.Target(f.id))
 }
 
 const (
@@ -160,7 +147,7 @@ func (f *follower) checkPodEnds(ctx context.Context, run launch.Run) error {
 		runs := slices.ContainsFunc(run.Pods, func(p launch.Pod) bool { return p.Name == pod.Name && !p.Ended })
 		if runs && pod.DeletionTimestamp != nil && time.Since(pod.DeletionTimestamp.Time) > overdueAfter {
 			return Exit{Code: result.ExitRetry, Err: fmt.Errorf("pod %s may still be running, because node %s does not confirm its end, so the launch does not go on by itself: "+
-				"once that machine is off, delete the node, and run %s with the same root and flags",
+				"once that machine is off, delete the node, and run %s",
 				pod.Name, pod.Spec.NodeName, f.nextCommand(run, successor.Refusal{}))}
 		}
 	}

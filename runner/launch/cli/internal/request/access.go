@@ -22,10 +22,24 @@ func (in inputs) accessWarning(last *launch.Access) string {
 	case last == nil && len(in.EnvFrom) == 0 && in.ServiceAccount == "":
 		return "warning: the record of the last apply does not say which credentials it had, so this run has only the credentials of the ServiceAccount " +
 			launch.DefaultServiceAccount + " and of its node, which may belong to another account: if that apply had --env-from-secret or --service-account, give them again"
-	case last != nil && last.PatchOmitted && in.Patch == nil:
-		return "warning: the last apply had a --job-patch, which this run does not repeat"
+	case len(in.omittedFlags(last)) > 0:
+		return "warning: the last apply had a " + strings.Join(in.omittedFlags(last), " and a ") + ", which this run does not repeat"
 	}
 	return ""
+}
+
+// omittedFlags returns the flags that the last apply had, and that neither its record nor this run has.
+func (in inputs) omittedFlags(last *launch.Access) (flags []string) {
+	if last == nil {
+		return nil
+	}
+	if last.PatchOmitted && in.Patch == nil {
+		flags = append(flags, "--job-patch")
+	}
+	if last.CLIConfigOmitted && in.CLIConfig == "" {
+		flags = append(flags, "--cli-config")
+	}
+	return flags
 }
 
 // takeAccess fills in the credentials and the settings that the command line leaves out, and returns

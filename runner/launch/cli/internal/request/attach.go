@@ -14,7 +14,9 @@ import (
 	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/inventory"
+	"github.com/captf/captf-runner/internal/jobmark"
 	"github.com/captf/captf-runner/internal/nonempty"
+	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
 	"github.com/captf/captf-runner/runner/naming"
@@ -56,7 +58,7 @@ func (a *Attach) Request(ctx context.Context, e Env, name string) (*Request, err
 	if err != nil {
 		return nil, err
 	}
-	r := &Request{Client: stack.Client, JSON: a.output == outputJSON}
+	r := &Request{Client: stack.Client, JSON: a.output == outputJSON, Command: relaunch.Decode(job.Annotations[jobmark.Command])}
 	r.Follow(id, job)
 	return r, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/inventory"
+	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -26,12 +27,14 @@ type Object struct {
 	desired launch.Desired
 	given   inputs
 	origin  origin
+	command relaunch.Command   // as the Job records it
 	note    func(string)       // tells what Complete has done
 	check   func(inputs) error // judges the inputs once they have their defaults; nil for attach
 
 	// Complete sets these.
 	before   *state.Summary
 	hasImage bool
+	omitted  []string
 }
 
 func (o *Object) Identity() naming.Object           { return o.id }
@@ -62,7 +65,11 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if in.folder != nil {
 		o.origin.checkout = in.folder.checkout
 	}
+	o.origin.command = in.withShellVariables(o.command).Encode()
 	in.Adjust = o.origin.mark
+	if applied != nil {
+		o.omitted = in.omittedFlags(applied.Access)
+	}
 	o.before = now
 	o.hasImage = in.Image != ""
 	if last == nil {
@@ -76,6 +83,9 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 
 // Before returns the state that the Job starts from, or nil if that is not known.
 func (o *Object) Before() *state.Summary { return o.before }
+
+// OmittedFlags returns the flags that the last apply had, and that the Job lacks.
+func (o *Object) OmittedFlags() []string { return o.omitted }
 
 // Cluster returns the value of --cluster-name.
 func (o *Object) Cluster() string { return o.cluster }
@@ -107,6 +117,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 		return nil, err
 	}
 	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}
+	found.command = o.recordedCommand()
 	found.check = func(in inputs) error { return e.checkShell(ctx, client.CoreV1().Secrets(namespace), o, in) }
 	if o.dir != "" {
 		if err := e.checkCloud(id, arg, o.dir, given.folder.module); err != nil {

@@ -41,6 +41,8 @@ var imageName = regexp.MustCompile(`^([A-Za-z0-9.-]+(:[0-9]+)?/|\[[0-9a-fA-F:]+\
 type Options struct {
 	op    naming.Op
 	flags *pflag.FlagSet
+	// ownFlags leaves out the flags of the program.
+	ownFlags []*pflag.Flag
 
 	cluster        string
 	image          string
@@ -174,6 +176,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 		f.StringVar(&o.backup, "backup", "", "the `name` of the first Secret of the backup or rescue set (required)")
 		f.StringVar(&o.lineage, "lineage", "", "the backup's `lineage`, to replace a state that has another one")
 	}
+	o.noteOwnFlags()
 }
 
 // runtimeFlags adds the flags that stand for a flag or a setting of the runtime.

@@ -16,12 +16,19 @@ import (
 
 // origin is what the history says about where a run came from.
 type origin struct {
-	note string
+	note    string
+	command string
 	checkout
 }
 
+// maxCommand leaves room for the other annotations of a Job.
+const maxCommand = 32 << 10
+
 // mark writes the origin onto the Job, where any launcher that books it finds it.
 func (o origin) mark(job *batchv1.Job) {
+	if len(o.command) <= maxCommand {
+		job.Annotations[jobmark.Command] = o.command
+	}
 	if o.note != "" {
 		job.Annotations[jobmark.Note] = o.note
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/nonempty"
 	"github.com/captf/captf-runner/internal/planjson"
+	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -29,8 +30,8 @@ type Request struct {
 	Object *Object
 	// Job names the existing Job to follow. It is empty if the command creates one.
 	Job string
-	// Dir is the value of -f.
-	Dir string
+	// Command is the command line of the launch. It is nil for an existing Job that does not record it.
+	Command *relaunch.Command
 	// Retries is how many successors a new Job may have.
 	Retries int
 
@@ -63,7 +64,8 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	}
 	return &Request{
 		Client: client, Object: object, WaitForLock: o.waitForLock, DryRun: o.dryRun, Detach: o.detach,
-		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries, Dir: o.dir,
+		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries,
+		Command: new(o.commandLine(object.given.mayShow)),
 	}, nil
 }
 

@@ -22,6 +22,7 @@ import (
 // shellVariables are the TF_VAR_ variables of the shell that runs captf launch.
 type shellVariables struct {
 	values map[string]string // by their names in the environment
+	taken  []string          // the variables of the root that have got one of these values
 	// inJob reports whether the Job has a variable of this name in its own environment.
 	inJob func(t launch.Template, key string) bool
 }
@@ -69,6 +70,7 @@ func (in inputs) withShell(repeated *launch.Record) (_ inputs, notes []string, e
 			}
 			in.variables[fileName] = content
 			in.VarFiles = append(in.VarFiles, fileName)
+			in.shell.taken = append(in.shell.taken, name)
 			note = "taken from your shell"
 		}
 		byNote[note] = append(byNote[note], key)

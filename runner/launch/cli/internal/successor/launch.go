@@ -133,7 +133,7 @@ func (n *Next) Complete(*launch.Record, *state.Summary) (launch.Template, map[st
 	t := n.Launch.Template
 	t.Adjust = func(job *batchv1.Job) {
 		n.Launch.mark(job)
-		for _, key := range []string{jobmark.Note, jobmark.Commit, jobmark.LocalChanges} {
+		for _, key := range []string{jobmark.Command, jobmark.Note, jobmark.Commit, jobmark.LocalChanges} {
 			if n.previous.Annotations[key] != "" {
 				job.Annotations[key] = n.previous.Annotations[key]
 			}

@@ -1,0 +1,48 @@
+package relaunch
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Of returns the command that repeats a run, with the run's approval. recorded is nil if the Job records no command.
+func Of(run launch.Run, recorded *Command) Command {
+	var approval launch.Approval
+	_ = json.Unmarshal([]byte(run.Approval), &approval) // it is empty for most runs
+	if recorded != nil {
+		return recorded.Approving(approval.ExpectPlan)
+	}
+	c := Command{Op: run.Op}
+	add := func(name string, values ...string) {
+		for _, value := range values {
+			c.Flags = append(c.Flags, Flag{Name: name, Value: value})
+		}
+	}
+	repeatsLastApply := slices.Contains([]naming.Op{naming.Drift, naming.Refresh, naming.Recover}, run.Op)
+	if !repeatsLastApply {
+		c.Incomplete = true
+		add("image", "IMAGE")
+		add("file", "ROOT")
+	}
+	if run.Op == naming.Restore {
+		add("backup", "NAME")
+	}
+	scope := cmp.Or(run.Scope, &naming.Scope{})
+	c.Exec = scope.Command
+	add("target", scope.Targets...)
+	add("replace", scope.Replace...)
+	if scope.SkipRefresh {
+		c = c.with(Flag{Name: "refresh", Value: "false", Switch: true})
+	}
+	if scope.Destroy {
+		c = c.with(Flag{Name: "destroy", Value: "true", Switch: true})
+	}
+	if approval.GuardDeletes {
+		c = c.with(Flag{Name: "guard-deletes", Value: "true", Switch: true, NotForPlan: true})
+	}
+	return c.Approving(approval.ExpectPlan)
+}
