@@ -46,7 +46,7 @@ func wantExitCode(t *testing.T, l *harness.Live, code int) harness.Outcome {
 func awaitWaiting(t *testing.T, l *harness.Live, cloud slowCloud, addresses ...string) {
 	t.Helper()
 	before := len(cloud.writes())
-	wanted := append([]string{"waiting for objects that are still being created"}, addresses...)
+	wanted := append([]string{"waiting for objects that are not ready yet"}, addresses...)
 	hasAll := func(line string) bool {
 		return !slices.ContainsFunc(wanted, func(text string) bool { return !strings.Contains(line, text) })
 	}

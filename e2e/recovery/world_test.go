@@ -34,7 +34,7 @@ func newSite(t *testing.T, runtime tools.Runtime, root string) *site {
 	t.Helper()
 	f, k := harness.ClusterFixture(t, runtime)
 	f.Mirror = tools.Providers(t)
-	access := k.Server.Kubeconfig(t, k.Object.Namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps", "secrets"}, Verbs: []string{"*"}}})
+	access := k.Server.Kubeconfig(t, k.Object.Namespace, []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}})
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "site.tf", fmt.Sprintf("provider \"kubernetes\" { config_path = %q }\nlocals { namespace = %q }\n", access, k.Object.Namespace))
 	f.Write(t, "main.tf", root)

@@ -100,6 +100,9 @@ type Entry struct {
 	Search bool `json:"search,omitempty"`
 	// Searched is true once a recovery has looked for it, and has found nothing that a run must stop for.
 	Searched bool `json:"searched,omitempty"`
+	// Undeletable says what a half-made object lacks, and which argument rules out its replacement. No run changes
+	// resources while the state has that object as tainted.
+	Undeletable string `json:"undeletable,omitempty"`
 }
 
 // Status is how far a creation got.

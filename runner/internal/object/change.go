@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	tfjson "github.com/hashicorp/terraform-json"
+
 	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/internal/jsonscan"
 	"github.com/captf/captf-runner/runner/internal/provider"
@@ -14,6 +16,7 @@ import (
 // Change is what a plan says about one resource instance.
 type Change struct {
 	Address, Type string
+	Actions       tfjson.Actions
 	Imports       bool // Before is an object that the plan imports
 	Before, After Attributes
 	Unknown       []string        // the paths in After that are only known after the apply
@@ -70,13 +73,14 @@ type resourceChange struct {
 
 func (r resourceChange) read() (Change, error) {
 	var doc struct {
+		Actions       tfjson.Actions
 		Before, After Attributes
 		Unknown       Attributes          `json:"after_unknown"`
 		Replacing     [][]json.RawMessage `json:"replace_paths"`
 		Importing     *struct{}
 	}
 	err := json.Unmarshal(r.Change, &doc)
-	c := Change{Address: r.Address, Type: r.Type, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
+	c := Change{Address: r.Address, Type: r.Type, Actions: doc.Actions, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
 	if c.Imports {
 		c.Settings = c.settings(r.Change)
 		c.neverReturned = plannedValues(r.Change, slices.Concat(provider.NeverReturned(c.Type), provider.Shortened(c.Type, c.Before, c.After)))

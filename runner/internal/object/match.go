@@ -107,13 +107,29 @@ func (c Change) OtherTag() string {
 func (c Change) ReplacedFor() string {
 	for _, outer := range c.Replacing {
 		for path, value := range c.Before {
-			known := !slices.ContainsFunc(c.Unknown, func(unknown string) bool { return within(path, unknown) })
-			if within(path, outer) && known && value != c.After[path] {
+			if within(path, outer) && c.isKnown(path) && value != c.After[path] {
 				return outer
 			}
 		}
 	}
 	return ""
+}
+
+// Alters reports whether the plan gives a part of an argument another known value than the object has.
+func (c Change) Alters(name string) bool {
+	for _, side := range []Attributes{c.Before, c.After} {
+		for path, value := range side {
+			isZero := value == "false" || value == "0" // the other side may leave it out
+			if within(path, name) && !isZero && c.isKnown(path) && c.Before[path] != c.After[path] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (c Change) isKnown(path string) bool {
+	return !slices.ContainsFunc(c.Unknown, func(unknown string) bool { return within(path, unknown) })
 }
 
 // Arguments returns the planned values of what the root sets. The plan of an import fills in the others

@@ -44,7 +44,12 @@ var aws = Provider{
 		"aws_subnet":               {"subnet_id", "subnet_ids", "subnets"},
 		"aws_vpc":                  {"vpc_id"},
 	},
-	hiddenSteps: map[string]func(Attributes) bool{"aws_security_group": nil}, // its rule that allows all egress is revoked
+	hiddenSteps: map[string]hiddenStep{
+		"aws_db_instance":    passwordOfCopy,
+		"aws_docdb_cluster":  passwordOfCopy,
+		"aws_rds_cluster":    passwordOfCopy,
+		"aws_security_group": {done: "revoked the rule that allows all egress"},
+	},
 	// For these a query tells less: neither when an instance was launched, nor which route table came with its VPC.
 	listings: map[string]Listing{
 		"aws_instance": {
@@ -63,6 +68,14 @@ var aws = Provider{
 	newStatusReader: func(s statuses) reader { return &awsStatusReader{statuses: s} },
 	statusKeys:      awsStatusKeys,
 }
+
+// passwordOfCopy is the last step of a database that starts as a copy, and so with the password of its source.
+var passwordOfCopy = hiddenStep{"set the password", func(a Attributes) bool {
+	source := cmp.Or(a["snapshot_identifier"], a["replicate_source_db"],
+		a["restore_to_point_in_time.0.restore_time"], a["restore_to_point_in_time.0.restore_to_time"], a["restore_to_point_in_time.0.use_latest_restorable_time"])
+	password := cmp.Or(a["password"], a["password_wo_version"], a["master_password"], a["master_password_wo_version"])
+	return source != "" && (password != "" || a["manage_master_user_password"] == "true")
+}}
 
 // awsUnique has the identifiers whose values AWS picks, or keeps unique across accounts.
 var awsUnique = []string{"id", "api_id", "bucket", "network_acl_id", "queue_url", "rest_api_id", "route_table_id", "security_group_id", "target_group_arn", "version_id", "zone_id"}

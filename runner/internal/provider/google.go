@@ -21,17 +21,18 @@ var google = Provider{
 	keys:            []string{"self_link", "id"},
 	likelyIDs:       []string{"self_link", "id"},
 	tags:            "labels",
-	hiddenSteps: map[string]func(Attributes) bool{
-		"google_compute_network":       func(a Attributes) bool { return a["delete_default_routes_on_create"] == "true" },
-		"google_container_cluster":     func(a Attributes) bool { return a["remove_default_node_pool"] == "true" },
-		"google_sql_database_instance": mayHaveRootUser,
+	hiddenSteps: map[string]hiddenStep{
+		"google_compute_network":       {"deleted the default routes", func(a Attributes) bool { return a["delete_default_routes_on_create"] == "true" }},
+		"google_container_cluster":     {"deleted the default node pool", func(a Attributes) bool { return a["remove_default_node_pool"] == "true" }},
+		"google_sql_database_instance": {"deleted the user root", mayHaveRootUser},
 	},
 }
 
 // mayHaveRootUser reports whether a Cloud SQL instance may start with MySQL's user root, which its create deletes.
 func mayHaveRootUser(planned Attributes) bool {
 	engine, _, _ := strings.Cut(planned["database_version"], "_")
-	return engine != "POSTGRES" && engine != "SQLSERVER"
+	isReplica := planned["master_instance_name"] != ""
+	return engine != "POSTGRES" && engine != "SQLSERVER" && !isReplica
 }
 
 // googleServices has the services that have another name in resource types than in Google's API.

@@ -45,9 +45,8 @@ type Provider struct {
 	// containers has the types whose create always makes a new object, and fails rather than take over
 	// one that exists. The values are the arguments by which another object lies inside it.
 	containers map[string][]string
-	// hiddenSteps has the types whose create has steps that no later plan shows. The value says
-	// whether a create with these arguments has them, and is nil if every create does.
-	hiddenSteps map[string]func(planned Attributes) bool
+	// hiddenSteps has the types whose create has steps that no later plan shows.
+	hiddenSteps map[string]hiddenStep
 	// cutOff reports whether an object shows that its create has not ended, and that no update ends it.
 	cutOff   func(o Attributes) bool
 	listings map[string]Listing
@@ -125,11 +124,19 @@ func InPlace(kind, id string, configured Attributes) string {
 // if the create of that type may have taken over an object that existed.
 func Inside(parent string) []string { return Of(parent).containers[unversioned(parent)] }
 
-// HasHiddenSteps reports whether a create with these arguments may have been cut off without any later
-// plan showing that.
-func HasHiddenSteps(kind string, planned Attributes) bool {
-	condition, listed := Of(kind).hiddenSteps[unversioned(kind)]
-	return listed && (condition == nil || condition(planned))
+// hiddenStep is a step of a create that can be cut off without any later plan showing that.
+type hiddenStep struct {
+	done   string                        // what the create has then done, such as "set the password"
+	onlyIf func(planned Attributes) bool // nil if every create has the step
+}
+
+// HiddenStep says what a create with these arguments has done after such a step, or nothing if it has none.
+func HiddenStep(kind string, planned Attributes) string {
+	step := Of(kind).hiddenSteps[unversioned(kind)]
+	if step.onlyIf != nil && !step.onlyIf(planned) {
+		return ""
+	}
+	return step.done
 }
 
 // CutOff reports whether the object itself shows that only a new create can finish it.

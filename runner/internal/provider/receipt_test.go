@@ -109,10 +109,26 @@ func TestAMaskedARNStillNamesItsObject(t *testing.T) {
 	}
 }
 
-func TestOnlyMySQLHasHiddenSteps(t *testing.T) {
-	for version, want := range map[string]bool{"MYSQL_8_0": true, "": true, "POSTGRES_16": false} {
-		if provider.HasHiddenSteps("google_sql_database_instance", provider.Attributes{"database_version": version}) != want {
-			t.Errorf("%q: want %t", version, want)
+func TestWhichCreatesHaveAHiddenStep(t *testing.T) {
+	type a = provider.Attributes
+	for _, tt := range []struct {
+		kind    string
+		planned a
+		want    string
+	}{
+		{"google_sql_database_instance", a{"database_version": "MYSQL_8_0"}, "deleted the user root"},
+		{"google_sql_database_instance", a{}, "deleted the user root"},
+		{"google_sql_database_instance", a{"database_version": "MYSQL_8_0", "master_instance_name": "main"}, ""},
+		{"google_sql_database_instance", a{"database_version": "POSTGRES_16"}, ""},
+		{"google_sql_database_instance", a{"database_version": "SQLSERVER_2022_WEB"}, ""},
+		{"aws_db_instance", a{"snapshot_identifier": "prod", "password": "x"}, "set the password"},
+		{"aws_db_instance", a{"replicate_source_db": "prod", "password_wo_version": "1"}, "set the password"},
+		{"aws_db_instance", a{"replicate_source_db": "prod"}, ""},
+		{"aws_db_instance", a{"password": "x"}, ""},
+		{"aws_rds_cluster", a{"snapshot_identifier": "prod", "manage_master_user_password": "true"}, "set the password"},
+	} {
+		if got := provider.HiddenStep(tt.kind, tt.planned); got != tt.want {
+			t.Errorf("%s %v: %q, want %q", tt.kind, tt.planned, got, tt.want)
 		}
 	}
 }

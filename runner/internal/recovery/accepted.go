@@ -3,9 +3,6 @@ package recovery
 import (
 	"encoding/json"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 )
@@ -17,7 +14,7 @@ type acceptedImports struct {
 	settings     map[string]map[string]json.RawMessage
 	tainted      map[string]bool   // only a new create makes them whole
 	replaced     map[string]string // the argument for which an apply will replace the object, if any
-	renamed      []*attempt        // the journal has no ID for their objects, or another
+	renamed      []*attempt        // the journal lacks the ID of their objects, or that they are undeletable
 }
 
 // accept notes that these attempts have their objects.
@@ -27,7 +24,12 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 	for _, a := range passed {
 		imported := p.changes[a.Address]
 		a.Provisioning = a.Provisioning || (a.cutOff() && imported.Provisioned)
-		a.tainted = a.Provisioning || (a.cutOff() && a.needsNewCreate(imported, p.statuses[a.Address]))
+		if a.Provisioning || a.cutOff() {
+			defect := a.defect(imported, p.statuses[a.Address])
+			// Only a destroy takes such a successor. The taint protects the predecessor if an apply follows after all.
+			a.tainted = defect != "" || a.endangersPredecessor(imported, p.statuses[a.Address])
+			a.Undeletable = undeletable(a.kind(), defect, imported.After) // its settings enter the state
+		}
 		a.unfinished = a.cutOff() && !a.tainted
 		in.dependencies[a.Address], in.tainted[a.Address], in.settings[a.Address] = a.parents, a.tainted, imported.Settings
 		if len(imported.Replacing) > 0 {
@@ -37,23 +39,11 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 		if a.inFlight() {
 			a.made[a.Address] = id
 		}
-		if id != a.ID && id != "" {
+		if id != "" && (id != a.ID || a.Undeletable != "") {
 			a.ID, in.renamed = id, append(in.renamed, a)
 		}
 	}
 	return in
-}
-
-// needsNewCreate reports whether no update finishes the object of a create that was cut off. An object that a
-// person has named may be an old one that is in use, so it has to show that itself.
-func (f finding) needsNewCreate(change object.Change, status provider.Status) bool {
-	kind := address.Type(f.Address)
-	if provider.CutOff(kind, change.Before) {
-		return true
-	}
-	failed := f.Failed || status.Phase == provider.Failed
-	hasUnreadArgument := !f.savedAtStop && len(change.Replacing) > 0
-	return f.ImportID == "" && (failed || hasUnreadArgument || provider.HasHiddenSteps(kind, change.After))
 }
 
 // recordIDs tells the journal the IDs ahead of the push. If this run is killed, the next one then knows the
@@ -64,6 +54,7 @@ func (in acceptedImports) recordIDs(j *journal.Journal) {
 			for i := range run.Entries {
 				if e := &run.Entries[i]; run.ID == a.run && e.Address == a.Address {
 					e.Status, e.ID, e.Provisioning, e.Search, e.Unseen = journal.Created, a.ID, a.Provisioning, false, false
+					e.Undeletable = a.Undeletable
 					if a.inFlight() {
 						e.Began = a.earliest() // which says that it was cut off
 					}

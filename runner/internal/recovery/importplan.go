@@ -70,6 +70,9 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	for at, change := range p.changes {
 		p.statuses[at] = log.Status(change.Type, change.Before)
 	}
+	for at, w := range r.workloads {
+		p.statuses[at] = w.status
+	}
 	return p, err
 }
 
@@ -119,10 +122,7 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 		mayBeNamesake := len(w.receipts) > 0 && inFlight[address.Type(at)]
 		return listed[at] || mayBeNamesake
 	}
-	err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
-		changes, err = object.ReadChanges(plan, wanted)
-		return err
-	})
+	changes, err = r.showChanges(ctx, wanted)
 	for _, a := range offers {
 		change := changes[a.Address]
 		if change.Imports && a.sameInputs {
@@ -130,6 +130,14 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 			changes[a.Address] = change
 		}
 	}
+	return changes, err
+}
+
+func (r *Recovery) showChanges(ctx context.Context, wanted func(at string) bool) (changes map[string]object.Change, err error) {
+	err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
+		changes, err = object.ReadChanges(plan, wanted)
+		return err
+	})
 	return changes, err
 }
 

@@ -6,7 +6,7 @@
 //  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
 //  5. One plan imports all the offers. That plan is never applied (import.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
-//  7. Once it is ready (wait.go), it is pushed into the state, tainted if only a new create can finish it (accepted.go).
+//  7. Once it is ready (wait.go, workloads.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
 //  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
 //
@@ -33,6 +33,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/timeout"
 	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -56,6 +57,9 @@ type Recovery struct {
 	StopOnUnknown bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
 	SearchDelay time.Duration
+	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
+	Op         naming.Op
+	ExpectPlan string
 
 	command  string          // with which a person edits the journal
 	done     result.Recovery // without the resources
@@ -64,6 +68,8 @@ type Recovery struct {
 	refusals []string  // what the runtime said about imports that failed
 	findings []finding // as last reported
 	due      bool      // [result.Recovery.Due]
+
+	workloads map[string]*workload // that this run has waited for, by address
 }
 
 // NameJournal sets the flags by which captf state recover finds the journal.
@@ -81,6 +87,14 @@ func (r *Recovery) Command() string { return r.command }
 // the operation changes resources, finds and imports what they lack. It returns an error unless that is
 // safe now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
+	err := r.recoverJournal(ctx, changes, run)
+	if err != nil || !r.resumesApply() {
+		return err
+	}
+	return r.awaitApproved(ctx, run)
+}
+
+func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
 		found := triage(j, tfstate.File{})
@@ -123,6 +137,9 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) 
 		}
 	}
 	if err := r.settle(ctx, findings, changesNow); err != nil || !changes || r.worklist.onlyRemakesSettings(r.Steps.Args.Targets) {
+		return err
+	}
+	if err := r.workloadFailure(); err != nil {
 		return err
 	}
 	return r.blocked(stuck)

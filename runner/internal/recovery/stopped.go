@@ -4,10 +4,13 @@ import (
 	"context"
 	"os"
 	"slices"
+	"time"
 
+	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -16,7 +19,9 @@ import (
 // object as tainted, although the cloud goes on to finish it. After a kill the object would have been kept.
 type stoppedCreate struct {
 	finding
-	receipts []*receipt // of its run
+	receipts      []*receipt // of its run
+	sameInputs    bool       // see [attempt]
+	toBeDestroyed bool       // this run is a destroy
 }
 
 // isProven reports whether the stopped run has provably made the object that a plan has refreshed.
@@ -44,9 +49,30 @@ func (s *stoppedCreate) conclude(p importPlan) {
 	case !s.isProven(p) || len(change.After)+len(change.Unknown) == 0:
 		s.fate = "" // it is an ordinary tainted object, or the root no longer wants it
 	default:
+		s.concludeProven(change, p.statuses[s.Address])
+	}
+}
+
+func (s *stoppedCreate) concludeProven(change object.Change, status provider.Status) {
+	// The kubernetes provider cancels no wait, so its error was the create's own, although it came after the signal.
+	wait, _ := provider.WaitOf(change.Type)
+	s.Failed = wait.IsOn(change.After) && status.Phase != provider.Ready
+	defect := s.defect(change, status)
+	s.tainted = defect != ""
+	s.Undeletable = undeletable(change.Type, defect, change.Before)
+	switch {
+	case s.Undeletable != "":
+		s.obstacle = s.adviceOnUndeletable()
+	case !s.endangersPredecessor(change, status):
 		s.fate = result.FateFound
-		s.tainted = change.Provisioned || s.needsNewCreate(change, p.statuses[s.Address])
 		s.unfinished = !s.tainted
+	case s.toBeDestroyed:
+		s.fate = result.FateFound
+		s.tainted = true
+	case provider.SucceedsAtStop(change.Type):
+		s.obstacle = unconfirmedSuccessor + ", and dismiss the resource"
+	default:
+		s.obstacle = unconfirmedSuccessor + ", and run " + untaintCommand(s.Address) + "; if you dismiss the resource instead, an apply replaces the new object"
 	}
 }
 
@@ -67,14 +93,27 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 		return state, err
 	}
 	proven := addresses(stopped, func(s *stoppedCreate) bool { return s.isProven(p) })
+	began := map[string]time.Time{}
+	for _, s := range stopped {
+		// The plan of a replacement also shows a value as altered that the server only spells differently.
+		isCorrected := !s.sameInputs && p.changes[s.Address].Alters("spec")
+		if proven[s.Address] && !isCorrected {
+			began[s.Address] = s.Began
+		}
+	}
+	p, err = r.awaitCreates(ctx, began, p, look)
+	if err != nil {
+		return state, err
+	}
 	p, err = r.awaitReady(ctx, proven, p, look)
 	if err != nil {
 		return state, err
 	}
 	for _, s := range stopped {
+		s.toBeDestroyed = r.Op == naming.Destroy
 		s.conclude(p)
 	}
-	found := addresses(stopped, func(s *stoppedCreate) bool { return s.fate == result.FateFound })
+	found := addresses(stopped, func(s *stoppedCreate) bool { return s.fate == result.FateFound || s.tainted })
 	if len(found) == 0 {
 		return state, nil
 	}

@@ -23,7 +23,8 @@ type finding struct {
 	tainted    bool        // this run has imported it so that an apply replaces it
 	unfinished bool        // this run has imported it although its create had not ended
 
-	savedAtStop bool // the state has the object as the runtime saved it when a stop cancelled its create
+	savedAtStop    bool // the state has the object as the runtime saved it when a stop cancelled its create
+	hasPredecessor bool // the state has an old object that an apply deletes once this one is complete
 }
 
 // triage returns the entries that the state does not account for.
@@ -69,6 +70,15 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 	halfDone := e.Status == journal.Started && e.Provisioning && saved(e, state)
 	unfinished := state.Tainted(e.Address) || provider.SucceedsAtStop(address.Type(e.Address))
 	savedAtStop := e.Status == journal.Started && e.Stopped && saved(e, state) && unfinished
+	replacesLater := state.Has(e.Address, "") && !saved(e, state) && !e.DeletesFirst
+	f.hasPredecessor = replacesLater || state.HasDeposed(e.Address)
+	if e.Undeletable != "" && saved(e, state) {
+		if state.Tainted(e.Address) {
+			f.fate = result.FatePending
+			f.obstacle = f.adviceOnUndeletable()
+		}
+		return f
+	}
 	switch {
 	case savedAtStop && mayBeKept(run, e, state):
 		f.fate = result.FatePending

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,9 +9,12 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/search"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // The pauses between two looks at an object that is still being created. Each look is a plan.
@@ -29,8 +33,8 @@ func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p 
 		if len(creating) == 0 {
 			return p, nil
 		}
-		const text = "waiting for objects that are still being created"
-		r.Steps.Console.Info(text, "resources", strings.Join(creating, ", "), "if one is stuck", "delete it in its cloud")
+		const text = "waiting for objects that are not ready yet"
+		r.Steps.Console.Info(text, "resources", strings.Join(creating, ", "), "if one is stuck", "correct it, or delete it if it is new")
 		r.Steps.Console.Notify("Progress", text+": "+some(creating))
 		if !timeout.Pause(ctx, r.Steps.Stop, pauses.NextBackOff()) {
 			return p, failure.Interrupted(r.Steps.Stop, step.Recover, "no resource was changed, and the next run goes on waiting for "+some(creating))
@@ -58,13 +62,28 @@ func (p importPlan) creating(addresses map[string]bool) (names []string) {
 // awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
 // is taken back: a cloud may delete the object of a create that fails.
 func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
-	last, err := r.awaitReady(ctx, addresses(passed, (*attempt).cutOff), first, func() (importPlan, error) {
-		return r.planImports(ctx, passed, run)
-	})
+	again := func() (importPlan, error) { return r.planImports(ctx, passed, run) }
+	began := map[string]time.Time{}
+	for _, a := range passed {
+		if a.cutOff() && !first.changes[a.Address].Alters("spec") { // the new values may be the fix for a stuck workload
+			began[a.Address] = cmp.Or(a.Began, time.Now())
+		}
+	}
+	last, err := r.awaitCreates(ctx, began, first, again)
+	if err == nil {
+		last, err = r.awaitReady(ctx, addresses(passed, (*attempt).cutOff), last, again)
+	}
 	for _, a := range passed {
 		now := last.changes[a.Address]
-		if err != nil || !now.Imports {
+		isAnother := now.Before.ID() != "" && !object.Same(a.kind(), first.changes[a.Address].Before, now.Before)
+		switch {
+		case err != nil || !now.Imports || (a.cutOff() && isAnother):
 			a.stage = offered // the next round judges it again
+			delete(r.workloads, a.Address)
+		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.Address]):
+			a.stage = doubtful
+			a.why = unconfirmedSuccessor + " and accept it, or delete it and reject it"
+			a.answer.Candidates = []search.Candidate{a.offer}
 		}
 		a.neverEnded = a.neverEnded || first.statuses[a.Address].NeverReady()
 	}

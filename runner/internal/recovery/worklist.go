@@ -37,7 +37,7 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 				continue
 			}
 			if f.savedAtStop {
-				w.stopped = append(w.stopped, &stoppedCreate{f, receiptsOf(run)})
+				w.stopped = append(w.stopped, &stoppedCreate{finding: f, receipts: receiptsOf(run), sameInputs: same})
 				continue
 			}
 			if _, there := state.Current(f.Address); f.Begun() && (!there || f.importable() || f.Search) {
@@ -203,6 +203,9 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 	setting := w.lostSetting(a)
 	ambiguity, choices := w.ambiguity(a)
 	switch {
+	case a.stage == inState && a.Undeletable != "":
+		f.fate = result.FatePending
+		f.obstacle = a.adviceOnUndeletable()
 	case a.stage == inState && (a.searched() || a.inFlight()):
 		f.fate = result.FateFound
 	case a.stage == inState:

@@ -24,6 +24,9 @@ func put(blocks map[string]map[string]body, kind, name string, b body) {
 	blocks[kind][name] = b
 }
 
+// nullObject is the summary of the error for a data source that has returned nothing.
+const nullObject = "Provider produced null object"
+
 // blamed returns the name of the generated block that an error is about, or "". d may be nil.
 func blamed(d *tfjson.Diagnostic) string {
 	if d == nil || d.Severity != tfjson.DiagnosticSeverityError {
@@ -32,6 +35,9 @@ func blamed(d *tfjson.Diagnostic) string {
 	where := d.Address
 	if d.Snippet != nil && d.Snippet.Context != nil {
 		where += " " + *d.Snippet.Context
+	}
+	if d.Summary == nullObject { // it has no address
+		where += " " + d.Detail
 	}
 	return generatedName().FindString(where)
 }

@@ -138,6 +138,7 @@ type lookups struct {
 	read      map[string][]object.Attributes // by TYPE.NAME
 	ambiguous map[string]bool                // the names of those that had several results
 	culprits  []string                       // the names of those that had an error, or no end
+	errors    map[string]string              // by name
 }
 
 // planLookups adds a file to each of these modules, and plans.
@@ -147,6 +148,7 @@ func (s *Search) planLookups(ctx context.Context, files map[string][]byte) (foun
 		return found, err
 	}
 	defer remove()
+	_ = os.Remove(s.Dir.Plan()) // if this plan fails, an earlier one must not stand in for it
 	defer os.Remove(s.Dir.Plan())
 	// Without the lock, the plan can be killed at its time limit.
 	args := append(runtime.Args{Parallelism: s.Steps.Args.Parallelism}.Plan(s.Dir.Plan(), false), "-lock=false")
@@ -157,11 +159,7 @@ func (s *Search) planLookups(ctx context.Context, files map[string][]byte) (foun
 	if err != nil {
 		return found, err
 	}
-	_, state, err := runtime.PlannedStates(s.Dir.Plan())
-	if err != nil {
-		return found, err
-	}
-	objects, err := object.ReadState(state, func(at string) bool { return strings.Contains(at, "."+blockPrefix) })
+	objects, err := s.lookedUp(ctx, env)
 	for _, o := range objects {
 		key := strings.TrimPrefix(address.InModule(o.Address), "data.")
 		found.read[key] = append(found.read[key], o.Attributes)
@@ -169,9 +167,27 @@ func (s *Search) planLookups(ctx context.Context, files map[string][]byte) (foun
 	return found, err
 }
 
+// lookedUp returns what the generated blocks of the saved plan have read.
+func (s *Search) lookedUp(ctx context.Context, env []string) (objects []object.Stored, err error) {
+	isGenerated := func(at string) bool { return strings.Contains(at, "."+blockPrefix) }
+	_, state, err := runtime.PlannedStates(s.Dir.Plan())
+	if err == nil {
+		return object.ReadState(state, isGenerated)
+	}
+	if !errors.Is(err, runtime.ErrOpaquePlan) {
+		return nil, err
+	}
+	show := step.Reading{Name: step.Show, Args: runtime.Args{}.Show(s.Dir.Plan()), Env: env, Limit: commandTime}
+	err = s.Steps.Read(ctx, show, func(plan io.Reader) (err error) {
+		objects, err = object.ReadPriorState(plan, isGenerated)
+		return err
+	})
+	return objects, err
+}
+
 // readLookups reads the events of such a plan.
 func readLookups(out io.Reader) lookups {
-	found := lookups{read: map[string][]object.Attributes{}, ambiguous: map[string]bool{}}
+	found := lookups{read: map[string][]object.Attributes{}, ambiguous: map[string]bool{}, errors: map[string]string{}}
 	reading := map[string]bool{} // by address
 	for d := json.NewDecoder(out); ; {
 		var e runtime.Event
@@ -182,6 +198,7 @@ func readLookups(out io.Reader) lookups {
 		case name != "" && several().MatchString(e.Diagnostic.Summary+" "+e.Diagnostic.Detail):
 			found.ambiguous[name] = true
 		case name != "":
+			found.errors[name] = e.Diagnostic.Summary + ": " + e.Diagnostic.Detail
 			found.culprits = append(found.culprits, name)
 		case e.Hook != nil && e.Type != "apply_progress":
 			reading[e.Hook.Resource.Addr] = e.Starts()

@@ -104,6 +104,11 @@ func (f File) Tainted(address string) bool {
 	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return !i.Deposed && i.Tainted })
 }
 
+// HasDeposed reports whether address has an object that waits to be deleted after its successor.
+func (f File) HasDeposed(address string) bool {
+	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return i.Deposed })
+}
+
 // Objects returns the number of managed objects, deposed ones included.
 func (f File) Objects() (n int) {
 	for _, instances := range f.Instances {

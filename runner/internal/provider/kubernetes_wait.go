@@ -1,0 +1,186 @@
+package provider
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Wait describes how the kubernetes provider waits for an object that the API server has accepted. Neither the
+// resource nor the log shows the status of such an object, so the data source kubernetes_resource has to read it.
+type Wait struct {
+	APIVersion, Kind string
+	// InUpdates is true if an update waits as a create does.
+	InUpdates bool
+	// RunsOnce is true if a new object repeats work that may not bear it, such as a migration.
+	RunsOnce bool
+
+	argument string        // that turns the wait on
+	timeout  time.Duration // unless the resource sets another
+	status   func(liveObject) Status
+}
+
+var daemonSetWait = Wait{
+	APIVersion: "apps/v1", Kind: "DaemonSet", InUpdates: true,
+	argument: "wait_for_rollout", timeout: 10 * time.Minute, status: daemonSetStatus,
+}
+
+var kubernetesWaits = map[string]Wait{
+	"kubernetes_daemon_set": daemonSetWait,
+	"kubernetes_daemonset":  daemonSetWait,
+	"kubernetes_deployment": {
+		APIVersion: "apps/v1", Kind: "Deployment", InUpdates: true,
+		argument: "wait_for_rollout", timeout: 10 * time.Minute, status: deploymentStatus,
+	},
+	"kubernetes_ingress": {
+		APIVersion: "networking.k8s.io/v1", Kind: "Ingress",
+		argument: "wait_for_load_balancer", timeout: 20 * time.Minute, status: balancerStatus,
+	},
+	"kubernetes_job": {
+		APIVersion: "batch/v1", Kind: "Job", InUpdates: true, RunsOnce: true,
+		argument: "wait_for_completion", timeout: time.Minute, status: jobStatus,
+	},
+	"kubernetes_persistent_volume_claim": {
+		APIVersion: "v1", Kind: "PersistentVolumeClaim",
+		argument: "wait_until_bound", timeout: 5 * time.Minute, status: claimStatus,
+	},
+	"kubernetes_service": {
+		APIVersion: "v1", Kind: "Service",
+		argument: "wait_for_load_balancer", timeout: 10 * time.Minute, status: balancerStatus,
+	},
+	"kubernetes_stateful_set": {
+		APIVersion: "apps/v1", Kind: "StatefulSet", InUpdates: true,
+		argument: "wait_for_rollout", timeout: 10 * time.Minute, status: statefulSetStatus,
+	},
+}
+
+// WaitOf returns the wait that a resource of this type can have.
+func WaitOf(kind string) (Wait, bool) {
+	w, listed := kubernetesWaits[unversioned(kind)]
+	return w, listed
+}
+
+// IsOn reports whether a resource with these arguments waits. It is false for the zero Wait.
+func (w Wait) IsOn(planned Attributes) bool {
+	lacksBalancer := w.Kind == "Service" && planned["spec.0.type"] != "LoadBalancer"
+	return planned[w.argument] == "true" && !lacksBalancer
+}
+
+// Timeout returns how long the action "create" or "update" of a resource with these arguments waits.
+func (w Wait) Timeout(action string, planned Attributes) time.Duration {
+	own, err := time.ParseDuration(planned["timeouts."+action])
+	if err != nil {
+		return w.timeout
+	}
+	return own
+}
+
+// Status returns the status of a resource's object. live is what the API server now has under its name.
+func (w Wait) Status(resource, live Attributes) Status {
+	if live["metadata.uid"] != resource[kubeUID] {
+		return Status{Failed, "it has been deleted"}
+	}
+	return w.status(live)
+}
+
+// liveObject has the fields of an object as the API server names them.
+type liveObject Attributes
+
+// number returns 0 for a missing field, which is how the API server writes 0.
+func (o liveObject) number(path string) int {
+	n, _ := strconv.Atoi(o[path])
+	return n
+}
+
+// condition returns a field of the condition with this type.
+func (o liveObject) condition(kind, field string) string {
+	for path, value := range o {
+		condition, isType := strings.CutSuffix(path, ".type")
+		if isType && value == kind && strings.HasPrefix(path, "status.conditions.") {
+			return o[condition+"."+field]
+		}
+	}
+	return ""
+}
+
+// isObserved reports whether the status is about the present spec.
+func (o liveObject) isObserved() bool {
+	return o.number("status.observedGeneration") >= o.number("metadata.generation")
+}
+
+var (
+	rolloutNotBegun = Status{Creating, "its rollout has not begun"}
+	rolledOut       = Status{Ready, "it is rolled out"}
+)
+
+func tooFewPods(have, want int, what string) Status {
+	return Status{Creating, fmt.Sprintf("%d of %d pods are %s", have, want, what)}
+}
+
+func deploymentStatus(o liveObject) Status {
+	pods := max(o.number("spec.replicas"), o.number("status.replicas")) // the old ones have to go too
+	updated := o.number("status.updatedReplicas")
+	available := o.number("status.availableReplicas")
+	switch {
+	case !o.isObserved():
+		return rolloutNotBegun
+	case o.condition("Progressing", "reason") == "ProgressDeadlineExceeded":
+		return Status{Failed, "it has exceeded its progress deadline"}
+	case updated < pods:
+		return tooFewPods(updated, pods, "up to date")
+	case available < pods:
+		return tooFewPods(available, pods, "available")
+	}
+	return rolledOut
+}
+
+func statefulSetStatus(o liveObject) Status {
+	pods := o.number("spec.replicas")
+	ready := o.number("status.readyReplicas")
+	updated := o.number("status.updatedReplicas")
+	toUpdate := pods - o.number("spec.updateStrategy.rollingUpdate.partition")
+	switch {
+	case !o.isObserved():
+		return rolloutNotBegun
+	case ready != pods:
+		return tooFewPods(ready, pods, "ready")
+	case updated < toUpdate && o["spec.updateStrategy.type"] != "OnDelete":
+		return tooFewPods(updated, toUpdate, "up to date")
+	}
+	return rolledOut
+}
+
+func daemonSetStatus(o liveObject) Status {
+	pods := o.number("status.desiredNumberScheduled")
+	ready := o.number("status.numberReady")
+	switch {
+	case !o.isObserved():
+		return rolloutNotBegun
+	case ready < pods:
+		return tooFewPods(ready, pods, "ready")
+	}
+	return rolledOut
+}
+
+func jobStatus(o liveObject) Status {
+	switch {
+	case o.condition("Complete", "status") == "True":
+		return Status{Ready, "it is complete"}
+	case o.condition("Failed", "status") == "True":
+		return Status{Failed, "it has failed"}
+	}
+	return Status{Creating, "it has not ended"}
+}
+
+func claimStatus(o liveObject) Status {
+	return statusField{"phase", "Pending", "Bound", "Lost"}.status(o["status.phase"])
+}
+
+func balancerStatus(o liveObject) Status {
+	const first = "status.loadBalancer.ingress.0."
+	if o[first+"ip"] == "" && o[first+"hostname"] == "" {
+		return Status{Creating, "it has no load balancer"}
+	}
+	return Status{Ready, "it has a load balancer"}
+}

@@ -1,0 +1,59 @@
+package recovery
+
+import (
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+)
+
+// defect says why only a new create finishes the object of a create that was cut off, or nothing if an update does.
+// An object that a person has named may be an old one that is in use, so it has to show that itself.
+func (f finding) defect(change object.Change, status provider.Status) string {
+	kind := address.Type(f.Address)
+	hiddenStep := provider.HiddenStep(kind, change.After)
+	switch {
+	case f.Provisioning || change.Provisioned:
+		return "its provisioners have not ended"
+	case provider.CutOff(kind, change.Before):
+		return "its create has not ended"
+	case f.ImportID != "":
+		return ""
+	case f.Failed || status.Phase == provider.Failed:
+		return "its create has failed"
+	case hiddenStep != "":
+		return "its create may not have " + hiddenStep
+	case !f.savedAtStop && len(change.Replacing) > 0:
+		return "an import cannot read its " + change.Replacing[0]
+	}
+	return ""
+}
+
+// undeletable returns [journal.Entry.Undeletable] for an object with this defect, which may be empty, and with these
+// arguments in the state.
+func undeletable(kind, defect string, stored object.Attributes) string {
+	protection := provider.Protection(kind, stored)
+	if defect == "" || protection == "" {
+		return ""
+	}
+	return defect + ", and it cannot be replaced because " + protection
+}
+
+// adviceOnUndeletable returns the obstacle of such an object.
+func (f finding) adviceOnUndeletable() string {
+	return f.Undeletable + ": finish it by hand, and run " + untaintCommand(f.Address)
+}
+
+func untaintCommand(at string) string {
+	return "`captf launch exec STACK -- untaint " + shell.Quote(at) + "`"
+}
+
+// endangersPredecessor reports whether an apply would delete the old object of a create_before_destroy, although
+// nothing shows that the object of the create that was cut off works. A tainted successor is made again first.
+func (f finding) endangersPredecessor(change object.Change, status provider.Status) bool {
+	works := status.Phase == provider.Ready || provider.HasNoWait(change.Type, change.After)
+	isVouchedFor := f.ImportID != "" && status.Phase != provider.Failed
+	return f.hasPredecessor && !works && !isVouchedFor && f.defect(change, status) == ""
+}
+
+const unconfirmedSuccessor = "its create was cut off, and nothing shows that the new object is ready, so the old object is kept too: check that the new one works"

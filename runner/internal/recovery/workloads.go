@@ -1,0 +1,220 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// workload is a Kubernetes object for which the provider was waiting when its run ended, such as a Deployment or a
+// volume claim. A recovery takes that wait up.
+type workload struct {
+	object.Change
+	wait     provider.Wait
+	action   string // that was waiting
+	deadline time.Time
+	status   provider.Status
+	timedOut bool
+}
+
+// newWorkload returns nil unless the resource waits in an action that began at this time.
+func newWorkload(c object.Change, action string, began time.Time) *workload {
+	wait, _ := provider.WaitOf(c.Type)
+	if !wait.IsOn(c.After) || len(c.Before) == 0 {
+		return nil
+	}
+	return &workload{Change: c, wait: wait, action: action, deadline: began.Add(wait.Timeout(action, c.After))}
+}
+
+// see takes in a status that was read at this time. One failed read does not end a wait.
+func (w *workload) see(status provider.Status, now time.Time) {
+	if status.Phase != provider.Unread || w.status.Phase == provider.Unread {
+		w.status = status
+	}
+	if w.status.Phase == provider.Creating && now.After(w.deadline) {
+		w.timedOut = true
+		w.status = provider.Status{Phase: provider.Failed, Text: "its timeout has passed, and " + w.status.Text}
+	}
+}
+
+func (w *workload) isOpen() bool {
+	return w.status.Phase == provider.Unread || w.status.Phase == provider.Creating
+}
+
+func (r *Recovery) resumesApply() bool {
+	return r.Op == naming.Apply && r.Approvals.Resumes(r.ExpectPlan)
+}
+
+// awaitWorkloads waits until each workload is ready or has failed, as far as its status can be read.
+func (r *Recovery) awaitWorkloads(ctx context.Context, workloads []*workload) error {
+	finder := &search.Search{Dir: r.Dir, Steps: r.Steps}
+	look := func() (importPlan, error) {
+		open := slices.DeleteFunc(slices.Clone(workloads), func(w *workload) bool { return !w.isOpen() })
+		var changes []object.Change
+		for _, w := range open {
+			changes = append(changes, w.Change)
+		}
+		now := time.Now()
+		statuses, err := finder.Statuses(ctx, changes)
+		if err != nil {
+			return importPlan{}, err
+		}
+		for _, w := range open {
+			w.see(statuses[w.Address], now)
+			statuses[w.Address] = w.status
+		}
+		return importPlan{statuses: statuses}, nil
+	}
+	if r.workloads == nil {
+		r.workloads = map[string]*workload{}
+	}
+	all := map[string]bool{}
+	for _, w := range workloads {
+		r.workloads[w.Address] = w
+		all[w.Address] = true
+	}
+	first, err := look()
+	if err != nil {
+		return err
+	}
+	if _, err := r.awaitReady(ctx, all, first, look); err != nil {
+		return err
+	}
+	return r.reportUnread(workloads)
+}
+
+// reportUnread stops a resumed apply for a workload whose status is not known. Any other run only warns.
+func (r *Recovery) reportUnread(workloads []*workload) error {
+	for _, w := range workloads {
+		if w.status.Phase != provider.Unread {
+			continue
+		}
+		text := "the status of " + w.Address + " cannot be read, so its " + w.action + " may not have succeeded: the provider needs the rights to get that " +
+			w.wait.Kind + ", and to list customresourcedefinitions.apiextensions.k8s.io"
+		r.Steps.Console.Warn(text, "error", w.status.Text)
+		if r.resumesApply() {
+			return failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %s; "+
+				"grant them and repeat this command, or check the object, run the operation recover and approve a new plan", text))
+		}
+	}
+	return nil
+}
+
+// awaitCreates waits for the workloads among the creates of a plan, which began at these times. It returns a plan
+// that shows them as they have ended.
+func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	var workloads []*workload
+	for _, at := range slices.Sorted(maps.Keys(began)) {
+		if w := newWorkload(p.changes[at], plan.Create, began[at]); w != nil {
+			workloads = append(workloads, w)
+		}
+	}
+	if len(workloads) == 0 || r.Op == naming.Destroy {
+		return p, nil
+	}
+	if err := r.awaitWorkloads(ctx, workloads); err != nil {
+		return p, err
+	}
+	for _, w := range r.failedWorkloads() {
+		if err := r.Approvals.FailCreate(ctx, w.Address); err != nil {
+			return p, err
+		}
+	}
+	return again()
+}
+
+// awaitApproved makes a resumed apply wait for the workloads that the journal does not name: those of updates, and
+// those that an earlier recovery may have imported without a wait.
+func (r *Recovery) awaitApproved(ctx context.Context, run step.RunFunc) error {
+	actions, err := r.Approvals.Unconfirmed(ctx)
+	maps.DeleteFunc(actions, func(at, action string) bool {
+		wait, listed := provider.WaitOf(address.Type(at))
+		return !listed || (action == plan.Update && !wait.InUpdates) || r.workloads[at] != nil
+	})
+	if err != nil || len(actions) == 0 {
+		return err
+	}
+	defer os.Remove(r.Dir.Plan())
+	args := func(a runtime.Args) []string {
+		a.Replace = nil
+		return a.Plan(r.Dir.Plan(), true)
+	}
+	if _, err := run(ctx, step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true}); err != nil {
+		return err
+	}
+	changes, err := r.showChanges(ctx, func(at string) bool { return actions[at] != "" })
+	if err != nil {
+		return err
+	}
+	var workloads []*workload
+	for _, at := range slices.Sorted(maps.Keys(changes)) {
+		w := newWorkload(changes[at], actions[at], time.Now())
+		if w != nil && !w.isAwaitedByApply() && !w.Alters("spec") {
+			workloads = append(workloads, w)
+		}
+	}
+	if len(workloads) == 0 {
+		return nil
+	}
+	if err := r.awaitWorkloads(ctx, workloads); err != nil {
+		return err
+	}
+	return r.workloadFailure()
+}
+
+// isAwaitedByApply reports whether the planned change makes the provider itself wait.
+func (w *workload) isAwaitedByApply() bool {
+	return w.Actions.Replace() || (w.Actions.Update() && w.wait.InUpdates)
+}
+
+func (r *Recovery) failedWorkloads() (failed []*workload) {
+	for _, at := range slices.Sorted(maps.Keys(r.workloads)) {
+		if w := r.workloads[at]; w.status.Phase == provider.Failed {
+			failed = append(failed, w)
+		}
+	}
+	return failed
+}
+
+// workloadFailure returns the error with which a failed workload ends an apply. A resumed apply fails as the
+// undisturbed one would have. Any other apply goes on to replace the object, unless that would run a Job again.
+func (r *Recovery) workloadFailure() error {
+	if r.Op != naming.Apply {
+		return nil
+	}
+	resumes := r.resumesApply()
+	f := failure.New(result.ReasonProvider, step.Recover, nil)
+	next := "correct the cause, plan again, and approve that plan"
+	var names []string
+	for _, w := range r.failedWorkloads() {
+		wouldRunAgain := w.wait.RunsOnce && w.action == plan.Create
+		if !resumes && !wouldRunAgain {
+			continue
+		}
+		names = append(names, w.Address+" ("+w.status.Text+")")
+		f.Resources = append(f.Resources, result.ErrorResource{Address: w.Address, Summary: w.status.Text})
+		if wouldRunAgain && (!resumes || !w.timedOut) {
+			f.Reason = result.ReasonRecovery
+			next = "check what the Job has done: the apply of a new plan runs it again, unless you first run " + untaintCommand(w.Address)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	f.Err = fmt.Errorf("no resource was changed, because what an earlier run was waiting for has not succeeded: %s; %s", some(names), next)
+	return f
+}
