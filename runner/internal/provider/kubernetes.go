@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -53,11 +54,15 @@ func kubernetesCreated(s *sink, call, uri, answer string) {
 	s.accept(call, m[2], identifiers)
 }
 
-// protobufMeta matches the start of an answer up to the object's UID. No real decoder can read it, because the
-// log has replaced the bytes of the lengths. The groups are the length of the name, the name, and the UID.
-var protobufMeta = lazyregexp.New(`(?s)^k8s\x00\n.{1,200}?\x12.{1,3}\n.{1,3}\n(.\x01?)([\w.:-]+)\x12.{1,260}?\x1a.{1,64}?"\x00\*\$([0-9a-f-]{36})`)
+// protobufUID matches an answer up to the object's UID. No real decoder can read the answer, because the log has
+// replaced the bytes of the lengths. The groups are the fields between the API version and the UID, and the UID.
+var protobufUID = lazyregexp.New(`(?s)^k8s\\x00\n.*?v\d(.*?)"\\x00\*\$([0-9a-f-]{36})`)
 
-var escape = lazyregexp.New(`\\(x[0-7][0-9a-f]|[abfrtv])`)
+const (
+	maxKubeName = 253
+	// maxKubeHead is more than the bytes of an answer up to its UID.
+	maxKubeHead = 2048
+)
 
 // objectMeta returns the name and the UID of the object in an answer, or nothing.
 func objectMeta(answer string) (name, uid string) {
@@ -65,13 +70,37 @@ func objectMeta(answer string) (name, uid string) {
 	if json.Unmarshal([]byte(answer), &object) == nil {
 		return object.Metadata.Name, object.Metadata.UID
 	}
-	start := escape().ReplaceAllStringFunc(answer[:min(len(answer), 4096)], func(escaped string) string {
-		text, _ := strconv.Unquote(`"` + escaped + `"`)
-		return text
-	})
-	m := protobufMeta().FindStringSubmatch(start)
-	if m == nil || len(m[2]) < 128 && int(m[1][0]) != len(m[2]) {
+	m := protobufUID().FindStringSubmatch(escaped(answer[:min(len(answer), maxKubeHead)]))
+	if m == nil {
 		return "", ""
 	}
-	return strings.Clone(m[2]), strings.Clone(m[3])
+	// The name comes after a newline and its length, which may look like a newline or like a part of the name.
+	const nextTag = `\x12`
+	fields := m[1]
+	for length := maxKubeName; length > 0; length-- {
+		start := "\n" + escaped(string(binary.AppendUvarint(nil, uint64(length))))
+		for i := range len(fields) {
+			rest, hasLength := strings.CutPrefix(fields[i:], start)
+			if hasLength && strings.Index(rest, nextTag) == length && !strings.ContainsAny(rest[:length], "\\\n") {
+				return strings.Clone(rest[:length]), strings.Clone(m[2])
+			}
+		}
+	}
+	return "", ""
+}
+
+// escaped returns bytes as a runtime logs them. That cannot be undone, since a backslash stays as it is.
+func escaped(raw string) string {
+	var text strings.Builder
+	for _, r := range raw {
+		switch {
+		case r == '\x7f':
+			text.WriteString(`\u007f`)
+		case r < ' ' && r != '\n':
+			text.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		default:
+			text.WriteRune(r)
+		}
+	}
+	return text.String()
 }

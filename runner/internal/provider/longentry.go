@@ -52,8 +52,11 @@ func (e *longEntry) text() string {
 	if !e.cut {
 		return strings.Join(e.pieces, "")
 	}
-	const nextField = `","http.` // inside the body, the second quote would be escaped
 	start := e.pieces[0]
+	nextField := `","http.` // inside the body, the second quote would be escaped
+	if strings.Contains(start, `"tf_http_op_type":`) {
+		nextField = `","tf_http_`
+	}
 	for strings.Contains(start[max(len(start)-len(`\u000`), 0):], `\`) { // do not end inside an escape
 		start = start[:len(start)-1]
 	}

@@ -8,17 +8,26 @@ type transport struct {
 	*sink
 	created func(s *sink, call, uri, answer string)
 	posts   waiting[string] // their URIs, by transaction
+	long    longEntry
 }
 
 func newTransport(created func(s *sink, call, uri, answer string)) func(*sink) reader {
-	return func(s *sink) reader { return &transport{s, created, waiting[string]{}} }
+	return func(s *sink) reader { return &transport{sink: s, created: created, posts: waiting[string]{}} }
 }
 
 func (t *transport) read(message string) {
-	if sent := fieldsOf(message, "Sending HTTP Request"); sent["tf_http_req_method"] == "POST" && sent["tf_http_trans_id"] != "" {
+	long := t.long.join(message)
+	titled := func(title string) map[string]string {
+		if long[titleField] == title {
+			return long
+		}
+		return fieldsOf(message, title)
+	}
+	sent := titled("Sending HTTP Request")
+	if sent["tf_http_req_method"] == "POST" && sent["tf_http_trans_id"] != "" {
 		t.posts.put(sent["tf_http_trans_id"], strings.Clone(sent["tf_http_req_uri"]))
 	}
-	answer := fieldsOf(message, "Received HTTP Response")
+	answer := titled("Received HTTP Response")
 	call, status := answer["tf_http_trans_id"], answer["tf_http_res_status_code"]
 	if uri, posted := t.posts.take(call); posted && status != "" {
 		t.understood = true
