@@ -1,5 +1,11 @@
 package approval
 
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+)
+
 // Progress says how far the changes of a plan have got.
 type Progress struct {
 	// Resources has the resource instances that a run has begun to change, by address.
@@ -7,6 +13,27 @@ type Progress struct {
 	// Exact is true if the last run has seen its runtime end and save the state. Otherwise a change may be
 	// further than Resources says, and the state may lack a change that has ended.
 	Exact bool `json:"exact,omitempty"`
+	// Made has digests of the identities that interrupted runs have seen their own creates get.
+	Made []string `json:"made,omitempty"`
+}
+
+// NoteMade notes that the apply has made an object of this type with one of these identities.
+func (p *Progress) NoteMade(kind string, identities ...string) {
+	for _, identity := range identities {
+		if identity != "" && !p.HasMade(kind, identity) {
+			p.Made = append(slices.Clip(p.Made), madeDigest(kind, identity))
+		}
+	}
+}
+
+// HasMade reports whether [Progress.NoteMade] has noted an identity.
+func (p *Progress) HasMade(kind, identity string) bool {
+	return slices.Contains(p.Made, madeDigest(kind, identity))
+}
+
+// madeDigest has no key, because a run that only recovers has none.
+func madeDigest(kind, identity string) string {
+	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(kind+" "+identity)))
 }
 
 // Steps says what has happened to one resource instance. A replacement is a delete and a create.

@@ -50,14 +50,9 @@ func (a Attributes) add(path string, s *jsonscan.Scanner) error {
 // ID returns what a runtime reports as the ID of the object.
 func (a Attributes) ID() string { return cmp.Or(a["id"], a["name"]) }
 
-// creationTimes are the attributes in which providers say when an object was made.
-var creationTimes = []string{
-	"launch_time", "create_date", "create_time", "created_at", "created_date", "created_time", "creation_date", "creation_time", "creation_timestamp",
-}
-
 // Created returns when the object was made, or zero if it does not say.
 func (a Attributes) Created() time.Time {
-	for _, name := range creationTimes {
+	for _, name := range append([]string{"launch_time"}, provider.CreationTimes...) {
 		if t, err := time.Parse(time.RFC3339, a[name]); err == nil {
 			return t
 		}

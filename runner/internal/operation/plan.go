@@ -90,7 +90,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 		return nil
 	}
 	if refusal.Kind == result.KindPlanChanged {
-		refusal.Err = o.whyRefused(ctx, v, r)
+		refusal.Err = o.whyRefused(ctx, saved.hashed(), v, r)
 	}
 	return refusal
 }

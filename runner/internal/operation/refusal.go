@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,7 +12,9 @@ import (
 
 	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/runner/internal/object"
 	"github.com/captf/captf-runner/runner/internal/planhash"
+	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/timeout"
 	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/root"
@@ -19,13 +22,22 @@ import (
 
 const approveAnew = "review the new plan and approve it"
 
+// buildFirst is the advice for a root that builds its own packages, which no hash can cover.
+const buildFirst = "If a module builds a package, such as a Lambda function's, build it before the launch instead: " +
+	`see "What a hash covers" in docs/plans.md`
+
 // whyRefused returns the error for a plan that the hash of --expect-plan does not approve.
-func (o *Operation) whyRefused(ctx context.Context, v verdict, now review.Review) error {
+func (o *Operation) whyRefused(ctx context.Context, shown *tfjson.Plan, v verdict, now review.Review) error {
 	if len(v.differences) > maxNamed {
 		o.Steps.Console.Print("The approval does not cover these differences:\n  " + strings.Join(v.differences, "\n  "))
 	}
+	rollbacks := helmRollbacks(shown)
+	if len(v.differences) > 0 && len(rollbacks) > 0 { // no plan can be applied before that
+		return fmt.Errorf("a Helm upgrade has not ended, so nothing more was changed: unless somebody else is upgrading now, run `%s` in its cluster, "+
+			"and repeat this command; the plan differs from the approved one: %s", strings.Join(rollbacks, " && "), firstOf(v.differences))
+	}
 	if len(v.differences) > 0 {
-		return fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s", firstOf(v.differences), o.nextAfterRefusedRest())
+		return fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s", firstOf(v.differences), o.nextAfterRefusedRest(v.differences))
 	}
 	used := o.Approvals.WhyUsed(o.Approval.ExpectPlan)
 	if used != "" {
@@ -36,10 +48,12 @@ func (o *Operation) whyRefused(ctx context.Context, v verdict, now review.Review
 }
 
 // nextAfterRefusedRest returns what a person has to do if the approval does not cover the plan of the rest.
-func (o *Operation) nextAfterRefusedRest() string {
+func (o *Operation) nextAfterRefusedRest(differences []string) string {
 	switch {
 	case len(o.Approvals.InDoubt(o.Recovery.Unknown())) > 0:
 		return "look for what was being created, import or dismiss it with `" + o.Recovery.Command() + "`, and repeat this command"
+	case !o.replacesOthers() && slices.ContainsFunc(differences, isAboutPackage):
+		return approveAnew + ". " + buildFirst
 	case !o.replacesOthers():
 		return approveAnew
 	case len(o.Steps.Args.Replace) == 0:
@@ -50,6 +64,27 @@ func (o *Operation) nextAfterRefusedRest() string {
 		flags = append(flags, "--replace", at)
 	}
 	return "plan again, with " + shell.Join(flags...) + " for the replacements that may be left, and approve that plan"
+}
+
+// isAboutPackage reports whether a difference names an archive among the root's files, or the hash of a function's code.
+func isAboutPackage(difference string) bool {
+	isArchive := strings.HasPrefix(difference, "file ") && strings.Contains(difference, ".zip ")
+	return isArchive || strings.Contains(difference, "source_code_hash")
+}
+
+// helmRollbacks returns the command for each release that a plan shows in the middle of an upgrade.
+func helmRollbacks(shown *tfjson.Plan) (commands []string) {
+	for _, rc := range shown.ResourceChanges {
+		if rc == nil || rc.Change == nil || rc.Type != "helm_release" {
+			continue
+		}
+		var release object.Attributes
+		text, _ := json.Marshal(rc.Change.Before) // cannot fail for what was decoded from JSON
+		if json.Unmarshal(text, &release) == nil && release["status"] == "pending-upgrade" {
+			commands = append(commands, provider.HelmRollback(release))
+		}
+	}
+	return commands
 }
 
 func (o *Operation) approvedReview(ctx context.Context) *review.Review {
@@ -120,9 +155,14 @@ func unstableSource(approved, now review.Review) string {
 	if len(arguments) > 0 {
 		cause = "what differs is " + firstOf(arguments) + ", and " + cause
 	}
+	if slices.ContainsFunc(sources, runsProgram) {
+		cause += ". " + buildFirst
+	}
 	return cause + ". If a data source differs at each read, no hash can approve the plan: make it stable, put the argument into ignore_changes, " +
 		"or apply on a terminal, which asks in the same Job. Otherwise " + approveAnew
 }
+
+func runsProgram(at string) bool { return strings.HasPrefix(address.InModule(at), "data.external.") }
 
 func isDataSource(at string) bool { return strings.HasPrefix(address.InModule(at), "data.") }
 

@@ -18,10 +18,8 @@ func (r Run) Arguments(p *tfjson.Plan) map[string]string {
 		text, _ := json.Marshal(value) // cannot fail for what was decoded from JSON
 		digests[name] = r.sign(digests[name], string(text))[:8]
 	}
-	if p.PriorState != nil && p.PriorState.Values != nil {
-		for _, source := range dataSources(p.PriorState.Values.RootModule) {
-			add(address.WithoutKeys(source.Address), source.AttributeValues)
-		}
+	for _, source := range DataSources(p) {
+		add(address.WithoutKeys(source.Address), source.AttributeValues)
 	}
 	if len(digests) == 0 {
 		return nil
@@ -39,6 +37,14 @@ func (r Run) Arguments(p *tfjson.Plan) map[string]string {
 		}
 	}
 	return digests
+}
+
+// DataSources returns those that a plan has read.
+func DataSources(p *tfjson.Plan) []*tfjson.StateResource {
+	if p.PriorState == nil || p.PriorState.Values == nil {
+		return nil
+	}
+	return dataSources(p.PriorState.Values.RootModule)
 }
 
 func dataSources(m *tfjson.StateModule) (all []*tfjson.StateResource) {

@@ -36,6 +36,16 @@ func (r Run) FootprintOf(p *tfjson.Plan) Footprint {
 	return f
 }
 
+// DefersReads reports whether the apply reads a data source.
+func (f Footprint) DefersReads() bool {
+	for at := range f.Changed {
+		if strings.HasPrefix(address.InModule(at), "data.") {
+			return true
+		}
+	}
+	return false
+}
+
 // WritesFile reports whether the object of a resource is a file on the runner's machine.
 func WritesFile(at string) bool {
 	resource := address.InModule(at)

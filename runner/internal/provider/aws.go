@@ -323,6 +323,9 @@ func (a *awsReader) answered(f map[string]string) {
 	if isCreate {
 		c.noteAnswer("arn", cmp.Or(answer.get(noun+"Arn"), answer.get("Arn")))
 	}
+	if field, listed := awsIdentityFields[f["tf_resource_type"]]; listed {
+		c.noteAnswer(identityPaths[f["tf_resource_type"]][0], answer.get(field))
+	}
 	a.accept(f["tf_req_id"], strings.Clone(f["tf_resource_type"]), c.whole())
 }
 

@@ -48,6 +48,13 @@ func (r Receipt) Fits(planned Attributes) bool {
 // [Receipt.Singles] the object out, another account or cluster can have such an object too.
 func (r Receipt) Names(o Attributes) bool {
 	p, named := r.provider(), false
+	made := Identity(r.Type, r.Identifiers)
+	shown := Identity(r.Type, o)
+	// A newer database with the same name has the same ARN too.
+	isNamesake := awsIdentityFields[r.Type] != "" && made != "" && shown != "" && made != shown
+	if isNamesake {
+		return false
+	}
 	for _, key := range p.keys {
 		if want := r.Identifiers[key]; want != "" && o[key] != "" && !isMasked(want) {
 			return sameKey(want, o[key])
@@ -55,7 +62,7 @@ func (r Receipt) Names(o Attributes) bool {
 	}
 	for path, want := range r.Identifiers {
 		switch got := o[path]; {
-		case got == "" && (want == "" || p.IsPlace(path) || p.IsKey(path)):
+		case got == "" && (want == "" || p.IsPlace(path) || p.IsKey(path) || slices.Contains(identityPaths[r.Type], path)):
 		case fitsMask(want, got):
 		case same(want, got), got == "" && path == "name" && want == o["id"]:
 			named = named || !p.IsPlace(path)

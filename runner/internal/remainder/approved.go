@@ -32,6 +32,8 @@ type Approved struct {
 	// Changes is keyed by [objectName].
 	Changes map[string]change  `json:"changes"`
 	Outputs map[string]pattern `json:"outputs,omitempty"`
+	// Sources is nil if the runner that stored the plan did not record data sources.
+	Sources map[string]source `json:"sources"`
 	// Untracked is true if the plan invokes actions or defers changes. No run records how far those have got.
 	Untracked bool `json:"untracked,omitempty"`
 }
@@ -43,9 +45,9 @@ type change struct {
 	From    string              `json:"from,omitempty"`   // the address that the object moves from
 	Import  string              `json:"import,omitempty"` // a digest
 
-	Old   identity `json:"old,omitzero"`
-	Edits edits    `json:"edits,omitempty"`
-	New   pattern  `json:"new,omitzero"`
+	Old   fingerprint `json:"old,omitzero"`
+	Edits edits       `json:"edits,omitempty"`
+	New   pattern     `json:"new,omitzero"`
 
 	// ReadOld and ReadNew are the attributes that provisioners read, before and after the change.
 	ReadOld pattern `json:"readOld,omitzero"`
@@ -69,12 +71,11 @@ func objectName(rc *tfjson.ResourceChange) string {
 	return rc.Address + " (deposed " + rc.DeposedKey + ")"
 }
 
-// objects returns what the plan does with each managed object, even if that is nothing. A data source only matters
-// through the values that it gives them.
+// objects returns what the plan does with each managed object, even if that is nothing.
 func (p Plan) objects() map[string]*tfjson.ResourceChange {
 	all := map[string]*tfjson.ResourceChange{}
 	for _, rc := range p.ResourceChanges {
-		if rc != nil && rc.Change != nil && rc.Mode != tfjson.DataResourceMode {
+		if rc != nil && rc.Change != nil && rc.Mode == tfjson.ManagedResourceMode {
 			all[objectName(rc)] = rc
 		}
 	}
@@ -104,7 +105,7 @@ func (k key) importOf(c *tfjson.Change) string {
 
 // Approve returns what has to be stored of a plan.
 func Approve(p Plan) Approved {
-	a := Approved{Inputs: p.Inputs, Changes: map[string]change{}, Outputs: map[string]pattern{}, Untracked: p.untracked()}
+	a := Approved{Inputs: p.Inputs, Changes: map[string]change{}, Outputs: map[string]pattern{}, Sources: p.approveSources(), Untracked: p.untracked()}
 	for name, rc := range p.objects() {
 		if planhash.HasEffect(rc) {
 			a.Changes[name] = p.approve(rc)
@@ -124,7 +125,7 @@ func (p Plan) approve(rc *tfjson.ResourceChange) change {
 	after := attributes(planned(rc.Change))
 	c := change{Actions: rc.Change.Actions, Reason: rc.ActionReason, From: rc.PreviousAddress, Import: k.importOf(rc.Change)}
 	if before != nil {
-		c.Old = k.identity(before, deletes(c.Actions))
+		c.Old = k.fingerprint(address.Type(rc.Address), before, deletes(c.Actions))
 	}
 	if c.Actions.Update() {
 		c.Edits = k.edits(before, after)

@@ -7,6 +7,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/internal/approval"
 	"github.com/captf/captf-runner/runner/internal/planhash"
 	"github.com/captf/captf-runner/runner/journal"
@@ -20,7 +21,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []str
 	}
 	objects := now.objects()
 	for name, rc := range objects {
-		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], exact: progress.Exact}
+		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
 		c.approved = a.changeOf(rc)
 		why := cmp.Or(c.check(), c.checkRead())
 		if why != "" {
@@ -39,6 +40,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []str
 			differences = append(differences, "output."+name+" has another value")
 		}
 	}
+	differences = append(differences, a.checkSources(now)...)
 	slices.Sort(differences)
 	return append(planhash.Differences(a.Inputs, now.Inputs), differences...)
 }
@@ -61,11 +63,14 @@ type comparison struct {
 	now      *tfjson.ResourceChange
 	approved change
 	steps    approval.Steps
-	exact    bool // see [approval.Progress]
+	progress approval.Progress
 }
 
-func (c comparison) before() object { return attributes(c.now.Change.Before) }
-func (c comparison) after() object  { return attributes(planned(c.now.Change)) }
+func (c comparison) before() object       { return attributes(c.now.Change.Before) }
+func (c comparison) after() object        { return attributes(planned(c.now.Change)) }
+func (c comparison) kind() string         { return address.Type(c.now.Address) }
+func (c comparison) stateOnly() bool      { return journal.Entry{Address: c.now.Address}.StateOnly() }
+func (c comparison) arguments() arguments { return c.plan.argumentsOf(c.now.Address) }
 
 const anotherObject = "it is not the object that the approved plan showed, or it has changed since"
 
@@ -115,9 +120,9 @@ func (c comparison) checkUnchanged() string {
 	case approved.Delete():
 		lost = true
 	case approved.Update() && c.steps.Update == approval.Waiting:
-		lost = len(c.unapprovedEdits(c.approved.Edits, c.before(), c.after())) > 0
+		lost = len(c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), nil)) > 0
 	case approved.Replace() && c.steps.Create == approval.Waiting:
-		lost = c.isSame(c.approved.Old, c.before(), true)
+		lost = c.looksOld() || c.hasOldIdentity()
 	}
 	if lost {
 		return noLongerPlanned(approved)
@@ -130,7 +135,7 @@ func (c comparison) checkUnchanged() string {
 func (c comparison) lostWithState() bool {
 	provisioned := c.steps.Provisioned && c.steps.Create == approval.Ended
 	deprovisioned := c.steps.Deprovisioned && c.steps.Delete == approval.Ended
-	return !c.exact && journal.Entry{Address: c.now.Address}.StateOnly() && !provisioned && !deprovisioned
+	return !c.progress.Exact && c.stateOnly() && !provisioned && !deprovisioned
 }
 
 func (c comparison) checkCreate() string {
@@ -146,12 +151,18 @@ func (c comparison) checkCreate() string {
 
 func (c comparison) checkUpdate() string {
 	if c.steps.Update == approval.Ended && !c.lostWithState() {
-		return "it has been updated once, and differs again"
+		return c.differsAgain("updated")
 	}
-	if !c.isSame(c.approved.Old, c.before(), false) {
+	if !c.looksOld() {
 		return anotherObject
 	}
-	return otherValues("update", c.unapprovedEdits(c.approved.Edits, c.before(), c.after()))
+	return otherValues("update", c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments()))
+}
+
+// differsAgain is for a change that has ended and is planned again. Nothing tells its two causes apart.
+func (c comparison) differsAgain(done string) string {
+	return "it has been " + done + " once, and differs again " + listed(changedArguments(c.before(), c.after(), c.arguments())) +
+		": either somebody has changed it since, or it differs in every plan, which ignore_changes prevents"
 }
 
 func (c comparison) checkDelete() string {
@@ -163,9 +174,9 @@ func (c comparison) checkDelete() string {
 
 // checkReplace is for a replacement whose old object seems to be still there.
 func (c comparison) checkReplace() string {
-	// After a kill the progress may be late, so the object itself has to show that it is not the successor: by a
-	// unique attribute, or because it still differs from the configuration.
-	provablyOld := c.exact || c.approved.Old.Unique != "" || c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate
+	// After a kill the progress may be late, so the object itself has to show that it is not the successor: by its
+	// identity, or because it still differs from the configuration.
+	provablyOld := c.progress.Exact || c.hasOldIdentity() || c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate
 	mayHaveEnded := !provablyOld || c.steps.Create == approval.Ended
 	if mayHaveEnded && !c.lostWithState() {
 		return "its replacement may have ended, and is not made again"
@@ -173,40 +184,14 @@ func (c comparison) checkReplace() string {
 	return cmp.Or(c.checkOld(), c.checkNew())
 }
 
-// checkRepair is for a change to the object that the approved plan was to create.
-func (c comparison) checkRepair() string {
-	actions := c.now.Change.Actions
-	killedInProvisioner := c.steps.Create == approval.Begun && c.steps.Provisioned
-	cutOff := c.steps.Create == approval.Stopped || c.steps.Recovered || killedInProvisioner
-	halfMade := c.steps.Create != approval.Ended && c.now.ActionReason == tfjson.ActionReasonReplaceBecauseTainted
-	switch {
-	case c.steps.Named:
-		return describe(actions) + " of an object that a person has named was not approved"
-	case c.steps.Create == approval.Failed:
-		return "its create has failed, and " + describe(actions) + " of what that has left was not approved"
-	case cutOff && actions.Update() && c.steps.Update != approval.Ended:
-		return c.checkFinish()
-	case cutOff && actions.Replace() && halfMade:
-		return c.checkNew()
-	case actions.Replace() && c.steps.Create == approval.Ended:
-		return "it has been made once, and a second replace was not approved"
-	}
-	return describe(actions) + " of the new object was not approved"
-}
-
-// checkFinish is for an update that finishes a create. If the create had ended and only its state was lost, the
-// update may only add what an import cannot read. A value that is there may be somebody's fix.
-func (c comparison) checkFinish() string {
-	names := c.strayChanges(c.approved.New, c.before(), c.after())
-	if len(names) == 0 && c.steps.Create == approval.Ended {
-		names = overwritten(c.before(), c.after())
-	}
-	return otherValues("update", names)
-}
-
 // checkOld compares an object that is deleted or forgotten.
 func (c comparison) checkOld() string {
-	if !c.isSame(c.approved.Old, c.before(), deletes(c.approved.Actions)) {
+	// A delete that was started may have freed the name, and then an equal object is no evidence.
+	mayBeGone := c.steps.Delete != approval.Waiting && !c.stateOnly()
+	if mayBeGone && !c.hasOldIdentity() {
+		return "its delete was started, and nothing shows that this is still the same object and not a newer one with its name"
+	}
+	if !mayBeGone && !c.looksOld() {
 		return anotherObject
 	}
 	return otherValues("a provisioner", c.mismatches(c.approved.ReadOld, c.plan.readByProvisioners(c.now.Address, c.before())))
@@ -229,8 +214,10 @@ func otherValues(what string, names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return what + " with other values (" + strings.Join(names, ", ") + ")"
+	return what + " with other values " + listed(names)
 }
+
+func listed(names []string) string { return "(" + strings.Join(names, ", ") + ")" }
 
 func noLongerPlanned(actions tfjson.Actions) string {
 	return describe(actions) + " is no longer planned"

@@ -31,7 +31,7 @@ func changeAt(at string, actions tfjson.Actions, before, after value) *tfjson.Re
 		return leaf
 	}
 	mask := mapLeaves(after, func(leaf value) value { return hasUnknown(leaf) })
-	return &tfjson.ResourceChange{Address: at, Change: &tfjson.Change{Actions: actions, Before: before, After: mapLeaves(after, known), AfterUnknown: mask}}
+	return &tfjson.ResourceChange{Address: at, Mode: tfjson.ManagedResourceMode, Change: &tfjson.Change{Actions: actions, Before: before, After: mapLeaves(after, known), AfterUnknown: mask}}
 }
 
 func because(reason tfjson.ActionReason, rc *tfjson.ResourceChange) *tfjson.ResourceChange {
@@ -113,23 +113,23 @@ func TestOneObjectAfterAKill(t *testing.T) {
 		"in doubt":                  {doubted, doubted, steps{Create: approval.Stopped}, "may have left an object"},
 		"updated to another value":  {created, vm(update, old, with(old, "size", "huge")), steps{Recovered: true}, "(size)"},
 		"import has left a null":    {created, vm(update, large, with(large, "logs", false)), steps{Recovered: true}, ""},
-		"updated twice":             {created, resized, steps{Recovered: true, Update: approval.Ended}, "not approved"},
+		"updated twice":             {created, resized, steps{Recovered: true, Update: approval.Ended}, "differs again (size)"},
 		"of unknown origin":         {created, tainted, steps{Create: approval.Begun}, "not approved"},
-		"half-made":                 {created, tainted, steps{Create: approval.Begun, Recovered: true}, ""},
+		"half-made":                 {created, tainted, steps{Create: approval.Begun, Recovered: true}, "nothing shows"},
 		"complete, and replaced":    {created, tainted, steps{Create: approval.Ended, Recovered: true}, "not approved"},
 		"cut off, but not tainted":  {created, needed, steps{Create: approval.Stopped}, "not approved"},
 		"named":                     {created, tainted, steps{Recovered: true, Named: true}, "a person"},
 		"failed":                    {created, tainted, steps{Create: approval.Failed, Recovered: true}, "has failed"},
 		"requested":                 {requested, requested, steps{}, "may have ended"},
 		"requested, and lost":       {requested, vm(noOp, old, old), steps{}, "no longer planned"},
-		"needed":                    {needed, needed, steps{Delete: approval.Begun}, ""},
+		"needed":                    {needed, needed, steps{}, ""},
 		"in another order":          {vm(swap, old, large), needed, steps{}, "instead of"},
 		"replaced, and not updated": {resized, needed, steps{}, "replace instead of update"},
 		"update is lost":            {resized, vm(noOp, old, old), steps{}, "no longer planned"},
 		"update was not recorded":   {resized, vm(noOp, large, large), steps{}, ""},
 		"delete is lost":            {deleted, vm(noOp, old, old), steps{}, "no longer planned"},
-		"shutting down":             {deleted, vm(remove, with(with(old, "status", "stopping"), "ip", ""), nil), steps{Delete: approval.Begun}, ""},
-		"namesake":                  {deleted, vm(remove, large, nil), steps{Delete: approval.Begun}, "not the object"},
+		"shutting down":             {deleted, vm(remove, with(with(old, "status", "stopping"), "ip", ""), nil), steps{}, ""},
+		"namesake":                  {deleted, vm(remove, large, nil), steps{}, "not the object"},
 		"lost with the state":       {inState, inState, steps{Create: approval.Ended}, ""},
 		"its provisioner has run":   {inState, inState, steps{Create: approval.Ended, Provisioned: true}, "created once"},
 		"provisioner reads another": {resized, vm(update, with(old, "read", "y"), with(large, "read", "y")), steps{}, "a provisioner"},

@@ -3,6 +3,8 @@ package remainder
 import (
 	"maps"
 	"reflect"
+
+	"github.com/captf/captf-runner/internal/approval"
 )
 
 // edits has the members that an update changes, by the digests of their names. A reviewer sees only these, and the
@@ -37,22 +39,22 @@ func (k key) edits(before, after object) edits {
 }
 
 // unapprovedEdits returns the names of the members in which an update differs from what is left of the approved one.
-func (k key) unapprovedEdits(approved edits, before, after object) (names []string) {
+func (c comparison) unapprovedEdits(approved edits, before, after object, config arguments) (names []string) {
 	unseen := maps.Clone(approved)
 	for _, name := range namesIn(before, after) {
-		digest := k.digest(name)
+		digest := c.digest(name)
 		delete(unseen, digest)
 		e, isEdited := approved[digest]
 		fits := reflect.DeepEqual(before[name], after[name])
 		if isEdited {
-			fits = k.isLeftOf(e, before[name], after[name])
+			fits = c.isLeftOf(e, name, before[name], after[name], config)
 		}
 		if !fits {
 			names = append(names, name)
 		}
 	}
 	for _, e := range unseen {
-		if !k.isLeftOf(e, nil, nil) {
+		if !c.isLeftOf(e, "", nil, nil, nil) {
 			return append(names, missingMember)
 		}
 	}
@@ -61,29 +63,36 @@ func (k key) unapprovedEdits(approved edits, before, after object) (names []stri
 
 // isLeftOf reports whether a member gets its approved value, and either has that already or has the value that the
 // reviewer saw. Any third value may be somebody's fix.
-func (k key) isLeftOf(e edit, before, after value) bool {
+func (c comparison) isLeftOf(e edit, name string, before, after value, config arguments) bool {
 	if len(e.Inside) > 0 {
-		areBlocks := (before == nil || block(before) != nil) && (after == nil || block(after) != nil)
-		return areBlocks && len(k.unapprovedEdits(e.Inside, block(before), block(after))) == 0
+		isNested := (before == nil || block(before) != nil) && (after == nil || block(after) != nil)
+		return isNested && len(c.unapprovedEdits(e.Inside, block(before), block(after), config.inside(name))) == 0
 	}
 	if reflect.DeepEqual(before, after) {
-		return k.matches(e.To, after) || k.matches(e.To, withoutEmpty(after))
+		return c.matches(e.To, after) || c.matches(e.To, withoutEmpty(after))
 	}
-	computedAnew := after == unknown{} // the hash does not cover the old value either
-	return k.matches(e.To, after) && (computedAnew || k.digest(before) == e.From)
+	// If the new value is still unknown, a third value may be the provider's, or that of the update itself.
+	cutOff := c.steps.Update == approval.Begun || c.steps.Update == approval.Stopped
+	computedAnew := after == unknown{} && (cutOff || !config.maySet(name, before))
+	return c.matches(e.To, after) && (computedAnew || c.digest(before) == e.From)
 }
 
-// overwritten returns the names of the members that have a value, and that an update gives another known one.
-func overwritten(before, after object) (names []string) {
+// changedArguments returns the names of the members that a change alters. It leaves out those that the provider
+// computes anew, unless there are no others.
+func changedArguments(before, after object, config arguments) []string {
+	var set, computed []string
 	for _, name := range namesIn(before, after) {
-		was := withoutEmpty(before[name])
-		will := withoutEmpty(after[name])
-		if was == nil || will == (unknown{}) || reflect.DeepEqual(was, will) {
+		if reflect.DeepEqual(withoutEmpty(before[name]), withoutEmpty(after[name])) {
 			continue
 		}
-		if block(was) == nil || len(overwritten(block(was), block(will))) > 0 {
-			names = append(names, name)
+		if after[name] == (unknown{}) && config[name] == nil {
+			computed = append(computed, name)
+		} else {
+			set = append(set, name)
 		}
 	}
-	return names
+	if len(set) == 0 {
+		return computed
+	}
+	return set
 }

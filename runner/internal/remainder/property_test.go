@@ -76,10 +76,10 @@ func resolved(r *rand.Rand, o object, share float64) object {
 func randomResource(r *rand.Rand, n int) resource {
 	all := []tfjson.Actions{noOp, create, update, remove, replace, swap}
 	x := resource{address: fmt.Sprintf("cloud_thing.r%d", n), actions: all[r.IntN(len(all))]}
-	x.old = object{"id": x.address, "uid": "old", "kept": randomValue(r, 2, false), "edited": randomValue(r, 2, false)}
+	x.old = object{"id": x.address, "created_at": "old", "kept": randomValue(r, 2, false), "edited": randomValue(r, 2, false)}
 	x.new = with(x.old, "edited", list{secret, randomValue(r, 2, true)})
 	if creates(x.actions) {
-		x.new["uid"] = unknown{}
+		x.new["created_at"] = unknown{}
 	}
 	if x.actions.CreateBeforeDestroy() { // the two objects cannot have one name
 		x.new["id"] = unknown{}
@@ -151,10 +151,15 @@ func (x resource) deviations(r *rand.Rand) map[string][]*tfjson.ResourceChange {
 	}
 	if x.done == 0 && !x.actions.Create() {
 		successor := x
-		successor.old = with(x.old, "uid", "successor")
+		successor.old = with(x.old, "created_at", "successor")
 		all["a successor"] = changes(successor.whole(x.new))
 	}
 	steps := x.steps()
+	if steps.Create == approval.Stopped && !x.actions.CreateBeforeDestroy() {
+		colleagues := x
+		colleagues.made = with(x.made, "created_at", "later")
+		all["a namesake of the half-made object"] = colleagues.rest(x.new)
+	}
 	if x.actions.Delete() || steps.Create == approval.Ended || steps.Update == approval.Ended {
 		return all
 	}
@@ -195,6 +200,7 @@ func TestTheRestIsAcceptedAndNothingElse(t *testing.T) {
 			whole = append(whole, x.whole(x.new))
 			rest = append(rest, x.rest(resolved(r, x.new, 0.5)))
 			progress.Resources[x.address] = x.steps()
+			progress.NoteMade("cloud_thing", x.made["created_at"].(string))
 		}
 		approved := stored(t, planOf(whole...))
 		differences := approved.Check(progress, planOf(slices.Concat(rest...)...))

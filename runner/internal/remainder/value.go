@@ -2,8 +2,11 @@ package remainder
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	tfjson "github.com/hashicorp/terraform-json"
 )
@@ -117,8 +120,30 @@ func withoutEmpty(v value) value {
 		}
 		return elements
 	}
-	if v == "" || v == false || v == json.Number("0") {
+	if v == "" || v == false || v == json.Number("0") || v == 0.0 { // the state in a plan has floats
 		return nil
 	}
 	return v
+}
+
+// flattened returns the known strings, numbers and booleans in v as text, by their path, such as metadata.0.name.
+func flattened(v value) map[string]string {
+	all := map[string]string{}
+	var add func(path string, v value)
+	add = func(path string, v value) {
+		switch v := v.(type) {
+		case object:
+			for name, member := range v {
+				add(path+"."+name, member)
+			}
+		case list:
+			for i, element := range v {
+				add(path+"."+strconv.Itoa(i), element)
+			}
+		case string, bool, json.Number:
+			all[strings.TrimPrefix(path, ".")] = fmt.Sprint(v)
+		}
+	}
+	add("", v)
+	return all
 }

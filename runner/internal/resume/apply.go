@@ -93,8 +93,10 @@ func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.P
 	switch {
 	case t.stored == nil:
 		return []string{"the approved plan is missing from " + t.Plan.String()}, nil
-	case t.Steps.Args.SkipRefresh && !progress.Exact:
-		return []string{"with --refresh=false no plan shows how far the killed run has got"}, nil
+	case t.stored.Approved.Sources == nil && t.stored.Footprint.DefersReads():
+		return []string{"the runner that began the apply has not recorded the arguments of the data sources that it reads"}, nil
+	case t.Steps.Args.SkipRefresh && !allSettled(progress):
+		return []string{"with --refresh=false no plan shows what has become of the changes that were interrupted"}, nil
 	}
 	lasting, err := run.Lasting(p, t.stored.Footprint)
 	if err != nil {
@@ -164,7 +166,7 @@ func (t *Tracker) Resume(ctx context.Context, changes []plan.Change) error {
 			return false
 		}
 		r.Last.State = ""
-		r.Last.Progress = approval.Progress{Resources: withoutLost(checked.Progress.Resources, changes)}
+		r.Last.Progress = approval.Progress{Resources: withoutLost(checked.Progress.Resources, changes), Made: checked.Progress.Made}
 		return true
 	})
 }

@@ -87,3 +87,15 @@ func cutOffSince(began time.Time, creates []journal.Entry) map[string]bool {
 	}
 	return cutOff
 }
+
+// allSettled reports whether the state alone says which objects the apply would delete. After a delete that was
+// started, or a create that was stopped, only a refresh shows whether a newer object has taken the name.
+func allSettled(p approval.Progress) bool {
+	for at, s := range p.Resources {
+		isOpen := s.Create == approval.Stopped || (s.Delete != approval.Waiting && s.Delete != approval.Ended)
+		if isOpen && !(journal.Entry{Address: at}).StateOnly() {
+			return false
+		}
+	}
+	return p.Exact
+}

@@ -125,6 +125,7 @@ func (t *Tracker) Recovering(ctx context.Context, j journal.Journal, sought map[
 	return t.changeUnfinished(ctx, func(a *approval.Apply) {
 		a.State = ""
 		a.Progress.Resources = withJournal(a.Progress.Resources, j, sought, a.Began)
+		noteReceipts(&a.Progress, j, a.Began)
 	})
 }
 

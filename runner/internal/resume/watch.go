@@ -9,6 +9,8 @@ import (
 	"github.com/captf/captf-runner/internal/approval"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -17,8 +19,9 @@ const writePause = 250 * time.Millisecond
 
 // watcher follows the events of an apply, and never delays it.
 type watcher struct {
-	mu      sync.Mutex // guards steps
+	mu      sync.Mutex // guards steps and stopped
 	steps   resources
+	stopped map[string]bool // the creates of real objects that a stop of this run has cancelled
 	changed chan struct{}
 }
 
@@ -27,6 +30,9 @@ func (w *watcher) see(e runtime.Event, cancelled bool) {
 	defer w.mu.Unlock()
 	at := e.Hook.Resource.Addr
 	w.steps[at] = withEvent(w.steps[at], e, cancelled)
+	if cancelled && e.Hook.Action == plan.Create && !(journal.Entry{Address: at}).StateOnly() {
+		w.stopped[at] = true
+	}
 	w.writeSoon()
 }
 
@@ -49,7 +55,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	if !c.Changes || !t.Applies() {
 		return t.noteState
 	}
-	w := &watcher{steps: resources{}, changed: make(chan struct{}, 1)}
+	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1)}
 	maps.Copy(w.steps, t.record.Last.Progress.Resources)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 		if e.ChangesResource() || e.Provisions() {
@@ -65,6 +71,9 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 		t.noteState(out, succeeded, stored)
 		if err := t.writeEnd(ctx, w, out, succeeded, stored); err != nil {
 			t.Steps.Console.Warn("the end of the approved apply could not be recorded, so the next run treats it as killed", "error", err)
+		}
+		if err := t.recordStopped(ctx, w.stopped); err != nil {
+			t.Steps.Console.Warn("the half-made objects could not be recorded, so replacing them may need a new approval", "error", err)
 		}
 	}
 }
@@ -112,7 +121,8 @@ func (t *Tracker) writeProgress(ctx context.Context, progress approval.Progress)
 			r.End("another apply at the same time")
 			return nil
 		}
-		r.Last.Progress = progress
+		r.Last.Progress.Resources = progress.Resources
+		r.Last.Progress.Exact = progress.Exact
 		r.Last.State = ""
 		return nil
 	})
