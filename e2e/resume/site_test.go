@@ -18,8 +18,6 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-func TestMain(m *testing.M) { harness.Main(m) }
-
 const header = `
 terraform {
   required_providers {
