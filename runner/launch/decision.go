@@ -83,6 +83,7 @@ const (
 	reasonOwnerChanged = "ObjectChanged"
 	reasonNameTaken    = "NameTaken"
 	reasonNoTakeOver   = "CannotTakeOver"
+	reasonRootUnknown  = "RootUnknown"
 	reasonReaders      = "WaitingForReaders"
 )
 
@@ -103,6 +104,11 @@ func refuse(reason, format string, args ...any) *Decision {
 // waitForVariable is the decision while a variable has no value.
 func waitForVariable(missing error) Decision {
 	return Decision{Action: Wait, Reason: ReasonNoVariables, Message: missing.Error(), After: leaseAfter}
+}
+
+// waitForRoot is the decision while the root of the last apply is not known.
+func waitForRoot(message string) *Decision {
+	return &Decision{Action: Wait, Reason: reasonRootUnknown, Message: message, After: leaseAfter}
 }
 
 // The decisions below overrule [Decide]. They are about what other launchers do meanwhile, so

@@ -41,6 +41,7 @@ type pass struct {
 	seen      Observed
 	workloads workloads
 	set       *chunks.Set // nil while a Job is active
+	root      rootChoice
 	slot      slot
 	report    Report
 }

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/ownoutputs"
 	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/journal"
@@ -213,14 +212,22 @@ func (p *pass) chooseRoot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if p.seen.Desired.needsLastRoot() && !p.seen.destroyed() {
+		past, err := p.histories().Read(ctx, naming.Suffix(p.id))
+		all.past = past.Runs
+		all.pastErr = err
+	}
+	p.root = all.choose(p.seen, p.completer != nil)
+	last := p.root.record
 	if p.completer != nil {
-		all.past = p.pastRuns(ctx)
-		template, files, err := p.completer.Complete(all.forCompleter(p.seen), p.seen.State.Summary)
+		if errors.Is(p.root.doubt, errHistoryUnread) { // the record tells the completer of the other doubts
+			return p.root.doubt
+		}
+		template, files, err := p.completer.Complete(last, p.seen.State.Summary)
 		p.seen.Template = template.Defaulted()
 		p.files = fixedFiles(files)
 		return err
 	}
-	last := all.forController(p.seen)
 	if last == nil {
 		return nil
 	}
@@ -228,21 +235,6 @@ func (p *pass) chooseRoot(ctx context.Context) error {
 	p.seen.Template = last.onto(p.seen.Template)
 	p.files = fixedFiles(last.Files)
 	return err
-}
-
-// pastRuns returns the recorded runs if a recovery, a destroy or its plan is desired, and otherwise none.
-func (p *pass) pastRuns(ctx context.Context) (runs []history.Run) {
-	d := p.seen.Desired
-	destroys := d.Op == naming.Destroy || (d.Scope != nil && d.Scope.Destroy)
-	if !destroys && d.Op != naming.Recover {
-		return nil
-	}
-	p.optionally(ctx, "the history could not be read", func(ctx context.Context) error {
-		h, err := p.histories().Read(ctx, naming.Suffix(p.id))
-		runs = h.Runs
-		return err
-	})
-	return runs
 }
 
 // checkCopy checks the backup or rescue set to restore. It returns an error only for the API server; a

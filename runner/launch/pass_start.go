@@ -25,12 +25,9 @@ import (
 // start creates the Job if the policy, the limit of running Jobs and the leases allow it. It first checks
 // everything that needs no write.
 func (p *pass) start(ctx context.Context) error {
-	missing, err := p.missedInput(ctx)
-	if err != nil {
-		return err
-	}
-	if missing != nil {
-		p.postpone(waitForVariable(missing))
+	wait := p.awaitInputs()
+	if wait != nil {
+		p.postpone(*wait)
 		return nil
 	}
 	parts, err := p.render(ctx)
@@ -66,58 +63,49 @@ func (p *pass) start(ctx context.Context) error {
 	return p.launch(ctx, order, job, parts)
 }
 
-// missedInput returns what the Job of a deletion lacks: its root, or a variable of which it would take today's value.
-// That variable's default might name another account, in which a destroy finds nothing, or the wrong things.
-func (p *pass) missedInput(ctx context.Context) (missing, err error) {
+// awaitInputs holds back a controller's Job that would run with the wrong root or variables.
+func (p *pass) awaitInputs() *Decision {
 	o := p.seen
 	isEmpty := o.State.empty() && !o.State.Journaled
 	if p.completer != nil || o.Desired.Op == naming.Restore || isEmpty {
-		return nil, nil
+		return nil
 	}
-	var last *Record
-	if o.usesApplied() {
-		all, err := readRecords(ctx, p.roots, o.Runs)
-		if err != nil {
-			return nil, err
-		}
-		last = all.forController(o)
-		if last != nil {
-			missing = p.missedRoot(ctx, all)
-		}
-		if missing != nil {
-			return missing, nil
-		}
+	last := p.root.record
+	useSpec := fmt.Sprintf("delete secret %s, and %s if it exists, to use the current spec", p.roots.Name(rootstore.Applied), p.roots.Name(rootstore.Unfinished))
+	lacksCommit := last != nil && last.Unfinished && gitsource.Is(last.Root) && !gitsource.Pinned(last.Root)
+	switch {
+	case errors.Is(p.root.doubt, errHistoryUnread):
+		return waitForRoot(p.root.doubt.Error())
+	case p.root.doubt != nil:
+		return waitForRoot(p.root.doubt.Error() + ": " + useSpec)
+	case lacksCommit: // the branch may have moved on
+		return waitForRoot("the commit of the unfinished apply is not known: " + useSpec)
 	}
+	if err := p.missedVariable(last); err != nil {
+		return new(waitForVariable(err))
+	}
+	return nil
+}
+
+// missedVariable returns an error if a variable has neither a recorded value nor one of today. Its default might name
+// another account, in which a destroy finds nothing, or the wrong things. last may be nil.
+func (p *pass) missedVariable(last *Record) error {
 	// Without the variable, the inputs hash cannot show whether a killed apply had today's inputs.
-	takesCurrent := last == nil || (!last.Unfinished && o.hasUntrackedObjects())
+	takesCurrent := last == nil || (!last.Unfinished && p.seen.hasUntrackedObjects())
 	for _, m := range p.spec.values.Missing {
 		if takesCurrent || slices.Contains(last.Omitted, m.Variable) {
-			return m, nil
+			return m
 		}
 	}
 	if last == nil || !last.Unfinished {
-		return nil, nil
-	}
-	if gitsource.Is(last.Root) && !gitsource.Pinned(last.Root) { // the branch may have moved on
-		return fmt.Errorf("the commit of the unfinished apply is not known: delete secret %s to use the root of the last successful one", p.roots.Name(rootstore.Unfinished)), nil
-	}
-	for _, name := range last.Omitted {
-		if !o.Template.sets(name) {
-			return fmt.Errorf("the unfinished apply had a value for %s that is not recorded: give that variable again", name), nil
-		}
-	}
-	return nil, nil
-}
-
-// missedRoot returns an error if a destroy would take a record that is older than the last apply. There has to be a record.
-func (p *pass) missedRoot(ctx context.Context, all records) error {
-	all.past = p.pastRuns(ctx)
-	job := all.lostJob(all.newestOfController(), p.seen.Runs)
-	if job == "" {
 		return nil
 	}
-	return fmt.Errorf("the root of job %s is not recorded, and may protect more than the older one: delete secret %s, and %s if it exists, to use the current spec",
-		job, p.roots.Name(rootstore.Applied), p.roots.Name(rootstore.Unfinished))
+	for _, name := range last.Omitted {
+		if !p.seen.Template.sets(name) {
+			return fmt.Errorf("the unfinished apply had a value for %s that is not recorded: give that variable again", name)
+		}
+	}
+	return nil
 }
 
 // render returns the data of the Job's config Secrets.

@@ -3,6 +3,8 @@ package launch
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,6 +19,8 @@ type records struct {
 	applied, unfinished, targeted *storedRecord
 	// past has the runs of the history, also those whose Jobs are gone. It is read only for a destroy or a recovery.
 	past []history.Run
+	// pastErr says why the history could not be read.
+	pastErr error
 }
 
 func readRecords(ctx context.Context, roots rootstore.Store, runs []Run) (all records, err error) {
@@ -35,89 +39,132 @@ func readRecords(ctx context.Context, roots rootstore.Store, runs []Run) (all re
 	return all, err
 }
 
-// forCompleter returns the record from which a launch takes its defaults, or nil.
-func (all records) forCompleter(o Observed) *Record {
+// errHistoryUnread holds a destroy, because only the history knows of an apply whose Job is gone.
+var errHistoryUnread = errors.New("the root of the last apply is not known without the history")
+
+// rootChoice says which recorded root a run takes.
+type rootChoice struct {
+	// record is nil if the run has only the root that its caller gives.
+	record *Record
+	// doubt says why a destroy or a recovery must not take the record: a later root may have a prevent_destroy or a
+	// provider that the record lacks. It is nil for other operations.
+	doubt error
+}
+
+// choose is the rule for the root of a run. byHand is true for a [Completer], and false for a controller.
+func (all records) choose(o Observed, byHand bool) rootChoice {
+	chosen := all.newestOfController(o)
+	if byHand {
+		chosen = all.newestByHand(o)
+	}
+	if chosen == nil {
+		return rootChoice{}
+	}
+	unrecorded := cmp.Or(all.unfinishedJob(chosen, o.Runs), all.deletedJob(chosen, o.Runs))
+	record := chosen.withProviders(o.Runs)
+	record.Diverged = all.targeted != nil && all.targeted.Diverged
+	// A person can name the root at once, and so is also asked after a kill that has left no evidence of a change.
+	// A controller would wait for ever after each pod that was lost during its plan.
+	record.Killed = unrecorded != "" || (byHand && all.suspectsKill(chosen, o))
+
+	choice := rootChoice{record: record}
+	if !o.Desired.needsLastRoot() {
+		return choice
+	}
+	switch {
+	case all.pastErr != nil:
+		choice.doubt = fmt.Errorf("%w: %w", errHistoryUnread, all.pastErr)
+	case unrecorded != "":
+		choice.doubt = fmt.Errorf("the root of job %s is not recorded, and may protect more than the older one", unrecorded)
+	case record.Killed:
+		choice.doubt = errors.New("the root of a killed apply is not recorded")
+	case record.Diverged && o.Desired.Op != naming.Recover:
+		choice.doubt = errors.New("an apply with targets had another root than the recorded one")
+	}
+	return choice
+}
+
+// needsLastRoot reports whether a recovery, a destroy or its plan is desired.
+func (d Desired) needsLastRoot() bool {
+	return d.Op == naming.Recover || d.Op == naming.Destroy || (d.Scope != nil && d.Scope.Destroy)
+}
+
+// newestByHand returns the record from which a launch takes its defaults, or nil.
+func (all records) newestByHand(o Observed) *storedRecord {
 	applied := all.applied.unlessSuperseded(o.Runs)
 	var targeted *storedRecord
 	if all.targeted != nil && all.targeted.Unfinished {
 		targeted = all.targeted
 	}
-	var chosen *storedRecord
 	switch {
 	case o.Desired.Op == naming.Recover:
-		chosen = cmp.Or(targeted, all.unfinished, applied)
+		return cmp.Or(targeted, all.unfinished, applied)
 	case o.Desired.Maintains():
-		chosen = cmp.Or(all.unfinished, applied)
-	default: // a command that is repeated gets the same defaults as before
-		chosen = cmp.Or(applied, all.unfinished, targeted)
+		return cmp.Or(all.unfinished, applied)
 	}
-	if chosen == nil {
+	return cmp.Or(applied, all.unfinished, targeted) // a command that is repeated gets the same defaults as before
+}
+
+// newestOfController returns the record that replaces the object's own root, or nil.
+func (all records) newestOfController(o Observed) *storedRecord {
+	chosen := all.applied
+	if all.unfinished != nil && (chosen == nil || chosen.yieldsTo(&all.unfinished.Record, false)) {
+		chosen = all.unfinished
+	}
+	if chosen == nil || o.needsCurrentRoot(chosen.laterRuns(o.Runs)) {
 		return nil
 	}
-	record := chosen.withProviders(o.Runs)
-	record.Diverged = all.targeted != nil && all.targeted.Diverged
-	record.Killed = all.lacksRoot(chosen, o) || all.lostJob(chosen, o.Runs) != ""
-	return record
+	return chosen
 }
 
-// lacksRoot reports whether an apply after the chosen one may have changed resources, and has no record.
-func (all records) lacksRoot(chosen *storedRecord, o Observed) bool {
-	if o.Desired.Op == naming.Recover && !chosen.Unfinished {
-		return o.State.Searchable || o.State.Strays // only an apply creates objects
-	}
-	// A kill that has left no evidence is reason enough to stop a destroy, until an apply has recovered.
-	killsCount := o.Desired.Op != naming.Recover
-	for _, run := range slices.Backward(chosen.laterRuns(o.Runs)) {
-		switch {
-		case run.Op != naming.Apply || run.Outcome == nil:
-		case run.verdict() == Succeeded:
-			killsCount = false
-		case run.Scope.Targeted() && all.hasTargeted(run.CreatedAt):
-		case run.Outcome.Unfinished, killsCount && run.killedApply():
-			return true
+// unfinishedJob names an apply after the chosen one that has begun to change resources and has no record, or is empty.
+func (all records) unfinishedJob(chosen *storedRecord, runs []Run) string {
+	for _, run := range slices.Backward(chosen.laterRuns(runs)) {
+		hasRecord := run.Scope.Targeted() && all.hasTargeted(run.CreatedAt)
+		if run.Outcome != nil && run.Outcome.Unfinished && !hasRecord {
+			return run.Name
 		}
 	}
-	return false
+	return ""
 }
 
-// lostJob is [records.lacksRoot] for applies whose Jobs are gone, and returns the name of such a Job, or "". A Job that
-// is deleted before it is booked takes its root with it, and stays in the history as running.
-func (all records) lostJob(chosen *storedRecord, existing []Run) string {
+// deletedJob is [records.unfinishedJob] for applies whose Jobs are gone. A Job that is deleted before it is booked takes
+// its root with it, and stays in the history as running.
+func (all records) deletedJob(chosen *storedRecord, existing []Run) string {
 	for _, run := range slices.Backward(all.past) {
-		exists := slices.ContainsFunc(existing, func(r Run) bool { return string(r.UID) == run.UID })
-		switch {
-		case rootstore.ConfigName(run.Job) == chosen.origin, run.Started.Before(chosen.Started):
+		if rootstore.ConfigName(run.Job) == chosen.origin || run.Started.Before(chosen.Started) {
 			return ""
-		case run.Op != naming.Apply || exists:
-		case run.Targeted && run.Unfinished && all.hasTargeted(run.Started):
-		case run.Outcome == history.Running, run.Unfinished:
+		}
+		exists := slices.ContainsFunc(existing, func(r Run) bool { return string(r.UID) == run.UID })
+		mayHaveBegun := run.Op == naming.Apply && (run.Outcome == history.Running || run.Unfinished)
+		hasRecord := run.Targeted && run.Unfinished && all.hasTargeted(run.Started)
+		if mayHaveBegun && !exists && !hasRecord {
 			return run.Job
 		}
 	}
 	return ""
 }
 
+// suspectsKill reports whether an apply after the chosen one was killed, and no apply has recovered since.
+func (all records) suspectsKill(chosen *storedRecord, o Observed) bool {
+	if o.Desired.Op == naming.Recover {
+		return !chosen.Unfinished && (o.State.Searchable || o.State.Strays) // only an apply creates objects
+	}
+	for _, run := range slices.Backward(chosen.laterRuns(o.Runs)) {
+		if run.Op == naming.Apply && run.verdict() == Succeeded {
+			return false
+		}
+		hasRecord := run.Scope.Targeted() && all.hasTargeted(run.CreatedAt)
+		if run.killedApply() && !hasRecord {
+			return true
+		}
+	}
+	return false
+}
+
 // hasTargeted reports whether [Record.Diverged] covers the targeted apply that started at this time.
 func (all records) hasTargeted(started time.Time) bool {
 	return all.targeted != nil && !started.After(all.targeted.Started)
-}
-
-// forController returns the record that replaces the object's own root, or nil.
-func (all records) forController(o Observed) *Record {
-	chosen := all.newestOfController()
-	if chosen == nil || o.needsCurrentRoot(chosen.laterRuns(o.Runs)) {
-		return nil
-	}
-	return chosen.withProviders(o.Runs)
-}
-
-// newestOfController returns the record of the unfinished apply if that may replace the applied one, and otherwise
-// the applied one. It returns nil if there is neither.
-func (all records) newestOfController() *storedRecord {
-	if all.unfinished != nil && (all.applied == nil || all.applied.yieldsTo(&all.unfinished.Record, false)) {
-		return all.unfinished
-	}
-	return all.applied
 }
 
 // needsCurrentRoot reports whether one of these runs, which have no record, is an apply of the current

@@ -121,7 +121,8 @@ func (o Observed) readable() state.Condition {
 
 func ready(o Observed, d Decision) metav1.Condition {
 	applied := checks(o.Desired.Op) || (o.Desired.Op == naming.Apply && o.done())
-	if !applied || d.Reason == ReasonNoVariables || d.Reason == reasonNameTaken || d.Reason == reasonNoTakeOver {
+	isHeld := slices.Contains([]string{ReasonNoVariables, reasonRootUnknown, reasonNameTaken, reasonNoTakeOver}, d.Reason)
+	if !applied || isHeld {
 		return pending(ConditionReady, metav1.ConditionFalse, o, d)
 	}
 	return readyOnceApplied(o)

@@ -3,12 +3,18 @@
 package launch
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/naming"
@@ -61,8 +67,8 @@ func TestDeletionDoesNotDestroyWithTheHeadOfABranch(t *testing.T) {
 	m.spec.Template.Root = "git::https://git.example/infra.git?ref=main"
 	m.run(naming.Apply, jobtest.Unfinished) // its result has no commit
 	m.spec.Schedule.Deleting = true
-	m.comesTo(ReasonNoVariables)
-	m.shows(ConditionReady, "False WaitingForVariables: the commit of the unfinished apply is not known")
+	m.comesTo(reasonRootUnknown)
+	m.shows(ConditionReady, "False RootUnknown: the commit of the unfinished apply is not known")
 }
 
 // The older root may lack a prevent_destroy that the lost one had.
@@ -73,9 +79,9 @@ func TestDeletionWaitsIfTheRootOfAnApplyIsLostWithItsJob(t *testing.T) {
 	m.must(m.launcher.Clients.deleteJobs(t.Context(), m.jobs()))
 	m.spec.Schedule.Deleting = true
 	m.ahead = time.Hour
-	m.comesTo(ReasonNoVariables)
+	m.comesTo(reasonRootUnknown)
 	record := "captf-applied-" + naming.Suffix(m.object.id)
-	m.shows(ConditionReady, "False WaitingForVariables: the root of job "+job.Name+" is not recorded, and may protect more than the older one: delete secret "+record)
+	m.shows(ConditionReady, "False RootUnknown: the root of job "+job.Name+" is not recorded, and may protect more than the older one: delete secret "+record)
 
 	m.must(m.launcher.Clients.Secrets.Delete(t.Context(), record, metav1.DeleteOptions{}))
 	image := m.starts(naming.Destroy).Spec.Template.Spec.Containers[0].Image
@@ -93,4 +99,44 @@ func TestDeletionGoesOnIfAnApplyHasFollowedTheDeletedJob(t *testing.T) {
 	m.run(naming.Apply, jobtest.Succeeded)
 	m.spec.Schedule.Deleting = true
 	m.starts(naming.Destroy)
+}
+
+// secretsWithFault fails to read or to create the Secrets whose names begin with these prefixes.
+type secretsWithFault struct {
+	typedcorev1.SecretInterface
+	unreadable, overQuota string
+}
+
+func (s secretsWithFault) Get(ctx context.Context, name string, o metav1.GetOptions) (*corev1.Secret, error) {
+	if s.unreadable != "" && strings.HasPrefix(name, s.unreadable) {
+		return nil, apierrors.NewServiceUnavailable("etcd is away")
+	}
+	return s.SecretInterface.Get(ctx, name, o)
+}
+
+func (s secretsWithFault) Create(ctx context.Context, secret *corev1.Secret, o metav1.CreateOptions) (*corev1.Secret, error) {
+	if s.overQuota != "" && strings.HasPrefix(secret.Name, s.overQuota) {
+		return nil, apierrors.NewForbidden(corev1.Resource("secrets"), secret.Name, errors.New("exceeded quota"))
+	}
+	return s.SecretInterface.Create(ctx, secret, o)
+}
+
+func TestDeletionWaitsWhileTheHistoryCannotBeRead(t *testing.T) {
+	m := applied(t)
+	m.spec.Schedule.Deleting = true
+	secrets := m.client.CoreV1().Secrets(m.object.id.Namespace)
+	m.launcher.Clients.Secrets = secretsWithFault{SecretInterface: secrets, unreadable: "captf-history-"}
+	m.comesTo(reasonRootUnknown)
+	m.shows(ConditionReady, "False RootUnknown: etcd is away")
+	m.launcher.Clients.Secrets = secrets
+	m.starts(naming.Destroy)
+}
+
+func TestDeletionWaitsIfAQuotaHasKeptTheRootOfAnApplyFromBeingStored(t *testing.T) {
+	m := applied(t)
+	m.launcher.Clients.Secrets = secretsWithFault{SecretInterface: m.client.CoreV1().Secrets(m.object.id.Namespace), overQuota: "captf-unfinished-"}
+	m.inputs("new")
+	m.run(naming.Apply, jobtest.Unfinished)
+	m.spec.Schedule.Deleting = true
+	m.comesTo(reasonRootUnknown)
 }
