@@ -15,11 +15,9 @@ import (
 // noLockVersion is the version of a lock Lease that does not exist.
 const noLockVersion = "none"
 
-// Decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
+// decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
 // book finished Jobs, leave a running Job alone, and then everything that prevents a new one.
-//
-// Deprecated: It is a part of [Launcher.Pass], which returns its result in the [Report].
-func Decide(o Observed) Decision {
+func decide(o Observed) Decision {
 	matched := firstMatch(o, recordFinishedJobs, followActiveJob, nothingToStart, refuseRestoreElsewhere, cleanUpAfterDestroy, refuseUntilFixed, waitForBackoffOrLock)
 	if matched != nil {
 		return *matched

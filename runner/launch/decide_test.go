@@ -237,7 +237,7 @@ func TestDecide(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			d := Decide(tt.observed)
+			d := decide(tt.observed)
 			if got := brief(d); got != tt.want {
 				t.Errorf("got %q (%s), want %q", got, d.Message, tt.want)
 			}
@@ -272,11 +272,11 @@ func TestDecideRecordsTheLock(t *testing.T) {
 		"8":    observed(locked(lock.Foreign)),
 		"none": observed(func(o *Observed) { o.Lock = &lock.Finding{Verdict: lock.Free} }),
 	} {
-		if got := Decide(o).LockVersion; got != want {
+		if got := decide(o).LockVersion; got != want {
 			t.Errorf("got lock version %q, want %q", got, want)
 		}
 	}
-	if got := Decide(observed(func(o *Observed) { o.Lock = nil })).LockVersion; got != "none" {
+	if got := decide(observed(func(o *Observed) { o.Lock = nil })).LockVersion; got != "none" {
 		t.Errorf("got lock version %q of a lock that was not looked at, want none", got)
 	}
 }

@@ -111,7 +111,7 @@ func waitForRoot(message string) *Decision {
 	return &Decision{Action: Wait, Reason: reasonRootUnknown, Message: message, After: leaseAfter}
 }
 
-// The decisions below overrule [Decide]. They are about what other launchers do meanwhile, so
+// The decisions below overrule [decide]. They are about what other launchers do meanwhile, so
 // their facts are only read, or only show, while the pass acts.
 
 // atJobLimit is the decision if the object has to wait for one of limit slots. Without a watch to call

@@ -17,8 +17,6 @@ import (
 )
 
 // Evidence is everything that is known about how a Job ended.
-//
-// Deprecated: Only a pass needs it. Call [Launcher.Pass] or [Launcher.Reconcile].
 type Evidence struct {
 	Complete bool   // the Job has the condition Complete
 	Deadline bool   // the Job exceeded its activeDeadlineSeconds

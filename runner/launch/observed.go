@@ -14,8 +14,6 @@ import (
 )
 
 // Observed is everything that a decision is based on.
-//
-// Deprecated: Only a pass needs it. Call [Launcher.Pass] or [Launcher.Reconcile].
 type Observed struct {
 	Now      time.Time
 	Object   naming.Object
@@ -42,8 +40,6 @@ type Observed struct {
 }
 
 // StateView is what is known about the state.
-//
-// Deprecated: Only a pass needs it. Call [Launcher.Pass] or [Launcher.Reconcile].
 type StateView struct {
 	// Err says why the state cannot be read or trusted. It has a state.Reason.
 	Err error
@@ -82,8 +78,6 @@ type StateView struct {
 }
 
 // CopyView is what is known about the backup or rescue set to restore.
-//
-// Deprecated: Only a pass needs it. Call [Launcher.Pass] or [Launcher.Reconcile].
 type CopyView struct {
 	// Err says why the set cannot be restored. Reason says the same in one word.
 	Err    error

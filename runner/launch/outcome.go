@@ -111,12 +111,10 @@ func (o Outcome) ExitCode() int {
 	return result.ExitFailed
 }
 
-// Conclude returns the outcome of a finished Job. The runner's result counts most, then its exit
+// conclude returns the outcome of a finished Job. The runner's result counts most, then its exit
 // code, then what Kubernetes says about the pod.
-//
-// Deprecated: Use [Run.Outcome], which a pass fills in.
-func Conclude(e Evidence) Outcome {
-	o := e.withCause(e.conclude())
+func conclude(e Evidence) Outcome {
+	o := e.withCause(e.outcome())
 	o.Reason = result.Cut(o.Reason, maxReason)
 	o.Message = result.Cut(o.Message, maxMessage)
 	return o
@@ -132,7 +130,7 @@ const (
 	maxWhereabouts = 200
 )
 
-func (e Evidence) conclude() Outcome {
+func (e Evidence) outcome() Outcome {
 	o := Outcome{Pod: e.Pod, Source: e.Source}
 	res, err := result.Decode(e.Document)
 	if err != nil {

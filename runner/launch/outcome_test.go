@@ -94,7 +94,7 @@ func TestConclude(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			got := Conclude(tt.evidence)
+			got := conclude(tt.evidence)
 			if code := got.ExitCode(); code != tt.code {
 				t.Errorf("exit code %d, want %d", code, tt.code)
 			}
@@ -147,7 +147,7 @@ func TestOutcomeIsBounded(t *testing.T) {
 		"where":  fmt.Sprintf(`{"version":1,"error":null,"state":{"saved":"rescued","where":%q}}`, huge),
 		"op":     fmt.Sprintf(`{"version":1,"op":%q,"error":null}`, huge),
 	} {
-		text, err := Conclude(Evidence{Document: []byte(document), Source: SourceConfigMap}).encode()
+		text, err := conclude(Evidence{Document: []byte(document), Source: SourceConfigMap}).encode()
 		if err != nil || len(text) > 1<<14 {
 			t.Errorf("%s: %d bytes, error %v", name, len(text), err)
 		}

@@ -29,7 +29,7 @@ func TestDecideWithOwnBackend(t *testing.T) {
 		"a controller destroys it":           {op: naming.Destroy, state: elsewhere, owned: true, want: ReasonDue},
 		"but not one that it has never used": {op: naming.Destroy, state: none, owned: true, maybe: true, want: ReasonDestroyed},
 	} {
-		d := Decide(Observed{
+		d := decide(Observed{
 			Desired: Desired{Op: test.op, InputsHash: "h"}, State: test.state, Runs: test.runs, Ownerless: !test.owned,
 			Template: Template{Image: "module", RunnerImage: "runner", OwnBackend: test.maybe},
 		})

@@ -150,7 +150,7 @@ func (p *pass) gatherAndDecide(ctx context.Context) (Decision, error) {
 	if err := p.chooseInputs(ctx); err != nil {
 		return Decision{}, err
 	}
-	return p.nextStep.refine(Decide(p.seen)), nil
+	return p.nextStep.refine(decide(p.seen)), nil
 }
 
 // idle completes a scheduled pass if reads by name show that nothing is due. For a list the API

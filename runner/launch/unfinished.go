@@ -32,7 +32,7 @@ func (c Clients) changeList(ctx context.Context, job string) (*result.ChangeList
 // conclude returns the outcome of a finished Job. With an error it returns what the Job and its pods say.
 func (c Clients) conclude(ctx context.Context, op naming.Op, w workload) (Outcome, error) {
 	evidence, err := c.evidence(ctx, w)
-	outcome := Conclude(evidence)
+	outcome := conclude(evidence)
 	if err != nil || op != naming.Apply || outcome.Verdict == Succeeded {
 		return outcome, err
 	}
