@@ -24,7 +24,7 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 		Owner: corev1.ObjectReference{APIVersion: groupVersion.String(), Kind: "Workspace", Namespace: w.Namespace, Name: w.Name, UID: w.UID, ResourceVersion: w.ResourceVersion},
 		Template: launch.Template{
 			Image: s.Image, RunnerImage: runnerImage, Root: s.Root, EnvFrom: s.envFrom(), ServiceAccount: s.ServiceAccount,
-			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Adjust: s.place,
+			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Spot: s.Spot, Adjust: s.place,
 			Resources:  corev1.ResourceRequirements{Requests: resourceList(s.Resources.Requests), Limits: resourceList(s.Resources.Limits)},
 			OwnBackend: s.Root != "", BackendConfig: s.BackendConfig, Workspace: s.BackendWorkspace,
 		},

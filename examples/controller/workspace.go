@@ -92,6 +92,8 @@ type WorkspaceSpec struct {
 	PullSecrets []string `json:"pullSecrets,omitempty"`
 	// The requests and limits of a Job's container.
 	Resources Resources `json:"resources,omitzero"`
+	// Let autoscalers evict the pods, so that they get the notice of a spot node.
+	Spot bool `json:"spot,omitempty"`
 	// The labels of the nodes that Jobs may run on.
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
 	// The tolerations of a Job's pod.

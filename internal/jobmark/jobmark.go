@@ -26,3 +26,6 @@ const (
 
 // ReasonCancelled is the reason in the [Outcome] of a run that a cancel has interrupted.
 const ReasonCancelled = "cancelled"
+
+// ReasonPodRejected is the reason if a node has refused the pod, for example because it is full or is shutting down.
+const ReasonPodRejected = "pod-rejected"

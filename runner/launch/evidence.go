@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -42,6 +43,9 @@ type Evidence struct {
 	Source   Source
 	// Changes names the ConfigMap that lists what a run without a result was about to change.
 	Changes string
+
+	// rejected is true if the kubelet has refused the pod because of its node, and the runner never started.
+	rejected bool
 }
 
 // withCause adds who has interrupted a run. The runner cannot know that, since all it gets is a signal.
@@ -175,6 +179,7 @@ func (e *Evidence) readPod(pod *corev1.Pod, runner string) {
 	e.Document = nil
 	e.Disrupted = e.Disrupted || disrupted(pod)
 	e.Evicted = pod.Status.Reason == "Evicted"
+	e.rejected = rejectedByNode(pod)
 	e.PodMessage = pod.Status.Message
 	e.readContainers(pod, runner)
 }
@@ -201,6 +206,19 @@ func (e *Evidence) readContainers(pod *corev1.Pod, runner string) {
 // lostByNode reports whether containerd or the kubelet does not know how the container ended.
 func lostByNode(t *corev1.ContainerStateTerminated) bool {
 	return t.Reason == "Unknown" || t.Reason == "ContainerStatusUnknown"
+}
+
+// nodeFaults has the kubelet's reasons for refusing a pod that another node may take. Those of a full node begin with OutOf.
+var nodeFaults = []string{"NodeShutdown", "Evicted", "NodeAffinity", "TaintToleration", "UnexpectedAdmissionError"}
+
+// rejectedByNode reports whether the kubelet has refused a pod that never started. It sets no DisruptionTarget then.
+// A kubelet that restarts may also refuse a pod that was running.
+func rejectedByNode(pod *corev1.Pod) bool {
+	s := pod.Status
+	isRejected := s.Phase == corev1.PodFailed && strings.HasPrefix(s.Message, "Pod was rejected")
+	isNodeFault := strings.HasPrefix(s.Reason, "OutOf") || slices.Contains(nodeFaults, s.Reason)
+	started := slices.ContainsFunc(s.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.ContainerID != "" })
+	return isRejected && isNodeFault && !started
 }
 
 func disrupted(pod *corev1.Pod) bool {

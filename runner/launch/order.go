@@ -113,7 +113,7 @@ func (o Order) build() (*batchv1.Job, error) {
 			Name: o.Name, Namespace: o.Object.Namespace, Labels: marks,
 			Annotations: o.annotations(), OwnerReferences: o.owners(),
 		},
-		Deadline: seconds(t.Deadline), Grace: seconds(t.Grace), Undisturbed: o.Desired.writes(),
+		Deadline: seconds(t.Deadline), Grace: seconds(t.Grace), Undisturbed: o.Desired.writes() && !t.Spot,
 		Image: t.Image, RunnerImage: t.RunnerImage, PullPolicy: t.PullPolicy, PullSecrets: t.PullSecrets,
 		ServiceAccount: t.ServiceAccount, Resources: t.Resources,
 		Args: args, Env: o.env(), EnvFrom: t.EnvFrom,

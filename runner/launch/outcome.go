@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/jobmark"
 	"github.com/captf/captf-runner/internal/plural"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -38,7 +39,7 @@ const (
 	ReasonDisruption = "disruption" // the pod was evicted, preempted or drained
 	ReasonPodLost    = "pod-lost"   // the pod is gone without leaving a result
 	ReasonNodeLost   = "node-lost"  // the pod's node went down
-	ReasonEvicted    = "evicted"    // the kubelet ended or refused the pod, usually for exceeding a storage limit
+	ReasonEvicted    = "evicted"    // the kubelet ended the pod, usually for exceeding a storage limit
 	ReasonKilled     = "killed"
 	ReasonUnreadable = "result-unreadable"
 )
@@ -73,10 +74,10 @@ const (
 )
 
 // Counts reports whether the outcome counts as a failure for the backoff. An interruption by the
-// deadline does, because the next attempt would run into it too.
+// deadline does, because the next attempt would run into it too. So does a pod that its node has refused.
 func (o Outcome) Counts() bool {
 	reachedDeadline := o.Verdict == Interrupted && o.Reason == string(result.ReasonDeadline)
-	return o.Verdict == Failed || o.Recoverable() || reachedDeadline
+	return o.Verdict == Failed || o.Recoverable() || reachedDeadline || o.Reason == jobmark.ReasonPodRejected
 }
 
 // Recoverable reports whether the Job could not save its state, and has left a journal from which
@@ -237,6 +238,9 @@ func (e Evidence) killed(o Outcome) Outcome {
 		o.Verdict = Failed
 		o.Reason = ReasonOOMKilled
 		o.Message = "the container used more memory than its limit: raise the limit"
+	case e.rejected:
+		o.Verdict = Interrupted
+		o.Reason = jobmark.ReasonPodRejected
 	case e.overLimit():
 		o.Verdict = Failed
 		o.Reason = ReasonEvicted

@@ -82,6 +82,9 @@ type Access struct {
 	PatchOmitted bool `json:"patchOmitted,omitempty"`
 	// CLIConfigOmitted is true if there was a [TransientCLIConfig].
 	CLIConfigOmitted bool `json:"cliConfigOmitted,omitempty"`
+	Spot             bool `json:"spot,omitempty"`
+	// Grace is kept only with Spot.
+	Grace time.Duration `json:"grace,omitempty"`
 }
 
 // maxKeptPatch leaves room in the annotation that holds a record.
@@ -95,6 +98,10 @@ func (t Template) access() *Access {
 		OwnBackend: t.OwnBackend, BackendConfig: t.BackendConfig, Workspace: t.Workspace,
 		PatchOmitted:     len(t.Patch) > maxKeptPatch || setsVariables().Match(t.Patch),
 		CLIConfigOmitted: t.CLIConfig == TransientCLIConfig,
+	}
+	if t.Spot {
+		a.Spot = true
+		a.Grace = t.Grace
 	}
 	if !a.PatchOmitted {
 		a.Patch = t.Patch

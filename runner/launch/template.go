@@ -28,6 +28,8 @@ const (
 	// DefaultPlanKey is the name of the Secret that holds the key for plan hashes.
 	DefaultPlanKey = "captf-plan-key"
 
+	// spotGrace fits into the two minutes of notice that a spot node gets at most.
+	spotGrace = 90 * time.Second
 	// maxLockTimeout is the maximum of lockTimeoutSeconds.
 	maxLockTimeout = time.Hour
 	// stopMargin is the part of the pod's grace period that the runner leaves to the kubelet for
@@ -61,6 +63,9 @@ type Template struct {
 	Deadline time.Duration
 	// Grace is the termination grace period of the pod. The runner stops 30 seconds before it ends.
 	Grace time.Duration
+	// Spot lets autoscalers evict the pod, which is how the notice of a spot node reaches it. It also makes
+	// 90 seconds the default of Grace.
+	Spot bool `json:",omitempty"` // a released captf rejects a Job's launch with a field that it does not know
 
 	// PlanKey is the name of the Secret whose key "key" holds the key for plan hashes. If the
 	// Secret does not exist, it is created when a Job needs it.
@@ -141,6 +146,9 @@ func (t Template) Defaulted() Template {
 	}
 	if t.Deadline == 0 {
 		t.Deadline = DefaultDeadline
+	}
+	if t.Grace == 0 && t.Spot {
+		t.Grace = spotGrace
 	}
 	if t.Grace == 0 {
 		t.Grace = DefaultGrace

@@ -47,6 +47,7 @@ type End struct {
 	Outputs   string // outputs of that state, as JSON
 	Disrupted bool
 	Evicted   string // the message of the kubelet, if it has evicted the pod
+	Rejected  string // the reason of the kubelet, if it has refused to start the pod
 }
 
 // The two usual outcomes.
@@ -119,6 +120,9 @@ func (k Kubelet) endPod(ctx context.Context, pod *corev1.Pod, e End) error {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "runner", State: corev1.ContainerState{
 		Terminated: &corev1.ContainerStateTerminated{ExitCode: e.Code, Message: e.Message, Reason: e.Reason},
 	}}}
+	if e.Rejected != "" {
+		pod.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: e.Rejected, Message: "Pod was rejected: " + e.Rejected}
+	}
 	_, err := pods.UpdateStatus(ctx, pod, metav1.UpdateOptions{})
 	return err
 }

@@ -54,7 +54,7 @@ var flagGroups = []struct {
 		pass-env backend-config workspace cli-config lineage`},
 	{"Safety", `guard-deletes plan-json diff answer-timeout on-unknown retries checkpoint receipts
 		lock-timeout deadline grace wait-for-lock runtime`},
-	{"The Job", `service-account memory cpu job-patch provider-cache runner-image image-pull-policy image-pull-secret
+	{"The Job", `service-account memory cpu spot job-patch provider-cache runner-image image-pull-policy image-pull-secret
 		keep-root note dry-run detach output cluster-name help`},
 }
 

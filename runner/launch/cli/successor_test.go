@@ -220,3 +220,58 @@ func TestNoSuccessorAfterASignal(t *testing.T) {
 	term.says(term.err, "this command was interrupted")
 	term.wantJobs(1)
 }
+
+func TestOnlyAnExecThatEditsHoldsBackASuccessor(t *testing.T) {
+	for command, code := range map[string]int{"state list": 0, "state rm a.b": 3} {
+		t.Run(command, func(t *testing.T) {
+			term := setUp(t)
+			ended := term.holdSuccessor("refresh")
+			other := term.colleague()
+			other.must(0, other.args("exec", strings.Fields("--detach -- "+command)...)...)
+			other.end(jobtest.Succeeded)
+			if code == 0 {
+				term.end(jobtest.Succeeded)
+			}
+			term.code(ended, code)
+		})
+	}
+}
+
+func TestLaunchGoesOnIfANodeRefusesThePod(t *testing.T) {
+	rejected := func(reason string, serial int) jobtest.End {
+		return jobtest.End{Rejected: reason, Serial: serial, Condition: batchv1.JobReasonBackoffLimitExceeded}
+	}
+	term := setUp(t)
+	apply := func(code int, ends ...jobtest.End) {
+		t.Helper()
+		ended := term.begin("apply", "prod", "--image", "module", "--root", "git::https://127.0.0.1/infra?ref=main")
+		for _, end := range ends {
+			term.mounted()
+			term.end(end)
+		}
+		term.code(ended, code)
+	}
+	apply(0, rejected("OutOfcpu", 0), rejected("NodeShutdown", 0), rejected("Evicted", 0), jobtest.Succeeded)
+	term.says(term.err, "was refused by its node", "retry 3 of 3")
+	apply(1, rejected("SysctlForbidden", 0)) // the next node would do the same
+	apply(3, rejected("OutOfcpu", 2))        // it had run before its kubelet restarted
+}
+
+func TestSpotIsRememberedWithItsGrace(t *testing.T) {
+	term := setUp(t)
+	for _, tt := range []struct {
+		flags       string
+		grace       int64
+		annotations int
+	}{
+		{"--grace 5m", 300, 2}, {"--spot", 90, 0}, {"", 90, 0}, {"--spot --grace 45s", 45, 0}, {"", 45, 0}, {"--spot=false", 600, 2}, {"", 600, 2},
+	} {
+		ended := term.begin(term.args("apply", strings.Fields(tt.flags)...)...)
+		term.evict()
+		pod := term.jobNamed(term.end(jobtest.Succeeded)).Spec.Template
+		term.code(ended, 0)
+		if *pod.Spec.TerminationGracePeriodSeconds != tt.grace || len(pod.Annotations) != tt.annotations {
+			t.Errorf("%+v: the pod has %d s and the annotations %v", tt, *pod.Spec.TerminationGracePeriodSeconds, pod.Annotations)
+		}
+	}
+}

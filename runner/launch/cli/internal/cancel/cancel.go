@@ -50,7 +50,7 @@ func (r Request) selects(job *batchv1.Job) bool {
 	case slices.Contains([]launch.Verdict{launch.Succeeded, launch.Blocked, launch.PlanChanged}, launch.Verdict(run.Outcome)):
 		return false
 	}
-	mayGoOn := job.Annotations[jobmark.Outcome] == "" || run.Reason == launch.ReasonDisruption
+	mayGoOn := job.Annotations[jobmark.Outcome] == "" || successor.Cause(job.Name, run.Reason) != ""
 	mayBeRepeated := run.Approved != "" && job.Annotations[jobmark.Cancelled] == ""
 	return mayGoOn || mayBeRepeated || !r.wholeStack()
 }

@@ -39,7 +39,8 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	looking, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 	defer cancel()
 	job, next, err := f.stack().Find(looking, run, f.watched)
-	if err != nil && Transient(err) && run.Outcome.Reason == launch.ReasonDisruption {
+	lost := successor.Cause(run.Name, run.Outcome.Reason)
+	if err != nil && Transient(err) && lost != "" {
 		f.Screen.Once("%v; trying again", err)
 		return false, nil
 	}
@@ -48,7 +49,6 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	}
 	f.log.takeFinalLine() // its advice is for a person who has to go on by hand
 	f.startProblem = ""
-	lost := "the pod of job " + run.Name + " was evicted, or lost with its node"
 	if job != nil {
 		f.Screen.Say("%s: job %s has taken over", lost, job.Name)
 		f.request.Follow(f.id, job)

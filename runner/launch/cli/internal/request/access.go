@@ -67,6 +67,8 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	take("--memory", in.Resources.Limits == nil, last.Resources.Limits != nil, func() { in.Resources.Limits = last.Resources.Limits })
 	take("--cpu", in.Resources.Requests == nil, last.Resources.Requests != nil, func() { in.Resources.Requests = last.Resources.Requests })
 	take("--provider-cache", in.ProviderCache == "", last.ProviderCache != "", func() { in.ProviderCache = last.ProviderCache })
+	take("--spot", !in.namesSpot, last.Spot, func() { in.Spot = true })
+	take("--grace "+last.Grace.String(), in.Spot && in.Grace == 0, last.Grace != 0, func() { in.Grace = last.Grace })
 	if !in.namesRoot() && d.Maintains() {
 		in.OwnBackend = last.OwnBackend
 	}

@@ -35,6 +35,8 @@ type inputs struct {
 	variables map[string][]byte
 	shell     shellVariables
 	cliConfig []byte
+	// namesSpot is true if the command line has --spot, also with the value false.
+	namesSpot bool
 	// usesRecord is false if nothing may be taken from the last apply.
 	usesRecord bool
 	// backend is the block by which the folder of -f keeps its state elsewhere, if any.

@@ -111,6 +111,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err != nil {
 		return nil, err
 	}
+	given.namesSpot = o.isGiven("spot")
 	given.shell = readShell(ctx, client.CoreV1().Secrets(namespace))
 	id, err := e.identity(ctx, inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan, given.OwnBackend)
 	if err != nil {

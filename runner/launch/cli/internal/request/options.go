@@ -79,6 +79,7 @@ type Options struct {
 	lockTimeout time.Duration
 	deadline    time.Duration
 	grace       time.Duration
+	spot        bool
 	waitForLock bool
 	retries     int
 
@@ -142,6 +143,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.lockTimeout, "lock-timeout", launch.DefaultLockTimeout, "how long the Job waits for the lock")
 	f.DurationVar(&o.deadline, "deadline", launch.DefaultDeadline, "how long the Job may take")
 	f.DurationVar(&o.grace, "grace", launch.DefaultGrace, "how long a Job that is told to stop may take to save its state")
+	f.BoolVar(&o.spot, "spot", false, "let autoscalers evict the pod, so that it gets the notice of a spot node; the default of --grace is then 90s")
 	f.BoolVar(&o.waitForLock, "wait-for-lock", false, "while somebody else holds the lock, wait before starting the Job")
 	f.StringVar(&o.note, "note", "", "a `text` for the history, such as the URL of the pipeline")
 	f.BoolVar(&o.detach, "detach", false, "return when the Job exists: attach follows it later")
@@ -206,6 +208,8 @@ func (o *Options) scope() *naming.Scope {
 	return &naming.Scope{Targets: o.targets, Replace: o.replace, SkipRefresh: !o.refresh, Destroy: o.planDestroy, Command: o.command}
 }
 
+func (o *Options) isGiven(flag string) bool { return o.flags != nil && o.flags.Changed(flag) }
+
 // changes reports whether the operation changes resources.
 func (o *Options) changes() bool { return o.op == naming.Apply || o.op == naming.Destroy }
 
@@ -267,7 +271,7 @@ func (o *Options) validate() error {
 func (o *Options) template() (launch.Template, error) {
 	t := launch.Template{
 		Image: o.image, RunnerImage: o.runnerImage, PullPolicy: corev1.PullPolicy(o.pullPolicy), PullSecrets: o.pullSecrets,
-		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Grace: o.grace,
+		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Spot: o.spot,
 		Env:     o.runnerEnv(),
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, NoReceipts: !o.receipts, KeepRoot: o.keepRoot,
 		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module,
@@ -281,6 +285,9 @@ func (o *Options) template() (launch.Template, error) {
 	t.ProviderCache = o.providerCache
 	if o.flags != nil && !o.flags.Changed("service-account") { // it may come from the last apply
 		t.ServiceAccount = ""
+	}
+	if o.isGiven("grace") { // its default depends on --spot, which may come from the last apply
+		t.Grace = o.grace
 	}
 	var err error
 	t.Patch, err = o.readPatch()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/gitsource"
 	"github.com/captf/captf-runner/internal/handover"
+	"github.com/captf/captf-runner/internal/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -41,6 +42,17 @@ type facts struct {
 
 // Repeats reports whether a Job of this operation can have a successor.
 func Repeats(op naming.Op) bool { return op != naming.Exec && op != naming.Restore }
+
+// Cause says for people why a Job whose outcome has this reason may get a successor. It is empty if the Job gets none.
+func Cause(job, reason string) string {
+	switch reason {
+	case launch.ReasonDisruption:
+		return "the pod of job " + job + " was evicted, or lost with its node"
+	case jobmark.ReasonPodRejected:
+		return "the pod of job " + job + " was refused by its node"
+	}
+	return ""
+}
 
 // decide returns the launch of the successor, or why there must be none.
 func decide(f facts) (Launch, *Refusal) {
@@ -92,8 +104,9 @@ func refuseOtherEnds(f facts) *Refusal {
 		return &Refusal{Why: "the run has failed", First: "remove the cause"}
 	case f.outcome.Reason == launch.ReasonNodeLost:
 		return &Refusal{Why: "its node has lost the container, and Kubernetes reports no eviction"}
-	case f.outcome.Reason != launch.ReasonDisruption:
-		return &Refusal{Why: "Kubernetes reports no eviction, so a person may have stopped the pod"}
+	case f.outcome.Reason != launch.ReasonDisruption && !f.neverStarted():
+		return &Refusal{Why: "Kubernetes reports no eviction, so a person may have stopped the pod, " +
+			"or Karpenter has deleted it because --grace does not fit into its NodePool's terminationGracePeriod"}
 	}
 	return nil
 }
@@ -110,6 +123,8 @@ func refuseUnrepeatable(f facts) *Refusal {
 		return &Refusal{Why: string(d.Op) + " is never repeated", First: "check what the state has now"}
 	case f.launch.Retries == 0: // so the runner has kept no handover
 		return &Refusal{Why: "it has --retries 0"}
+	case f.neverStarted():
+		return nil
 	case replaces && f.approved == "" && d.Approval.Await == 0:
 		return &Refusal{Why: "--replace without an approval could replace an object twice", First: "leave out what has been replaced"}
 	case gitsource.Is(f.root()) && !gitsource.Pinned(f.root()):
@@ -148,6 +163,11 @@ func refuseBeyondLimits(f facts) *Refusal {
 		return &Refusal{Why: "the job had ended before this command began to follow it"}
 	}
 	return nil
+}
+
+// neverStarted reports whether a node has refused the pod, and nothing shows that its runner ran before that.
+func (f facts) neverStarted() bool {
+	return f.outcome.Reason == jobmark.ReasonPodRejected && f.outcome.Untouched && f.handover == nil
 }
 
 // root returns the source of the root, at the commit that the Job has fetched if that is known.

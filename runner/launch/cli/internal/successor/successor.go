@@ -8,7 +8,9 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 
 	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -87,14 +89,14 @@ func (s Stack) gather(ctx context.Context, job *batchv1.Job, jobs []*batchv1.Job
 	return f, err
 }
 
-// laterWriter names a later apply, destroy, restore or exec, unless the Job has got its successor.
+// laterWriter names a later apply, destroy, restore or edit of the state, unless the Job has got its successor.
 func (s Stack) laterWriter(ctx context.Context, job *batchv1.Job, jobs []*batchv1.Job) (string, error) {
 	later, err := s.RunsAfter(ctx, job, jobs)
 	if err != nil {
 		return "", err
 	}
 	for _, run := range later {
-		if !slices.Contains([]naming.Op{naming.Apply, naming.Destroy, naming.Restore, naming.Exec}, run.Op) {
+		if !mayWrite(run, jobs) {
 			continue
 		}
 		// The history may already have a successor that another watcher has created since jobs was read.
@@ -105,6 +107,20 @@ func (s Stack) laterWriter(ctx context.Context, job *batchv1.Job, jobs []*batchv
 		return run.Job, nil
 	}
 	return "", nil
+}
+
+// mayWrite reports whether a run may have changed resources or edited the state. Only the Job of an exec has its command.
+func mayWrite(run history.Run, jobs []*batchv1.Job) bool {
+	if run.Op != naming.Exec {
+		return run.Op == naming.Apply || run.Op == naming.Destroy || run.Op == naming.Restore
+	}
+	i := slices.IndexFunc(jobs, func(j *batchv1.Job) bool { return string(j.UID) == run.UID })
+	if i < 0 {
+		return true
+	}
+	//lint:ignore SA1019 captf must judge by the launcher's own rule
+	command, err := statecmd.Of(run.Op, launch.ScopeOf(jobs[i]))
+	return err != nil || command.Edits
 }
 
 // Claim belongs into the pass that creates the successor, which may have waited for other Jobs. The error is a
