@@ -117,11 +117,19 @@ func TestApprovedApplyOutlivesAnEvictionAndALostNode(t *testing.T) {
 func TestCancelOfAJobWithoutAPod(t *testing.T) {
 	t.Parallel()
 	l := newLauncher(t, "opentofu")
-	kubectl(t, "-n", l.object.Namespace, "create", "quota", "none", "--hard=pods=0")
+	// This pod is never scheduled, and fills the quota.
+	kubectl(t, "-n", l.object.Namespace, "run", "filler", "--image=unused", `--overrides={"spec":{"schedulerName":"nobody","serviceAccountName":"captf-runner",
+		"securityContext":{"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}},
+		"containers":[{"name":"filler","image":"unused","securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]}}}]}}`)
+	kubectl(t, "-n", l.object.Namespace, "create", "quota", "one", "--hard=pods=1")
+	kubectl(t, "-n", l.object.Namespace, "wait", "quota/one", "--for=jsonpath={.status.used.pods}=1")
 	d := l.begin(t, "apply")
 	d.says(t, "FailedCreate")
 	l.interrupts <- syscall.SIGINT
 	d.ends(t, 3, "Interrupted (cancelled)")
+
+	kubectl(t, "-n", l.object.Namespace, "patch", "quota/one", "-p", `{"spec":{"hard":{"pods":"0"}}}`)
+	l.begin(t, "apply").ends(t, 1, "pod-forbidden", "raise the quota")
 }
 
 // realProviders returns a network mirror with these providers of HashiCorp.

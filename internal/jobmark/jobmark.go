@@ -20,6 +20,8 @@ const (
 	Cancelled = "captf.io/cancelled"
 	// Command is the command line of the launch, as package relaunch encodes it.
 	Command = "captf.io/command"
+	// PodForbidden says why the Job can never get a pod, once a launch has stopped it for that.
+	PodForbidden = "captf.io/pod-forbidden"
 	// Note is the value of --note.
 	Note = "captf.io/note"
 )
@@ -29,3 +31,6 @@ const ReasonCancelled = "cancelled"
 
 // ReasonPodRejected is the reason if a node has refused the pod, for example because it is full or is shutting down.
 const ReasonPodRejected = "pod-rejected"
+
+// ReasonPodForbidden is the reason of a Job with [PodForbidden].
+const ReasonPodForbidden = "pod-forbidden"

@@ -46,6 +46,8 @@ type Evidence struct {
 
 	// rejected is true if the kubelet has refused the pod because of its node, and the runner never started.
 	rejected bool
+	// forbidden says why the Job could never get a pod, if it was stopped for that.
+	forbidden string
 }
 
 // withCause adds who has interrupted a run. The runner cannot know that, since all it gets is a signal.
@@ -130,7 +132,7 @@ func (w workload) evidence() Evidence {
 
 // jobEvidence returns what the Job itself says about its end.
 func jobEvidence(job *batchv1.Job) Evidence {
-	e := Evidence{Cancelled: job.Annotations[jobmark.Cancelled] != ""}
+	e := Evidence{Cancelled: job.Annotations[jobmark.Cancelled] != "", forbidden: job.Annotations[jobmark.PodForbidden]}
 	for _, c := range job.Status.Conditions {
 		switch {
 		case c.Status != corev1.ConditionTrue:

@@ -72,6 +72,7 @@ func (o Order) job() (*batchv1.Job, error) {
 	if err != nil {
 		return nil, fmt.Errorf("job template: %w", err)
 	}
+	jobspec.ShareResources(job, o.Template.Resources)
 	jobspec.AddTemp(job, o.Template.Root, o.Template.Module)
 	return job, nil
 }

@@ -238,6 +238,10 @@ func (e Evidence) killed(o Outcome) Outcome {
 		o.Verdict = Failed
 		o.Reason = ReasonOOMKilled
 		o.Message = "the container used more memory than its limit: raise the limit"
+	case e.forbidden != "" && !e.PodThere && o.Result == nil:
+		o.Verdict = Failed
+		o.Reason = jobmark.ReasonPodForbidden
+		o.Message = e.forbidden
 	case e.rejected:
 		o.Verdict = Interrupted
 		o.Reason = jobmark.ReasonPodRejected

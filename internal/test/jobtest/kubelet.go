@@ -86,6 +86,15 @@ func (k Kubelet) Run(ctx context.Context, name string, e End) error {
 	return k.endJob(ctx, job, e)
 }
 
+// Expire ends a Job that has reached its deadline without a pod.
+func (k Kubelet) Expire(ctx context.Context, name string) error {
+	job, err := k.Client.BatchV1().Jobs(k.Object.Namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	return k.endJob(ctx, job, End{Condition: batchv1.JobReasonDeadlineExceeded})
+}
+
 func (k Kubelet) startPod(ctx context.Context, job *batchv1.Job) (*corev1.Pod, error) {
 	labels := map[string]string{batchv1.JobNameLabel: job.Name, batchv1.ControllerUidLabel: string(job.UID)}
 	for key, value := range job.Spec.Template.Labels {

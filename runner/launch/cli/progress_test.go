@@ -19,7 +19,7 @@ func (t *terminal) warn(job, reason, message string) {
 	t.Helper()
 	e := &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{GenerateName: "e-"},
-		InvolvedObject: corev1.ObjectReference{Kind: "Job", Name: job, Namespace: t.namespace},
+		InvolvedObject: corev1.ObjectReference{Kind: "Job", Name: job, UID: t.jobNamed(job).UID, Namespace: t.namespace},
 		Type:           corev1.EventTypeWarning, Reason: reason, Message: message,
 	}
 	if _, err := t.client.CoreV1().Events(t.namespace).Create(t.Context(), e, metav1.CreateOptions{}); err != nil {

@@ -19,9 +19,10 @@ const (
 	// KeyFile is the key of the plan key in its Secret, and so its file in naming.KeyPath.
 	KeyFile = "key"
 
-	runnerPath  = naming.BinPath + "/captf-runner"
-	workVolume  = "work"
-	cacheVolume = "provider-cache"
+	copyContainer = "copy"
+	runnerPath    = naming.BinPath + "/captf-runner"
+	workVolume    = "work"
+	cacheVolume   = "provider-cache"
 )
 
 // User is the user ID and group ID of a Job's processes.
@@ -53,7 +54,7 @@ func (s Spec) pod() corev1.PodSpec {
 		},
 		Volumes: s.volumes(),
 		InitContainers: []corev1.Container{{
-			Name: "copy", Image: s.RunnerImage, ImagePullPolicy: s.PullPolicy, Args: []string{"copy", runnerPath},
+			Name: copyContainer, Image: s.RunnerImage, ImagePullPolicy: s.PullPolicy, Args: []string{"copy", runnerPath},
 			Resources:       *s.Resources.DeepCopy(), // free: a pod is charged for the larger of the two containers
 			SecurityContext: restricted(), VolumeMounts: []corev1.VolumeMount{{Name: "bin", MountPath: naming.BinPath}},
 		}},
@@ -88,7 +89,7 @@ func (s Spec) container() corev1.Container {
 			fromField(envNamespace, "metadata.namespace"),
 			fromField(envPod, "metadata.name"),
 		}, s.Env),
-		EnvFrom: s.EnvFrom, Resources: s.Resources, VolumeMounts: mounts, SecurityContext: restricted(),
+		EnvFrom: s.EnvFrom, Resources: *s.Resources.DeepCopy(), VolumeMounts: mounts, SecurityContext: restricted(),
 		// The log of the container must never pass for a result.
 		TerminationMessagePolicy: corev1.TerminationMessageReadFile,
 	}
@@ -150,11 +151,15 @@ const (
 // and a hook, which may have mounted their own. needed has paths in the image that must not be hidden.
 func AddTemp(job *batchv1.Job, needed ...string) {
 	pod := &job.Spec.Template.Spec
-	runner := &pod.Containers[slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == RunnerContainer })]
+	runner := runnerOf(pod)
 	mounted := slices.ContainsFunc(runner.VolumeMounts, func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == tempPath })
 	if mounted || slices.ContainsFunc(needed, func(dir string) bool { return strings.HasPrefix(dir+"/", tempPath+"/") }) {
 		return
 	}
 	runner.VolumeMounts = append(runner.VolumeMounts, corev1.VolumeMount{Name: tempVolume, MountPath: tempPath})
 	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: tempVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+}
+
+func runnerOf(pod *corev1.PodSpec) *corev1.Container {
+	return &pod.Containers[slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == RunnerContainer })]
 }

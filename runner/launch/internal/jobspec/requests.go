@@ -2,10 +2,10 @@ package jobspec
 
 import (
 	"maps"
-	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
@@ -20,7 +20,7 @@ func AddRequests(job *batchv1.Job) {
 	if pod.Resources != nil {
 		return
 	}
-	runner := &pod.Containers[slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == RunnerContainer })]
+	runner := runnerOf(pod)
 	requests := corev1.ResourceList{} // the present map belongs to the caller's template
 	maps.Copy(requests, runner.Resources.Requests)
 	for name, quantity := range defaultRequests {
@@ -30,5 +30,18 @@ func AddRequests(job *batchv1.Job) {
 			requests[name] = quantity.DeepCopy()
 		}
 	}
+	before := runner.Resources
 	runner.Resources.Requests = requests
+	ShareResources(job, before)
+}
+
+// ShareResources gives the init container the runner's resources, because a quota demands them of every container.
+// before is what both had. An init container that has got other resources since keeps them.
+func ShareResources(job *batchv1.Job, before corev1.ResourceRequirements) {
+	pod := &job.Spec.Template.Spec
+	for i, c := range pod.InitContainers {
+		if c.Name == copyContainer && equality.Semantic.DeepEqual(c.Resources, before) {
+			pod.InitContainers[i].Resources = *runnerOf(pod).Resources.DeepCopy()
+		}
+	}
 }

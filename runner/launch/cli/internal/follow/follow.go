@@ -245,9 +245,12 @@ func (f *follower) follow(ctx context.Context, run launch.Run, message string) {
 		}
 		f.Screen.Once("%s", message)
 	}
-	warnings := f.warnings(ctx, run)
-	for _, line := range warnings {
+	var warnings []string
+	for _, e := range f.warnings(ctx, run) {
+		line := fmt.Sprintf("%s: %s: %s", e.InvolvedObject.Name, e.Reason, e.Message)
 		f.Screen.Once("%s", line)
+		warnings = append(warnings, line)
+		f.stopIfForbidden(ctx, run, e)
 	}
 	if f.includes(run) {
 		f.noteStartProblem(run, warnings)
@@ -269,7 +272,7 @@ func (f *follower) noteStartProblem(run launch.Run, warnings []string) {
 
 // warnings returns what keeps a Job from having a log, such as a quota, an image or a volume.
 // Without the right to list events it returns nothing.
-func (f *follower) warnings(ctx context.Context, run launch.Run) (lines []string) {
+func (f *follower) warnings(ctx context.Context, run launch.Run) (events []corev1.Event) {
 	names := []string{run.Name}
 	for _, p := range run.Pods {
 		names = append(names, p.Name)
@@ -278,15 +281,15 @@ func (f *follower) warnings(ctx context.Context, run launch.Run) (lines []string
 		selector := fields.Set{"involvedObject.name": name, "type": corev1.EventTypeWarning}.AsSelector().String()
 		list, err := f.request.Client.CoreV1().Events(f.id.Namespace).List(ctx, metav1.ListOptions{FieldSelector: selector})
 		if err != nil {
-			return lines
+			return events
 		}
 		for _, e := range list.Items {
 			if e.Reason != "StepFailed" && e.Reason != "RunFinished" { // the end of the command says that
-				lines = append(lines, fmt.Sprintf("%s: %s: %s", name, e.Reason, e.Message))
+				events = append(events, e)
 			}
 		}
 	}
-	return lines
+	return events
 }
 
 // last returns the newest run that is followed, or nil if it is not booked.

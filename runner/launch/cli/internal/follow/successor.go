@@ -10,6 +10,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/jobmark"
 	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
@@ -33,7 +34,11 @@ func (f *follower) stack() successor.Stack {
 func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err error) {
 	unfinished := run.Outcome.Verdict == launch.Interrupted || run.Outcome.Verdict == launch.Failed || run.Outcome.Recoverable()
 	hasPlanError := run.Op == naming.Plan && run.Outcome.Reason == string(result.ReasonConfig) // nobody expects that to go on
-	if !unfinished || hasPlanError || run.Owner.UID != "" {                                    // a controller starts its own Jobs
+	hadNoPod := run.Outcome.Reason == jobmark.ReasonPodForbidden                               // its message says how to go on
+	if hadNoPod {
+		f.startProblem = ""
+	}
+	if !unfinished || hasPlanError || hadNoPod || run.Owner.UID != "" { // a controller starts its own Jobs
 		return true, f.finish(ctx, run)
 	}
 	looking, cancel := context.WithTimeout(ctx, successor.PassTimeout)

@@ -1,0 +1,97 @@
+package follow
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/runner/launch"
+)
+
+// stopIfForbidden ends a Job whose event shows that it can never get a pod. The Job stays, and is booked like any
+// other. It may be a detached one that this command waits for, but a controller stops its own Jobs.
+func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, e corev1.Event) {
+	isAboutPod := e.Reason == "FailedCreate" && e.InvolvedObject.UID == run.UID
+	if !isAboutPod || len(run.Pods) > 0 || run.Owner.UID != "" {
+		return
+	}
+	remedy := remedyFor(e.Message)
+	if remedy == "" {
+		return
+	}
+	jobs := f.request.Client.BatchV1().Jobs(f.id.Namespace)
+	job, err := jobs.Get(ctx, run.Name, metav1.GetOptions{})
+	if err != nil {
+		return // the next pass reports it
+	}
+	gotPod := job.Status.Active+job.Status.Failed+job.Status.Succeeded > 0
+	if gotPod || job.Annotations[jobmark.PodForbidden] != "" {
+		return
+	}
+	why, _ := json.Marshal("the namespace does not admit the pod: " + remedy + ": " + e.Message) // cannot fail for a string
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:%s}},"spec":{"activeDeadlineSeconds":0}}`,
+		job.ResourceVersion, jobmark.PodForbidden, why)
+	_, err = jobs.Patch(ctx, run.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	if err != nil && !Transient(err) {
+		f.Screen.Once("job %s can get no pod, and could not be stopped: %v", run.Name, err)
+	}
+}
+
+// The API server's admission gives no other sign of its reason than these texts.
+var (
+	lacksResource = regexp.MustCompile(`failed quota: \S+ must specify `)
+	outOfRange    = regexp.MustCompile(`(minimum|maximum) \S+ usage per |max limit to request ratio per |must be less than or equal to \S+ limit`)
+	overQuota     = regexp.MustCompile(`exceeded quota: \S+ requested: (\S+), used: \S+ limited: (\S+)`)
+)
+
+// remedyFor says what to change about a pod that was refused with this message. It is empty if waiting may help.
+func remedyFor(message string) string {
+	const resources = "set the memory limit with --memory, the CPU request with --cpu, and other resources of the container runner with --job-patch"
+	switch {
+	case lacksResource.MatchString(message), outOfRange.MatchString(message):
+		return resources
+	case exceedsWholeQuota(message):
+		return "raise the quota, or " + resources
+	case strings.Contains(message, "unable to validate against any security context constraint"):
+		return "let OpenShift choose the user with the --job-patch `spec: {template: {spec: {securityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}}}}`"
+	case strings.Contains(message, "violates PodSecurity"):
+		return "take what the policy names out of --job-patch"
+	}
+	return ""
+}
+
+// exceedsWholeQuota reports whether the pod would not fit even if nothing else used the quota.
+func exceedsWholeQuota(message string) bool {
+	match := overQuota.FindStringSubmatch(message)
+	if match == nil {
+		return false
+	}
+	requested := quantities(match[1])
+	for name, limit := range quantities(match[2]) {
+		if limit.Cmp(requested[name]) < 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// quantities reads a list such as "limits.memory=1Gi,pods=1", without the items that it does not understand.
+func quantities(list string) map[string]resource.Quantity {
+	all := map[string]resource.Quantity{}
+	for item := range strings.SplitSeq(list, ",") {
+		name, text, _ := strings.Cut(item, "=")
+		quantity, err := resource.ParseQuantity(text)
+		if err == nil {
+			all[name] = quantity
+		}
+	}
+	return all
+}
