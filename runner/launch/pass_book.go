@@ -15,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/absent"
 	"github.com/captf/captf-runner/runner/event"
+	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
@@ -71,7 +72,7 @@ type booking struct {
 // book takes the steps in order. Each can be repeated without changing anything, and the last one marks
 // the run as booked.
 func (b *booking) book(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{b.recordOutcome, b.keepState, b.sendEvents, b.keepRoot, b.dropOldPlanJSON, b.releaseLeases, b.recordEnd, b.stopSidecars} {
+	for _, step := range []func(context.Context) error{b.recordOutcome, b.keepState, b.sendEvents, b.keepRoot, b.dropOldPlanJSON, b.liftRequirement, b.releaseLeases, b.recordEnd, b.stopSidecars} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -275,6 +276,15 @@ func (o Observed) leftBehind(all []rootstore.ConfigSecret) (left []rootstore.Con
 		}
 	}
 	return left
+}
+
+// liftRequirement carries out the --require-approval=false of an apply that has succeeded.
+func (b *booking) liftRequirement(ctx context.Context) error {
+	uid := b.workloads[b.Run.Name].job.Annotations[requirement.AnnotationLifts]
+	if uid == "" || b.Run.verdict() != Succeeded {
+		return nil
+	}
+	return requirement.Store{Secrets: b.Launcher.Clients.Secrets, Stack: b.id}.Lift(ctx, types.UID(uid))
 }
 
 // releaseLeases releases the leases that the Job was admitted with.

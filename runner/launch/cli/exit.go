@@ -6,6 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/follow"
+	"github.com/captf/captf-runner/runner/launch/cli/internal/request"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -30,6 +31,8 @@ func failed(err error) error {
 		return Exit(ended)
 	case errors.As(err, new(cmdline.Exit)):
 		return Exit{Code: result.ExitUsage, Err: err}
+	case errors.Is(err, request.ErrUnapproved):
+		return Exit{Code: result.ExitPerson, Err: err}
 	case follow.Transient(err) || errors.Is(err, context.Canceled):
 		return Exit{Code: result.ExitRetry, Err: err}
 	}

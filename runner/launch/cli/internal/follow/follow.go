@@ -104,6 +104,9 @@ func (f *follower) admit(ctx context.Context, order launch.Order) error {
 	} else {
 		f.veto = f.request.CheckAccount(ctx, order.Template.ServiceAccount)
 	}
+	if f.veto == nil {
+		f.veto = f.request.CheckApproval(ctx, order.Desired)
+	}
 	if f.veto == nil && f.pending != nil {
 		f.veto = f.claimSuccessor(ctx)
 	}

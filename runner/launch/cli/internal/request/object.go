@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/cmdline"
@@ -15,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/internal/statecmd"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -28,6 +31,7 @@ type Object struct {
 	given   inputs
 	origin  origin
 	command relaunch.Command   // as the Job records it
+	lifts   types.UID          // the requirement of approvals that a success lifts, if any
 	note    func(string)       // tells what Complete has done
 	check   func(inputs) error // judges the inputs once they have their defaults; nil for attach
 
@@ -66,10 +70,10 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		o.origin.checkout = in.folder.checkout
 	}
 	o.origin.command = in.withShellVariables(o.command).Encode()
-	in.Adjust = o.origin.mark
 	if applied != nil {
 		o.omitted = in.omittedFlags(applied.Access)
 	}
+	in.Adjust = o.mark
 	o.before = now
 	o.hasImage = in.Image != ""
 	if last == nil {
@@ -79,6 +83,13 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		o.note(note)
 	}
 	return in.job()
+}
+
+func (o *Object) mark(job *batchv1.Job) {
+	o.origin.mark(job)
+	if o.lifts != "" {
+		job.Annotations[requirement.AnnotationLifts] = string(o.lifts)
+	}
 }
 
 // Before returns the state that the Job starts from, or nil if that is not known.

@@ -100,6 +100,8 @@ type Options struct {
 	planJSON      string
 	command       []string // of exec
 
+	requireApproval bool
+
 	note   string
 	detach bool
 	dryRun bool
@@ -155,6 +157,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	if o.changes() {
 		f.StringVar(&o.approve, "approve", "", "carry out only the plan with this `hash`, which launch plan printed")
 		f.BoolVar(&o.autoApprove, "auto-approve", false, "go ahead without asking, also on a terminal")
+		f.BoolVar(&o.requireApproval, "require-approval", false, "from now on, refuse each apply and destroy of the stack that has no --approve and does not ask; false on an approved apply lifts that")
 		f.DurationVar(&o.answerTimeout, "answer-timeout", defaultAnswerTimeout, "how long the Job waits for your answer, in addition to --deadline; no answer means no")
 	}
 	if o.changes() || o.op == naming.Recover {

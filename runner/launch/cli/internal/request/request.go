@@ -41,6 +41,8 @@ type Request struct {
 	JSON        bool
 	FailOnDrift bool
 	PlanJSON    string // the file of --plan-json
+
+	requiresApproval bool
 }
 
 // Request returns the request for the operation on the object that arg names.
@@ -62,11 +64,15 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	if err := o.checkSecrets(ctx, client, namespace); err != nil {
 		return nil, err
 	}
-	return &Request{
+	r := &Request{
 		Client: client, Object: object, WaitForLock: o.waitForLock, DryRun: o.dryRun, Detach: o.detach,
 		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries,
 		Command: new(o.commandLine(object.given.mayShow)),
-	}, nil
+	}
+	if err := r.takeRequirement(ctx, e, o); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // clearPlanJSON comes first, so that no failure leaves the file of an earlier plan.

@@ -19,6 +19,7 @@ import (
 	"github.com/captf/captf-runner/internal/runflag"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
+	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -133,7 +134,7 @@ func (n *Next) Complete(*launch.Record, *state.Summary) (launch.Template, map[st
 	t := n.Launch.Template
 	t.Adjust = func(job *batchv1.Job) {
 		n.Launch.mark(job)
-		for _, key := range []string{jobmark.Command, jobmark.Note, jobmark.Commit, jobmark.LocalChanges} {
+		for _, key := range []string{jobmark.Command, jobmark.Note, jobmark.Commit, jobmark.LocalChanges, requirement.AnnotationLifts} {
 			if n.previous.Annotations[key] != "" {
 				job.Annotations[key] = n.previous.Annotations[key]
 			}

@@ -1,0 +1,60 @@
+package request
+
+import (
+	"context"
+	"errors"
+
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/launch/internal/requirement"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// ErrUnapproved refuses an apply or a destroy that nobody would review.
+var ErrUnapproved = errors.New("this stack requires an approval, so no job was created: " +
+	"give --approve with the hash that launch plan prints, or answer on a terminal without --auto-approve")
+
+func (r *Request) requirement() requirement.Store {
+	return requirement.Store{Secrets: r.Client.CoreV1().Secrets(r.Object.id.Namespace), Stack: r.Object.id}
+}
+
+// CheckApproval stores --require-approval, and returns [ErrUnapproved] if the stack requires an approval that d lacks.
+// Call it again right before each Job, because another launch may have changed the requirement meanwhile.
+func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
+	if r.requiresApproval && !r.DryRun {
+		if err := r.requirement().Set(ctx); err != nil {
+			return err
+		}
+	}
+	changes := d.Op == naming.Apply || d.Op == naming.Destroy
+	isReviewed := d.Approval.ExpectPlan != "" || d.Approval.Await > 0
+	if !changes || isReviewed {
+		return nil
+	}
+	stored, err := r.requirement().Read(ctx)
+	if stored != "" || r.requiresApproval {
+		return ErrUnapproved
+	}
+	return err
+}
+
+// takeRequirement applies --require-approval, or its absence, to a new request.
+func (r *Request) takeRequirement(ctx context.Context, e Env, o *Options) error {
+	r.requiresApproval = o.requireApproval
+	if err := r.CheckApproval(ctx, r.Object.desired); err != nil {
+		return err
+	}
+	if o.requireApproval || !o.isGiven("require-approval") {
+		return nil
+	}
+	stored, err := r.requirement().Read(ctx)
+	if stored == "" {
+		return err
+	}
+	if o.op != naming.Apply {
+		e.Say("warning: only an apply lifts --require-approval, so the stack keeps it")
+		return nil
+	}
+	e.Say("if this apply succeeds, the stack no longer requires an approval")
+	r.Object.lifts = stored
+	return nil
+}

@@ -1,0 +1,68 @@
+// Package requirement stores that a stack requires an approval for each apply and destroy.
+//
+// The requirement is an empty Secret. It has no owner, and nothing but [Store.Lift] removes it, so it outlasts a destroy.
+package requirement
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+const (
+	// AnnotationLifts is on a Job whose success lifts the requirement with this UID.
+	AnnotationLifts = "captf.io/lifts-require-approval"
+	// label marks the Secret. Its value is the suffix of the state.
+	label = "captf.io/require-approval"
+)
+
+// Store has the requirement of one stack.
+type Store struct {
+	Secrets store.Secrets
+	Stack   naming.Object
+}
+
+func (s Store) name() string { return "captf-require-approval-" + naming.Suffix(s.Stack) }
+
+// Read returns the UID of the requirement, or "" if the stack has none.
+func (s Store) Read(ctx context.Context) (types.UID, error) {
+	secret, err := s.Secrets.Get(ctx, s.name(), metav1.GetOptions{})
+	if absent.Is(err) {
+		return "", nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("find out whether the stack requires an approval: get secret %s: %w", s.name(), err)
+	}
+	return secret.UID, nil
+}
+
+// Set stores the requirement, unless the stack has it.
+func (s Store) Set(ctx context.Context) error {
+	uid, err := s.Read(ctx) // a full quota refuses a create even if the Secret exists
+	if err != nil || uid != "" {
+		return err
+	}
+	meta := metav1.ObjectMeta{Name: s.name(), Labels: map[string]string{label: naming.Suffix(s.Stack)}}
+	_, err = s.Secrets.Create(ctx, &corev1.Secret{ObjectMeta: meta}, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
+		return fmt.Errorf("store that the stack requires an approval: create secret %s: %w", s.name(), err)
+	}
+	return nil
+}
+
+// Lift removes the requirement with this UID. One that has been set anew stays.
+func (s Store) Lift(ctx context.Context, uid types.UID) error {
+	err := s.Secrets.Delete(ctx, s.name(), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid}})
+	if err != nil && !absent.Is(err) && !apierrors.IsConflict(err) {
+		return fmt.Errorf("delete secret %s: %w", s.name(), err)
+	}
+	return nil
+}
