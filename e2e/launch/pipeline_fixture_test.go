@@ -100,6 +100,12 @@ func newPipeline(t *testing.T) *pipeline {
 	return p
 }
 
+// nameNamespace gives the context a namespace without any right, and lets prod name its own.
+func (p *pipeline) nameNamespace() {
+	p.wantCode(p.shell(tools.Bin(p, "kubectl")+" config set-context --current --namespace elsewhere"), 0)
+	p.stacks = "prod:" + p.object.Namespace
+}
+
 func (p *pipeline) readYAML(path string, into any) {
 	text, err := os.ReadFile(path)
 	p.check(err)

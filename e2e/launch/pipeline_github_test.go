@@ -60,13 +60,14 @@ func (g *gitHub) start(event string, code int) map[string]applyJob {
 	branch, commit := g.trigger(event)
 	g.values["github.ref"] = branch
 	outputs := g.runJob("plan", event, commit, code)
-	var matrix []struct{ Stack, Hash string }
+	var matrix []struct{ Stack, Namespace, Hash string }
 	g.check(json.Unmarshal([]byte(cmp.Or(strings.TrimPrefix(outputs, "waiting="), "[]")), &matrix))
 	jobs := map[string]applyJob{}
 	for _, row := range matrix {
 		jobs[row.Stack] = func(code int) {
 			g.Helper()
 			g.values["matrix.stack"] = row.Stack
+			g.values["matrix.namespace"] = row.Namespace
 			g.values["matrix.hash"] = row.Hash
 			g.runJob("apply", event, commit, code)
 		}

@@ -50,6 +50,7 @@ func TestPipelineKeepsProductionEqualToMain(t *testing.T) {
 		approveFirst := p.waits(ci.start(push, 0), "prod")
 		p.wantFile("prod", "")
 		approveFirst(0)
+		p.launch(4, "destroy", "requires an approval")
 		p.wantFile("prod", "first")
 
 		p.Log("a merge is reverted while it waits for its reviewer")
@@ -136,12 +137,13 @@ func TestPipelineCancelsOnlyItsOwnJob(t *testing.T) {
 				p.Fatalf("%d Jobs were stopped, want %d\n%s", stopped, want, p.output)
 			}
 		}
+		p.nameNamespace()
 		p.merge("first")
 		approve := p.waits(ci.start(push, 0), "prod")
 
 		p.Log("the pipeline waits for the Job of a colleague")
 		p.cancelAt = "no pod may run"
-		p.shell(`captf launch plan prod -f envs/prod --image stock --detach`, map[string]string{"TF_VAR_example_secret": "other"})
+		p.shell(`captf launch plan prod -f envs/prod --image stock --detach -n `+p.object.Namespace, map[string]string{"TF_VAR_example_secret": "other"})
 		words := strings.Fields(p.output)
 		p.cancelAt = words[len(words)-1] // the Job's name
 		approve(cancelled)
@@ -152,7 +154,7 @@ func TestPipelineCancelsOnlyItsOwnJob(t *testing.T) {
 		p.cancelAt = jobStarted
 		approve(cancelled)
 		wantStopped(1)
-		p.stacks = "prod never-planned"
+		p.stacks += " never-planned:" + p.object.Namespace
 		ci.start(push, cancelled)
 		wantStopped(2)
 
@@ -164,6 +166,7 @@ func TestPipelineCancelsOnlyItsOwnJob(t *testing.T) {
 
 func TestPipelineWithoutReviewersTakesTheHashByHand(t *testing.T) {
 	p := newPipeline(t)
+	p.nameNamespace()
 	ci := newGitHub(p)
 	ci.values["vars.CAPTF_HAS_REVIEWERS"] = ""
 	p.merge("first")

@@ -11,7 +11,8 @@ on:
 permissions: {contents: read}
 defaults: {run: {shell: bash}}
 env:
-  STACKS: stage prod # the root of each is in envs/STACK
+  # STACK:NAMESPACE, or STACK for the namespace of the context. The root of each is in envs/STACK.
+  STACKS: stage:infra-stage prod:infra-prod
   IMAGE: ${{ vars.CAPTF_IMAGE }}
   TF_VAR_example_secret: ${{ secrets.EXAMPLE_SECRET }} # for each root that declares the variable example_secret
   # The note marks the Jobs of this run, so that a cancel stops no others.
@@ -35,6 +36,7 @@ jobs:
         if: github.event_name != 'workflow_dispatch'
         env: {HAS_REVIEWERS: "${{ vars.CAPTF_HAS_REVIEWERS }}"}
         run: |
+          captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
           plan() {
             echo "The plan of $stack has failed. See the log of the check." >"$RUNNER_TEMP/$stack.md"
             # Without -f, this uses the root of the unfinished apply. A pull request's root must never write the state.
@@ -48,9 +50,9 @@ jobs:
           merged() {
             if [ "$summary" = "no changes" ]; then
               # This changes no resource. It records the root, which drift checks compare with.
-              captf launch apply "$stack" -f "envs/$stack" --image "$IMAGE" --approve "$hash" --note "$NOTE"
+              captf launch apply "$stack" -f "envs/$stack" --image "$IMAGE" --approve "$hash" --require-approval --note "$NOTE"
             elif [ "$HAS_REVIEWERS" = true ]; then
-              waiting=$(jq -c --arg stack "$stack" --arg hash "$hash" '. + [{$stack, $hash}]' <<<"${waiting:-[]}")
+              waiting=$(jq -c --arg stack "$stack" --arg namespace "$namespace" --arg hash "$hash" '. + [{$stack, $namespace, $hash}]' <<<"${waiting:-[]}")
             else
               printf '%s\n\n' "To apply it: gh workflow run '$GITHUB_WORKFLOW' -f stack=$stack -f hash=$hash" | tee -a "$GITHUB_STEP_SUMMARY"
             fi
@@ -60,7 +62,8 @@ jobs:
             [ "$summary" = "no changes" ] || { echo "$stack differs from main: $summary"; return 1; }
           }
           failed="" waiting=""
-          for stack in $STACKS; do
+          for entry in $STACKS; do
+            stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
             case $GITHUB_EVENT_NAME in
               push) plan && merged ;;
               schedule) plan && nightly ;;
@@ -74,8 +77,9 @@ jobs:
         if: github.event_name == 'workflow_dispatch'
         env: {STACK: "${{ inputs.stack }}", HASH: "${{ inputs.hash }}"}
         run: |
-          [[ " $STACKS " == *" $STACK "* ]] || { echo "The stack must be one of: $STACKS"; exit 1; }
-          echo "waiting=$(jq -cn '[{stack: env.STACK, hash: env.HASH}]')" >>"$GITHUB_OUTPUT"
+          waiting=$(jq -cn '[env.STACKS | split(" ")[] | split(":") | select(.[0] == env.STACK) | {stack: .[0], namespace: (.[1] // ""), hash: env.HASH}]')
+          [ "$waiting" != "[]" ] || { echo "The stack must be one of: $STACKS"; exit 1; }
+          echo "waiting=$waiting" >>"$GITHUB_OUTPUT"
       - name: Comment
         if: ${{ !cancelled() && github.event_name == 'pull_request' }}
         env: {COMMENT_TOKEN: "${{ github.token }}", PR: "${{ github.event.number }}"}
@@ -83,7 +87,8 @@ jobs:
           issues="$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/issues"
           api() { curl --fail --silent --show-error --header "Authorization: Bearer $COMMENT_TOKEN" "$@"; }
           comments=$(api "$issues/$PR/comments?per_page=100")
-          for stack in $STACKS; do
+          for entry in $STACKS; do
+            stack=${entry%%:*}
             mark="<!-- captf $stack -->"
             id=$(jq --arg mark "$mark" 'first(.[] | select(.user.login == "github-actions[bot]" and (.body | startswith($mark))).id)' <<<"$comments")
             if [ -n "$id" ]; then method=PATCH url="$issues/comments/$id"; else method=POST url="$issues/$PR/comments"; fi
@@ -92,7 +97,12 @@ jobs:
           done
       - name: Cancel the Job of this run
         if: cancelled()
-        run: xargs -n 1 captf launch cancel --note "$NOTE" <<<"$STACKS"
+        run: |
+          for entry in $STACKS; do
+            stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
+            captf launch cancel "$stack" ${namespace:+-n "$namespace"} --note "$NOTE" || uncancelled=$stack
+          done
+          [ -z "${uncancelled:-}" ]
   apply:
     needs: plan
     if: ${{ !cancelled() && needs.plan.outputs.due == 'true' }} # also if the plan of another stack has failed
@@ -101,14 +111,14 @@ jobs:
       matrix: {include: "${{ fromJSON(needs.plan.outputs.waiting) }}"}
     runs-on: self-hosted
     environment: ${{ matrix.stack }} # its required reviewers are the approval
-    env: {STACK: "${{ matrix.stack }}", HASH: "${{ matrix.hash }}"}
+    env: {STACK: "${{ matrix.stack }}", NAMESPACE: "${{ matrix.namespace }}", HASH: "${{ matrix.hash }}"}
     steps:
       - uses: actions/checkout@v4
         # The head of main, so that the hash refuses a merge that has been reverted since.
         with: {ref: main, submodules: recursive, lfs: true, persist-credentials: false}
       - name: Apply
         # With exec, the signal of a cancel reaches captf, which then starts no Job.
-        run: exec captf launch apply "$STACK" -f "envs/$STACK" --image "$IMAGE" --approve "$HASH" --note "$NOTE"
+        run: exec captf launch apply "$STACK" ${NAMESPACE:+-n "$NAMESPACE"} -f "envs/$STACK" --image "$IMAGE" --approve "$HASH" --require-approval --note "$NOTE"
       - name: Cancel the Job of this run
         if: cancelled()
-        run: captf launch cancel "$STACK" --note "$NOTE"
+        run: captf launch cancel "$STACK" ${NAMESPACE:+-n "$NAMESPACE"} --note "$NOTE"

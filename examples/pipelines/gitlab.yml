@@ -1,6 +1,7 @@
 # Copy to .gitlab-ci.yml. docs/pipelines.md says what the runner and the project need.
 variables:
-  STACKS: stage prod # the root of each is in envs/STACK
+  # STACK:NAMESPACE, or STACK for the namespace of the context. The root of each is in envs/STACK.
+  STACKS: stage:infra-stage prod:infra-prod
   TF_VAR_example_secret: $EXAMPLE_SECRET # a masked CI/CD variable, for each root that declares the variable example_secret
   GIT_SUBMODULE_STRATEGY: recursive
 
@@ -24,7 +25,11 @@ variables:
     - |
       # The note marks the Jobs of this CI job, so that a cancel stops no others.
       if [ "$CI_JOB_STATUS" = canceled ]; then
-        echo "$STACKS" | xargs -n 1 captf launch cancel --note "$CI_JOB_URL"
+        for entry in $STACKS; do
+          stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
+          captf launch cancel "$stack" ${namespace:+-n "$namespace"} --note "$CI_JOB_URL" || uncancelled=$stack
+        done
+        [ -z "${uncancelled:-}" ]
       fi
 
 plan:
@@ -35,6 +40,7 @@ plan:
   resource_group: plan-$CI_COMMIT_REF_SLUG
   script:
     - |
+      captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
       plan() {
         # Without -f, this uses the root of the unfinished apply. A merge request's root must never write the state.
         captf launch recover "$stack" --note "$CI_JOB_URL" || return
@@ -46,9 +52,9 @@ plan:
       merged() {
         if [ "$summary" = "no changes" ]; then
           # This changes no resource. It records the root, which drift checks compare with.
-          captf launch apply "$stack" -f "envs/$stack" --image "$IMAGE" --approve "$hash" --note "$CI_JOB_URL"
+          captf launch apply "$stack" -f "envs/$stack" --image "$IMAGE" --approve "$hash" --require-approval --note "$CI_JOB_URL"
         else
-          waiting="${waiting}apply $stack: {extends: .apply, variables: {STACK: '$stack', HASH: '$hash'}}\n"
+          waiting="${waiting}apply $stack: {extends: .apply, variables: {STACK: '$stack', STACK_NAMESPACE: '$namespace', HASH: '$hash'}}\n"
         fi
       }
       nightly() {
@@ -65,7 +71,8 @@ plan:
           api --request "$method" --data-urlencode body@- --output /dev/null "$notes"
       }
       failed="" waiting=""
-      for stack in $STACKS; do
+      for entry in $STACKS; do
+        stack=${entry%%:*} namespace=$(echo "$entry" | cut -s -d: -f2)
         page=""
         case $CI_PIPELINE_SOURCE in
           push | web) plan && merged ;;
@@ -96,6 +103,7 @@ approve:
   extends: .captf
   when: manual
   allow_failure: false
+  timeout: 5h # a Job and its three retries may each run for an hour, and take ten minutes to stop
   environment: $STACK # protect it to say who may approve
   script:
-    - captf launch apply "$STACK" -f "envs/$STACK" --image "$IMAGE" --approve "$HASH" --note "$CI_JOB_URL"
+    - captf launch apply "$STACK" ${STACK_NAMESPACE:+-n "$STACK_NAMESPACE"} -f "envs/$STACK" --image "$IMAGE" --approve "$HASH" --require-approval --note "$CI_JOB_URL"
