@@ -17,6 +17,9 @@ type Record struct {
 	Commit string `json:"commit,omitempty"`
 	// Providers has the installed versions by source, once init has ended.
 	Providers map[string]string `json:"providers,omitempty"`
+	// SaveFailed is true if nothing but a transient error in saving the state has ended the run, and the backend
+	// has the last state after all.
+	SaveFailed bool `json:"saveFailed,omitempty"`
 	Hazards
 }
 

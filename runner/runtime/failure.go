@@ -77,7 +77,8 @@ var aboutRegistry = printed(`Failed to (query available provider packages|resolv
 const unreachable = `(connection refused|connection reset|no such host|i/o timeout|TLS handshake timeout|network is unreachable|no route to host|Client\.Timeout|context deadline exceeded|giving up after \d+ attempt|EOF|Service Unavailable|` + apiServerTrouble + `)`
 
 const apiServerTrouble = `etcdserver: |the server is currently unable|server was unable to return a response|` +
-	`an error on the server .* has prevented the request from|server has received too many requests|Too many requests, please try again`
+	`an error on the server .* has prevented the request from|server has received too many requests|Too many requests, please try again|` +
+	`Internal error occurred: |Timeout: request did not complete|could not be completed at this time`
 
 const diskFull = `no space left on device`
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/handover"
 	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/timeout"
 	"github.com/captf/captf-runner/runner/result"
@@ -35,9 +36,9 @@ func (o *Operation) HandOverProviders(ctx context.Context) error {
 	return nil
 }
 
-// CloseHandover removes the record of a run that nobody has stopped.
+// CloseHandover removes the record of a run that no Job is going to follow.
 func (o *Operation) CloseHandover(ctx context.Context) {
-	if o.Handover != nil && o.Steps.Stop.Cause() == nil {
+	if o.Handover != nil && o.Steps.Stop.Cause() == nil && !o.handover.SaveFailed {
 		_ = o.removeHandover(ctx) // otherwise it goes with the Job
 	}
 }
@@ -46,22 +47,25 @@ func (o *Operation) CloseHandover(ctx context.Context) {
 // has lost the API server goes on working. Call end once c has run and been cleaned up after; stored is true if the
 // backend has the last state that c wrote.
 func (o *Operation) watchHazards(ctx context.Context, c *step.Command) (end func(out step.Outcome, stored bool), err error) {
-	nothing := func(step.Outcome, bool) {}
 	if o.Handover == nil || !c.Changes {
-		return nothing, nil
+		return func(step.Outcome, bool) {}, nil
 	}
 	h := o.findHazards(ctx)
 	o.handover.Hazards = h.afterKill()
-	if o.handover.Hazards == (handover.Hazards{}) && o.handoverErr == nil {
-		return nothing, nil
-	}
+	isRecorded := o.handover.Hazards == (handover.Hazards{}) && o.handoverErr == nil
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) { h.see(e, o.Steps.Stop.Cause() != nil) })
 	end = func(out step.Outcome, stored bool) {
 		allSaved := out.Output == nil || (out.Concluded() && stored)
-		if allSaved && o.Steps.Stop.Cause() != nil {
+		stopped := o.Steps.Stop.Cause() != nil
+		o.handover.SaveFailed = allSaved && !stopped && rescue.OnlySaveFailed(out)
+		mayHaveFewerHazards := allSaved && stopped && !isRecorded
+		if mayHaveFewerHazards || o.handover.SaveFailed {
 			o.handover.Hazards = h.afterStop()
 			o.saveHandover(ctx) // if that fails, the earlier record assumes the worst
 		}
+	}
+	if isRecorded {
+		return end, nil
 	}
 	o.saveHandover(ctx)
 	return end, o.dropOutdatedHandover(ctx)

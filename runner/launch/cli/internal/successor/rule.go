@@ -51,6 +51,9 @@ func Cause(job, reason string) string {
 	case jobmark.ReasonPodRejected:
 		return "the pod of job " + job + " was refused by its node"
 	}
+	if mayBeSaveError(reason) {
+		return "job " + job + " has ended because its backend failed for a moment, and its state is saved"
+	}
 	return ""
 }
 
@@ -91,7 +94,7 @@ func refuseOverruled(f facts) *Refusal {
 	return nil
 }
 
-// refuseOtherEnds applies unless Kubernetes has taken the pod away.
+// refuseOtherEnds applies unless Kubernetes has taken the pod away, or has failed to save the state for a moment.
 func refuseOtherEnds(f facts) *Refusal {
 	switch {
 	case f.outcome.Reason == launch.ReasonOOMKilled:
@@ -100,6 +103,8 @@ func refuseOtherEnds(f facts) *Refusal {
 		return &Refusal{Why: "it has reached its deadline"}
 	case f.outcome.Verdict == launch.StateUnsaved:
 		return &Refusal{Why: "the run could not save its state"}
+	case f.onlySaveFailed():
+		return nil
 	case f.outcome.Verdict != launch.Interrupted:
 		return &Refusal{Why: "the run has failed", First: "remove the cause"}
 	case f.outcome.Reason == launch.ReasonNodeLost:
@@ -168,6 +173,16 @@ func refuseBeyondLimits(f facts) *Refusal {
 // neverStarted reports whether a node has refused the pod, and nothing shows that its runner ran before that.
 func (f facts) neverStarted() bool {
 	return f.outcome.Reason == jobmark.ReasonPodRejected && f.outcome.Untouched && f.handover == nil
+}
+
+// onlySaveFailed reports whether the runner has said so in its handover, and nothing else has ended the pod afterwards.
+func (f facts) onlySaveFailed() bool {
+	return f.handover != nil && f.handover.SaveFailed && f.outcome.Verdict == launch.Failed && mayBeSaveError(f.outcome.Reason)
+}
+
+// mayBeSaveError reports whether a failed save can have this reason.
+func mayBeSaveError(reason string) bool {
+	return reason == string(result.ReasonBackend) || reason == string(result.ReasonStateWrite)
 }
 
 // root returns the source of the root, at the commit that the Job has fetched if that is known.

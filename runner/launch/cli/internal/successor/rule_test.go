@@ -13,6 +13,10 @@ import (
 // The other cases are tested through the command, in package cli and in e2e/launch.
 func TestDecideAfterAnEviction(t *testing.T) {
 	replace := func(f *facts) { f.launch.Desired.Scope = &naming.Scope{Replace: []string{"a.b"}} }
+	saveFailed := func(f *facts) {
+		f.outcome = launch.Outcome{Verdict: launch.Failed, Reason: "backend"}
+		f.handover.SaveFailed = true
+	}
 	for name, tt := range map[string]struct {
 		change  func(*facts)
 		refusal string
@@ -22,6 +26,10 @@ func TestDecideAfterAnEviction(t *testing.T) {
 		"planned replacement":    {func(f *facts) { replace(f); f.launch.Desired.Op = naming.Plan }, ""},
 		"restore":                {func(f *facts) { f.launch.Desired.Op = naming.Restore }, "restore is never repeated"},
 		"unsaved":                {func(f *facts) { f.outcome.Verdict = launch.StateUnsaved }, "could not save"},
+		"failed save":            {saveFailed, ""},
+		"failed save, no retry":  {func(f *facts) { saveFailed(f); f.launch.Retry = 3 }, "used up"},
+		"failed save, secrets":   {func(f *facts) { saveFailed(f); f.handover.WriteOnly = "a.b" }, "generated secret"},
+		"other backend error":    {func(f *facts) { saveFailed(f); f.handover.SaveFailed = false }, "has failed"},
 		"declined":               {func(f *facts) { f.declined = true }, "declined"},
 		"older launcher":         {func(f *facts) { f.launch = nil }, "does not record its settings"},
 		"write-only":             {func(f *facts) { f.handover.WriteOnly = "a.b, a.c" }, "a.b, a.c share a generated secret"},
