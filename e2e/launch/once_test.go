@@ -44,3 +44,29 @@ resource "terraform_data" "server" { count = var.servers }`)
 	s.launch(0, "apply"+change+" --approve "+anew)
 	s.wantResources(2)
 }
+
+func TestLaterApplyEndsAnApprovalWhosePodNeverRan(t *testing.T) {
+	s := newSite(t, tools.AnyRuntime(t), `
+variable "size" {}
+resource "terraform_data" "server" { input = var.size }`)
+	const small, large = " -f DIR --image stock --var size=small", " -f DIR --image stock --var size=large"
+	losePod := func(command string) {
+		s.startsNoPods = true
+		s.launch(result.ExitRetry, command)
+		s.startsNoPods = false
+	}
+	s.launch(0, "apply"+small)
+	unchanged := "apply" + small + " --approve " + s.launch(0, "plan"+small)
+	losePod(unchanged)
+	old := "apply" + large + " --approve " + s.launch(0, "plan"+large)
+	losePod(old)
+	s.launch(0, "apply --diff=false"+large)
+	s.launch(0, "apply --diff=false"+small)
+	s.launch(result.ExitPerson, old, "an approval holds only once")
+
+	t.Log("a plan without changes keeps its approval, and ends no other")
+	anew := "apply" + large + " --approve " + s.launch(0, "plan"+large)
+	losePod(anew)
+	s.launch(0, unchanged, "no changes")
+	s.launch(0, anew, "1 changed")
+}

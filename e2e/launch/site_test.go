@@ -43,6 +43,8 @@ type site struct {
 	// whileRunning, if not nil, is called once a pod's runner has started.
 	whileRunning func(runner *os.Process)
 
+	// startsNoPods makes each pod vanish before its runner has started.
+	startsNoPods bool
 	// losesPods makes a killed pod vanish with its result, as on a lost node.
 	losesPods bool
 	// disrupted is true if Kubernetes has taken away the pods that fail.
@@ -139,6 +141,9 @@ func (s *site) runPods() {
 }
 
 func (s *site) runPod(job *batchv1.Job) jobtest.End {
+	if s.startsNoPods {
+		return jobtest.End{NoPod: true, Condition: batchv1.JobReasonBackoffLimitExceeded}
+	}
 	pod := s.TempDir()
 	args, env, err := jobtest.Mount(s.Context(), s.client, job, pod)
 	s.check(err)

@@ -117,6 +117,12 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	if err := o.announceWrite(ctx, c); err != nil {
 		return step.Outcome{}, err
 	}
+	changesNothing := o.Approval.needsPlan() && len(c.Planned) == 0
+	if c.Changes && !changesNothing {
+		if err := o.Approvals.EndStarted(ctx); err != nil {
+			return step.Outcome{}, err
+		}
+	}
 	if c.Planned != nil {
 		debug.FreeOSMemory() // reading a plan of 20 MiB took 100 MiB, which the runtime and its providers now need
 	}

@@ -54,7 +54,7 @@ func (t *Tracker) WhyUsed(hash string) string {
 	case !t.record.IsUsed(hash):
 		return ""
 	case !last.ApprovedBy(hash):
-		return "this approval has been used or cancelled, and an approval holds only once"
+		return "this approval has been used, cancelled or ended by a later apply, and an approval holds only once"
 	case last.Succeeded:
 		return "the approved plan has been applied, and an approval holds only once"
 	case last.EndedBy != "":

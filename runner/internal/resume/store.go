@@ -23,6 +23,8 @@ type Stores struct {
 	Plan journal.Store
 	// UsedBefore, if not nil, returns the hashes that runners without a record have applied.
 	UsedBefore func(context.Context) ([]string, error)
+	// Started, if not nil, returns the hashes that a launcher has started Jobs with.
+	Started func(context.Context) ([]string, error)
 }
 
 // InFiles returns stores whose paths begin with this one.

@@ -14,16 +14,19 @@ func (b *Backend) Approvals() resume.Stores {
 	return resume.Stores{
 		Record:     secretStore{b, approval.SecretName(b.suffix), approval.DataKey, labels},
 		Plan:       secretStore{b, approval.PlanSecretName(b.suffix), approval.DataKey, labels},
-		UsedBefore: b.appliedHashes,
+		UsedBefore: b.fromHistory(history.History.AppliedHashes),
+		Started:    b.fromHistory(history.History.StartedHashes),
 	}
 }
 
-// appliedHashes returns the hashes that the history shows as applied, and not as planned again since.
-func (b *Backend) appliedHashes(ctx context.Context) ([]string, error) {
-	secret, err := b.state.Get(ctx, history.SecretName(b.suffix))
-	if secret == nil {
-		return nil, classified(err)
+// fromHistory returns a function that reads these hashes from the history.
+func (b *Backend) fromHistory(hashes func(history.History) []string) func(context.Context) ([]string, error) {
+	return func(ctx context.Context) ([]string, error) {
+		secret, err := b.state.Get(ctx, history.SecretName(b.suffix))
+		if secret == nil {
+			return nil, classified(err)
+		}
+		h, _ := history.Decode(secret.Data) // a damaged history stops no run
+		return hashes(h), nil
 	}
-	h, _ := history.Decode(secret.Data) // a damaged history stops no run
-	return h.AppliedHashes(), nil
 }
