@@ -8,6 +8,7 @@ releases=(
 	abae404332d2b9dc81e5a32c9e4eb19043aa4fc1
 	b827d82e55a52e625fceb3798dad3d40689cf65e
 	8c875b8367ad5217eb0b8b57e5c28aac668d18bd
+	3f5b0a33c14dc59487a817f3d669b474e660e7c6
 )
 
 module=$(go list -m)

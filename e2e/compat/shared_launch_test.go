@@ -28,7 +28,7 @@ func (p person) detach(args string) string {
 	return strings.TrimSpace(p.run(0, "captf launch "+args+" -n launched --detach"))
 }
 
-// finish runs a Job as its pod would, and books it. Both must end with this exit code.
+// finish runs a Job as its pod would, and books it. Both must end with this exit code. An interrupted pod counts as evicted.
 func (p person) finish(code int, name string) *result.Result {
 	p.t.Helper()
 	client, ctx, pod := p.server.Clientset(), p.t.Context(), p.t.TempDir()
@@ -42,7 +42,7 @@ func (p person) finish(code int, name string) *result.Result {
 	inPod.run(code, fmt.Sprintf("captf-runner %s --config %s --workdir work --result result", line, pod+naming.ConfigPath))
 
 	message := read(p.t, inPod.path("result"))
-	end := jobtest.End{Code: int32(code), Message: string(message)}
+	end := jobtest.End{Code: int32(code), Message: string(message), Disrupted: code == result.ExitRetry}
 	if code != 0 {
 		end.Condition = batchv1.JobReasonPodFailurePolicy
 	}
