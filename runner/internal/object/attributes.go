@@ -57,7 +57,7 @@ func (a Attributes) Created() time.Time {
 			return t
 		}
 	}
-	return time.Time{}
+	return provider.FirstDeployed(a)
 }
 
 // Same reports whether two objects of this type are one: they have the same ID, and nothing shows that

@@ -59,7 +59,8 @@ var awsStatuses = map[string]statusRule{
 	},
 	"aws_opensearch_domain": {
 		object: "DomainStatus", key: "ARN", name: "DomainName",
-		member: statusField{"Processing", "true", "false", ""},
+		member:  statusField{"Processing", "true", "false", ""},
+		awaited: []string{"Endpoint", "EndpointV2", "Endpoints.*"},
 	},
 	"aws_rds_cluster": {
 		object: "*.*.DBClusters.DBCluster", key: "DBClusterArn", name: "DBClusterIdentifier",
@@ -100,7 +101,7 @@ func (a *awsStatusReader) read(message string) {
 		return
 	}
 	for _, object := range parseDocument(f["http.response.body"]).all(rule.object) {
-		status := rule.member.status(object.get(rule.member.path))
+		status := rule.statusOf(object)
 		key := object.get(rule.key)
 		if key != "" && !isMasked(key) {
 			a.statuses.put(awsStatusKey(kind, key), status)

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 )
@@ -10,6 +11,21 @@ var provisioningState = statusField{
 	creating: "Accepted Activating Creating InProgress Pending Provisioning ResolvingDNS Scaling Starting Updating Upgrading Waiting",
 	ready:    "Succeeded",
 	failed:   "Failed Canceled",
+}
+
+var azureServerState = statusField{"properties.state", "Creating Provisioning Starting Updating", "Ready", ""}
+
+// azureOwnStatuses has the types without a provisioningState, in lower case.
+var azureOwnStatuses = map[string]statusField{
+	"microsoft.dbformysql/flexibleservers":      azureServerState,
+	"microsoft.dbforpostgresql/flexibleservers": azureServerState,
+	"microsoft.sql/servers":                     azureServerState,
+	"microsoft.sql/servers/databases":           {"properties.status", "Creating Copying Restoring", "Online", ""},
+}
+
+func azureStatusOf(object *element) Status {
+	field := cmp.Or(azureOwnStatuses[strings.ToLower(object.get("type"))], provisioningState)
+	return field.status(object.get(field.path))
 }
 
 func azureStatusKeys(_ string, o Attributes) []string {
@@ -47,7 +63,7 @@ func (a *azureStatusReader) read(message string) {
 	}
 	object := parseDocument(string(a.body))
 	if strings.EqualFold(object.get("id"), a.id) {
-		a.statuses.put(strings.ToLower(a.id), provisioningState.status(object.get(provisioningState.path)))
+		a.statuses.put(strings.ToLower(a.id), azureStatusOf(object))
 	}
 	a.id = ""
 	a.body = nil

@@ -2,7 +2,7 @@ package provider
 
 import "cmp"
 
-var gkeStatus = statusField{"status", "PROVISIONING RECONCILING", "RUNNING", "ERROR"}
+var gkeStatus = statusField{"status", "PROVISIONING RECONCILING", "RUNNING", "ERROR DEGRADED RUNNING_WITH_ERROR"}
 
 var googleStatuses = map[string]statusRule{
 	"google_cloud_run_v2_service": {attributes: []statusField{
@@ -37,7 +37,7 @@ func newGoogleStatusReader(s statuses) reader {
 			for _, object := range append(answer.all(rule.object), answer) { // an object is read in a list, or alone
 				name := resourceName(object.get(rule.key))
 				if name != "" && object.has(rule.marker) && object.has(rule.member.path) {
-					s.put(kind+" "+name, rule.member.status(object.get(rule.member.path)))
+					s.put(kind+" "+name, rule.statusOf(object))
 				}
 			}
 		}

@@ -23,7 +23,10 @@ var kubernetes = Provider{
 		return inCollection(noun, collection) && len(collection) >= len(noun) // a cluster_role is none of the roles
 	},
 	keys: []string{kubeUID},
-	importID: func(_ string, a, _ Attributes) string {
+	importID: func(kind string, a, _ Attributes) string {
+		if kind == manifestType {
+			return manifestID.fill(a, nil)
+		}
 		if a[kubeName] == "" || a[kubeUID] == "" { // the types that only edit an object have its name too
 			return ""
 		}
@@ -31,7 +34,8 @@ var kubernetes = Provider{
 	},
 	tags:       "metadata.0.labels",
 	places:     []string{kubeNamespace},
-	containers: map[string][]string{"kubernetes_namespace": {kubeNamespace}},
+	containers: map[string][]string{"kubernetes_namespace": {kubeNamespace, manifestNamespace}},
+	isMissing:  manifestIsMissing,
 }
 
 // collectionURI matches where objects are created. A subresource, such as a token, has more steps, and a

@@ -34,6 +34,8 @@ type Provider struct {
 	// importID composes the import ID of an object with these attributes, or returns "". planned has the
 	// arguments of its create, for a part that no call names.
 	importID func(kind string, a, planned Attributes) string
+	// isMissing is [SaysMissing], for the types whose import has words of its own for that.
+	isMissing func(planned Attributes, message string) bool
 	// likelyIDs are the identifiers of a receipt that may be the import ID if none can be composed.
 	likelyIDs []string
 	// inPlace returns the import ID of an object that is not where the provider's settings point.
@@ -120,9 +122,25 @@ func InPlace(kind, id string, configured Attributes) string {
 	return id
 }
 
-// Inside returns the arguments by which an object lies inside a parent of this type. There are none
-// if the create of that type may have taken over an object that existed.
-func Inside(parent string) []string { return Of(parent).containers[unversioned(parent)] }
+// SaysMissing reports whether the error of an import says that no object has the planned name. Such an error names
+// no resource, so it may be about a namesake in another place.
+func SaysMissing(kind string, planned Attributes, message string) bool {
+	p := Of(kind)
+	return p.isMissing != nil && p.isMissing(planned, message)
+}
+
+// Inside returns the arguments by which an object of this kind lies inside a parent of that type. There are none
+// if the create of the parent may have taken over an object that existed.
+func Inside(parent, kind string, o Attributes) []string {
+	// Helm's provider may point to another cluster, so the release itself has to show more.
+	if kind == "helm_release" && unversioned(parent) == "kubernetes_namespace" && isFirstInstall(o) {
+		return []string{"namespace"}
+	}
+	if Of(parent).name != Of(kind).name {
+		return nil
+	}
+	return Of(parent).containers[unversioned(parent)]
+}
 
 // hiddenStep is a step of a create that can be cut off without any later plan showing that.
 type hiddenStep struct {

@@ -52,11 +52,24 @@ type statusRule struct {
 	attributes []statusField // the first with a listed value counts
 	waitsIf    string        // an argument with which, if it is false, the create does not wait
 
-	object string      // the path of the object in an answer
-	member statusField // within that object, as the following are
-	key    string      // the member that names the object in the whole world
-	marker string      // a member that a namesake in another service lacks, if the key does not name the service
-	name   string      // the member that is the resource's ID or name, for when the log hides the key
+	object  string      // the path of the object in an answer
+	member  statusField // within that object, as the following are
+	key     string      // the member that names the object in the whole world
+	marker  string      // a member that a namesake in another service lacks, if the key does not name the service
+	name    string      // the member that is the resource's ID or name, for when the log hides the key
+	awaited []string    // members of which the object has one once it is ready
+}
+
+// statusOf returns the status of an object in an answer.
+func (r statusRule) statusOf(object *element) Status {
+	status := r.member.status(object.get(r.member.path))
+	isSet := func(path string) bool {
+		return slices.ContainsFunc(object.all(path), func(e *element) bool { return e.text != "" })
+	}
+	if status.Phase == Ready && len(r.awaited) > 0 && !slices.ContainsFunc(r.awaited, isSet) {
+		return Status{Creating, r.awaited[0] + " is missing"}
+	}
+	return status
 }
 
 func statusRuleOf(kind string) (statusRule, bool) {

@@ -43,6 +43,7 @@ const (
 	unsearched              // it waits for the search
 	inState                 // the state has the object
 	absent                  // the object does not exist
+	repeatable              // a second create makes no second object
 	doubtful                // there are candidates, and only a person may choose
 	unanswered              // nothing more is known
 )
@@ -67,6 +68,11 @@ func (a *attempt) inFlight() bool { return a.Search }
 func (a *attempt) cutOff() bool { return a.inFlight() || !a.Began.IsZero() }
 
 func (a *attempt) finishedButMissing() bool { return !a.inFlight() && a.stage != inState }
+
+// isSettled reports whether no later run has to look for the object.
+func (a *attempt) isSettled() bool {
+	return a.stage == inState || a.stage == absent || a.stage == repeatable
+}
 
 func (a *attempt) open() bool { return a.stage == offered || a.stage == unsearched }
 
@@ -214,7 +220,7 @@ func (a *attempt) check(imported object.Change, p proof, stored []object.Stored)
 		return verdict{why: "the import yields another object than the cloud has accepted"}
 	case a.inFlight():
 		return verdict{why: a.unproven(o)}
-	case a.ImportID != "", o.ID() == a.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
+	case a.ImportID != "", a.ID != "" && o.ID() == a.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
 		return verdict{}
 	}
 	return verdict{why: "the import yields an object with another ID", foreign: true}

@@ -24,6 +24,7 @@ import (
 func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
 	offers := r.worklist.offers()
+	look := func() (importPlan, error) { return r.planImports(ctx, offers, run) }
 	if occupied := addresses(offers, func(a *attempt) bool { return a.occupied }); len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
 			doc.Remove(addresses(offers, func(a *attempt) bool { return a.DeletesFirst }))
@@ -34,7 +35,10 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		}
 	}
 	if err == nil {
-		p, err = r.planImports(ctx, offers, run)
+		p, err = look()
+	}
+	if err == nil {
+		p, err = r.awaitUnreadable(ctx, offers, p, look)
 	}
 	if err == nil {
 		failed = r.worklist.judge(offers, p, stored)

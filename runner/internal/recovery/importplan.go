@@ -22,6 +22,7 @@ import (
 type importPlan struct {
 	changes  map[string]object.Change // by address; nil if the runtime has saved no plan
 	read     map[string]bool          // the addresses whose object the runtime has read
+	notFound map[string]bool          // the addresses for which the provider has said in its own words that there is no object
 	errors   []runtime.Diagnostic
 	statuses map[string]provider.Status // of the objects that it has read, by address
 	moves    bool                       // it also moves an object
@@ -29,9 +30,25 @@ type importPlan struct {
 
 // missing reports whether the runtime has found no object for an import.
 func (p importPlan) missing(at string) bool {
-	return slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
+	return p.notFound[at] || slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
 		return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
 	})
+}
+
+// saidMissing returns [importPlan.notFound]. If an error fits several imports that have failed, it counts only if
+// each of them has one.
+func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
+	failed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return p.changes[a.Address].Imports })
+	fitting := map[string]int{} // errors, by address
+	needed := map[string]int{}
+	for _, d := range p.errors {
+		namesakes := addresses(failed, func(a *attempt) bool { return provider.SaysMissing(a.kind(), a.arguments, d.Summary+": "+d.Detail) })
+		for at := range namesakes {
+			fitting[at]++
+			needed[at] = len(namesakes)
+		}
+	}
+	return addresses(failed, func(a *attempt) bool { return fitting[a.Address] >= max(needed[a.Address], 1) })
 }
 
 // planImports saves a plan that imports the offers. The plan is never applied, since that would change
@@ -66,7 +83,11 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 		r.refusals = append(r.refusals, out.Output.Tail())
 	}
 	p.changes, err = r.readChanges(ctx, offers)
+	p.notFound = p.saidMissing(offers)
 	p.statuses = map[string]provider.Status{}
+	for at, id := range r.worklist.unreadable(offers, p) {
+		p.statuses[at] = log.Status(address.Type(at), object.Attributes{"id": id})
+	}
 	for at, change := range p.changes {
 		p.statuses[at] = log.Status(change.Type, change.Before)
 	}

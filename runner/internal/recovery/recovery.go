@@ -161,7 +161,7 @@ func (r *Recovery) Unknown() (entries []journal.Entry) {
 // Converged ends the search for what is still unknown, once an apply or destroy has succeeded. Until
 // then each run looks again, since whatever made it fail may have made the search fail too.
 func (r *Recovery) Converged(ctx context.Context) {
-	if len(r.Steps.Args.Targets) > 0 || !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return a.stage != inState && a.stage != absent }) {
+	if len(r.Steps.Args.Targets) > 0 || !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() }) {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run looks once more

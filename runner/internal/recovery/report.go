@@ -29,7 +29,7 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 	doc, names := r.done, map[result.Fate][]string{}
 	r.due = !changes && slices.ContainsFunc(found, finding.due)
 	doc.Due = r.due
-	for _, f := range found {
+	for _, f := range begunFirst(found) {
 		if f.fate == result.FateRemade && !changes {
 			f.fate = result.FatePending
 		}
@@ -75,6 +75,10 @@ func (r *Recovery) report(found []finding, changes bool) {
 	if absent := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil }); len(absent) > 0 {
 		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
 	}
+	if repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.stage == repeatable && !a.Unseen }); len(repeated) > 0 {
+		con.Warn("an apply repeats the creates of these, which take over what came with their new VPC: that removes any rule or route that was added by hand meanwhile",
+			"resources", strings.Join(slices.Sorted(maps.Keys(repeated)), ", "))
+	}
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")
 	say(result.FateNotBegun, slog.LevelInfo, "Recovered", "an earlier run had planned to create these, and was not seen to begin")
 	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and the state lacks them or has them tainted until an apply, a destroy or the operation recover has run; until then no plan shows what an apply would do")
@@ -95,7 +99,17 @@ func (f finding) String() string {
 	if id := f.PublicID(); id != "" {
 		return f.Address + " (ID " + id + ")"
 	}
+	if f.Unseen && f.fate == result.FateUnknown {
+		return f.Address + " (not seen to begin)"
+	}
 	return f.Address
+}
+
+// begunFirst moves the creates that were not seen to begin to the end. Most of those have made nothing.
+func begunFirst(found []finding) []finding {
+	begun := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.Unseen })
+	unseen := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return !f.Unseen })
+	return append(begun, unseen...)
 }
 
 func some(names []string) string {
@@ -110,6 +124,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 	if len(stuck) == 0 {
 		return nil
 	}
+	stuck = begunFirst(stuck)
 	f := failure.New(result.ReasonRecovery, step.Recover, nil)
 	var answers []string
 	for _, s := range stuck {
@@ -130,6 +145,10 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that could not be recovered: %s: %s; answer with `%s`: %s",
 		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
+	if stuck[0].Undeletable != "" || stuck[0].savedAtStop { // the state has it, so no import helps
+		f.Err = fmt.Errorf("no resource was changed, because an earlier run has left %s unfinished: %s; if you have deleted the object, run `%s --dismiss %s`",
+			stuck[0], stuck[0].obstacle, r.command, shell.Quote(stuck[0].Address))
+	}
 	refusals := slices.Compact(r.refusals)
 	for _, text := range refusals {
 		r.Steps.Console.Print(text)

@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/address"
 	"github.com/captf/captf-runner/runner/internal/graph"
 	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
 	"github.com/captf/captf-runner/runner/internal/search"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
@@ -47,6 +48,9 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	}
 	for _, a := range w.attempts {
 		finder.Types[a.kind()], a.parents = true, w.graph.Dependencies(a.Address)
+		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
+			finder.Types[builtIn.Parent] = true // so that the parents are read from the state
+		}
 		if w.graph.Lacks(a.Address) {
 			a.stage, a.why = unanswered, "the root no longer declares it: put it back for one run"
 		}
@@ -111,14 +115,20 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 	})
 	var creates []search.Create
 	for _, a := range asked {
-		if change := p.changes[a.Address]; len(change.After) > 0 && !change.Imports {
-			a.planned = change
+		change := p.changes[a.Address]
+		if len(change.After) == 0 || change.Imports {
+			continue
+		}
+		a.planned = change
+		if !a.useParent(stored, r.Approvals.HasCreated) {
 			creates = append(creates, search.Create{Change: change, ID: a.ID})
 		}
 	}
 	answers, err := finder.Find(ctx, creates)
 	for _, a := range asked {
-		a.useSearch(answers[a.Address], stored)
+		if a.stage == unsearched {
+			a.useSearch(answers[a.Address], stored)
+		}
 	}
 	return err
 }

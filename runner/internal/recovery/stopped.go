@@ -19,6 +19,7 @@ import (
 // object as tainted, although the cloud goes on to finish it. After a kill the object would have been kept.
 type stoppedCreate struct {
 	finding
+	storedID      string
 	receipts      []*receipt // of its run
 	sameInputs    bool       // see [attempt]
 	toBeDestroyed bool       // this run is a destroy
@@ -89,6 +90,10 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 		return p, err
 	}
 	p, err := look()
+	if err != nil {
+		return state, err
+	}
+	p, err = r.awaitUnreadable(ctx, nil, p, look)
 	if err != nil {
 		return state, err
 	}

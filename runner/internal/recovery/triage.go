@@ -142,7 +142,7 @@ func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
 	case occupied && (!e.Replaces || id != e.OldID):
 		return "the state has another object, " + finding{Entry: journal.Entry{Address: e.Address, ID: id}}.String() + ", so it cannot be imported"
 	case e.ImportID != "":
-	case e.ID == "":
+	case e.ID == "" && !provider.ImportsWithoutID(address.Type(e.Address)):
 		return "its provider reported no ID"
 	case !sameLineage(run, state):
 		return "it was created for a state of lineage " + run.Lineage + ", and this one has another"

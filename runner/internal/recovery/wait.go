@@ -59,6 +59,33 @@ func (p importPlan) creating(addresses map[string]bool) (names []string) {
 	return names
 }
 
+// unreadable returns the IDs of the cut-off creates whose objects a plan has failed to read, by address. The provider's
+// read of an MSK cluster fails until the cluster is ready, but its log has the status.
+func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string {
+	ids := map[string]string{}
+	for _, a := range offers {
+		isOurs := a.receipt != nil || !a.inFlight()
+		if a.cutOff() && isOurs && !p.changes[a.Address].Imports {
+			ids[a.Address], _, _ = strings.Cut(a.offer.ImportID, "@") // without its region
+		}
+	}
+	for _, s := range w.stopped {
+		if w.undecidedStops()[s.Address] && p.hides(s) {
+			ids[s.Address] = s.storedID
+		}
+	}
+	return ids
+}
+
+// awaitUnreadable waits for those of these objects that are still being created.
+func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	unreadable := map[string]bool{}
+	for at := range r.worklist.unreadable(offers, p) {
+		unreadable[at] = true
+	}
+	return r.awaitReady(ctx, unreadable, p, again)
+}
+
 // awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
 // is taken back: a cloud may delete the object of a create that fails.
 func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {

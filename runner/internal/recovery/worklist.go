@@ -37,7 +37,8 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 				continue
 			}
 			if f.savedAtStop {
-				w.stopped = append(w.stopped, &stoppedCreate{finding: f, receipts: receiptsOf(run), sameInputs: same})
+				id, _ := state.Current(f.Address)
+				w.stopped = append(w.stopped, &stoppedCreate{finding: f, storedID: id, receipts: receiptsOf(run), sameInputs: same})
 				continue
 			}
 			if _, there := state.Current(f.Address); f.Begun() && (!there || f.importable() || f.Search) {
@@ -45,7 +46,7 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 				w.lost[resource] = append(w.lost[resource], f)
 			}
 			a := &attempt{finding: f, stage: unsearched, made: made, sameInputs: same, started: run.Started, tried: map[string]bool{}}
-			if f.importable() {
+			if f.importable() && cmp.Or(f.ImportID, f.ID) != "" {
 				a.stage, a.offer.ImportID = offered, cmp.Or(f.ImportID, f.ID)
 			}
 			if f.importable() || f.Search {
@@ -205,12 +206,13 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 	switch {
 	case a.stage == inState && a.Undeletable != "":
 		f.fate = result.FatePending
+		f.Undeletable = a.Undeletable
 		f.obstacle = a.adviceOnUndeletable()
 	case a.stage == inState && (a.searched() || a.inFlight()):
 		f.fate = result.FateFound
 	case a.stage == inState:
 		f.fate = result.FateImported
-	case a.stage == absent && accepted == nil:
+	case a.stage == absent && accepted == nil, a.stage == repeatable:
 		f.fate = ""
 	case accepted != nil && ambiguity != "":
 		f.obstacle = ambiguity

@@ -42,3 +42,12 @@ func (t *Tracker) FailCreate(ctx context.Context, at string) error {
 		a.Progress.Resources = all
 	})
 }
+
+// HasCreated reports whether the unfinished apply has made the object that the state has at an address.
+func (t *Tracker) HasCreated(at string) bool {
+	if !t.record.Last.Unfinished() {
+		return false
+	}
+	steps := t.record.Last.Progress.Resources[at]
+	return !steps.Named && (steps.Create == approval.Ended || steps.Create == approval.Stopped || steps.Recovered)
+}

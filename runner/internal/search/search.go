@@ -56,15 +56,20 @@ func newSieve(c Create, complete bool) *sieve {
 
 // consider adds an object to the candidates unless it contradicts the plan.
 func (a *sieve) consider(o object.Attributes, identity json.RawMessage) {
+	id := a.create.inPlace(o.ID())
+	isAnother := a.create.ID != "" && o.ID() != a.create.ID
+	isRepeated := slices.ContainsFunc(a.Candidates, func(c Candidate) bool { return c.ImportID == id }) // a list may name an object twice
+	if isAnother || isRepeated {
+		return
+	}
 	switch match := a.match(o); {
-	case a.create.ID != "" && o.ID() != a.create.ID:
 	case len(match.Differs) > 0:
 		// The name or the tags fit. A data source may have changed the other argument since the kill.
 		a.Complete = a.Complete && !match.Named
 	case len(a.Candidates) == maxCandidates:
 		a.More = true
 	default:
-		a.Candidates = append(a.Candidates, Candidate{ImportID: a.create.inPlace(o.ID()), Identity: identity, Attributes: o})
+		a.Candidates = append(a.Candidates, Candidate{ImportID: id, Identity: identity, Attributes: o})
 	}
 }
 

@@ -1,0 +1,37 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/search"
+)
+
+// useParent deals with the create of a [provider.BuiltIn] object, and reports whether that makes a search needless.
+// madeEarlier reports whether an earlier run of the same apply has made the object at an address.
+//
+// A second such create makes no second object, but it removes all rules that the root lacks. So it is repeated only
+// if the parent is new.
+func (a *attempt) useParent(stored []object.Stored, madeEarlier func(at string) bool) bool {
+	builtIn, listed := provider.BuiltInOf(a.kind())
+	i := slices.IndexFunc(stored, func(s object.Stored) bool {
+		return listed && address.Type(s.Address) == builtIn.Parent && builtIn.ComesWith(a.planned.After, s.Attributes)
+	})
+	if i < 0 {
+		return false
+	}
+	parent := stored[i]
+	isNew := a.made[parent.Address] == parent.Attributes.ID() || madeEarlier(parent.Address)
+	switch {
+	case a.inFlight() && isNew && !a.planned.Provisioned && !a.Provisioning:
+		a.stage = repeatable
+	case !a.inFlight() && builtIn.ImportsByParent:
+		id := provider.InPlace(a.kind(), parent.Attributes.ID(), a.planned.Arguments())
+		a.useSearch(search.Answer{Candidates: []search.Candidate{{ImportID: id}}}, stored)
+	default:
+		return false
+	}
+	return true
+}
