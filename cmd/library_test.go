@@ -29,7 +29,7 @@ var arrows = map[string][]string{
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
-	"kube":    nil,
+	"kube":    {"internal/viaproxy"},
 	"explain": {"internal/address", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
 }
 

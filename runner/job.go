@@ -59,6 +59,9 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if err := readBackend(s, o); err != nil {
 		return err
 	}
+	if err := awaitNetwork(ctx, s, o); err != nil {
+		return err
+	}
 	// The backend is connected even without a root, so that events tell what is wrong with that.
 	if err := cmp.Or(prepareConfig(ctx, s, o), connect(s, o)); err != nil {
 		return err

@@ -125,6 +125,8 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
+	_, err = os.Stat(s.dir.LockFile())
+	s.steps.NoOwnLockFile = workdir.Absent(err)
 	if err := s.root.PinProviders(o.ProviderVersions, mirror, mirrored); err != nil {
 		return err
 	}
@@ -136,7 +138,8 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 		return err
 	}
 	if s.request.StartsProviders() && o.Op != naming.Fetch {
-		if err := s.root.CheckPassed(); err != nil {
+		applies := o.Op == naming.Apply || o.Op == naming.Plan && !o.Scope.Destroy
+		if err := cmp.Or(s.root.CheckPassed(), s.root.CheckTerragrunt(applies)); err != nil {
 			return err
 		}
 	}

@@ -46,10 +46,11 @@ func isHelp(arg string) bool { return arg == "-h" || arg == "-help" || arg == "-
 
 const usage = `usage: captf-runner COMMAND
 
-  run --op OP [flags]  run one operation: apply, destroy, refresh, drift, plan or restore
+  run --op OP [flags]  run one operation: apply, destroy, refresh, drift, plan, restore,
+                       recover, exec or fetch
   copy DEST            put this executable at DEST, mode 0755, atomically
   version [-o json]    version, commit and Go version
 
 captf-runner run -h lists the flags. Exit codes: 0 done, 1 failed and will fail again,
-2 usage, 3 try again later, 4 a person is needed.
+2 usage, 3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).
 `

@@ -73,11 +73,12 @@ func (a *app) approve(ctx context.Context, arg, hash string) error {
 
 // askAboutPlan shows the plan that waits, and returns its hash if the answer is yes.
 func (a *app) askAboutPlan(ctx context.Context, cl *cluster, w workspace) (string, error) {
-	plan, err := cl.newestReview(ctx, naming.Suffix(w.object()), w.Status.Plan)
+	plan, err := cl.newestLabelled(ctx, naming.LabelPlan, naming.Suffix(w.object()), w.Status.Plan)
 	if err != nil {
 		return "", err
 	}
-	if _, err := fmt.Fprint(a.streams.Out, a.reviewText(plan)); err != nil {
+	a.loadWholeDiff(ctx, cl, &plan)
+	if _, err := fmt.Fprint(a.streams.Out, a.reviewText(plan.Review)); err != nil {
 		return "", err
 	}
 	if !a.confirms(ctx, "Approve this plan for Workspace "+w.Name+"? Only yes approves it: ") {

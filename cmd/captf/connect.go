@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/captf/captf-runner/internal/inventory"
+	"github.com/captf/captf-runner/internal/viaproxy"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state/backup"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -67,6 +68,7 @@ func (f *configFlags) load() (config *rest.Config, namespace string, err error) 
 		return nil, "", err
 	}
 	config.QPS, config.Burst = 500, 500 // a command waits for each answer, which limits it enough
+	config.Wrap(viaproxy.Explain(config.Proxy))
 	return config, namespace, nil
 }
 
@@ -113,7 +115,7 @@ func withAdvice(err error) error {
 	switch {
 	case errors.As(err, &refusal) && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden):
 		return fmt.Errorf("%w (set STATESRV_USERNAME and STATESRV_PASSWORD)", err)
-	case errors.As(err, new(serverError)):
+	case errors.As(err, new(serverError)), errors.As(err, new(*viaproxy.Error)):
 		return err
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return err // more permissions would not help

@@ -15,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cmdline"
 	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/wholediff"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -65,6 +66,7 @@ func (a *app) newPlanCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			a.loadWholeDiff(c.Context(), cl, &p)
 			name := suffix
 			if len(args) > 0 {
 				name = args[0]
@@ -159,15 +161,17 @@ func (p shownPlan) notes() (notes []string) {
 
 func (a *app) reviewText(r review.Review) string {
 	end := fmt.Sprintf("planned %s ago: %s; hash %s", duration.HumanDuration(a.now().Sub(r.Time)), r.Summary, table.OrDash(r.Hash))
-	return review.Text(r.Diff, table.Colourful(a.streams.Out)) + "\n\n" + table.Printable(end) + "\n"
+	return r.Text(table.Colourful(a.streams.Out)) + "\n\n" + table.Printable(end) + "\n"
 }
 
-// newestReview returns the newest plan of a state, with this hash unless that is empty.
-func (cl *cluster) newestReview(ctx context.Context, suffix, hash string) (review.Review, error) {
-	p, err := cl.newestLabelled(ctx, naming.LabelPlan, suffix, hash)
-	return p.Review, err
+// loadWholeDiff only warns of an error, because a diff that stays cut says so itself.
+func (a *app) loadWholeDiff(ctx context.Context, cl *cluster, p *shownPlan) {
+	if err := wholediff.Load(ctx, cl.Secrets, p.secret, &p.Review); err != nil {
+		fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(err.Error()))
+	}
 }
 
+// newestLabelled returns the newest plan or drift check of a state, with this hash unless that is empty.
 func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash string) (newest shownPlan, err error) {
 	list, err := cl.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set{label: suffix}.String()})
 	if err != nil {

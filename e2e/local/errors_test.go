@@ -62,7 +62,7 @@ func TestBrokenCLIConfig(t *testing.T) {
 	})
 }
 
-func TestDeletePastTheCut(t *testing.T) {
+func TestLongDiffIsWholeAndListsDeletesFirst(t *testing.T) {
 	t.Parallel()
 	f := harness.New(t, tools.Runtimes(t)[0], harness.NewLocal)
 	f.Write(t, "main.tf", withFiles+`resource "terraform_data" "z" {}`)
@@ -73,8 +73,8 @@ func TestDeletePastTheCut(t *testing.T) {
 }`)
 	o := f.Must(t, 0, "plan")
 	list, diff, _ := strings.Cut(o.Stdout, "terraform_data.a[0]")
-	if !strings.Contains(list, "- terraform_data.z (delete)") || !strings.Contains(diff, review.CutNotice) {
-		t.Errorf("want the delete, and then a diff that is cut: %.1000s", o.Stdout)
+	if !strings.Contains(list, "- terraform_data.z (delete)") || len(diff) < review.MaxDiff || !strings.Contains(diff, "terraform_data.z will be destroyed") {
+		t.Errorf("want the delete, and then the whole diff: %.1000s", o.Stdout)
 	}
 	if p := o.Result.Plan; !p.Truncated || p.Resources[0].Address != "terraform_data.z" {
 		t.Errorf("want a short list that starts with the delete: %+v", p)

@@ -25,6 +25,9 @@ var ErrTooLarge = errors.New("too large for the Secrets of a Job")
 // PlanJSON returns the name of the first Secret with the JSON of a Job's plan.
 func PlanJSON(job string) string { return job + "-plan-json" }
 
+// Diff returns the name of the first Secret with the whole diff of the review in this Secret.
+func Diff(review string) string { return review + "-diff" }
+
 // Backup returns the name of the first Secret with the state that a Job found before it edited it.
 func Backup(job string) string { return job + "-backup" }
 

@@ -59,7 +59,8 @@ func gather(dir string, o Options) (*tree, error) {
 		return nil, err
 	}
 	if configured, err := root.HasConfig(dir); !configured {
-		return nil, cmp.Or(err, errors.New("it has no .tf, .tf.json, .tofu or .tofu.json file"))
+		_, onlyTerragrunt := root.CheckTerragrunt(dir, nil)
+		return nil, cmp.Or(err, onlyTerragrunt, errors.New("it has no .tf, .tf.json, .tofu or .tofu.json file"))
 	}
 	t := &tree{root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}}
 	for _, path := range o.Include {

@@ -23,6 +23,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/rest"
+
+	"github.com/captf/captf-runner/internal/viaproxy"
 )
 
 // DefaultTimeout is the timeout of a request, including retries, if Config.Timeout is zero.
@@ -59,6 +61,7 @@ func newClient(rc *rest.Config, cfg Config) (*Client, error) {
 	rc.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	rc.WarningHandler = rest.NoWarnings{}
 	rc.QPS = -1 // no rate limit: a run makes only a few requests
+	rc.Wrap(viaproxy.Explain(rc.Proxy))
 
 	restClient, err := rest.UnversionedRESTClientFor(rc)
 	if err != nil {

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/runner/result"
@@ -9,11 +10,12 @@ import (
 // The sizes in bytes of a page and of its parts. GitHub takes a comment of 65,536 characters, and a
 // pipeline needs some of those for the mark by which it finds its comment again.
 const (
-	maxPage   = 65_000
-	maxName   = 400
-	maxHead   = 8_000
-	maxLosses = 20_000
-	maxLine   = 2_000
+	maxPage     = 65_000
+	maxName     = 400
+	maxHead     = 8_000
+	maxLosses   = 20_000
+	maxOmission = 200
+	maxLine     = 2_000
 )
 
 const pageCut = "(Cut here. captf plan show prints more.)\n"
@@ -25,27 +27,46 @@ func (r Review) Markdown() string { return r.Comment("") }
 // what the plan deletes or replaces, and the folded diff. It has at most 65,000 bytes. Every text in it stands
 // inside a fence that it cannot close, so no value becomes markup or a mention.
 func (r Review) Comment(stack string, notes ...string) string {
-	page := "### Plan"
+	title := "### Plan"
 	if r.Drift {
-		page = "### Drift"
+		title = "### Drift"
 	}
 	if name := strings.Join(strings.Fields(result.Cut(result.Plain(stack), maxName)), " "); name != "" {
 		ticks := strings.Repeat("`", longestTicks(name)+1)
-		page += " of " + ticks + " " + name + " " + ticks
+		title += " of " + ticks + " " + name + " " + ticks
 	}
 	head := append([]string{r.Summary, r.Hash}, notes...)
-	page += "\n\n" + fenced("text", strings.Join(head, "\n"), maxHead)
+	title += "\n\n"
+	page, _ := fenced("text", strings.Join(head, "\n"), maxHead)
 	diff := r.Diff
 	if rest, listed := strings.CutPrefix(diff, lossesTitle); listed {
 		var losses string
 		losses, diff, _ = strings.Cut(rest, "\n\n")
-		page += "\n**" + strings.TrimSpace(lossesTitle) + "**\n\n" + fenced("diff", highlighted(losses), maxLosses)
+		list, _ := fenced("diff", highlighted(losses), maxLosses)
+		page += "\n**" + strings.TrimSpace(lossesTitle) + "**\n\n" + list
 	}
+	diff = strings.Trim(result.Plain(diff), "\n")
 	if strings.TrimSpace(diff) == "" {
-		return page
+		return title + page
 	}
 	const open, end = "\n<details><summary>Diff</summary>\n\n", "\n</details>\n"
-	return page + open + fenced("diff", highlighted(diff), maxPage-len(page)-len(open)-len(end)) + end
+	block, shown := fenced("diff", highlighted(diff), maxPage-maxOmission-len(title+page+open+end))
+	return title + r.commentOmission(diff, shown) + page + open + block + end
+}
+
+// commentOmission returns the first paragraph of a comment that shows this many lines of a diff, or "" if that is all.
+func (r Review) commentOmission(diff string, shown int) string {
+	lines := strings.SplitAfter(diff, "\n")
+	if shown < len(lines) {
+		return "**" + r.omission(strings.Join(lines[:shown], ""), strings.Join(lines[shown:], "")) + "**\n\n"
+	}
+	if strings.HasSuffix(diff, CutNotice) {
+		return "**" + r.omission(diff, "") + "**\n\n"
+	}
+	if slices.ContainsFunc(lines, func(line string) bool { return len(strings.TrimSuffix(line, "\n")) > maxLine }) {
+		return "**This diff is cut: it has every change, but only the start of its longest lines.**\n\n"
+	}
+	return ""
 }
 
 // highlighted moves the symbols of a diff into the first column, which alone gives a line its colour.
@@ -55,8 +76,8 @@ func highlighted(diff string) string {
 	})
 }
 
-// fenced returns a code block of at most size bytes with the first lines of a text.
-func fenced(language, text string, size int) string {
+// fenced returns a code block of at most size bytes with the first lines of a text, and their number.
+func fenced(language, text string, size int) (block string, lines int) {
 	var body strings.Builder
 	ticks := 3
 	for line := range strings.SplitSeq(strings.Trim(result.Plain(text), "\n"), "\n") {
@@ -73,9 +94,10 @@ func fenced(language, text string, size int) string {
 		}
 		body.WriteString(line + "\n")
 		ticks = needed
+		lines++
 	}
 	fence := strings.Repeat("`", ticks)
-	return fence + language + "\n" + body.String() + fence + "\n"
+	return fence + language + "\n" + body.String() + fence + "\n", lines
 }
 
 func longestTicks(text string) (longest int) {

@@ -84,7 +84,7 @@ func TestTextStaysTextAndFits(t *testing.T) {
 			}
 		}
 		for _, line := range lines[1:] {
-			if !slices.Contains(own, line) {
+			if !slices.Contains(own, line) && !strings.HasPrefix(line, "**This diff is cut") {
 				t.Fatalf("%.300q is outside the fences", line)
 			}
 		}

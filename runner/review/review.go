@@ -14,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// MaxDiff is the size in bytes at which a diff is cut.
+// MaxDiff is the size in bytes at which the diff in the Secret of a review is cut.
 const MaxDiff = 512 << 10
 
 // CutNotice ends a diff that was cut.
@@ -34,6 +34,8 @@ type Review struct {
 	AwaitedUntil time.Time `json:"awaitedUntil,omitzero"`
 	// Changes is nil if there were too many to store.
 	Changes []Change `json:"changes"`
+	// ChangeCount is their number in that case.
+	ChangeCount int `json:"changeCount,omitempty"`
 	// Inputs has a digest of each file, variable and other value that the hash covers beside the changes. It is
 	// nil if there were too many to store, or if the hash covers none.
 	Inputs map[string]string `json:"inputs,omitempty"`
@@ -41,6 +43,8 @@ type Review struct {
 	Arguments map[string]string `json:"arguments,omitempty"`
 	// Diff is the runtime's own text, after the list of [WithLosses].
 	Diff string `json:"diff,omitempty"`
+	// WholeDiff is the digest of a diff that is longer than [MaxDiff], if further Secrets of the Job have all of it.
+	WholeDiff string `json:"wholeDiff,omitempty"`
 }
 
 // Change is one change in a plan.
@@ -62,7 +66,7 @@ const maxData = 1000 << 10
 
 // Data returns the review as the data of a Secret.
 func (r Review) Data() map[string][]byte {
-	diff := []byte(r.Diff)
+	diff := []byte(Cut(r.Diff, false))
 	r.Diff = ""
 	plan, _ := json.Marshal(r) // cannot fail for these types
 	if len(plan)+len(diff) > maxData {
@@ -70,6 +74,7 @@ func (r Review) Data() map[string][]byte {
 		plan, _ = json.Marshal(r)
 	}
 	if len(plan)+len(diff) > maxData {
+		r.ChangeCount = len(r.Changes)
 		r.Changes, r.Inputs = nil, nil
 		plan, _ = json.Marshal(r)
 	}
@@ -108,7 +113,7 @@ func WithLosses(diff string, changes []Change) string {
 	if list.Len() == 0 {
 		return diff
 	}
-	return Cut(lossesTitle+list.String()+"\n"+diff, false)
+	return lossesTitle + list.String() + "\n" + diff
 }
 
 // Differences says, by address, how a plan differs from the approved one. Both must have the same key.

@@ -101,6 +101,15 @@ var permanent = printed(`(?is)checksum|does not match any of the|provider regist
 // are none, its text. The exit code alone says nothing: it is 1 for every failure. Set fetches for
 // init, the only step that talks to a registry.
 func Classify(exit Exit, output *Output, fetches bool) Failure {
+	class := classifyByText(exit, output, fetches)
+	advisesWaiting := class == FailureRegistry || class == FailureBackend
+	if advisesWaiting && len(output.Changes) == 0 && output.SetupAdvice() != "" {
+		return FailureConfig
+	}
+	return class
+}
+
+func classifyByText(exit Exit, output *Output, fetches bool) Failure {
 	if class := crash(exit, output); class != "" {
 		return class
 	}

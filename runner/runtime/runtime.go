@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/terraform-exec/tfexec"
 
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/review"
 )
 
 // ErrNotExecutable is returned if the configured runtime is not a program that can be started.
@@ -186,9 +185,12 @@ func (s *stream) flush() {
 	}
 }
 
+// maxDiff bounds the memory for a diff, which the runner takes from the limit that it shares with the runtime.
+const maxDiff = 16 << 20
+
 // diff keeps only the start of a long one.
 func (r *reader) diff(line string) {
-	if r.diffText.Len() < review.MaxDiff {
+	if r.diffText.Len() < maxDiff {
 		r.diffText.WriteString(line + "\n")
 	} else {
 		r.output.DiffCut = true

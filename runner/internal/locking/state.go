@@ -53,7 +53,7 @@ func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, erro
 		case t.steps.Stop.Cause() != nil:
 			return state, failure.Interrupted(t.steps.Stop, name, "not started")
 		case err != nil:
-			return state, t.failed(name, fmt.Errorf("the state could not be checked: %w: try again later", err))
+			return state, t.failed(name, failure.Request("", fmt.Errorf("the state could not be checked: %w", err)))
 		case state.Writer == nil:
 			return state, nil
 		}

@@ -77,7 +77,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	}
 	diff := o.diff(ctx, saved.planning)
 	if v.coverage == restOfPlan && !asks { // the hash has to lead to what the reviewer saw
-		diff = review.Cut("This is what an earlier run has left of the approved plan "+r.Hash+".\n\n"+diff, false)
+		diff = "This is what an earlier run has left of the approved plan " + r.Hash + ".\n\n" + diff
 		r.Hash = ""
 	}
 	r.Diff = review.WithLosses(diff, r.Changes)
@@ -121,13 +121,16 @@ func (o *Operation) diff(ctx context.Context, out step.Outcome) string {
 	if note != "" && diff != out.Output.Diff { // a reviewer may never see the log
 		diff = "Note: " + note + "\n\n" + diff
 	}
-	return review.Cut(diff, out.Output.DiffCut)
+	if out.Output.DiffCut {
+		return review.Cut(diff, true)
+	}
+	return diff
 }
 
 // publish shows and stores a review. A log gets no values.
 func (o *Operation) publish(ctx context.Context, r review.Review) (name string) {
 	if o.PrintDiff {
-		o.Steps.Console.PrintDiff(r.Diff)
+		o.Steps.Console.PrintDiff(r.Text(false))
 	} else if o.Op == naming.Plan {
 		for _, c := range r.Changes {
 			o.Steps.Console.Print(c.Address + ": Plan to " + c.Action)
@@ -136,7 +139,11 @@ func (o *Operation) publish(ctx context.Context, r review.Review) (name string) 
 	if o.Reviews == nil {
 		return ""
 	}
-	ctx, cancel := timeout.AfterStep(ctx, o.Steps.Stop)
+	limit := timeout.Request
+	if len(r.Diff) > review.MaxDiff {
+		limit = attachTime
+	}
+	ctx, cancel := timeout.Share(ctx, o.Steps.Stop, limit, timeout.RequestShare)
 	defer cancel()
 	name, err := o.Reviews.Put(ctx, r)
 	if err != nil {

@@ -157,6 +157,8 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 		return RefreshBug(o.Output)
 	case class == runtime.FailureDisk:
 		return "the disk of the working directory is full: " + r.Hints.DiskFull
+	case class == runtime.FailureConfig && o.Output.SetupAdvice() != "":
+		return o.Output.SetupAdvice()
 	case class == runtime.FailureConfig && o.Name == Exec:
 		return "correct the command or the root: the command state list prints the whole address of each resource"
 	case class == runtime.FailureConfig && o.Name == Init:

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/captf/captf-runner/internal/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/console"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -26,6 +27,8 @@ type sink struct {
 
 	quiet bool // show nothing unless the step fails
 	hold  bool // show text only if the step fails
+
+	noOwnLockFile bool
 
 	mu          sync.Mutex
 	unopened    bool // the step has not shown that it has its lock and state
@@ -91,10 +94,16 @@ func (s *sink) Text(line string) {
 	case strings.HasPrefix(line, "Initializing "): // the next phase of init
 		s.opened()
 	}
-	if !s.hold && !s.quiet {
+	misleads := s.noOwnLockFile && commitLockFile().MatchString(line)
+	if !s.hold && !s.quiet && !misleads {
 		s.console.Print(line)
 	}
 }
+
+// commitLockFile matches the lines in which init asks to commit a lock file that it has changed or created.
+var commitLockFile = lazyregexp.New(`has made some changes to the provider dependency selections|` +
+	`Review those changes and commit them|^version control system if they represent changes|` +
+	`has created a lock file |^selections it made above|can guarantee to make the same selections|^you run "\w+ init" in the future`)
 
 // show prints the text that was held back, as far as the output contains it: a runtime may print
 // more than the runner can keep.

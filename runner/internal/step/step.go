@@ -79,6 +79,8 @@ type Runner struct {
 	Hints   failure.Hints
 	// QuietInit shows the text of init only if it fails.
 	QuietInit bool
+	// NoOwnLockFile is true if the root came without a lock file, so that one in its copy is the runner's.
+	NoOwnLockFile bool
 
 	started   bool // some command could be started
 	versioned bool // the version of the runtime is recorded
@@ -193,7 +195,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
 	out = &sink{
 		console: r.Console, progress: &progress{planned: len(c.Planned)},
-		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit,
+		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
 		quiet: c.Quiet, watch: c.Watch,
 	}
 	if c.Changes {

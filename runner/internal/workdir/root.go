@@ -45,10 +45,13 @@ var ErrNoConfig = errors.New("has no .tf, .tf.json, .tofu or .tofu.json file at 
 // root, or only a backend block, a runtime would destroy everything in the state.
 func CheckConfig(dir string) error {
 	found, err := root.HasConfig(dir)
-	if err == nil && !found {
-		return ErrNoConfig
+	if err != nil || found {
+		return err
 	}
-	return err
+	if _, err := root.CheckTerragrunt(dir, nil); err != nil {
+		return fmt.Errorf("%w (%w)", ErrNoConfig, err)
+	}
+	return ErrNoConfig
 }
 
 // copyOrLink copies a regular file into a working directory, links a directory, and skips anything

@@ -1,11 +1,15 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/attachment"
+	"github.com/captf/captf-runner/internal/planjson"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/review"
@@ -20,8 +24,29 @@ type Reviews struct {
 // Reviews returns the reviews of the state, for a run of this Job.
 func (b *Backend) Reviews(job, uid string) Reviews { return Reviews{b, job, uid} }
 
-// Put replaces the review of an earlier pod.
+// Put replaces the review of an earlier pod. If only the start of a long diff could be kept, it returns both the
+// name and an error.
 func (s Reviews) Put(ctx context.Context, r review.Review) (name string, err error) {
+	if len(r.Diff) <= review.MaxDiff {
+		return s.put(ctx, r)
+	}
+	// The review comes first, since a quota may have room for only one Secret. It asks nobody before the diff is whole.
+	start := r
+	start.AwaitedUntil = time.Time{}
+	name, err = s.put(ctx, start)
+	if err != nil {
+		return "", err
+	}
+	diff := []byte(r.Diff)
+	unattached := s.backend.Attachments(s.job, s.uid).Put(ctx, attachment.Diff(name), diff)
+	if unattached == nil {
+		r.WholeDiff = planjson.Digest(diff)
+	}
+	name, err = s.put(ctx, r)
+	return name, cmp.Or(err, unattached)
+}
+
+func (s Reviews) put(ctx context.Context, r review.Review) (name string, err error) {
 	label := naming.LabelPlan
 	if r.Drift {
 		label = naming.LabelDrift

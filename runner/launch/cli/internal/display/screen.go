@@ -78,7 +78,7 @@ func (s *Screen) JobName(name string, asJSON bool) {
 
 // Diff prints the diff of a plan.
 func (s *Screen) Diff(plan review.Review) {
-	fmt.Fprintf(s.Err, "\n%s\n\n", review.Text(plan.Diff, table.Colourful(s.Err)))
+	fmt.Fprintf(s.Err, "\n%s\n\n", plan.Text(table.Colourful(s.Err)))
 }
 
 // AskApproval shows a plan, and asks whether to carry it out.

@@ -47,7 +47,7 @@ func (f *follower) answer(ctx context.Context, run launch.Run) error {
 		return nil
 	}
 	answer := "no"
-	if f.approves(run.Op, plan) {
+	if f.approves(run.Op, f.withWholeDiff(ctx, name, plan)) {
 		answer = plan.Hash
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, naming.AnnotationAnswer, answer)

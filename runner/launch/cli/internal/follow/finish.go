@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/planjson"
 	"github.com/captf/captf-runner/internal/statecmd"
+	"github.com/captf/captf-runner/internal/wholediff"
 	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
@@ -152,7 +153,15 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 	case run.Op == naming.Apply:
 		f.Screen.Say("this was the plan of the apply:")
 	}
-	f.Screen.Diff(kept)
+	f.Screen.Diff(f.withWholeDiff(ctx, name, kept))
+}
+
+// withWholeDiff completes the review from the Secret of this name. A diff that stays cut says so itself.
+func (f *follower) withWholeDiff(ctx context.Context, name string, r review.Review) review.Review {
+	if err := wholediff.Load(ctx, f.launcher.Clients.Secrets, name, &r); err != nil {
+		f.Screen.Say("warning: %v", err)
+	}
+	return r
 }
 
 // printUndo says how to undo the run, if it has edited the state.

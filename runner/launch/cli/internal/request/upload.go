@@ -38,6 +38,9 @@ func (u *upload) addTo(in *inputs, last *launch.Record, hasResources bool) error
 	if err := u.pack(*in); err != nil {
 		return err
 	}
+	if err := u.checkTerragrunt(*in); err != nil {
+		return err
+	}
 	in.root = u.packed.Files
 	in.Root = u.packed.Root
 	in.KeepApplied = in.KeepApplied && !u.transient

@@ -1,0 +1,69 @@
+// Package viaproxy tells the errors of a proxy from those of the API server behind it. Go reports a refused
+// tunnel by its bare status, and "Forbidden" reads like a missing right.
+package viaproxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"slices"
+	"sync/atomic"
+)
+
+// Error is the error of a request that has not got through its proxy.
+type Error struct {
+	proxy, server string
+	fromEnv       bool
+	cause         error
+}
+
+func (e *Error) Error() string {
+	advice := "check the proxy's URL in the kubeconfig or in the backend's settings"
+	if e.fromEnv {
+		advice = "add " + e.server + " to NO_PROXY"
+	}
+	return fmt.Sprintf("the request to the API server has failed at the proxy %s (%v): %s", e.proxy, e.cause, advice)
+}
+
+func (e *Error) Unwrap() error { return e.cause }
+
+// Refused reports whether a rule of the proxy forbids the request, so that waiting cannot help.
+func (e *Error) Refused() bool {
+	return slices.Contains([]string{"Forbidden", "Method Not Allowed", "Proxy Authentication Required"}, e.cause.Error())
+}
+
+// Explain returns a wrapper for rest.Config.Wrap. configured is rest.Config.Proxy, which may be nil.
+func Explain(configured func(*http.Request) (*url.URL, error)) func(http.RoundTripper) http.RoundTripper {
+	return func(next http.RoundTripper) http.RoundTripper {
+		if configured == nil {
+			return &transport{next: next, proxy: http.ProxyFromEnvironment, fromEnv: true}
+		}
+		return &transport{next: next, proxy: configured}
+	}
+}
+
+type transport struct {
+	next    http.RoundTripper
+	proxy   func(*http.Request) (*url.URL, error)
+	fromEnv bool
+}
+
+// WrappedRoundTripper lets client-go cancel a request.
+func (t *transport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	proxy, _ := t.proxy(req) // the next transport reports the error
+	if proxy == nil {
+		return t.next.RoundTrip(req)
+	}
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	resp, err := t.next.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
+	if err == nil || connected.Load() || errors.Is(err, context.Canceled) {
+		return resp, err
+	}
+	return nil, &Error{proxy: proxy.Host, server: req.URL.Hostname(), fromEnv: t.fromEnv, cause: err}
+}

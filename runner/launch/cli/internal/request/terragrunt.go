@@ -1,0 +1,30 @@
+package request
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// checkTerragrunt makes the runner's check before there is a Job. The runner may be too old for it, and
+// .terraformignore may keep the file from the Job.
+func (u *upload) checkTerragrunt(in inputs) error {
+	o := u.options
+	applies := o.op == naming.Apply || o.op == naming.Plan && !o.planDestroy
+	given, err := in.setByFiles()
+	if err != nil || !applies {
+		return nil // the runner reports an invalid variable file, and warns in the other operations
+	}
+	declared := slices.Collect(maps.Keys(u.module.Variables))
+	unset := slices.DeleteFunc(in.lacking(declared), func(name string) bool { return slices.Contains(given, name) })
+	warning, err := root.CheckTerragrunt(o.dir, unset)
+	if err != nil {
+		return unread("-f "+o.dir, err)
+	}
+	if warning != "" {
+		u.say("warning: -f: %s", warning)
+	}
+	return nil
+}

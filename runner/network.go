@@ -1,0 +1,51 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// networkWait is how long a new pod may be without its network, as it is until the sidecar of a mesh has started.
+const networkWait = time.Minute
+
+// awaitNetwork returns once a pod gets any answer from the API server. It comes before a root is fetched from git.
+func awaitNetwork(ctx context.Context, s *setup, o Options) error {
+	inPod := input.Getenv(s.host.Environ, "KUBERNETES_SERVICE_HOST") != ""
+	if !inPod || o.DryRun {
+		return nil
+	}
+	cluster, err := kubernetes.Open(s.settings, workdir.At(o.Workdir).Root)
+	if err != nil {
+		return nil // the state is elsewhere, or connect reports the error
+	}
+	end := time.Now().Add(networkWait)
+	for first := true; ; first = false {
+		asking, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
+		_, err := cluster.Holder(asking)
+		cancel()
+		unanswered, ok := errors.AsType[*url.Error](err)
+		if !ok {
+			return nil
+		}
+		f := failure.Request("", fmt.Errorf("the pod does not reach the API server: %w", unanswered.Err))
+		if f.Reason != result.ReasonBackend || time.Now().After(end) {
+			return f
+		}
+		if first {
+			s.steps.Console.Info("waiting for the pod's network", "limit", networkWait, "error", unanswered.Err)
+		}
+		if !timeout.Pause(ctx, s.steps.Stop, time.Second) {
+			return failure.Interrupted(s.steps.Stop, "", "waiting for the pod's network")
+		}
+	}
+}

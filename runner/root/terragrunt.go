@@ -1,0 +1,160 @@
+package root
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/captf/captf-runner/internal/textfile"
+)
+
+const moveFromTerragrunt = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
+	"and add the files that Terragrunt generates"
+
+// CheckTerragrunt returns a warning if dir has a configuration of Terragrunt, which no run reads. unset names the
+// declared variables that get no value. It returns an error if that configuration sets one of them, because its
+// default may destroy resources, or if dir has nothing else to run.
+func CheckTerragrunt(dir string, unset []string) (warning string, err error) {
+	name := terragruntFile(dir)
+	if name == "" {
+		return "", nil
+	}
+	warning = name + " is not read"
+	configured, err := HasConfig(dir)
+	if err != nil {
+		return "", err
+	}
+	if !configured {
+		return "", fmt.Errorf("%s, so there is nothing to run: %s", warning, moveFromTerragrunt)
+	}
+	if len(unset) == 0 {
+		return warning, nil
+	}
+	unset = slices.Sorted(slices.Values(unset))
+	inputs, err := readTerragrunt(dir, name)
+	if err != nil {
+		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveFromTerragrunt)
+	}
+	lost := slices.DeleteFunc(slices.Clone(unset), func(variable string) bool { return !slices.Contains(inputs.names, variable) })
+	if len(lost) > 0 {
+		return "", fmt.Errorf("%s, and nothing but its inputs sets %s: %s", warning, strings.Join(lost, ", "), moveFromTerragrunt)
+	}
+	if inputs.incomplete {
+		warning += ", and it includes or computes inputs: check that none of them sets " + strings.Join(unset, ", ")
+	}
+	return warning, nil
+}
+
+// terragruntFile returns "" if dir has none.
+func terragruntFile(dir string) string {
+	for _, name := range []string{"terragrunt.hcl", "terragrunt.hcl.json"} {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// terragruntInputs has the names of the inputs, as far as they can be told without running Terragrunt.
+type terragruntInputs struct {
+	names      []string
+	incomplete bool
+	locals     map[string]hcl.Expression // those that have not been followed yet
+}
+
+func readTerragrunt(dir, name string) (*terragruntInputs, error) {
+	src, err := read(filepath.Join(dir, name))
+	if err != nil {
+		return nil, err
+	}
+	src, err = textfile.Decode(name, src)
+	if err != nil {
+		return nil, err
+	}
+	if tooDeep(src) { // UTF-16 hides a part of that from read
+		return nil, errTooLarge
+	}
+	body, diags := parse(src, name)
+	if diags.HasErrors() {
+		return nil, syntaxError(name, diags)
+	}
+	attributes, _ := body.JustAttributes() // it objects to the blocks, and still returns the attributes
+	in := &terragruntInputs{locals: map[string]hcl.Expression{}, incomplete: attributes["include"] != nil}
+	if native, ok := body.(*hclsyntax.Body); ok {
+		in.addBlocks(native.Blocks)
+	}
+	if attributes["inputs"] != nil {
+		in.add(attributes["inputs"].Expr)
+	}
+	return in, nil
+}
+
+func (in *terragruntInputs) addBlocks(blocks hclsyntax.Blocks) {
+	for _, block := range blocks {
+		switch block.Type {
+		case "include":
+			in.incomplete = true
+		case "locals":
+			for name, a := range block.Body.Attributes {
+				in.locals[name] = a.Expr
+			}
+		}
+	}
+}
+
+// add adds the keys that the value of an expression may have.
+func (in *terragruntInputs) add(expr hcl.Expression) {
+	switch e := expr.(type) {
+	case *hclsyntax.ParenthesesExpr:
+		in.add(e.Expression)
+	case *hclsyntax.ConditionalExpr:
+		in.add(e.TrueResult)
+		in.add(e.FalseResult)
+	case *hclsyntax.FunctionCallExpr:
+		in.addCall(e)
+	case *hclsyntax.ScopeTraversalExpr:
+		in.addLocal(e.Traversal)
+	default:
+		in.addKeys(e)
+	}
+}
+
+func (in *terragruntInputs) addCall(call *hclsyntax.FunctionCallExpr) {
+	if !slices.Contains([]string{"merge", "tomap", "try"}, call.Name) {
+		in.incomplete = true
+		return
+	}
+	for _, arg := range call.Args {
+		in.add(arg)
+	}
+}
+
+func (in *terragruntInputs) addLocal(path hcl.Traversal) {
+	last, _ := path[len(path)-1].(hcl.TraverseAttr)
+	value := in.locals[last.Name]
+	if path.RootName() != "local" || len(path) != 2 || value == nil {
+		in.incomplete = true
+		return
+	}
+	delete(in.locals, last.Name) // it may refer to itself
+	in.add(value)
+}
+
+func (in *terragruntInputs) addKeys(object hcl.Expression) {
+	pairs, diags := hcl.ExprMap(object)
+	in.incomplete = in.incomplete || diags.HasErrors()
+	for _, pair := range pairs {
+		key, diags := pair.Key.Value(nil)
+		if diags.HasErrors() || key.Type() != cty.String || key.IsNull() || !key.IsKnown() {
+			in.incomplete = true
+			continue
+		}
+		in.names = append(in.names, key.AsString())
+	}
+}
