@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/inventory"
 	"github.com/captf/captf-runner/internal/table"
 	"github.com/captf/captf-runner/runner/launch"
@@ -103,7 +105,11 @@ func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorV
 		v.Healthy = v.Healthy && f.Level != doctor.Problem
 	}
 	for i := len(seen.Runs) - 1; i >= 0 && len(v.Jobs) < shownJobs; i-- {
-		v.Jobs = append(v.Jobs, viewJob(seen.Runs[i]))
+		job := viewJob(seen.Runs[i])
+		if seen.Details[job.Name].Record.Stopping() {
+			job.Reason = history.ReasonStopping
+		}
+		v.Jobs = append(v.Jobs, job)
 	}
 	return v
 }
@@ -138,7 +144,7 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	seen.Runs, seen.RunsErr = cl.Look(ctx, o)
 	stack, err := cl.inventory().FindStack(ctx, inventory.Target{Kind: o.Kind, Name: o.Name})
 	if err == nil { // other findings say that the stack has nothing, or that its Secrets or Jobs cannot be listed
-		seen.Summary = standingOf(stack, seen.Runs).Summary
+		seen.RunsErr = cmp.Or(seen.RunsErr, cl.observeJobs(ctx, stack, &seen))
 	}
 	seen.Journal, seen.JournalErr = cl.Journal(naming.Suffix(o)).Read(ctx)
 	seen.Copies, seen.CopiesErr = cl.copies().List(ctx, o)

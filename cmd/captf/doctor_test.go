@@ -99,7 +99,7 @@ func TestResultWithoutPod(t *testing.T) {
 	c.Put(t, statetest.Gzip([]byte(document(7))))
 	job := putJob(t, c, naming.Apply, 1, batchv1.JobFailed)
 	putResult(t, c, job, &result.Result{Version: result.Version, Op: "apply", Error: &result.Error{Step: "apply", Kind: result.KindInterrupted, Tail: "told to stop"}})
-	p.run(t, "doctor", "tm/worker-0").want(t, 0, "Interrupted: told to stop; launch it again")
+	p.run(t, "doctor", "tm/worker-0").want(t, 0, "Interrupted: told to stop;", "launch it again")
 	few := program{kubeconfig: kubetest.Shared(t).Kubeconfig(t, c.Object.Namespace,
 		rules("secrets get,list; leases get,list; jobs get,list; pods get,list"))}
 	few.run(t, "doctor", "tm/worker-0").want(t, 0, "(pod-lost)", "its result may be in a ConfigMap, which could not be read", job.Name+"-result")

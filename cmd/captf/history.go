@@ -79,6 +79,9 @@ func (a *app) runs(ctx context.Context, which *objectFlags, args []string) (*clu
 	}
 	h = h.WithJobs(stack.Jobs)
 	takeOutcomes(h.Runs, judged)
+	if err := cl.markStopping(ctx, stack, h.Runs); err != nil {
+		return nil, nil, err
+	}
 	views := []runView{}
 	for _, r := range slices.Backward(h.Runs) {
 		views = append(views, *viewRun(&r))
@@ -97,7 +100,7 @@ func (a *app) historyTable(out *output, views []runView) error {
 	}
 	var rows [][]string
 	for _, v := range views {
-		row := []string{v.ID, table.Stamp(v.Started), v.Who, v.operation(), v.commit(), prefix(v.Approved, shortHash), v.counts(), v.outcome()}
+		row := []string{v.ID, table.Stamp(v.Started), v.Who, v.operation(), v.commit(), prefix(v.Approved, shortHash), v.changes(), v.outcome()}
 		if noted {
 			row = append(row, v.Note)
 		}
@@ -126,10 +129,21 @@ func (v runView) commit() string {
 }
 
 func (v runView) outcome() string {
+	if v.Stopping() {
+		return "Stopping"
+	}
 	if v.Reason == "" || strings.EqualFold(strings.ReplaceAll(v.Reason, "-", ""), v.Outcome) {
 		return v.Outcome
 	}
 	return fmt.Sprintf("%s (%s)", v.Outcome, v.Reason)
+}
+
+// changes adds what a recovery has imported to the counts.
+func (v runView) changes() string {
+	if v.Recovered == 0 {
+		return v.counts()
+	}
+	return strings.TrimPrefix(fmt.Sprintf("%s, %d imported", v.counts(), v.Recovered), ", ")
 }
 
 // counts says what a run has done, or what a plan or a check has found. A replacement counts as one

@@ -52,6 +52,9 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 			if wantsVersion && len(args) == 0 {
 				return a.printVersion()
 			}
+			if len(args) == 2 && args[0] == "resume" {
+				return a.answerResume(c.Context(), args[1])
+			}
 			return a.unknown(c, args)
 		},
 		// launch has a hook of its own, and checks its flags itself.

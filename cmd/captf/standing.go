@@ -6,10 +6,15 @@ import (
 	"slices"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/approval"
 	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/inventory"
+	"github.com/captf/captf-runner/internal/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -23,10 +28,9 @@ type standing struct {
 }
 
 // standingOf takes the outcomes of unrecorded Jobs from judged.
-func standingOf(s *inventory.Stack, judged []launch.Run) (st standing) {
+func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []launch.Run) (st standing, err error) {
 	var digest history.History
 	if s.History != nil {
-		var err error
 		digest, err = history.DecodeDigest(*s.History)
 		if err != nil {
 			st.problem = fmt.Sprintf("secret %s: %v", s.History.Name, err)
@@ -35,12 +39,66 @@ func standingOf(s *inventory.Stack, judged []launch.Run) (st standing) {
 	h := digest.WithJobs(s.Jobs)
 	takeOutcomes(h.Runs, judged)
 	takeOutcomes(s.Jobs, judged)
+	if err := cl.markStopping(ctx, s, h.Runs); err != nil {
+		return st, err
+	}
 	st.Summary = history.Summarize(h.Runs, s.Jobs)
 	if len(s.Chunks) == 0 && !h.Destroyed.IsZero() {
 		st.destroyed = h.Destroyed
 		st.Summary = history.Summary{Last: st.Last}
 	}
-	return st
+	if st.Waits != history.Apply {
+		return st, nil
+	}
+	record, err := cl.approvals(ctx, s)
+	if err != nil {
+		st.problem = err.Error()
+	}
+	_, ended := st.Unfinished.ApprovalEnded(&record)
+	if ended || st.Unfinished.Reason == jobmark.ReasonCancelled {
+		st.Waits = history.Plan
+	}
+	return st, nil
+}
+
+// approvals returns the stack's record of approvals. It lists that one Secret, because status needs no right to get any.
+func (cl *cluster) approvals(ctx context.Context, s *inventory.Stack) (record approval.Record, err error) {
+	name := approval.SecretName(s.Suffix)
+	list, err := cl.client.CoreV1().Secrets(s.Object.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
+	if err == nil && len(list.Items) > 0 {
+		record, err = approval.Decode[approval.Record](list.Items[0].Data[approval.DataKey])
+	}
+	if err != nil {
+		return record, fmt.Errorf("secret %s: %w", name, err)
+	}
+	return record, nil
+}
+
+// markStopping marks the running Jobs whose pods are being deleted, both in the stack and among runs. It marks
+// none for a user who may not list pods.
+func (cl *cluster) markStopping(ctx context.Context, s *inventory.Stack, runs []history.Run) error {
+	for i, job := range s.Jobs {
+		if job.Outcome != history.Running {
+			continue
+		}
+		pods, err := cl.client.CoreV1().Pods(s.Object.Namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + job.UID})
+		if apierrors.IsForbidden(err) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("list the pods of job %s: %w", job.Job, err)
+		}
+		if !slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil }) {
+			continue
+		}
+		s.Jobs[i].Reason = history.ReasonStopping
+		for j, r := range runs {
+			if r.UID == job.UID && r.Outcome == history.Running {
+				runs[j].Reason = history.ReasonStopping
+			}
+		}
+	}
+	return nil
 }
 
 // judgeUnrecorded returns the stack's Jobs with the outcomes that a launcher will record, if any has ended

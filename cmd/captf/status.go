@@ -68,7 +68,8 @@ func (a *app) newStatusCommand() *cobra.Command {
 	return c
 }
 
-// status makes two lists, a third if a run may be waiting for an answer, and more for Jobs that have ended unwatched.
+// status makes two lists, a third if a run may be waiting for an answer, and more for each stack
+// whose Job runs or has ended unwatched, or whose apply is unfinished.
 func (cl *cluster) status(ctx context.Context) ([]statusView, error) {
 	stacks, err := cl.inventory().Stacks(ctx)
 	if err != nil {
@@ -96,7 +97,11 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 		if err != nil {
 			return nil, err
 		}
-		views = append(views, viewStatus(s, standingOf(s, judged)))
+		st, err := cl.standingOf(ctx, s, judged)
+		if err != nil {
+			return nil, err
+		}
+		views = append(views, viewStatus(s, st))
 	}
 	if !slices.ContainsFunc(views, statusView.mayAsk) {
 		return views, nil
@@ -118,7 +123,7 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 }
 
 func (v statusView) mayAsk() bool {
-	return v.Last != nil && v.Last.Asks && v.Last.Outcome == history.Running
+	return v.Last != nil && v.Last.Asks && v.Last.Outcome == history.Running && !v.Last.Stopping()
 }
 
 func viewStatus(s *inventory.Stack, st standing) statusView {

@@ -263,3 +263,32 @@ func TestStatusAgreesWithTheLauncher(t *testing.T) {
 	p.run(t, "status").matches(t, `StateUnsaved .* apply \S+ ago cccc `)
 	p.run(t, "launch", "drift", "prod", "--dry-run").want(t, 0)
 }
+
+func TestStatusOfStoppingRefusedAndRecoveringRuns(t *testing.T) {
+	t.Parallel()
+	server := kubetest.Shared(t)
+	client, namespace := server.Clientset(), server.Namespace(t)
+	kubelet := jobtest.Kubelet{Client: client, Resources: 1, Object: naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: "prod", Cluster: "prod"}}
+	p := program{kubeconfig: server.Kubeconfig(t, namespace, kubetest.ManifestRules(t, "launch.yaml")["captf-launch"])}
+	apply := func() string {
+		return strings.TrimSpace(p.run(t, "launch", "apply", "prod", "--image", "m", "--root", "/root", "--detach").out)
+	}
+	check(t, kubelet.Run(t.Context(), apply(), jobtest.End{Serial: 1, Code: 4, Condition: batchv1.JobReasonPodFailurePolicy,
+		Message: `{"version":1,"plan":{"hash":"p3:1"},"recovery":{"imported":2,"found":1},"error":{"kind":"plan-changed"}}`}))
+	p.run(t, "status").matches(t, `PlanChanged \S+ \S+ - -\n`)
+	p.run(t, "doctor", "prod").want(t, 0)
+	p.run(t, "history", "prod").want(t, 0, "3 imported")
+	p.run(t, "resume", "prod").want(t, 2, "nothing was started", "doctor prod")
+
+	job, err := client.BatchV1().Jobs(namespace).Get(t.Context(), apply(), metav1.GetOptions{})
+	check(t, err)
+	pod := &corev1.Pod{ObjectMeta: job.Spec.Template.ObjectMeta, Spec: job.Spec.Template.Spec}
+	pod.Name = job.Name + "-abcde"
+	pod.Spec.NodeName = "node" // so that a delete waits for its kubelet
+	_, err = client.CoreV1().Pods(namespace).Create(t.Context(), pod, metav1.CreateOptions{})
+	check(t, err)
+	p.run(t, "status").want(t, 0, "Running")
+	check(t, client.CoreV1().Pods(namespace).Delete(t.Context(), pod.Name, metav1.DeleteOptions{}))
+	p.run(t, "status").want(t, 0, "Stopping")
+	p.run(t, "doctor", "prod").want(t, 0, "note job     "+job.Name+" is stopping")
+}

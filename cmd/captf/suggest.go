@@ -21,6 +21,7 @@ var equivalents = map[string]string{
 	"init":                   "launch plan STACK -f DIR --image IMAGE",
 	"list":                   "status",
 	"providers":              "launch exec STACK -- providers",
+	"resume":                 "doctor STACK",
 	"show":                   "plan show STACK",
 	"state mv":               "launch exec STACK -- state mv FROM TO",
 	"state replace-provider": "launch exec STACK -- state replace-provider FROM TO",

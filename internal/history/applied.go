@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/approval"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -21,4 +22,15 @@ func (h History) AppliedHashes() []string {
 		}
 	}
 	return slices.Sorted(maps.Keys(applied))
+}
+
+// ApprovalEnded is [approval.Record.Ended] for the approval of the run, if it had one.
+func (r Run) ApprovalEnded(record *approval.Record) (cause string, ended bool) {
+	if r.Approved != "" {
+		return record.Ended(r.Approved)
+	}
+	if r.Asks && r.Unfinished && record.Last != nil { // the hash of its yes was lost with its result
+		return record.Last.EndedBy, !record.Last.Unfinished()
+	}
+	return "", false
 }

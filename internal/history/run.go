@@ -38,6 +38,9 @@ const (
 // reasonUnrecorded marks an outcome that has only the Job's condition to go by.
 const reasonUnrecorded = "unrecorded"
 
+// ReasonStopping marks a [Running] Job whose pod has been told to stop. It is never stored.
+const ReasonStopping = "stopping"
+
 // Run is what is kept of one Job.
 type Run struct {
 	UID      string    `json:"uid"` // of the Job, whose name may be used again
@@ -65,6 +68,8 @@ type Run struct {
 	Journaled bool `json:"journaled,omitempty"`
 	// Unfinished is true for an apply that has begun to change resources, and did not succeed.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Recovered counts the objects of earlier runs that this run has imported.
+	Recovered int `json:"recovered,omitempty"`
 	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
 	Changes *result.Changes `json:"changes,omitempty"`
 	Plan    *result.Plan    `json:"plan,omitempty"`
@@ -76,6 +81,9 @@ func (r Run) ID() string { return r.UID[:min(len(r.UID), 8)] }
 
 // Unrecorded reports whether the Job has ended, and no launcher has judged how.
 func (r Run) Unrecorded() bool { return r.Reason == reasonUnrecorded }
+
+// Stopping reports whether the run has [ReasonStopping].
+func (r Run) Stopping() bool { return r.Reason == ReasonStopping }
 
 func digestTargets(scope naming.Scope) string {
 	if !scope.Targeted() {
@@ -165,6 +173,9 @@ func (r *Run) SetOutcome(o Outcome, res *result.Result) {
 	r.Commit = cmp.Or(result.Cut(res.Commit, MaxText), r.Commit)
 	r.Journaled = Journaled(res, o.Message)
 	r.Changes = res.Changes
+	if res.Recovery != nil {
+		r.Recovered = res.Recovery.Imported + res.Recovery.Found
+	}
 	p, d := res.Plan, res.Drift
 	if p != nil {
 		r.Plan = &result.Plan{

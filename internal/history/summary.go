@@ -14,6 +14,7 @@ const (
 	Answer   Wait = "answer"   // a Job has shown its plan, and waits
 	Apply    Wait = "apply"    // an apply is unfinished, and nothing else has to come first
 	Approval Wait = "approval" // a plan has changes, or a guard has stopped a run
+	Plan     Wait = "plan"     // an apply is unfinished, and it was cancelled or its approval has ended
 	Recovery Wait = "recovery" // a run has stopped at what a killed one has left
 	Restore  Wait = "restore"  // a run could not save its state
 )
@@ -24,7 +25,7 @@ type Summary struct {
 	Last *Run
 	// Check is the last drift check that succeeded. It is nil if the resources were changed since.
 	Check *Run
-	// Waits is empty if no person is needed. It is never [Answer], which only the plan's Secret shows.
+	// Waits is empty if no person is needed. It is never [Answer] or [Plan], which only other Secrets show.
 	Waits Wait
 	// Cause is the run that Waits is about, or nil.
 	Cause *Run
@@ -67,7 +68,7 @@ func waits(jobs []Run, change, unfinished *Run) (Wait, *Run) {
 	case change.Reason == string(result.ReasonDeclined):
 	case change.Reason == string(result.ReasonRecovery):
 		return Recovery, change
-	case change.Outcome == planChanged && change.Plan != nil && change.Plan.Hash == "": // such as a used approval
+	case change.Outcome == planChanged && NothingToApprove(change.Plan):
 	case change.Outcome == blocked, change.Outcome == planChanged:
 		return Approval, change
 	case change.Op != naming.Plan || change.Outcome != succeeded || change.Plan == nil:
@@ -81,6 +82,9 @@ func waits(jobs []Run, change, unfinished *Run) (Wait, *Run) {
 	}
 	return "", nil
 }
+
+// NothingToApprove reports whether the plan of a refused run has no changes, or no hash, as after a used approval.
+func NothingToApprove(p *result.Plan) bool { return p != nil && (p.Hash == "" || p.Empty()) }
 
 // unfinished returns the unfinished applies, newest first, and at most one for each set of targets. A targeted
 // success makes up only for an apply with the same targets.

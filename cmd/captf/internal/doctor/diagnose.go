@@ -244,6 +244,9 @@ func (s Observed) ofLock() []Finding {
 	case lock.Alive:
 		return []Finding{{Level: Fine, Text: text, Next: fmt.Sprintf("%s logs -f -n %s %s", s.Kubectl, s.Object.Namespace, info.Host())}}
 	case lock.Stale:
+		if s.incident() != nil {
+			return []Finding{{Level: Fine, Text: text + "; the next Job releases it"}}
+		}
 		if info.Operation == naming.OperationProxy {
 			return []Finding{{Level: Note, Text: text + "; the next Job releases it, and the lock in the root's own backend"}}
 		}
@@ -285,7 +288,7 @@ func (s Observed) ofCopies() []Finding {
 		}
 	}
 	f := Finding{Level: Fine, Text: fmt.Sprintf("%d complete %s", complete, plural.Of("backup", complete))}
-	if complete == 0 && s.State.Summary != nil {
+	if complete == 0 && s.State.Summary != nil && s.incident() == nil {
 		f = Finding{Level: Note, Text: without, Next: s.command("state backup")}
 	}
 	return append(all, f)
@@ -299,6 +302,8 @@ func (s Observed) ofRescue(c backup.Set) Finding {
 		return Finding{Level: Note, Text: text + ", but the state is gone: if none of its resources exist any more, delete the set", Next: s.explain(c.Name)}
 	case !c.Complete():
 		return Finding{Level: Problem, Text: text + ", but is incomplete", Next: s.command("state rescue")}
+	case s.pushedNext(c) && c.Size <= state.ChunkSize && s.incident() != nil:
+		return Finding{Level: Fine, Text: text + ": the next Job pushes it"}
 	case s.pushedNext(c) && c.Size <= state.ChunkSize:
 		return Finding{Level: Note, Text: text + ": the next Job pushes it", Next: s.compare(c.Name)}
 	case errors.Is(s.State.Err, state.TooLarge):

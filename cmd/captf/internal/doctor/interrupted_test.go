@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -25,7 +26,7 @@ func TestInterruptedJob(t *testing.T) {
 		outcome    launch.Outcome
 		text, next string
 	}{
-		"by hand":       {naming.Apply, "", launch.Outcome{Result: res}, "launch it again", launchIt + " (what happened: " + attach + ")"},
+		"by hand":       {naming.Apply, "", launch.Outcome{Result: res}, "launch it again", launchIt + " OTHER_FLAGS"},
 		"by controller": {naming.Apply, "uid-1", launch.Outcome{Result: res}, "it will be retried", attach},
 		"not begun":     {naming.Apply, "", launch.Outcome{Untouched: true}, "it had not started: find out what stopped it, then launch it again", "look first: " + events},
 		"a restore":     {naming.Restore, "", launch.Outcome{Result: res}, "launch it again", "captf launch restore tm/worker-0 -n n --image IMAGE -f ROOT --backup NAME"},
@@ -59,8 +60,21 @@ func TestLostState(t *testing.T) {
 }
 
 func TestTargetedRunIsRepeatedAsSuch(t *testing.T) {
-	r := launch.Run{Job: naming.Job{Op: naming.Destroy}, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
+	r := launch.Run{Job: naming.Job{Op: naming.Destroy}, Outcome: &launch.Outcome{}, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
 	if f := (Observed{}).interrupted(r, launch.Outcome{}, ""); !strings.Contains(f.Next, "-f ROOT --target 'a.b[0]'") {
 		t.Errorf("the next command is %s", f.Next)
+	}
+}
+
+func TestApplyWithoutItsJobGetsPlaceholders(t *testing.T) {
+	apply := history.Run{UID: "1", Job: "gone", Op: naming.Apply, Outcome: "Interrupted", Unfinished: true, Targeted: true, Approved: "p3:1", Who: "ann", Commit: "abc"}
+	s := Observed{Name: "prod", Captf: "captf", Object: naming.Object{Namespace: "n"}, Summary: history.Summarize([]history.Run{apply}, nil)}
+	f, _ := s.Incident()
+	if f.Next != "captf launch apply prod -n n --image IMAGE -f ROOT --target ADDRESS --approve p3:1 OTHER_FLAGS" || !strings.Contains(f.Text, "ann launched at commit abc") {
+		t.Errorf("got %+v", f)
+	}
+	s.Runs = []launch.Run{{Name: "retry"}}
+	if f, found := s.Incident(); found {
+		t.Errorf("while a Job runs, the advice is %+v", f)
 	}
 }

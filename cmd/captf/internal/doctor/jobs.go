@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/history"
 	"github.com/captf/captf-runner/internal/jobmark"
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -19,7 +19,11 @@ func (s Observed) ofJobs() []Finding {
 		return append([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork()...)
 	}
 	var all []Finding
+	incident := s.incident()
 	for i, r := range s.Runs {
+		if incident.covers(r) {
+			continue
+		}
 		switch {
 		case !r.Finished:
 			all = append(all, s.running(r))
@@ -34,6 +38,9 @@ func (s Observed) ofJobs() []Finding {
 // running is the finding for an unfinished Job.
 func (s Observed) running(r launch.Run) Finding {
 	namespace := s.Object.Namespace
+	if s.Details[r.Name].Record.Stopping() {
+		return Finding{Level: Note, Text: r.Name + " is stopping: its pod has been told to save the state and to end", Next: s.outcome(r)}
+	}
 	for _, p := range r.Pods {
 		if p.Waiting != "" {
 			return Finding{Level: Problem, Text: fmt.Sprintf("%s does not start: pod %s: %s: %s", r.Name, p.Name, p.Waiting, p.Message),
@@ -58,16 +65,22 @@ func (s Observed) outcome(r launch.Run) string {
 	return fmt.Sprintf("%s launch attach -n %s %s", s.Captf, s.Object.Namespace, r.Name)
 }
 
-// ended is the finding for a finished Job.
-func (s Observed) ended(r launch.Run) Finding {
-	o := *cmp.Or(r.Outcome, &launch.Outcome{})
-	text := r.Name + ": " + string(o.Verdict)
+// describe says in one line how a Job ended.
+func describe(job string, o launch.Outcome) string {
+	text := job + ": " + string(o.Verdict)
 	if o.Reason != "" {
 		text += " (" + o.Reason + ")"
 	}
 	if message, _, _ := strings.Cut(strings.TrimSpace(o.Message), "\n"); message != "" {
 		text += ": " + message
 	}
+	return text
+}
+
+// ended is the finding for a finished Job.
+func (s Observed) ended(r launch.Run) Finding {
+	o := *cmp.Or(r.Outcome, &launch.Outcome{})
+	text := describe(r.Name, o)
 	switch o.Verdict {
 	case launch.Succeeded:
 		return Finding{Level: Fine, Text: text}
@@ -77,8 +90,7 @@ func (s Observed) ended(r launch.Run) Finding {
 		if o.Result.Declined() {
 			return Finding{Level: Fine, Text: r.Name + ": " + o.Message}
 		}
-		lacksHash := o.Result != nil && o.Result.Plan != nil && o.Result.Plan.Hash == ""
-		if o.Verdict == launch.PlanChanged && lacksHash { // so nothing waits for an approval
+		if o.Verdict == launch.PlanChanged && o.Result != nil && history.NothingToApprove(o.Result.Plan) {
 			return Finding{Level: Note, Text: text}
 		}
 		return Finding{Level: Problem, Text: text + "; a person has to approve its plan", Next: s.logs(r)}
@@ -120,47 +132,21 @@ func (s Observed) tooLarge() bool {
 // interrupted is the finding for an interrupted Job. Its pod is usually gone, and the log with it.
 // A Job that a person launched is not retried automatically.
 func (s Observed) interrupted(r launch.Run, o launch.Outcome, text string) Finding {
-	next, begun := s.outcome(r), o.Result != nil || !o.Untouched
-	if !begun {
-		text += "; it had not started"
-		next = fmt.Sprintf("%s get events -n %s --sort-by=.lastTimestamp | grep %s", s.Kubectl, s.Object.Namespace, r.Name)
+	switch {
+	case r.Owner.UID != "" && o.Result == nil && o.Untouched:
+		return Finding{Level: Note, Text: text + "; it had not started; it will be retried", Next: s.events(r)}
+	case r.Owner.UID != "":
+		return Finding{Level: Note, Text: text + "; it will be retried", Next: s.outcome(r)}
+	case o.Reason == jobmark.ReasonCancelled:
+		return Finding{Level: Note, Text: text}
 	}
-	if r.Owner.UID != "" {
-		return Finding{Level: Note, Text: text + "; it will be retried", Next: next}
-	}
-	if o.Reason == jobmark.ReasonCancelled {
-		return Finding{Level: Note, Text: text + "; that has ended any approval, so plan again to go on", Next: next}
-	}
-	if o.Unfinished { // only the person has its command line
-		return Finding{Level: Note, Text: text + "; launch it again with the same command", Next: next}
-	}
-	again := s.command("launch "+string(r.Op), "--image IMAGE -f ROOT"+scopeFlags(r.Scope))
-	switch r.Op {
-	case naming.Drift, naming.Refresh, naming.Recover:
-		again = s.command("launch "+string(r.Op)) + scopeFlags(r.Scope)
-	case naming.Restore:
-		again = s.command("launch restore", "--image IMAGE -f ROOT --backup NAME")
-	}
-	if !begun { // for example because of its image: the same command would get stuck again
-		return Finding{Level: Note, Text: text + ": find out what stopped it, then launch it again", Next: "look first: " + next + "; then: " + again}
-	}
-	return Finding{Level: Note, Text: text + "; launch it again", Next: again + " (what happened: " + next + ")"}
+	details := s.Details[r.Name]
+	step := s.repeat(r, relaunch.Of(r, details.Command).Approving(details.Record.Approved).After(o))
+	return Finding{Level: Note, Text: text + "; " + step.text, Next: step.next()}
 }
 
-// scopeFlags returns the flags for a scope, each after a space. Without them, a targeted destroy would
-// be repeated as a full one.
-func scopeFlags(s *naming.Scope) (flags string) {
-	s = cmp.Or(s, &naming.Scope{})
-	for _, address := range s.Targets {
-		flags += " --target " + shell.Quote(address)
-	}
-	for _, address := range s.Replace {
-		flags += " --replace " + shell.Quote(address)
-	}
-	if s.SkipRefresh {
-		flags += " --refresh=false"
-	}
-	return flags
+func (s Observed) events(r launch.Run) string {
+	return fmt.Sprintf("%s get events -n %s --sort-by=.lastTimestamp | grep %s", s.Kubectl, s.Object.Namespace, r.Name)
 }
 
 // afterFailure returns the next command for the reason of a failure.

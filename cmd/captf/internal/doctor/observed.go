@@ -5,7 +5,10 @@ package doctor
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/approval"
+	"github.com/captf/captf-runner/internal/handover"
 	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/relaunch"
 	"github.com/captf/captf-runner/internal/trust"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
@@ -37,11 +40,20 @@ type Observed struct {
 	LeasesErr  error
 	Runs       []launch.Run // oldest first
 	RunsErr    error
-	Summary    history.Summary // the same as for captf status
-	Copies     []backup.Set    // newest first
+	Summary    history.Summary    // the same as for captf status
+	Details    map[string]Details // by the name of the Job
+	Approvals  approval.Record
+	Copies     []backup.Set // newest first
 	CopiesErr  error
 	Journal    journal.Journal
 	JournalErr error
+}
+
+// Details is what a [launch.Run] does not say about its Job.
+type Details struct {
+	Record  history.Run
+	Command *relaunch.Command // nil if the Job records none
+	Hazards *handover.Hazards // nil if the runner has left no handover
 }
 
 // State is what was read of the state.

@@ -18,6 +18,9 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(check), Text: fmt.Sprintf(
 			"%s found drift, which an apply would undo: %s", check.Job, plural.Changes(d.Create, d.Update, d.Replace, d.Delete))})
 	}
+	if f, found := s.Incident(); found {
+		return append(all, f)
+	}
 	if s.Summary.Unfinished != nil {
 		all = append(all, s.unfinished(s.Summary.Unfinished))
 	}
@@ -32,7 +35,7 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.command("plan show"), Text: fmt.Sprintf(
 			"the plan of %s waits for approval: %s; hash %s", cause.Job, cause.Plan.Summary(), cause.Plan.Hash)})
 	case s.Summary.Waits == history.Recovery && planned:
-		all = append(all, Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Job + " has no hash, because it lacks what a killed run has created"})
+		all = append(all, Finding{Level: Note, Next: s.command("launch recover"), Text: hashless(cause)})
 	case isLast: // that Job has a finding of its own
 	case s.Summary.Waits == history.Approval, s.Summary.Waits == history.Recovery:
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(cause), Text: fmt.Sprintf("%s has stopped, and waits for %s", cause.Job, s.Summary.Waits)})
@@ -40,15 +43,16 @@ func (s Observed) ofOpenWork() (all []Finding) {
 	return all
 }
 
-// unfinished is the finding for an apply that has begun to change resources, and did not succeed.
+func hashless(plan *history.Run) string {
+	return "the plan of " + plan.Job + " has no hash, because it lacks what a killed run has created"
+}
+
+// unfinished is the finding for an unfinished apply that is no [incident], because something else comes first.
 func (s Observed) unfinished(apply *history.Run) Finding {
-	f := Finding{Level: Note, Text: apply.Job + " has begun to change resources, and is unfinished until an apply succeeds", Next: s.whatHappened(apply)}
-	if apply.Approved != "" {
+	f := Finding{Level: Note, Text: apply.Job + " has begun to change resources, and is unfinished until an apply succeeds"}
+	_, ended := apply.ApprovalEnded(&s.Approvals)
+	if apply.Approved != "" && !ended {
 		f.Text += "; it was approved by " + apply.Approved
-	}
-	busyOrManaged := func(r launch.Run) bool { return !r.Finished || r.Owner.UID != "" }
-	if s.Journal.Pending() && !slices.ContainsFunc(s.Runs, busyOrManaged) {
-		f.Next = s.command("launch recover")
 	}
 	return f
 }

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/table"
+)
+
+// answerResume gives the doctor's advice to somebody who has guessed a command resume. There is no such command,
+// because the stored root may have a merge that has been reverted since.
+func (a *app) answerResume(ctx context.Context, stack string) error {
+	const unknown = "there is no command resume, and nothing was started"
+	cl, o, err := a.object(ctx, &objectFlags{}, []string{stack})
+	if err != nil {
+		return cmdline.Usagef(unknown+": %w", err)
+	}
+	f, found := a.observe(ctx, cl, o).Incident()
+	if !found {
+		return cmdline.Usagef(unknown+": %s doctor %s -n %s says how the stack stands", cl.captf, cl.name(o), o.Namespace)
+	}
+	fmt.Fprintf(a.streams.ErrOut, "%s: %s\n%s\n  -> %s\n", a.name, unknown, table.Printable(f.Text), table.Printable(f.Next))
+	return cmdline.Exit{Code: cmdline.ExitUsage}
+}

@@ -1,0 +1,200 @@
+//go:build integration
+
+package launch
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// person is somebody with a shell, who pastes what captf advises.
+type person struct {
+	*site
+	shell []string
+}
+
+func (s *site) newPerson() *person {
+	kubeconfig := kubetest.Shared(s).Kubeconfig(s, s.object.Namespace, kubetest.ManifestRules(s, "launch.yaml")["captf-launch"])
+	bin := s.TempDir()
+	s.check(os.Symlink(tools.Build(s, "./cmd/captf"), filepath.Join(bin, "captf")))
+	return &person{site: s, shell: []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "KUBECONFIG=" + kubeconfig}}
+}
+
+// paste runs a line in a shell, with the pods of its Jobs.
+func (p *person) paste(line string) (said string, code int) {
+	cmd := exec.CommandContext(p.Context(), "sh", "-c", line)
+	cmd.Env = p.shell
+	cmd.Dir = p.TempDir()
+	ended := make(chan []byte, 1)
+	go func() {
+		out, _ := cmd.CombinedOutput() // the exit code tells
+		ended <- out
+	}()
+	for {
+		select {
+		case out := <-ended:
+			p.Logf("$ %s\n%s", line, out)
+			return string(out), cmd.ProcessState.ExitCode()
+		case <-time.After(50 * time.Millisecond):
+			p.runPods()
+		}
+	}
+}
+
+func (p *person) wantSaid(line string, code int, says ...string) string {
+	p.Helper()
+	said, got := p.paste(line)
+	for _, text := range says {
+		if !strings.Contains(said, text) {
+			p.Errorf("%s does not say %q", line, text)
+		}
+	}
+	if got != code {
+		p.Fatalf("%s: exit %d, want %d", line, got, code)
+	}
+	return said
+}
+
+// advice returns the doctor's only finding with a command, if there is one.
+func (p *person) advice() (text, next string) {
+	said, _ := p.paste("captf doctor prod -o json")
+	var report struct{ Findings []struct{ Text, Next string } }
+	p.check(json.Unmarshal([]byte(said), &report))
+	for _, f := range report.Findings {
+		if f.Next != "" && next != "" {
+			p.Fatalf("the doctor advises both %s and %s", next, f.Next)
+		}
+		if f.Next != "" {
+			text, next = f.Text, f.Next
+		}
+	}
+	return text, next
+}
+
+// heldScript runs until it is stopped, but only once. No launch targets the resource "outside".
+const heldScript = `
+variable "n" { default = 0 }
+variable "token" { default = "" }
+resource "terraform_data" "server" { count = var.n }
+resource "terraform_data" "outside" {}
+resource "terraform_data" "script" {
+  depends_on = [terraform_data.server]
+  provisioner "local-exec" {
+    command = "[ -e WORLD/reached ] || { touch WORLD/reached; exec sleep 60; }; echo ${var.n} ${length(var.token)} >WORLD/done"
+  }
+}`
+
+func TestDoctorsAdviceFinishesTheApply(t *testing.T) {
+	for name, tt := range map[string]struct {
+		signal      syscall.Signal
+		evicted     bool
+		meanwhile   string
+		waits, says string
+		slow        bool
+	}{
+		"deleted pod": {signal: syscall.SIGTERM, waits: "apply", says: "a provisioner of terraform_data.script"},
+		"lost node":   {signal: syscall.SIGKILL, evicted: true, waits: "apply", says: "may have been cut off"},
+		"cancel":      {signal: syscall.SIGTERM, meanwhile: "captf launch cancel prod", waits: "plan", says: "a cancel has ended its approval"},
+		"eviction":    {signal: syscall.SIGTERM, evicted: true, waits: "apply", says: "launch it again", slow: true},
+		"kill":        {signal: syscall.SIGKILL, waits: "apply", says: "launch it again", slow: true},
+		"state push": {signal: syscall.SIGTERM, waits: "plan", says: "has ended its approval", slow: true,
+			meanwhile: `captf launch attach prod; captf state pull prod | sed 's/"serial": */&9/' | captf state push prod -`},
+	} {
+		if tt.slow && testing.Short() {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			eachRuntime(t, "", func(s *site) {
+				world := s.newWorld(heldScript)
+				p := s.newPerson()
+				const flags = " --image stock -f DIR --target terraform_data.script --var n=2 --var token=hidden-1"
+				hash := s.launch(0, "plan"+flags)
+				s.takeNextPod(tt.signal, exists(world, "reached"))
+				s.disrupted = tt.evicted
+				s.launch(0, "apply --detach --approve "+hash+flags)
+				s.runPods()
+				if tt.signal == syscall.SIGKILL { // the runtime has locked under the name of this machine, and not of a pod
+					s.check(jobtest.Kubelet{Client: s.client, Object: s.object}.Lock(s.Context(), "lost", "runner@"+s.ran[1].Name+"-abcde"))
+				}
+				p.wantSaid(tt.meanwhile, 0)
+				p.wantSaid("captf status -o json", 0, `"waitsFor": "`+tt.waits+`"`)
+
+				text, next := p.advice()
+				p.wantSaid("captf resume prod", 2, text, next, tt.says, "from the folder "+s.dir)
+				if strings.Contains(text+next, hash) != (tt.waits == "apply") || strings.Contains(s.ran[1].String(), "hidden-1") {
+					s.Errorf("the advice must have the hash only while it approves, and the Job no value: %s", next)
+				}
+				if _, code := p.paste(next); code == 0 || len(s.ran) != 2 {
+					s.Fatal("the command has run without its variables")
+				}
+				p.shell = append(p.shell, "TF_VAR_n=2", "TF_VAR_token=hidden-1")
+				for followed := map[string]bool{}; next != ""; _, next = p.advice() {
+					if followed[next] || len(followed) > 4 {
+						s.Fatalf("the advice leads nowhere: %s", next)
+					}
+					followed[next] = true
+					p.paste(strings.NewReplacer("look first: ", "", "; then: ", " && ").Replace(next))
+				}
+				s.wantResources(2)
+				if done, _ := os.ReadFile(filepath.Join(world, "done")); string(done) != "2 8\n" {
+					s.Errorf("the script has written %q", done)
+				}
+			})
+		})
+	}
+}
+
+func TestLaunchsAdviceCanBePasted(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		world := s.newWorld(heldScript)
+		p := s.newPerson()
+		p.shell = append(p.shell, "TF_VAR_token=hidden-1")
+		s.takeNextPod(syscall.SIGTERM, exists(world, "reached"))
+		said := p.wantSaid("captf launch apply prod --image stock --note \"ann's fix\" --on-unknown stop --checkpoint=false --guard-deletes "+
+			"--target terraform_data.script --var n=2 --var token=hidden-1 -f "+s.dir, 3, "--on-unknown stop", "--checkpoint=false")
+		_, next, _ := strings.Cut(said, "and then run ")
+		if strings.Contains(said, "hidden-1") {
+			s.Error("the secret is shown")
+		}
+		p.wantSaid(next, 4, "this plan was not applied") // the guard has come along, and the script's resource is tainted
+		p.wantSaid(strings.Replace(next, " --guard-deletes", "", 1), 0)
+		s.wantResources(2)
+		if done, _ := os.ReadFile(filepath.Join(world, "done")); string(done) != "2 8\n" {
+			s.Errorf("the script has written %q", done)
+		}
+	})
+}
+
+func TestDoctorsAdviceFinishesADestroyThatGotAYes(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		world := s.newWorld(`
+resource "terraform_data" "outside" {}
+resource "terraform_data" "script" {
+  provisioner "local-exec" {
+    when    = destroy
+    command = "[ -e WORLD/reached ] || { touch WORLD/reached; exec sleep 60; }"
+  }
+}`)
+		p := s.newPerson()
+		s.launch(0, "apply --image stock -f DIR")
+		s.keyboard = strings.NewReader("yes\n")
+		s.takeNextPod(syscall.SIGTERM, exists(world, "reached"))
+		s.launch(3, "destroy --target terraform_data.script")
+		_, next := p.advice()
+		if !strings.Contains(next, "--approve p3:") {
+			s.Fatalf("%s has no approval", next)
+		}
+		p.wantSaid(next, 0)
+		s.wantResources(1)
+	})
+}
