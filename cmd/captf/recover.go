@@ -121,6 +121,8 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.StateOnly() && e.ImportID == "":
 		return "made again, unless it was saved"
+	case e.Undeletable != "":
+		return e.Undeletable + ": finish it by hand, and untaint it"
 	case run.Searchable(e):
 		return "unless the state has it, the next apply or destroy searches for it; if that stops with candidates, --import one or --dismiss"
 	case !e.Begun() && run.InDoubt(e):

@@ -220,7 +220,7 @@ func TestOldDeploymentOutlivesASuccessorThatTimesOut(t *testing.T) {
 
 func TestFailedJobIsNotRunAgainUnasked(t *testing.T) {
 	t.Parallel()
-	for _, end := range []string{"stopped", "killed"} {
+	for _, end := range tools.Sample(t, []string{"stopped", "killed"}) {
 		t.Run(end, func(t *testing.T) {
 			s := newWorkloadSite(t, tools.EitherRuntime(t)[0], job.declare("")+dependent(job))
 			s.allowStatus(t)
@@ -301,6 +301,9 @@ func TestStuckDeploymentHoldsUpNeitherAFixNorADestroy(t *testing.T) {
 }
 
 func TestDeploymentThatIsDeletedDuringTheWaitIsAQuestion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a rare case")
+	}
 	t.Parallel()
 	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare("")+dependent(deployment))
 	s.allowStatus(t)
@@ -314,4 +317,21 @@ func TestDeploymentThatIsDeletedDuringTheWaitIsAQuestion(t *testing.T) {
 		t.Error(o)
 	}
 	s.wantNoDependent(t)
+}
+
+func TestResumedApplyWaitsAfterARecoveryThatCouldNot(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a rare case")
+	}
+	t.Parallel()
+	s := newWorkloadSite(t, tools.Default(t, "terraform").Runtime, deployment.declare("")+dependent(deployment))
+	approved := s.approve(t)
+	s.startWaiting(t, 1, approved...).KillPod(t)
+	s.Must(t, 0, "recover", s.nextJob(t)...)
+	s.allowStatus(t)
+	l := s.Start(t, "apply", approved...)
+	l.Says(t, waiting)
+	s.wantNoDependent(t)
+	s.rollOut(t, l, "one", 1)
+	s.wantConverged(t, 1)
 }

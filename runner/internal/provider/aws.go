@@ -157,6 +157,7 @@ var awsTypes = map[string]awsType{
 	"aws_route_table":                     {"CreateRouteTable", "{id=routeTableId}"},
 	"aws_route_table_association":         {"AssociateRouteTable", "{subnet_id|gateway_id}/{route_table_id}"},
 	"aws_s3_bucket":                       {"CreateBucket", "{bucket}"},
+	"aws_s3_bucket_ownership_controls":    {"PutBucketOwnershipControls", "{bucket}"},
 	"aws_s3_bucket_public_access_block":   {"PutPublicAccessBlock", "{bucket}"},
 	"aws_s3_bucket_versioning":            {"PutBucketVersioning", "{bucket}"},
 	"aws_s3_object":                       {"PutObject", "{bucket}/{key}"},

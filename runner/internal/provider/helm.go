@@ -15,7 +15,7 @@ var helm = Provider{
 	importID: func(_ string, a, _ Attributes) string { return template("{namespace}/{name}").fill(a, nil) },
 	cutOff:   func(o Attributes) bool { return o["status"] == "pending-install" },
 	isMissing: func(planned Attributes, message string) bool {
-		return strings.HasSuffix(message, "Unable to get Helm release "+planned["name"]+": release not found")
+		return strings.HasSuffix(message, "Unable to get Helm release "+planned["name"]+": release: not found")
 	},
 }
 

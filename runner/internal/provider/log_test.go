@@ -149,6 +149,8 @@ func TestCallsOfAWS(t *testing.T) {
 		{"a refusal with 200", "aws_cloudwatch_event_target", "PutTargets", `{"Rule": "r", "Targets": [{"Id": "t"}]}`, `{"FailedEntries": [{"ErrorCode": "x"}]}`, ""},
 		{"the answer names only the source", "aws_x_copy", "CreateCopy", "Source=copy-1", "<R><CopyId>copy-1</CopyId></R>", "aws_x_copy: "},
 		{"a replica", "aws_db_instance", "CreateDBInstanceReadReplica", "DBInstanceIdentifier=copy&SourceDBInstanceIdentifier=source", "<R/>", "aws_db_instance: identifier=copy"},
+		{"a restore to a point in time", "aws_db_instance", "RestoreDBInstanceToPointInTime", "SourceDBInstanceIdentifier=source&TargetDBInstanceIdentifier=copy", "<R/>", "aws_db_instance: identifier=copy"},
+		{"an event source", "aws_lambda_event_source_mapping", "CreateEventSourceMapping", `{"FunctionName": "f"}`, `{"UUID": "1-2"}`, "aws_lambda_event_source_mapping: id=1-2"},
 		{"two objects", "aws_instance", "RunInstances", "", "<R><i><instanceId>i-1</instanceId></i><i><instanceId>i-2</instanceId></i></R>", "aws_instance: "},
 		{"an ID that is cut", "aws_vpc", "CreateVpc", "", "<R><vpcId>vpc-12[truncated...]", "aws_vpc: "},
 		{"a name that is cut", "aws_iam_role_policy", "PutRolePolicy", "PolicyName=p&RoleName=no[truncated...]", "<R/>", "aws_iam_role_policy: "},

@@ -42,6 +42,8 @@ func TestStatusInARecordedPlan(t *testing.T) {
 		{"a masked ARN", "aws_lb.x", "loadbalancer/app", "load************", provider.Ready},
 		{"unfinished", "google_sql_database_instance.shop", "RUNNABLE", "PENDING_CREATE", provider.Creating},
 		{"failed", "google_container_node_pool.shop", "RUNNING", "ERROR", provider.Failed},
+		{"degraded", "google_container_cluster.shop", "RUNNING", "DEGRADED", provider.Failed},
+		{"with an error", "google_container_node_pool.shop", "RUNNING", "RUNNING_WITH_ERROR", provider.Failed},
 		{"another cluster", "google_container_node_pool.shop", "clusters/old", "clusters/new", provider.Unread},
 		{"another project", "google_sql_database_instance.shop", "projects/shop", "projects/other", provider.Unread},
 		{"another service", "google_redis_instance.shop", "memorySizeGb", "fileShares", provider.Unread},
@@ -95,12 +97,15 @@ func TestAStatusBelongsToOneObject(t *testing.T) {
 func TestStatusOfAzure(t *testing.T) {
 	const prefix = "\n2026-01-02T03:04:05.000Z [DEBUG] provider.terraform-provider-azurerm_v4: "
 	for body, want := range map[string]provider.Phase{
-		`{"id": "/a/B", "properties": {"provisioningState": "Creating"}}`:                               provider.Creating,
-		`{"id": "/a/b", "properties": {"provisioningState": "Canceled"}}`:                               provider.Failed,
-		`{"id": "/a/b", "properties": {"provisioningState": "Deleting"}}`:                               provider.Unread,
-		`{"id": "/a/c", "properties": {"provisioningState": "Failed"}}`:                                 provider.Unread,
-		`{"id": "/a/b", "properties": {"pools": [{"properties": {"provisioningState": "Failed"}}]}}`:    provider.Unread,
-		"{\n  \"id\": \"/a/b\",\n  \"properties\": {\n    \"provisioningState\": \"Succeeded\"\n  }\n}": provider.Ready,
+		`{"id": "/a/B", "properties": {"provisioningState": "Creating"}}`:                                         provider.Creating,
+		`{"id": "/a/b", "properties": {"provisioningState": "Canceled"}}`:                                         provider.Failed,
+		`{"id": "/a/b", "properties": {"provisioningState": "Deleting"}}`:                                         provider.Unread,
+		`{"id": "/a/b", "type": "Microsoft.DBforMySQL/flexibleServers", "properties": {"state": "Provisioning"}}`: provider.Creating,
+		`{"id": "/a/b", "type": "Microsoft.Sql/servers/databases", "properties": {"status": "Online"}}`:           provider.Ready,
+		`{"id": "/a/b", "type": "Microsoft.Web/sites", "properties": {"state": "Starting"}}`:                      provider.Unread,
+		`{"id": "/a/c", "properties": {"provisioningState": "Failed"}}`:                                           provider.Unread,
+		`{"id": "/a/b", "properties": {"pools": [{"properties": {"provisioningState": "Failed"}}]}}`:              provider.Unread,
+		"{\n  \"id\": \"/a/b\",\n  \"properties\": {\n    \"provisioningState\": \"Succeeded\"\n  }\n}":           provider.Ready,
 	} {
 		log := readStatuses(strings.ReplaceAll("\n[DEBUG] AzureRM Response for https://h/a/b?v=1: \nHTTP/2.0 200 OK\n\n"+body+"\n", "\n", prefix))
 		if got := log.Status("azurerm_subnet", provider.Attributes{"id": "/a/b", "name": "b"}); got.Phase != want {
@@ -130,6 +135,49 @@ func TestStatusWithoutALog(t *testing.T) {
 	} {
 		if got := provider.NewStatusLog().Status(tt.kind, tt.object); got.Phase != tt.want {
 			t.Errorf("%s %v: %+v, want phase %d", tt.kind, tt.object, got, tt.want)
+		}
+	}
+}
+
+func TestADomainIsReadyOnlyWithItsEndpoint(t *testing.T) {
+	for endpoint, want := range map[string]provider.Phase{
+		`"Endpoint": null`:               provider.Creating,
+		`"Endpoint": "a.test"`:           provider.Ready,
+		`"Endpoints": {"vpc": "a.test"}`: provider.Ready,
+	} {
+		log := readStatuses(awsCall("aws_opensearch_domain", "DescribeDomain", "", `{"DomainStatus": {"ARN": "arn:d", `+endpoint+`, "Processing": false}}`))
+		if got := log.Status("aws_opensearch_domain", provider.Attributes{"arn": "arn:d"}); got.Phase != want {
+			t.Errorf("%s: %+v, want phase %d", endpoint, got, want)
+		}
+	}
+}
+
+func TestStatusOfARollout(t *testing.T) {
+	for _, tt := range []struct {
+		kind, differences string
+		want              provider.Phase
+	}{
+		{"deployment", "", provider.Ready},
+		{"deployment", "metadata.generation=2", provider.Creating},
+		{"deployment", "status.replicas=3", provider.Creating},
+		{"deployment", "status.availableReplicas=1", provider.Creating},
+		{"deployment", "status.conditions.1.type=Progressing status.conditions.1.reason=ProgressDeadlineExceeded", provider.Failed},
+		{"deployment", "metadata.uid=namesake", provider.Failed},
+		{"stateful_set", "status.readyReplicas=1", provider.Creating},
+		{"stateful_set", "status.updatedReplicas=1", provider.Creating},
+		{"stateful_set", "status.updatedReplicas=1 spec.updateStrategy.rollingUpdate.partition=1", provider.Ready},
+		{"daemonset", "status.desiredNumberScheduled=1", provider.Creating},
+	} {
+		const ready = "metadata.uid=ours metadata.generation=1 status.observedGeneration=1 spec.replicas=2 " +
+			"status.replicas=2 status.updatedReplicas=2 status.readyReplicas=2 status.availableReplicas=2 "
+		live := provider.Attributes{}
+		for pair := range strings.FieldsSeq(ready + tt.differences) {
+			path, value, _ := strings.Cut(pair, "=")
+			live[path] = value
+		}
+		wait, _ := provider.WaitOf("kubernetes_" + tt.kind)
+		if got := wait.Status(provider.Attributes{"metadata.0.uid": "ours"}, live); got.Phase != tt.want {
+			t.Errorf("%+v: %+v", tt, got)
 		}
 	}
 }

@@ -60,6 +60,9 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 	if err != nil || len(passed()) == 0 {
 		return err
 	}
+	if err := r.recordFailedCreates(ctx); err != nil {
+		return err
+	}
 	return r.pushImports(ctx, state, r.worklist.accept(passed(), p), p.moves, run)
 }
 

@@ -117,6 +117,12 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	for _, s := range stopped {
 		s.toBeDestroyed = r.Op == naming.Destroy
 		s.conclude(p)
+		if w := r.workloads[s.Address]; w != nil && s.Failed && w.isOpen() {
+			w.status = provider.Status{Phase: provider.Failed, Text: "its create has failed"}
+		}
+	}
+	if err := r.recordFailedCreates(ctx); err != nil {
+		return state, err
 	}
 	found := addresses(stopped, func(s *stoppedCreate) bool { return s.fate == result.FateFound || s.tainted })
 	if len(found) == 0 {

@@ -129,12 +129,17 @@ func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time,
 	if err := r.awaitWorkloads(ctx, workloads); err != nil {
 		return p, err
 	}
+	return again()
+}
+
+// recordFailedCreates comes before the state gets their objects, so that no resumed apply replaces one.
+func (r *Recovery) recordFailedCreates(ctx context.Context) error {
 	for _, w := range r.failedWorkloads() {
 		if err := r.Approvals.FailCreate(ctx, w.Address); err != nil {
-			return p, err
+			return err
 		}
 	}
-	return again()
+	return nil
 }
 
 // awaitApproved makes a resumed apply wait for the workloads that the journal does not name: those of updates, and

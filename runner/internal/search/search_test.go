@@ -24,6 +24,7 @@ func TestAListNeverShowsThatThereIsNothing(t *testing.T) {
 	c := create("aws_vm", object.Attributes{"tags.Name": "shop", "image_id": "new"})
 	for lines, candidates := range map[string]int{
 		ended: 0,
+		found(`{"id": "1"}`) + found(`{"id": "1"}`) + ended:                       1,
 		found(`{"id": "1", "tags": {"Name": "shop"}, "image_id": "new"}`) + ended: 1,
 		found(`{"id": "1", "tags": {"Name": "other"}}`) + ended:                   0,
 		found(`{"id": "1", "tags": {"Name": "shop"}, "image_id": "old"}`) + ended: 0,

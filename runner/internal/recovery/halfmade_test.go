@@ -1,0 +1,79 @@
+package recovery
+
+import (
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+func TestWhenAPredecessorIsKept(t *testing.T) {
+	for name, tt := range map[string]struct {
+		kind    string
+		planned attributes
+		entry   journal.Entry
+		phase   provider.Phase
+		kept    bool
+	}{
+		"no status":                    {kind: "aws_widget", kept: true},
+		"ready":                        {kind: "aws_instance", phase: provider.Ready},
+		"a type without a wait":        {kind: "aws_launch_template"},
+		"a wait that is on":            {kind: "kubernetes_deployment_v1", planned: attributes{"wait_for_rollout": "true"}, kept: true},
+		"a wait that is off":           {kind: "kubernetes_deployment_v1", planned: attributes{"wait_for_rollout": "false"}},
+		"a Service without a balancer": {kind: "kubernetes_service", planned: attributes{"wait_for_load_balancer": "true"}},
+		"the successor is made again":  {kind: "aws_security_group"},
+		"the old object is gone":       {kind: "aws_widget", entry: journal.Entry{DeletesFirst: true}},
+		"accepted by a person":         {kind: "aws_widget", entry: journal.Entry{ImportID: "new"}},
+		"accepted, but failed":         {kind: "aws_instance", entry: journal.Entry{ImportID: "new"}, phase: provider.Failed, kept: true},
+	} {
+		e := tt.entry
+		e.Address = tt.kind + ".a"
+		e.Status = journal.Started
+		e.Replaces = true
+		e.OldID = "old"
+		f := judge(journal.Run{}, e, tfstate.File{Instances: map[string][]tfstate.Instance{e.Address: {{ID: "old"}}}})
+		if kept := f.endangersPredecessor(object.Change{Type: tt.kind, After: tt.planned}, provider.Status{Phase: tt.phase}); kept != tt.kept {
+			t.Errorf("%s: kept %t", name, kept)
+		}
+	}
+}
+
+func TestWhichStoppedObjectsHoldARun(t *testing.T) {
+	restored := attributes{"snapshot_identifier": "prod", "password": "x", "skip_final_snapshot": "false"}
+	for name, tt := range map[string]struct {
+		object                   attributes
+		hasPredecessor, destroys bool
+		tainted, holds           bool
+	}{
+		"protected, but complete":       {object: attributes{"deletion_protection": "true"}},
+		"a copy":                        {object: with(restored, "skip_final_snapshot", "true"), tainted: true},
+		"a copy with a last snapshot":   {object: with(restored, "final_snapshot_identifier", "last"), tainted: true},
+		"a copy that cannot be deleted": {object: restored, tainted: true, holds: true},
+		"a successor":                   {hasPredecessor: true, holds: true},
+		"a successor in a destroy":      {hasPredecessor: true, destroys: true, tainted: true},
+	} {
+		s := &stoppedCreate{finding: finding{Entry: journal.Entry{Address: "aws_db_instance.a"}, hasPredecessor: tt.hasPredecessor}, toBeDestroyed: tt.destroys}
+		s.concludeProven(object.Change{Type: "aws_db_instance", Before: tt.object, After: tt.object}, provider.Status{})
+		if s.tainted != tt.tainted || (s.obstacle != "") != tt.holds {
+			t.Errorf("%s: tainted %t, obstacle %q", name, s.tainted, s.obstacle)
+		}
+	}
+}
+
+func TestAFailedReadDoesNotEndAWaitButTheTimeoutDoes(t *testing.T) {
+	planned := attributes{"wait_for_completion": "true", "timeouts.create": "1h"}
+	w := newWorkload(object.Change{Type: "kubernetes_job_v1", Before: planned, After: planned}, plan.Create, began)
+	w.see(provider.Status{Phase: provider.Creating}, began)
+	w.see(provider.Status{}, began.Add(59*time.Minute))
+	if w.status.Phase != provider.Creating {
+		t.Errorf("before the timeout: %+v", w.status)
+	}
+	w.see(provider.Status{}, began.Add(61*time.Minute))
+	if w.status.Phase != provider.Failed {
+		t.Errorf("after the timeout: %+v", w.status)
+	}
+}

@@ -1,0 +1,107 @@
+package recovery
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+func TestOnlyTheDefaultsOfANewVPCAreRepeated(t *testing.T) {
+	stored := []object.Stored{
+		{Address: "aws_vpc.main", Attributes: attributes{"id": "vpc-new"}},
+		{Address: "aws_vpc.earlier", Attributes: attributes{"id": "vpc-earlier"}},
+		{Address: "aws_vpc.old", Attributes: attributes{"id": "vpc-old"}},
+	}
+	for _, tt := range []struct {
+		kind, vpc   string
+		provisioned bool
+		want        stage
+	}{
+		{"aws_default_security_group", "vpc-new", false, repeatable},
+		{"aws_default_security_group", "vpc-earlier", false, repeatable},
+		{"aws_default_security_group", "vpc-new", true, unsearched},
+		{"aws_default_security_group", "vpc-old", false, unsearched},
+		{"aws_default_security_group", "", false, unsearched},
+		{"aws_security_group", "vpc-new", false, unsearched},
+	} {
+		a := inFlight(attributes{"vpc_id": tt.vpc})
+		a.Address = tt.kind + ".a"
+		a.planned.Provisioned = tt.provisioned
+		a.useParent(stored, func(at string) bool { return at == "aws_vpc.earlier" })
+		if a.stage != tt.want {
+			t.Errorf("%+v: stage %d", tt, a.stage)
+		}
+	}
+}
+
+func releaseInFlight(name, namespace string) *attempt {
+	a := inFlight(attributes{"name": name, "namespace": namespace})
+	a.Address = "helm_release." + name + "_in_" + namespace
+	a.planned.Type = "helm_release"
+	a.arguments = a.planned.After
+	a.made = map[string]string{"kubernetes_namespace_v1.a": "new"}
+	a.parents = []string{"kubernetes_namespace_v1.a"}
+	return a
+}
+
+func TestWhenANewNamespaceProvesARelease(t *testing.T) {
+	after := func(d time.Duration) string { return fmt.Sprint(began.Add(d).Unix()) }
+	ours := attributes{"name": "shop", "namespace": "new", "status": "pending-install", "metadata.revision": "1", "metadata.first_deployed": after(time.Second)}
+	if why := releaseInFlight("shop", "new").unproven(ours); why != "" {
+		t.Error(why)
+	}
+	for _, other := range [][]string{
+		{"status", "deployed"},
+		{"namespace", "old"},
+		{"metadata.revision", "2"},
+		{"metadata.first_deployed", ""},
+		{"metadata.first_deployed", after(-time.Minute)},
+		{"metadata.first_deployed", after(time.Hour)},
+	} {
+		o := with(ours, other...)
+		if releaseInFlight("shop", o["namespace"]).unproven(o) == "" {
+			t.Errorf("a release with %q is proven", other)
+		}
+	}
+	independent := releaseInFlight("shop", "new")
+	independent.parents = nil
+	if independent.unproven(ours) == "" {
+		t.Error("a release that does not depend on the namespace is proven")
+	}
+}
+
+func TestNotFoundCountsOnlyForItsOwnImport(t *testing.T) {
+	offers := []*attempt{releaseInFlight("shop", "one"), releaseInFlight("shop", "two"), releaseInFlight("blog", "one")}
+	for _, tt := range []struct {
+		errors  []string
+		missing int
+	}{
+		{[]string{"blog: release: not found"}, 1},
+		{[]string{"blog: secrets is forbidden"}, 0},
+		{[]string{"shop: release: not found", "shop: secrets is forbidden"}, 0},
+		{[]string{"shop: release: not found", "shop: release: not found"}, 2},
+	} {
+		var p importPlan
+		for _, text := range tt.errors {
+			p.errors = append(p.errors, runtime.Diagnostic{Detail: "Unable to get Helm release " + text})
+		}
+		if got := p.saidMissing(offers); len(got) != tt.missing {
+			t.Errorf("%q: %v are missing", tt.errors, got)
+		}
+	}
+}
+
+func TestCreatesInFlightAreNamedFirst(t *testing.T) {
+	found := []finding{
+		{Entry: journal.Entry{Address: "aws_vm.a", Unseen: true}, fate: result.FateUnknown},
+		{Entry: journal.Entry{Address: "aws_vm.b"}, fate: result.FateUnknown},
+	}
+	if got := fmt.Sprint(begunFirst(found)); got != "[aws_vm.b aws_vm.a (not seen to begin)]" {
+		t.Error(got)
+	}
+}
