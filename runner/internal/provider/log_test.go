@@ -79,6 +79,8 @@ func TestEachObjectOfAnApplyHasOneReceipt(t *testing.T) {
 		"aws-slow":    {"aws_lb_target_group.x"}, // and its ARN
 		"google-slow": nil,
 		"kubernetes":  nil,
+		// Every length of a name and of a namespace, and objects of up to 900 kB.
+		"kubernetes-sizes": nil,
 	} {
 		receipts := read(recorded(t, name+".log"))
 		objects := recordedObjects(t, name)
