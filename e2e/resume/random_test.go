@@ -52,7 +52,10 @@ func TestColleagueBetweenTwoRuns(t *testing.T) {
 				r.meddle()
 			}
 			if r.random.IntN(5) == 0 {
-				r.Must(t, 0, "drift", r.nextJob()...)
+				drift := r.Run(t, "drift", r.nextJob()...)
+				if drift.Code != 0 && !r.cannotPlan(drift) {
+					t.Errorf("the drift check has failed\n%s", drift)
+				}
 			}
 			code := r.repeat()
 			mu.Lock()
@@ -222,7 +225,7 @@ func (r *round) repeat() int {
 	case nameIsTaken: // the apply has gone as far as it could
 		want = maps.Clone(after)
 		want[r.touched] = before[r.touched]
-	case o.Code != result.ExitPerson:
+	case o.Code != result.ExitPerson && !r.cannotPlan(o):
 		r.t.Errorf("exit %d", o.Code)
 	case r.touched == "" && !r.mayAsk:
 		r.t.Error("the run asks a person, although nobody has done anything")
@@ -234,6 +237,12 @@ func (r *round) repeat() int {
 		r.t.Logf("root:\n%s\nthe first run: %s\nthe second run: %s", rootText(r.root, "two"), r.interrupted, o)
 	}
 	return o.Code
+}
+
+// cannotPlan reports whether a run has met a fault of the provider that stops the bare runtime too: after some failed
+// creates, it refuses every refresh.
+func (r *round) cannotPlan(o harness.Outcome) bool {
+	return r.interrupted.Code == result.ExitFailed && strings.Contains(o.Stdout, "Unexpected Identity Change")
 }
 
 // expected returns the objects that the undisturbed apply leaves, with the colleague's change.

@@ -111,6 +111,10 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if err != nil {
 		return err
 	}
+	state, err = r.withoutEmptyIdentities(ctx, j, state)
+	if err != nil {
+		return err
+	}
 	if found := triage(j, state); changes {
 		r.worklist = newWorklist(j, found, state, r.Root.Digest)
 		sought := addresses(r.worklist.attempts, func(*attempt) bool { return true })

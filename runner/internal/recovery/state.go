@@ -89,3 +89,29 @@ func (r *Recovery) forgetHalfDone(ctx context.Context, found []finding) error {
 	}
 	return r.edit(ctx, func(doc *tfstate.Document) { doc.Remove(halfDone) })
 }
+
+// withoutEmptyIdentities returns the state once the objects of the stopped creates can be refreshed.
+func (r *Recovery) withoutEmptyIdentities(ctx context.Context, j journal.Journal, state tfstate.File) (tfstate.File, error) {
+	stopped := map[string]bool{}
+	for _, run := range j.Runs {
+		for _, e := range run.Entries {
+			if e.Stopped && state.Tainted(e.Address) {
+				stopped[e.Address] = true
+			}
+		}
+	}
+	if len(stopped) == 0 {
+		return state, nil
+	}
+	doc, err := tfstate.Edit(state.Bytes)
+	if err != nil || !doc.DropEmptyIdentities(stopped) {
+		return state, err
+	}
+	if err := r.Approvals.Refreshing(ctx); err != nil {
+		return state, err
+	}
+	if err := r.push(ctx, doc.After(state)); err != nil {
+		return state, err
+	}
+	return r.Pull(ctx) // a push picks its own serial
+}

@@ -1,9 +1,13 @@
 package search
 
-import "context"
+import (
+	"context"
+
+	"github.com/captf/captf-runner/runner/internal/provider"
+)
 
 // byName tries the planned name as the import ID, which is right for most objects with a fixed name. It
-// runs no command. If the import fails, that proves nothing.
+// runs no command. If the import fails, that proves nothing, unless the type is known to import by its name.
 type byName struct{}
 
 func (byName) find(_ context.Context, _ *Search, creates []Create) (map[string]Answer, error) {
@@ -16,7 +20,7 @@ func (byName) find(_ context.Context, _ *Search, creates []Create) (map[string]A
 		if namespace := c.After["metadata.0.namespace"]; namespace != "" {
 			id = namespace + "/" + id
 		}
-		answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: c.inPlace(id)}}}
+		answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: c.inPlace(id)}}, Complete: provider.ImportsByName(c.Type, c.Unknown)}
 	}
 	return answers, nil
 }

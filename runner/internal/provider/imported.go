@@ -2,6 +2,7 @@ package provider
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/lazyregexp"
@@ -26,4 +27,10 @@ func ImportReads(kind, path string) bool {
 // release reads none of its values, so only the revision shows that.
 func WasUpgraded(kind string, o Attributes) bool {
 	return kind == "helm_release" && cmp.Or(o["metadata.revision"], o["metadata.0.revision"]) != "1"
+}
+
+// ImportsByName reports whether the object of a create with these unknown attributes always imports by its namespace
+// and name. The Kubernetes types without a UID only edit an object.
+func ImportsByName(kind string, unknown []string) bool {
+	return Of(kind) == &kubernetes && slices.Contains(unknown, kubeUID)
 }
