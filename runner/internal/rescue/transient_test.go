@@ -30,8 +30,9 @@ func TestOnlySaveFailed(t *testing.T) {
 		"killed":                {func(o *step.Outcome) { o.Exit.Killed = true }, false},
 	} {
 		o := step.Outcome{Exit: runtime.Exit{Code: 1}, Failure: &failure.Error{}, Output: &runtime.Output{
-			Changes: []runtime.Started{{Address: "a.b", Ended: true}},
-			Errors:  []runtime.Diagnostic{{Summary: "Failed to save state", Detail: "etcdserver: request timed out"}},
+			Concluded: true,
+			Changes:   []runtime.Started{{Address: "a.b", Ended: true}},
+			Errors:    []runtime.Diagnostic{{Summary: "Failed to save state", Detail: "etcdserver: request timed out"}},
 		}}
 		tt.change(&o)
 		if OnlySaveFailed(o) != tt.want {
