@@ -151,6 +151,10 @@ spec:
               serviceAccount:
                 description: The ServiceAccount of the Jobs. captf-runner by default.
                 type: string
+              spot:
+                description: Let autoscalers evict the pods, so that they get the
+                  notice of a spot node.
+                type: boolean
               takeOver:
                 description: Manage the stack that captf launch has started under
                   this name. It has to stay set.
