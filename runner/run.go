@@ -14,15 +14,7 @@ import (
 	"io"
 	"log/slog"
 
-	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/locking"
-	"github.com/captf/captf-runner/runner/internal/operation"
-	"github.com/captf/captf-runner/runner/internal/outputs"
-	"github.com/captf/captf-runner/runner/internal/recorder"
-	"github.com/captf/captf-runner/runner/internal/recovery"
-	"github.com/captf/captf-runner/runner/internal/rescue"
-	"github.com/captf/captf-runner/runner/internal/resume"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -55,90 +47,30 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	return res, err
 }
 
+// run takes the five steps of a run, which steps.go has in the same order.
 func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
-	_ = o.ClearPlanJSON() // in case the run is killed early; readOptions reports the error
-	s, prepare := newSetup(ctx, o, host), prepareJob
+	s := newSetup(ctx, o, host)
 	defer s.close()
-	if o.Local {
-		prepare = prepareLocal
-	}
-	if err := prepare(ctx, s, o); err != nil { // the root, its backend and a clean environment
-		return s.finish(err, "")
+
+	err := s.prepare(ctx, o) // 1. the root, and an environment without TF_WORKSPACE
+	if err != nil {
+		return s.writeResult(err)
 	}
 	if o.DryRun {
-		op := operation.Operation{Request: s.request, Parts: recovery.Parts{Dir: s.dir, Root: s.root, Steps: s.steps}}
-		return s.finish(op.Print(s.host.Out, s.controller.State(), s.workdir, s.staleLock), "")
-	}
-	if o.KeepLog && !s.keepsLog {
-		s.steps.Console.Warn("the log is not saved: --keep-log needs --job-name, --job-uid and the Secrets of the kubernetes backend")
-	}
-	if s.request.Approval.KeepDiff && s.reviews == nil {
-		s.steps.Console.Warn("the diff is not kept: --keep-diff needs --job-name, --job-uid and the Secrets of the kubernetes backend")
-	}
-	if o.KeepHandover && s.handover == nil {
-		s.steps.Console.Warn("no handover is kept: --keep-handover needs --job-name, --job-uid and the Secrets of the kubernetes backend")
+		return s.writeResult(s.printCommands())
 	}
 	if o.Op == naming.Fetch { // preparing the root has done that
-		return s.finish(nil, "")
+		return s.writeResult(nil)
 	}
-	s.steps.Console.Notify("RunStarted", string(o.Op))
-	locks := locking.New(s.backend, s.steps, s.realStaleLock())
-	locks.AdoptEarlier(ctx, o.JobName)
-	saver := rescue.New(s.steps, locks, s.dir, s.places)
-	s.recorder.Parts = recorder.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Saver: saver}
-	s.approvals.Parts = resume.Parts{Root: s.root, Backend: s.backend, Steps: s.steps}
-	s.recovery.Parts = recovery.Parts{Dir: s.dir, Root: s.root, Backend: s.backend, Steps: s.steps, Locks: locks, Saver: saver, Recorder: &s.recorder, Approvals: &s.approvals}
-	op := &operation.Operation{Request: s.request, Parts: s.recovery.Parts, Recovery: &s.recovery, Reviews: s.reviews, Handover: s.handover, Providers: s.providers}
-	opening, leave := []phase{op.OpenHandover, op.Init, s.confirmBackend, s.unlocking(locks.ForceUnlock)}, func(context.Context) {}
-	operate := op.Run
-	cluster, inSecrets := s.backend.(*kubernetes.Backend)
-	if inSecrets && o.JobUID != "" {
-		operate = outputs.OfEncrypted(op, cluster)
-	}
-	if s.own != nil {
-		operate = outputs.OfOwnBackend(op, s.own.Cluster)
-		proxy := locking.NewProxy(s.own.Cluster, s.staleLock, locks)
-		opening, leave = []phase{op.OpenHandover, s.own.CheckVacant, proxy.Enter, op.Init, s.confirmBackend, s.own.Point, s.unlocking(proxy.ForceUnlock)}, proxy.Leave
-	}
-	err := inOrder(ctx, append(opening,
-		op.HandOverProviders,
-		saver.PushEarlier,
-		s.controller.Recovered,
-		s.providers.Keep,
-		s.root.InspectModules,
-		op.SettleModules,
-		s.checkCluster,
-		op.Recover,
-		operate,
-	))
-	s.approvals.Close(ctx)
-	leave(ctx)
-	op.CloseHandover(ctx)
-	_ = s.steps.AskVersion(ctx) // for the result, if no step has printed it
-	return s.finish(err, locks.Left())
-}
 
-// phase is a part of a run.
-type phase func(context.Context) error
-
-// unlocking returns the phase that releases a stale lock, which starts no provider.
-func (s *setup) unlocking(release phase) phase {
-	return func(ctx context.Context) error {
-		if s.staleLock != "" {
-			defer s.dir.TrustProviders()()
-		}
-		return release(ctx)
-	}
-}
-
-// inOrder runs the phases of a run until one fails.
-func inOrder(ctx context.Context, phases []phase) error {
-	for _, phase := range phases {
-		if err := phase(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	s.wire(ctx, o)
+	err = inOrder(ctx,
+		s.initBackend, // 2. init, with the backend's flags
+		s.forceUnlock, // 3. force-unlock, if the run was given a lock's ID
+		s.operate,     // 4. the operation, which waits for the lock until the lock timeout
+	)
+	s.tidyUp(ctx)
+	return s.writeResult(err) // 5. the result
 }
 
 // UsageResult returns the result for a command line that could not be parsed because of err. It
@@ -146,6 +78,6 @@ func inOrder(ctx context.Context, phases []phase) error {
 func UsageResult(o Options, err error) *result.Result {
 	s := newSetup(context.Background(), o, Host{})
 	defer s.close()
-	res, _ := s.finish(failure.Usagef("%w", err), "")
+	res, _ := s.writeResult(failure.Usagef("%w", err))
 	return res
 }

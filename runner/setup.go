@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/runner/internal/locking"
 	"github.com/captf/captf-runner/runner/internal/logtail"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/ownbackend"
@@ -55,6 +56,13 @@ type setup struct {
 	tail        *logtail.Tail // nil without KeepLog
 	keepsLog    bool
 	closers     []func()
+
+	// These are set by wire.
+	inJob     bool
+	locks     *locking.Tracker
+	lockProxy *locking.Proxy // nil unless the root keeps its own backend
+	saver     *rescue.Saver
+	operation *operation.Operation
 }
 
 // controller is what the starter of a run does around it. That of a Job does it from outside.
@@ -111,7 +119,7 @@ func (s *setup) useJournal(store journal.Store, flags ...string) {
 // useJournalFile keeps the journal in a file, and the approvals beside it.
 func (s *setup) useJournalFile(path string) {
 	s.useJournal(journal.File(path), "--file", path)
-	s.approvals.Stores = resume.InFiles(strings.TrimSuffix(path, ".journal"))
+	s.approvals.ApprovalStores = resume.InFiles(strings.TrimSuffix(path, ".journal"))
 }
 
 // confirmBackend follows init, before which not all settings of a backend are known.
@@ -137,14 +145,4 @@ func (s *setup) checkCluster(context.Context) error {
 		return s.controller.Doubt(err)
 	}
 	return nil
-}
-
-// finish writes the final result. last is the end of the error's text.
-func (s *setup) finish(err error, last string) (*result.Result, error) {
-	if s.root != nil {
-		s.root.Remove()
-	}
-	res, err := s.controller.Conclude(err, func(err error) error { return s.steps.Report.End(err, s.controller.State(), last) })
-	s.logEnd(err)
-	return res, err
 }

@@ -16,18 +16,14 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Parts are the parts of a run that a recorder uses.
-type Parts struct {
+// Recorder records the steps of one run.
+type Recorder struct {
 	Dir     *workdir.Dir
 	Root    *input.Root
 	Backend backend.Backend
 	Steps   *step.Runner
 	Saver   *rescue.Saver
-}
 
-// Recorder records the steps of one run.
-type Recorder struct {
-	Parts
 	Journal    *journal.Handle // nil if no place for it outlives the pod
 	NoReceipts bool
 

@@ -28,18 +28,14 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Parts are the parts of a run that a tracker uses.
-type Parts struct {
-	Root    *input.Root
-	Backend backend.Backend
-	Steps   *step.Runner
-}
-
 // Tracker is the part of one run that keeps the record of approvals. Without stores it keeps nothing, and a hash
 // approves only the whole plan.
 type Tracker struct {
-	Parts
-	Stores
+	Root    *input.Root
+	Backend backend.Backend
+	Steps   *step.Runner
+
+	backend.ApprovalStores
 	// Once keeps a hash used up after its apply has succeeded. A run then applies nothing that it cannot record.
 	Once bool
 
@@ -68,7 +64,7 @@ func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
 	isDenied := failure.ReasonOf(err) == result.ReasonRBAC
 	isUnreadable := errors.Is(err, approval.ErrUnreadable)
 	if (isDenied && !t.Once) || (isUnreadable && !hashes) {
-		t.Stores = Stores{}
+		t.ApprovalStores = backend.ApprovalStores{}
 		return nil
 	}
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/approval"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/planhash"
 	"github.com/captf/captf-runner/runner/internal/remainder"
@@ -16,23 +17,12 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Stores are the places of what package approval defines. All are nil if no place outlives the run.
-type Stores struct {
-	Record journal.Store
-	// Plan has the digests of an unfinished apply's plan. They may be large, and are written only once.
-	Plan journal.Store
-	// UsedBefore, if not nil, returns the hashes that runners without a record have applied.
-	UsedBefore func(context.Context) ([]string, error)
-	// Started, if not nil, returns the hashes that a launcher has started Jobs with.
-	Started func(context.Context) ([]string, error)
-}
-
 // InFiles returns stores whose paths begin with this one.
-func InFiles(path string) Stores {
-	return Stores{Record: journal.File(path + ".approvals"), Plan: journal.File(path + ".approved-plan")}
+func InFiles(path string) backend.ApprovalStores {
+	return backend.ApprovalStores{Record: journal.File(path + ".approvals"), Plan: journal.File(path + ".approved-plan")}
 }
 
-// storedPlan is the content of [Stores.Plan].
+// storedPlan is the content of [backend.ApprovalStores.Plan].
 type storedPlan struct {
 	Hash      string             `json:"hash"`
 	Footprint planhash.Footprint `json:"footprint"`

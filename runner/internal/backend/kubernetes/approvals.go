@@ -5,13 +5,13 @@ import (
 
 	"github.com/captf/captf-runner/internal/approval"
 	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/runner/internal/resume"
+	"github.com/captf/captf-runner/runner/internal/backend"
 )
 
 // Approvals returns the stores of the state's approvals. Their Secrets have no owner, because they outlive a destroy.
-func (b *Backend) Approvals() resume.Stores {
+func (b *Backend) Approvals() backend.ApprovalStores {
 	labels := map[string]string{approval.Label: b.suffix}
-	return resume.Stores{
+	return backend.ApprovalStores{
 		Record:     secretStore{b, approval.SecretName(b.suffix), approval.DataKey, labels},
 		Plan:       secretStore{b, approval.PlanSecretName(b.suffix), approval.DataKey, labels},
 		UsedBefore: b.fromHistory(history.History.AppliedHashes),

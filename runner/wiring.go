@@ -1,0 +1,69 @@
+package runner
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/runner/internal/locking"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/rescue"
+)
+
+// wire connects the parts of a prepared run.
+func (s *setup) wire(ctx context.Context, o Options) {
+	s.steps.Console.Notify("RunStarted", string(o.Op))
+	s.inJob = o.JobUID != ""
+	s.locks = locking.New(s.backend, s.steps, s.realStaleLock())
+	s.locks.AdoptEarlier(ctx, o.JobName)
+	if s.own != nil {
+		s.lockProxy = locking.NewProxy(s.own.Cluster, s.staleLock, s.locks)
+	}
+	s.saver = rescue.New(s.steps, s.locks, s.dir, s.places)
+
+	s.recorder.Dir = s.dir
+	s.recorder.Root = s.root
+	s.recorder.Backend = s.backend
+	s.recorder.Steps = s.steps
+	s.recorder.Saver = s.saver
+
+	s.approvals.Root = s.root
+	s.approvals.Backend = s.backend
+	s.approvals.Steps = s.steps
+
+	s.recovery.Parts = s.parts()
+	s.operation = &operation.Operation{
+		Request:   s.request,
+		Parts:     s.parts(),
+		Recovery:  &s.recovery,
+		Reviews:   s.reviews,
+		Handover:  s.handover,
+		Providers: s.providers,
+	}
+}
+
+func (s *setup) parts() recovery.Parts {
+	return recovery.Parts{
+		Dir:       s.dir,
+		Root:      s.root,
+		Backend:   s.backend,
+		Steps:     s.steps,
+		Locks:     s.locks,
+		Saver:     s.saver,
+		Recorder:  &s.recorder,
+		Approvals: &s.approvals,
+	}
+}
+
+// warnOfUnkept names what the options ask to keep, although the run has no place for it.
+func (s *setup) warnOfUnkept(o Options) {
+	const needs = " needs --job-name, --job-uid and the Secrets of the kubernetes backend"
+	if o.KeepLog && !s.keepsLog {
+		s.steps.Console.Warn("the log is not saved: --keep-log" + needs)
+	}
+	if s.request.Approval.KeepDiff && s.reviews == nil {
+		s.steps.Console.Warn("the diff is not kept: --keep-diff" + needs)
+	}
+	if o.KeepHandover && s.handover == nil {
+		s.steps.Console.Warn("no handover is kept: --keep-handover" + needs)
+	}
+}
