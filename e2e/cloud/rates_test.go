@@ -1,0 +1,180 @@
+//go:build matrix && torture
+
+package cloud
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+var (
+	rateStacks = []string{"network", "application", "workloads"}
+	days       = []string{"day=1", "day=2"}
+)
+
+// undisturbed is what the apply of one day does if it is left alone.
+type undisturbed struct {
+	took    time.Duration // from the start of its first change to the end of its last
+	objects []string
+}
+
+// trial is one interrupted apply.
+type trial struct {
+	stack, runtime string
+	day            int
+	signal         syscall.Signal
+	share          float64 // of the apply's time that passes before the signal
+}
+
+// rates has the results of all trials.
+type rates struct {
+	want map[string]*[2]undisturbed // by stack and day
+
+	mu               sync.Mutex
+	random           *rand.Rand
+	again            [][]trial // those that need a site of their own
+	judged, finished map[syscall.Signal]int
+}
+
+// TestTortureRates evicts 40 approved applies and kills 40, each at a random moment, and repeats the command.
+func TestTortureRates(t *testing.T) {
+	r := &rates{want: map[string]*[2]undisturbed{}, random: rand.New(rand.NewPCG(40, 40)), judged: map[syscall.Signal]int{}, finished: map[syscall.Signal]int{}}
+	if !t.Run("undisturbed", r.measure) {
+		return
+	}
+	for i := range 40 {
+		first := trial{stack: rateStacks[i%3], runtime: runtimes[i/2%2], signal: []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL}[i%2], share: r.random.Float64()}
+		second := first
+		second.day = 1
+		second.share = r.random.Float64()
+		r.again = append(r.again, []trial{first, second})
+	}
+	for len(r.again) > 0 {
+		sites := r.again
+		r.again = nil
+		t.Run("interrupted", func(t *testing.T) {
+			for i, trials := range sites {
+				t.Run(fmt.Sprint(trials[0].stack, "-", trials[0].signal, "-", i), func(t *testing.T) { r.try(t, trials) })
+			}
+		})
+	}
+	for signal, share := range map[syscall.Signal]float64{syscall.SIGTERM: 1, syscall.SIGKILL: 0.75} {
+		t.Logf("%s: %d of %d finished with no person", signal, r.finished[signal], r.judged[signal])
+		if float64(r.finished[signal]) < share*float64(r.judged[signal]) {
+			t.Errorf("want at least %.0f %%", 100*share)
+		}
+	}
+}
+
+func (r *rates) measure(t *testing.T) {
+	for _, stack := range rateStacks {
+		want := new([2]undisturbed)
+		r.want[stack] = want
+		t.Run(stack, func(t *testing.T) {
+			s := newSlowSite(t, "tofu", stack)
+			for day, variable := range days {
+				l := s.begin(t, "--var", variable)
+				began := time.Now()
+				await(t, l, "the last change", func() bool { return isComplete(l) })
+				want[day] = undisturbed{took: time.Since(began), objects: s.objects()}
+				wantExitCode(t, l, 0)
+				s.wantEmptyPlan(t, variable)
+				t.Logf("%s takes %s, and leaves %q", variable, want[day].took, slices.Compact(slices.Clone(want[day].objects)))
+			}
+		})
+	}
+}
+
+var changeBegins = regexp.MustCompile(`: (Creat|Modify|Destroy)ing\.\.\.`)
+
+// begin returns an apply that has just begun its first change.
+func (s *site) begin(t *testing.T, flags ...string) *harness.Live {
+	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
+	await(t, l, "the first change", func() bool { return changeBegins.MatchString(l.Stdout.String()) })
+	return l
+}
+
+func isComplete(l *harness.Live) bool { return strings.Contains(l.Stdout.String(), "Apply complete!") }
+
+func (s *site) wantEmptyPlan(t *testing.T, variable string) {
+	o := s.Must(t, 0, "plan", "--var", variable, "--plan-key-file", s.PlanKey(t))
+	if len(o.Result.Plan.Resources) > 0 {
+		t.Errorf("the plan is not empty\n%s", o)
+	}
+}
+
+// try runs the trials of one site. The second day needs another site if the first has ended with a question.
+func (r *rates) try(t *testing.T, trials []trial) {
+	s := newSlowSite(t, trials[0].runtime, trials[0].stack)
+	if trials[0].day == 1 {
+		s.Must(t, 0, "apply", "--var", days[0])
+	}
+	finished := true
+	for _, trial := range trials {
+		if finished {
+			finished = r.interrupt(t, s, trial)
+		} else {
+			r.postpone(trial)
+		}
+	}
+}
+
+func (r *rates) postpone(later trial) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	later.share = r.random.Float64()
+	r.again = append(r.again, []trial{later})
+}
+
+// interrupt runs one trial, and reports whether its apply has finished.
+func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool) {
+	want := r.want[trial.stack][trial.day]
+	moment := time.Duration(trial.share * float64(want.took)).Round(time.Millisecond)
+	approved := s.approve(t, "--var", days[trial.day])
+	l := s.begin(t, approved...)
+	time.Sleep(moment)
+	if isComplete(l) { // that would count as a success
+		wantExitCode(t, l, 0)
+		r.postpone(trial)
+		return true
+	}
+	s.signal = trial.signal
+	s.end(t, l)
+	time.Sleep(writeTime) // for the requests that are under way
+	s.writes.Store(0)
+	o := s.Run(t, "apply", s.nextJob(t, approved...)...)
+	t.Logf("%s, %s, %s, %s after %s: exit %d; %s", trial.stack, days[trial.day], trial.runtime, trial.signal, moment, o.Code, recovered(o))
+	switch {
+	case o.Code == 0:
+		s.wantEmptyPlan(t, days[trial.day])
+		if diff := cmp.Diff(want.objects, s.objects()); diff != "" {
+			t.Errorf("objects (-undisturbed +resumed):\n%s", diff)
+		}
+	case o.Code == result.ExitPerson && s.writes.Load() == 0:
+		t.Log(o.LastLine())
+	default:
+		t.Errorf("exit %d after %d writes", o.Code, s.writes.Load())
+	}
+	if t.Failed() || o.Code != 0 {
+		t.Logf("the first run:\n%s\nthe second run: %s", l.Stdout, o)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.judged[trial.signal]++
+	if o.Code == 0 {
+		r.finished[trial.signal]++
+	}
+	return o.Code == 0
+}
