@@ -41,7 +41,7 @@ unit: ## the tests that need Go alone
 	scripts/test.sh unit
 
 race: ## the unit tests of the runner's concurrent parts, with the race detector (make full takes all)
-	RACE=1 scripts/test.sh unit ./runner/runtime ./runner/journal ./runner/internal/{console,debuglog,recorder,recovery,report,step}
+	RACE=1 scripts/test.sh unit ./runner/runtime ./runner/journal ./runner/internal/{console,debuglog,recorder,recovery,report,resume,step}
 
 integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 	scripts/test.sh integration
@@ -68,7 +68,7 @@ full: ## before a release: all that CI runs, without -short and with the race de
 	scripts/newest.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)
-	scripts/tools/conda.sh providers aws
+	scripts/tools/conda.sh providers aws clouds
 	scripts/torture.sh
 
 lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, and the API against the releases

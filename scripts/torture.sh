@@ -11,6 +11,7 @@ run() { printf '\n== %s\n' "$*"; go test -race -tags integration,privileged -p 1
 run ./e2e/torture "$@"
 [ $# -eq 0 ] || exit 0
 go test -tags matrix -count=1 -v -timeout 3h -run TestKills ./e2e/recovery
+go test -tags matrix -count=1 -v -timeout 3h -run TestColleague ./e2e/resume
 go test -tags matrix,torture -count=1 -v -timeout 3h -run TestTorture ./e2e/cloud
 run -run 'Signal|Killed|Ladder|NoSecret' ./e2e/{operations,lock,signal,local,report}
 run -run 'TestKill$' ./runner/statesrv

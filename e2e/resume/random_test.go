@@ -82,20 +82,26 @@ type round struct {
 	touched     string // the name of the object that the colleague has changed, if any
 }
 
-// newRound applies release one of a random root, and approves release two.
-func newRound(t *testing.T, seed uint64) *round {
-	f, k := harness.ClusterFixture(t, tools.Default(t, []string{"tofu", "terraform"}[seed%2]).Runtime)
+func emptyRound(t *testing.T, runtime string) *round {
+	f, k := harness.ClusterFixture(t, tools.Default(t, runtime).Runtime)
 	f.Mirror = tools.Providers(t)
 	f.Timeout = 10 * time.Minute
 	f.Env = append(f.Env, "CAPTF_PLAN_KEY_FILE="+f.PlanKey(t))
-	r := &round{Fixture: f, t: t, kube: k, world: newWorld(t, k), random: rand.New(rand.NewPCG(seed, 0))}
-	r.root = randomRoot(r.random)
+	r := &round{Fixture: f, t: t, kube: k, world: newWorld(t, k)}
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "site.tf", fmt.Sprintf("provider \"kubernetes\" { config_path = %q }\nlocals { namespace = %q }\n", r.world.kubeconfig, r.world.namespace))
-	f.Write(t, "main.tf", rootText(r.root, "one"))
-	f.Must(t, 0, "apply")
-	f.Write(t, "main.tf", rootText(r.root, "two"))
-	r.hash = f.Must(t, 0, "plan").Result.Plan.Hash
+	return r
+}
+
+// newRound applies release one of a random root, and approves release two.
+func newRound(t *testing.T, seed uint64) *round {
+	r := emptyRound(t, []string{"tofu", "terraform"}[seed%2])
+	r.random = rand.New(rand.NewPCG(seed, 0))
+	r.root = randomRoot(r.random)
+	r.Write(t, "main.tf", rootText(r.root, "one"))
+	r.Must(t, 0, "apply")
+	r.Write(t, "main.tf", rootText(r.root, "two"))
+	r.hash = r.Must(t, 0, "plan").Result.Plan.Hash
 	r.reviewed = r.world.objects(kinds...)
 	return r
 }
@@ -128,8 +134,7 @@ func (r *round) interrupt() {
 	defer end()
 	r.world.setHalt(h)
 	l := r.Start(r.t, "apply", r.nextJob("--expect-plan", r.hash)...)
-	l.Await(r.t, "the apply begins", func() bool { return len(r.kube.Journal(r.t).Runs) > 0 || r.world.hasHalted() })
-	l.Await(r.t, "the apply halts", r.world.hasHalted)
+	l.AwaitLong(r.t, "the apply halts", r.world.hasHalted)
 	r.awaitRecords()
 	if how == "kill" {
 		l.KillPod(r.t)

@@ -54,7 +54,7 @@ func TestAnythingButTheRestIsRefused(t *testing.T) {
 	s := failedHalfway(t, "local")
 	for _, drift := range []struct{ file, was, is, why string }{
 		{"outside", "", "drift", "probe_file.outside: update was not approved"},
-		{"done", "two", "one", "probe_file.done: it has been updated once"},
+		{"done", "two", "one", "probe_file.done: it has been updated once, and differs again (content)"},
 		{"waiting", "one", "hotfix", "probe_file.waiting: update with other values (content)"},
 	} {
 		harness.Overwrite(t, s.path(drift.file), drift.is)
@@ -153,7 +153,12 @@ resource "probe_file" "next" {
 	faults.Harms(harness.When(func(r *http.Request) bool {
 		return r.Method == http.MethodPut && strings.Contains(r.URL.Path, "captf-approvals-")
 	}, harness.Fails))
-	s.interrupt("apply", "before-update-next", syscall.SIGKILL)
+	reached, open := s.Hold(t, "before-update-next")
+	l := s.Start(t, "apply", s.command()...)
+	reached(l)
+	l.Await(t, "the journal has the new file", s.createsHaveEnded)
+	l.KillPod(t)
+	open()
 	faults.WantHarmed(t)
 	faults.Harms(nil)
 	s.wantCalls("create done", "delete done")
@@ -162,6 +167,24 @@ resource "probe_file" "next" {
 	s.approve(s.flags...) // the way out
 	s.apply(0)
 	s.wantCalls("create done", "delete done", "update next")
+}
+
+// A file has no identity, so nothing tells the old one from an equal one of another stack.
+func TestDeleteThatMayHaveEndedSparesANamesake(t *testing.T) {
+	s := applied(t, "kubernetes", `
+resource "probe_file" "old" {
+  count   = var.release == "one" ? 1 : 0
+  path    = "${var.files}/old"
+  content = "equal"
+}`)
+	s.approve("--var", "release=two")
+	s.interrupt("apply", "after-delete-old", syscall.SIGKILL)
+	harness.Overwrite(t, s.path("old"), "equal")
+	s.wantRefusal("probe_file.old[0]: its delete was started")
+	if err := os.Remove(s.path("old")); err != nil {
+		t.Fatal(err)
+	}
+	s.apply(0)
 }
 
 func TestHashOfAnApplyThatHasChangedNothingStays(t *testing.T) {

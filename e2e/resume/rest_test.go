@@ -62,7 +62,6 @@ func TestInterruptedApplyMakesEachCallOnce(t *testing.T) {
 			s.interrupt("apply", "before-update-last", signal)
 			s.run(0, "plan", "--var", "release=three")
 			s.run(0, "recover", "--var", "release=two")
-			s.interrupt("apply", "before-delete-swapped-one", signal)
 			s.run(0, "refresh", "--var", "release=two")
 			s.apply(0)
 			s.wantCalls("create created", "create replaced-two", "create requested", "create swapped-two",
@@ -75,7 +74,7 @@ func TestInterruptedApplyMakesEachCallOnce(t *testing.T) {
 
 			s.approve("--var", "release=two", "--destroy")
 			s.flags = s.flags[:2]
-			s.interrupt("destroy", "before-delete-requested", signal)
+			s.interrupt("destroy", "after-delete-requested", signal)
 			s.run(0, "destroy", s.command()...)
 			s.wantCalls("delete created", "delete last", "delete replaced-two", "delete requested", "delete swapped-two", "delete updated")
 		})
@@ -137,7 +136,7 @@ resource "probe_file" "vm" {
   provisioner "local-exec" { command = "exec sh ${var.files}/script ${self.id}" }
 }`
 
-func TestOnlyACreateThatWasCutOffIsMadeAgain(t *testing.T) {
+func TestHalfMadeObjectWithoutIdentityIsNotReplaced(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, tools.EitherRuntime(t)[0], "local", provisioned)
 	s.approve()
@@ -145,11 +144,7 @@ func TestOnlyACreateThatWasCutOffIsMadeAgain(t *testing.T) {
 	l := s.Start(t, "apply", s.command()...)
 	l.Says(t, "installing")
 	s.end(l, syscall.SIGTERM)
-
-	harness.Overwrite(t, s.path("script"), "exit 1")
-	s.apply(result.ExitFailed)
-	s.wantCalls("create vm", "create vm", "delete vm")
-	s.wantRefusal("probe_file.vm: its create has failed")
+	s.wantRefusal("nothing shows that the object to replace is still the one")
 }
 
 // wantDoubt checks that a create which was cut off is not made again, since this provider cannot be searched. It

@@ -9,12 +9,14 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/approval"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -82,13 +84,42 @@ func (s *site) interrupt(op, point string, signal syscall.Signal) {
 	defer open()
 	l := s.Start(s.t, op, append(s.command(), "--force-unlock", s.Backend.Holder(s.t))...)
 	reached(l)
+	if signal == syscall.SIGKILL {
+		l.Await(s.t, "the run has recorded how far it is", func() bool { return s.hasRecorded(point) })
+	}
 	s.end(l, signal)
+}
+
+// hasRecorded reports whether the journal and the progress have got to a point, whose last word names its resource.
+func (s *site) hasRecorded(point string) bool {
+	k := s.Backend.(*harness.Kubernetes)
+	record, err := approval.Decode[approval.Record](k.Read(s.t, approval.SecretName(k.Suffix)).Data[approval.DataKey])
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	resource := "probe_file." + point[strings.LastIndex(point, "-")+1:]
+	for at, steps := range record.Last.Progress.Resources {
+		if address.WithoutKeys(at) != resource {
+			continue
+		}
+		if steps.Create == approval.Begun {
+			return harness.RestsAt(k.Journal(s.t), at)
+		}
+		return (steps.Update == approval.Begun || steps.Delete == approval.Begun) && s.createsHaveEnded()
+	}
+	return false
+}
+
+// createsHaveEnded reports whether the journal is at rest, and shows the end of every create.
+func (s *site) createsHaveEnded() bool {
+	return !slices.ContainsFunc(s.Backend.(*harness.Kubernetes).Journal(s.t).Runs, func(r journal.Run) bool {
+		return r.Busy || slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.Status != journal.Created })
+	})
 }
 
 func (s *site) end(l *harness.Live, signal syscall.Signal) {
 	s.t.Helper()
 	if signal == syscall.SIGKILL {
-		time.Sleep(2 * time.Second) // for the journal, without which a create may be made twice
 		l.KillPod(s.t)
 		return
 	}

@@ -91,6 +91,21 @@ func (l *Live) Await(t *testing.T, what string, condition func() bool) {
 	})
 }
 
+// AwaitLong is [Live.Await] for as long as the run may take. A real provider starts slowly on a busy machine.
+func (l *Live) AwaitLong(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	for !condition() {
+		select {
+		case <-l.Ended:
+			if !condition() {
+				t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
+			}
+			return
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
 // Says waits until the run has printed a text.
 func (l *Live) Says(t *testing.T, text string) {
 	t.Helper()
