@@ -26,7 +26,7 @@ var arrows = map[string][]string{
 	"state/backup": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/shell", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
 	"launch": {"event", "internal/absent", "internal/address", "internal/approval", "internal/atomicfile", "internal/attachment", "internal/envelope", "internal/gitsource", "internal/history", "internal/history/store", "internal/jobmark", "internal/jsonscan", "internal/lazyregexp", "internal/ownoutputs", "internal/passenv", "internal/plural",
 		"internal/runflag", "internal/shell", "internal/statecmd", "internal/trust", "internal/upsert", "journal",
-		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/rootstore",
+		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/requirement", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
 	"kube":    {"internal/viaproxy"},

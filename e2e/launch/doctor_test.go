@@ -108,7 +108,7 @@ func TestDoctorsAdviceFinishesTheApply(t *testing.T) {
 		"eviction":    {signal: syscall.SIGTERM, evicted: true, waits: "apply", says: "launch it again", slow: true},
 		"kill":        {signal: syscall.SIGKILL, waits: "apply", says: "launch it again", slow: true},
 		"state push": {signal: syscall.SIGTERM, waits: "plan", says: "has ended its approval", slow: true,
-			meanwhile: `captf launch attach prod; captf state pull prod | sed 's/"serial": */&9/' | captf state push prod -`},
+			meanwhile: `captf launch attach prod; captf state pull prod | sed 's/"serial": */&9/' | captf state push prod - --force`},
 	} {
 		if tt.slow && testing.Short() {
 			continue

@@ -261,7 +261,7 @@ func (r *Recovery) tolerate(err error) error {
 	case failure.DiskFull(err):
 		return failure.New(result.ReasonDisk, step.Recover, fmt.Errorf("%w: make room on that disk", err))
 	}
-	return failure.New(result.ReasonBackend, step.Recover, fmt.Errorf("%w: %s", err, failure.OrMoreFiles(err, "try again later")))
+	return failure.Request(step.Recover, err)
 }
 
 // settle leaves of the dead runs those findings that the next run has to know.

@@ -146,6 +146,8 @@ func (t *Tracker) failure(err error) error {
 		advice = "make room on that disk"
 	case reason == result.ReasonRBAC:
 		advice = "give the Job's account the rights of deploy/rbac.yaml"
+	case reason == result.ReasonQuota:
+		advice = "raise that quota"
 	}
 	return failure.New(reason, step.Recover, fmt.Errorf("the record of approvals in %s is not available: %w: %s", t.Record, err, advice))
 }
