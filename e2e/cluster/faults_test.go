@@ -7,13 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -155,11 +156,24 @@ func handedDown(e ending) string {
 	return string(e.result.Lock.ForceUnlock.Outcome)
 }
 
+// awaitJournal waits until the journal shows that a create has begun, and nothing has happened since.
+func (s *subject) awaitJournal(t *testing.T, address string) {
+	t.Helper()
+	poll(t, "the journal to have "+address, func(ctx context.Context) (bool, error) {
+		secret, err := s.client.CoreV1().Secrets(s.object.Namespace).Get(ctx, naming.JournalSecret(s.suffix), metav1.GetOptions{})
+		if err != nil {
+			return false, nil // it may not exist yet
+		}
+		j, err := journal.Decode(secret.Data[journal.DataKey])
+		return harness.RestsAt(j, address), err
+	})
+}
+
 // awaitSecond waits until the second file is being created: the first one exists, and the lock is held.
 func (s *subject) awaitSecond(t *testing.T) {
 	t.Helper()
 	poll(t, "the first file", func(context.Context) (bool, error) { return s.made("first"), nil })
-	time.Sleep(time.Second) // for the journal
+	s.awaitJournal(t, "probe_file.second")
 	if found := s.look(t); found.Verdict != lock.Alive {
 		t.Fatalf("while the apply runs, its lock is %s", found.Verdict)
 	}

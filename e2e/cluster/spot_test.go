@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	batchv1 "k8s.io/api/batch/v1"
@@ -101,7 +100,7 @@ func TestApprovedApplyOutlivesAnEvictionAndALostNode(t *testing.T) {
 	d.says(t, "time_sleep.eviction: Creating")
 	l.evict(t)
 	d.says(t, "time_sleep.node_loss: Creating")
-	time.Sleep(time.Second) // for the journal
+	l.awaitJournal(t, "time_sleep.node_loss")
 	l.loseNode(t, func() { d.says(t, "retry 2 of 3") })
 	d.ends(t, 0, "was evicted", "outcome=released", "apply succeeded")
 

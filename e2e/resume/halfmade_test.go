@@ -40,7 +40,6 @@ resource "kubernetes_config_map_v1" "a" {
 	left := r.world.objects(configMap)
 	r.world.delete(left["taken"])
 	r.world.create(left["taken"])
-	r.Must(t, 0, "refresh")
 	o := r.Must(t, result.ExitPerson, "apply", approved...)
 	harness.CheckText(t, o.LastLine(), []string{`changed: kubernetes_config_map_v1.a["taken"]: its create was cut off, and nothing shows`})
 

@@ -33,14 +33,10 @@ resource "aws_sqs_queue" "orders" {
   name = "orders"
   tags = { Day = var.day }
 }
-resource "random_password" "shop" {
-  length  = 16
-  keepers = { day = var.day }
-}
 resource "aws_secretsmanager_secret" "shop" { name = "shop" }
 resource "aws_secretsmanager_secret_version" "shop" {
   secret_id     = aws_secretsmanager_secret.shop.id
-  secret_string = random_password.shop.result
+  secret_string = "day-${var.day}"
 }
 resource "aws_iam_role" "shop" {
   name = "shop"
