@@ -114,7 +114,7 @@ func TestTakenResultStaysUntilTheEnd(t *testing.T) {
 	if !filetest.Exists(beside) {
 		t.Error("the result is gone before the end")
 	}
-	if res, err := s.finish(nil, ""); err != nil || res.Unsaved == nil || filetest.Exists(beside) {
+	if res, err := s.writeResult(nil); err != nil || res.Unsaved == nil || filetest.Exists(beside) {
 		t.Errorf("at the end: %v, unsaved = %v; the result is there: %t", err, res.Unsaved, filetest.Exists(beside))
 	}
 }
@@ -133,7 +133,7 @@ func TestBesideLeavesState(t *testing.T) {
 		}
 		defer living.Close()
 		s := prepared(t, prepareLocal, localOptions())
-		res, err := s.finish(failure.New(result.ReasonDisk, step.ForceUnlock, syscall.ENOSPC), "")
+		res, err := s.writeResult(failure.New(result.ReasonDisk, step.ForceUnlock, syscall.ENOSPC))
 		if (res.State != nil) != own || (len(s.places.Earlier) == 1) != own || strings.Contains(err.Error(), where) != own {
 			t.Errorf("%s: state = %v, to push: %v, %v", where, res.State, s.places.Earlier, err)
 		}
