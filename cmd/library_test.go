@@ -16,21 +16,21 @@ var arrows = map[string][]string{
 	"naming":       nil,
 	"result":       nil,
 	"event":        {"result"},
-	"journal":      {"internal/address", "internal/atomicfile"},
+	"journal":      {"internal/state/address", "internal/files/atomicfile"},
 	"review":       {"result"},
-	"lease":        {"internal/absent", "naming"},
-	"lock":         {"internal/absent", "internal/lazyregexp", "result"},
-	"state":        {"internal/envelope", "internal/jsonscan", "naming", "result"},
-	"metrics":      {"internal/absent", "internal/envelope", "internal/jsonscan", "lease", "naming", "result", "state"},
-	"state/chunks": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
-	"state/backup": {"event", "internal/absent", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/shell", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
-	"launch": {"event", "internal/absent", "internal/address", "internal/approval", "internal/atomicfile", "internal/attachment", "internal/envelope", "internal/gitsource", "internal/history", "internal/history/store", "internal/jobmark", "internal/jsonscan", "internal/lazyregexp", "internal/ownoutputs", "internal/passenv", "internal/plural",
-		"internal/runflag", "internal/shell", "internal/statecmd", "internal/trust", "internal/upsert", "journal",
+	"lease":        {"internal/kube/absent", "naming"},
+	"lock":         {"internal/kube/absent", "internal/text/lazyregexp", "result"},
+	"state":        {"internal/state/envelope", "internal/text/jsonscan", "naming", "result"},
+	"metrics":      {"internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "lease", "naming", "result", "state"},
+	"state/chunks": {"event", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
+	"state/backup": {"event", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/shell", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
+	"launch": {"event", "internal/kube/absent", "internal/state/address", "internal/stored/approval", "internal/files/atomicfile", "internal/stored/attachment", "internal/state/envelope", "internal/options/gitsource", "internal/stored/history", "internal/stored/history/store", "internal/stored/jobmark", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/stored/ownoutputs", "internal/options/passenv", "internal/text/plural",
+		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/kube/upsert", "journal",
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/requirement", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
-	"kube":    {"internal/viaproxy"},
-	"explain": {"internal/address", "internal/envelope", "internal/jsonscan", "internal/lazyregexp", "internal/plural", "internal/table", "naming", "redact", "result", "state"},
+	"kube":    {"internal/kube/viaproxy"},
+	"explain": {"internal/state/address", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/plural", "internal/text/table", "naming", "redact", "result", "state"},
 }
 
 // TestArrows keeps the library's packages apart. Only launch and kube may link client-go:
@@ -52,7 +52,7 @@ func TestArrows(t *testing.T) {
 				}
 			}
 			slices.Sort(got)
-			if diff := cmp.Diff(want, got); diff != "" {
+			if diff := cmp.Diff(slices.Sorted(slices.Values(want)), got); diff != "" {
 				t.Errorf("packages of ours (-allowed +linked):\n%s", diff)
 			}
 		})
@@ -62,9 +62,9 @@ func TestArrows(t *testing.T) {
 // layers has the parts of a run, lowest first. Each may link only those before it, so no part knows
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
-	"passenv", "reach", "setting", "failure", "timeout", "graph", "tfstate", "debuglog", "provider", "object", "console", "logtail", "report", "workdir", "input", "planhash", "home", "mirror", "backend",
-	"step", "providercache", "checkout", "source", "locking", "rescue", "search", "matching", "remainder", "resume", "recorder", "writeonly", "recovery", "operation", "integrity", "backend/kubernetes", "backend/http",
-	"outputs", "ownbackend", "local",
+	"preparing/reach", "reporting/failure", "step/timeout", "recovery/graph", "recovery/debuglog", "recovery/provider", "recovery/object", "reporting/console", "reporting/logtail", "reporting/report", "preparing/workdir", "preparing/input", "approving/planhash", "preparing/worktree", "backend",
+	"step", "preparing/providercache", "preparing/checkout", "preparing/source", "state/locking", "state/rescue", "recovery/search", "recovery/matching", "approving/remainder", "approving/resume", "recovery/recorder", "recovery/writeonly", "recovery", "operation", "backend/integrity", "backend/kubernetes", "backend/http",
+	"state/outputs", "state/ownbackend", "local",
 }
 
 func TestLayers(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
-	"github.com/captf/captf-runner/runner/internal/ownbackend"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/ownbackend"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/rescue"
-	"github.com/captf/captf-runner/runner/internal/source"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/source"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -128,7 +128,7 @@ func connect(s *setup, o Options) error {
 	}
 	s.places.Destinations = []rescue.Destination{{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue, Prefix: "Secret ", Load: cluster.LoadRescued}}
 	s.useJournal(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
-	s.approvals.ApprovalStores = cluster.Approvals()
+	s.resumption.ApprovalStores = cluster.Approvals()
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
 		s.reviews, s.attachments = cluster.Reviews(o.JobName, o.JobUID), cluster.Attachments(o.JobName, o.JobUID)

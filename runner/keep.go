@@ -3,10 +3,10 @@ package runner
 import (
 	"context"
 
-	"github.com/captf/captf-runner/internal/attachment"
-	"github.com/captf/captf-runner/internal/planjson"
-	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/internal/options/planjson"
+	"github.com/captf/captf-runner/internal/stored/attachment"
 	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/home"
-	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/runner/internal/local"
-	"github.com/captf/captf-runner/runner/internal/mirror"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/worktree"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -101,7 +101,7 @@ func prepareModule(ctx context.Context, s *setup, o Options, p *local.Project) e
 		if o.Config != "" {
 			return "", s.dir.CopyConfig(o.Config)
 		}
-		return "", mirror.Make(o.Module, s.dir)
+		return "", worktree.Make(o.Module, s.dir)
 	})
 	if err != nil {
 		return err

@@ -5,10 +5,10 @@ import (
 	"io"
 	"log/slog"
 
-	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/console"
-	"github.com/captf/captf-runner/runner/internal/logtail"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
 )
 
 // newConsole returns the console of a run. With KeepLog, what it prints and logs also goes to s.tail, once

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
-	"github.com/captf/captf-runner/runner/internal/timeout"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/result"
 )
 

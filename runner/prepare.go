@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/statecmd"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/runner/internal/operation"
-	"github.com/captf/captf-runner/runner/internal/providercache"
-	"github.com/captf/captf-runner/runner/internal/report"
-	"github.com/captf/captf-runner/runner/internal/rescue"
-	"github.com/captf/captf-runner/runner/internal/source"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
+	"github.com/captf/captf-runner/runner/internal/preparing/source"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -49,7 +49,7 @@ func readOptions(s *setup, o *Options) (err error) {
 	}
 	s.workdir, s.rescueDir, s.recovery.StopOnUnknown = o.Workdir, o.RescueDir, o.StopOnUnknown
 	s.recorder.NoReceipts = o.NoReceipts
-	s.approvals.Once = o.ApproveOnce
+	s.resumption.Once = o.ApproveOnce
 	s.recovery.SearchDelay = cmp.Or(o.SearchDelay, DefaultSearchDelay)
 	s.request = operation.Request{
 		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: o.checkpoints(), PrintDiff: s.host.Terminal,

@@ -9,23 +9,23 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
-	"github.com/captf/captf-runner/runner/internal/locking"
-	"github.com/captf/captf-runner/runner/internal/logtail"
 	"github.com/captf/captf-runner/runner/internal/operation"
-	"github.com/captf/captf-runner/runner/internal/ownbackend"
-	"github.com/captf/captf-runner/runner/internal/providercache"
-	"github.com/captf/captf-runner/runner/internal/recorder"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery"
-	"github.com/captf/captf-runner/runner/internal/report"
-	"github.com/captf/captf-runner/runner/internal/rescue"
-	"github.com/captf/captf-runner/runner/internal/resume"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/ownbackend"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/timeout"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -47,7 +47,7 @@ type setup struct {
 	rescueDir   string
 	recorder    recorder.Recorder
 	recovery    recovery.Recovery
-	approvals   resume.Tracker
+	resumption  resume.Tracker
 	places      rescue.Places
 	reviews     operation.Reviews
 	handover    operation.HandoverStore
@@ -119,7 +119,7 @@ func (s *setup) useJournal(store journal.Store, flags ...string) {
 // useJournalFile keeps the journal in a file, and the approvals beside it.
 func (s *setup) useJournalFile(path string) {
 	s.useJournal(journal.File(path), "--file", path)
-	s.approvals.ApprovalStores = resume.InFiles(strings.TrimSuffix(path, ".journal"))
+	s.resumption.ApprovalStores = resume.InFiles(strings.TrimSuffix(path, ".journal"))
 }
 
 // confirmBackend follows init, before which not all settings of a backend are known.

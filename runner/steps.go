@@ -5,7 +5,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
-	"github.com/captf/captf-runner/runner/internal/outputs"
+	"github.com/captf/captf-runner/runner/internal/state/outputs"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -79,7 +79,7 @@ func (s *setup) runCommands(ctx context.Context) error {
 
 // tidyUp closes the run's records, whether it has failed or not.
 func (s *setup) tidyUp(ctx context.Context) {
-	s.approvals.Close(ctx)
+	s.resumption.Close(ctx)
 	if s.own != nil {
 		s.lockProxy.Leave(ctx)
 	}

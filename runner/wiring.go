@@ -3,10 +3,10 @@ package runner
 import (
 	"context"
 
-	"github.com/captf/captf-runner/runner/internal/locking"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/recovery"
-	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 )
 
 // wire connects the parts of a prepared run.
@@ -26,9 +26,9 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	s.recorder.Steps = s.steps
 	s.recorder.Saver = s.saver
 
-	s.approvals.Root = s.root
-	s.approvals.Backend = s.backend
-	s.approvals.Steps = s.steps
+	s.resumption.Root = s.root
+	s.resumption.Backend = s.backend
+	s.resumption.Steps = s.steps
 
 	s.recovery.Parts = s.parts()
 	s.operation = &operation.Operation{
@@ -43,14 +43,14 @@ func (s *setup) wire(ctx context.Context, o Options) {
 
 func (s *setup) parts() recovery.Parts {
 	return recovery.Parts{
-		Dir:       s.dir,
-		Root:      s.root,
-		Backend:   s.backend,
-		Steps:     s.steps,
-		Locks:     s.locks,
-		Saver:     s.saver,
-		Recorder:  &s.recorder,
-		Approvals: &s.approvals,
+		Dir:        s.dir,
+		Root:       s.root,
+		Backend:    s.backend,
+		Steps:      s.steps,
+		Locks:      s.locks,
+		Saver:      s.saver,
+		Recorder:   &s.recorder,
+		Resumption: &s.resumption,
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/atomicfile"
+	"github.com/captf/captf-runner/internal/files/atomicfile"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

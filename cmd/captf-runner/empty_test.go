@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner"
 )
 

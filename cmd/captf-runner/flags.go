@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/lazyregexp"
-	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner"
 	"github.com/captf/captf-runner/runner/naming"
 )

@@ -21,8 +21,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/captf/captf-runner/internal/inventory"
-	"github.com/captf/captf-runner/internal/viaproxy"
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/kube/viaproxy"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state/backup"
 	"github.com/captf/captf-runner/runner/state/chunks"

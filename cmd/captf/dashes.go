@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
 // terraformFlags says what to do instead of a flag of Terraform that a command does not have. An empty

@@ -12,12 +12,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/inventory"
-	"github.com/captf/captf-runner/internal/jobmark"
-	"github.com/captf/captf-runner/internal/relaunch"
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -57,7 +57,7 @@ func (cl *cluster) detailsOf(ctx context.Context, run history.Run) (doctor.Detai
 	if err != nil {
 		return d, err
 	}
-	var record handover.Record
+	var record handover.Facts
 	if json.Unmarshal(secret.Data[handover.DataKey], &record) == nil {
 		d.Hazards = &record.Hazards
 		d.Record.Commit = cmp.Or(run.Commit, record.Commit)

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/history/store"
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )

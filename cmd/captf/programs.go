@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // programs are the beginnings of the commands that users copy.

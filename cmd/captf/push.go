@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/push"
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/plural"
-	"github.com/captf/captf-runner/internal/table"
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state"
 )

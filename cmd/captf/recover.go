@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/journal"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/table"
 )
 
 // answerResume gives the doctor's advice to somebody who has guessed a command resume. There is no such command,

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/cmd/internal/buildinfo"
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/inventory"
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/backup"

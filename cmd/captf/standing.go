@@ -11,10 +11,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/approval"
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/inventory"
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -62,11 +62,11 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 }
 
 // approvals returns the stack's record of approvals. It lists that one Secret, because status needs no right to get any.
-func (cl *cluster) approvals(ctx context.Context, s *inventory.Stack) (record approval.Record, err error) {
+func (cl *cluster) approvals(ctx context.Context, s *inventory.Stack) (record approval.Ledger, err error) {
 	name := approval.SecretName(s.Suffix)
 	list, err := cl.client.CoreV1().Secrets(s.Object.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
 	if err == nil && len(list.Items) > 0 {
-		record, err = approval.Decode[approval.Record](list.Items[0].Data[approval.DataKey])
+		record, err = approval.Decode[approval.Ledger](list.Items[0].Data[approval.DataKey])
 	}
 	if err != nil {
 		return record, fmt.Errorf("secret %s: %w", name, err)

@@ -18,7 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/statetest"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/test/mototest"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"

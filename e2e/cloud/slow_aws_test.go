@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/test/mototest"
 	"github.com/captf/captf-runner/runner/journal"
 )

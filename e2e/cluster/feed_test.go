@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/gitsource"
+	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/test/gittest"
 )
 

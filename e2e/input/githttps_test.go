@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/gitsource"
+	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/test/gittest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"

@@ -13,10 +13,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/gittest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // secret creates a Secret with one variable, and gives that to the pods as a kubelet would.

@@ -16,8 +16,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/naming"
 )

@@ -13,8 +13,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/gitsource"
-	"github.com/captf/captf-runner/internal/handover"
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/test/gittest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )

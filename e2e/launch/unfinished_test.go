@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/gitsource"
-	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/gittest"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/handover"
+	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )

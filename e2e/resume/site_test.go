@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/internal/approval"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
@@ -93,7 +93,7 @@ func (s *site) interrupt(op, point string, signal syscall.Signal) {
 // hasRecorded reports whether the journal and the progress have got to a point, whose last word names its resource.
 func (s *site) hasRecorded(point string) bool {
 	k := s.Backend.(*harness.Kubernetes)
-	record, err := approval.Decode[approval.Record](k.Read(s.t, approval.SecretName(k.Suffix)).Data[approval.DataKey])
+	record, err := approval.Decode[approval.Ledger](k.Read(s.t, approval.SecretName(k.Suffix)).Data[approval.DataKey])
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package explain
 import (
 	"strings"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 )
 
 // address returns the address of the resource.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/text/plural"
 )
 
 // nextWrite describes what serial and lineage mean for the next write.

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/text/table"
 )
 
 // WriteText writes d as text for people. Lines start with + for what was added, - for what was

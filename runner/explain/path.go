@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 )
 
 // path is the path to a value in the attributes of an instance.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/runner/redact"
 )
 

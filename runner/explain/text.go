@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/plural"
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/internal/text/table"
 )
 
 // WriteText writes d as text for people. The error is that of w.

@@ -10,8 +10,8 @@ import (
 	"hash"
 	"io"
 
-	"github.com/captf/captf-runner/internal/envelope"
-	"github.com/captf/captf-runner/internal/jsonscan"
+	"github.com/captf/captf-runner/internal/state/envelope"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
 	"github.com/captf/captf-runner/runner/state"
 )
 

@@ -18,8 +18,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/internal/subpath"
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/root"

@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/internal/tarball"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/stored/tarball"
 	"github.com/captf/captf-runner/internal/test/filetest"
 )
 

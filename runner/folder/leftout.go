@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // listed is a file that the configuration lists at some line.

@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/barestate"
-	"github.com/captf/captf-runner/internal/ignore"
-	"github.com/captf/captf-runner/internal/lazyregexp"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/internal/subpath"
+	"github.com/captf/captf-runner/internal/files/ignore"
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 )
 

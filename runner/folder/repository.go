@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/subpath"
+	"github.com/captf/captf-runner/internal/files/subpath"
 )
 
 const (

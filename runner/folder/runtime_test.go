@@ -16,9 +16,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/captf/captf-runner/internal/shell"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 )
 

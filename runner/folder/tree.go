@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/ignore"
-	"github.com/captf/captf-runner/internal/lazyregexp"
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/internal/subpath"
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/files/ignore"
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/folder/internal/usage"
 	"github.com/captf/captf-runner/runner/root"
 )

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/subpath"
+	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/runner/root"
 )
 

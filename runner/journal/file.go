@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/captf/captf-runner/internal/atomicfile"
+	"github.com/captf/captf-runner/internal/files/atomicfile"
 )
 
 // File is a [Store] at this path. Only the holder of the state's lock adds to it, so a swap checks

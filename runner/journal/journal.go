@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 )
 
 // Version is the version of the format that this package reads and writes.

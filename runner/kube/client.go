@@ -24,7 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/rest"
 
-	"github.com/captf/captf-runner/internal/viaproxy"
+	"github.com/captf/captf-runner/internal/kube/viaproxy"
 )
 
 // DefaultTimeout is the timeout of a request, including retries, if Config.Timeout is zero.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/trust"
+	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"

@@ -13,8 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 )
 
 // Evidence is everything that is known about how a Job ended.

@@ -9,7 +9,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
 )
 

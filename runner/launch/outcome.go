@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/jobmark"
-	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/ownoutputs"
-	"github.com/captf/captf-runner/internal/trust"
+	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/stored/ownoutputs"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"

@@ -7,8 +7,8 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

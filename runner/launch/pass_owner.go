@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/state"
 )
 

@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/gitsource"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/launch/internal/slots"

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"

@@ -10,10 +10,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/captf/captf-runner/internal/gitsource"
-	"github.com/captf/captf-runner/internal/lazyregexp"
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"

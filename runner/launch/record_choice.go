@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
 	"github.com/captf/captf-runner/runner/launch/internal/orphan"
 	"github.com/captf/captf-runner/runner/launch/internal/vars"

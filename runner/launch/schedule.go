@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/gitsource"
+	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -10,7 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/kube/absent"
 )
 
 // taken is the outcome of an attempt to take a lease.

@@ -11,7 +11,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/kube/absent"
 )
 
 // ErrHeld means that somebody else holds the lock.

@@ -9,7 +9,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/kube/absent"
 )
 
 // SwapPauses returns the pauses between the attempts at a compare-and-swap on the API server. There

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
 // unlockTexts are the messages of a failed force-unlock that are not real failures, in lower case

@@ -3,7 +3,7 @@ package redact
 import (
 	"strings"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 )
 
 // Keep tells r the address of a resource or the path of a file of the module. From then on String

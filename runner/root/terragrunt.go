@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/files/textfile"
 )
 
 const moveFromTerragrunt = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +

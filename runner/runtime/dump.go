@@ -3,7 +3,7 @@ package runtime
 import (
 	"bytes"
 
-	"github.com/captf/captf-runner/internal/envelope"
+	"github.com/captf/captf-runner/internal/state/envelope"
 )
 
 // dump extracts a state from the output of a runtime. A runtime that can save its state neither in

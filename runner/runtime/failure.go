@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/captf/captf-runner/internal/gitsource"
+	"github.com/captf/captf-runner/internal/options/gitsource"
 )
 
 // Failure is the class of a failed step. The values are those reasons of an error in the result

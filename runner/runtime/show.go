@@ -10,7 +10,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
-	"github.com/captf/captf-runner/internal/planjson"
+	"github.com/captf/captf-runner/internal/options/planjson"
 )
 
 // ShowPlan returns a saved plan, with exact numbers as json.Number. The plan is nil if the command

@@ -3,7 +3,7 @@ package runtime
 import (
 	"bytes"
 
-	"github.com/captf/captf-runner/internal/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
 // snippets finds the source lines that readable errors quote from where values stand: a variables

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/captf/captf-runner/internal/envelope"
-	"github.com/captf/captf-runner/internal/jsonscan"
+	"github.com/captf/captf-runner/internal/state/envelope"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
 )
 
 var errEncrypted = errors.New("OpenTofu encrypted it: serial and lineage are readable, outputs are not")

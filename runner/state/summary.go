@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
-	"github.com/captf/captf-runner/internal/jsonscan"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
 )
 
 // Summary describes a state without its resources.

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/envelope"
-	"github.com/captf/captf-runner/internal/jsonscan"
+	"github.com/captf/captf-runner/internal/state/envelope"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/files/textfile"
 )
 
 // Identity is an authenticated user.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 

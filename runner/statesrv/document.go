@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/envelope"
+	"github.com/captf/captf-runner/internal/state/envelope"
 )
 
 const maxLineage = 256

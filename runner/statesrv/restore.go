@@ -8,7 +8,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/captf/captf-runner/internal/jsonscan"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
 )
 
 // RestoreRequest asks to restore a version.

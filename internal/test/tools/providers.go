@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // Providers returns the absolute path of a mirror of the real providers that "make matrix" has

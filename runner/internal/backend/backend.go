@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/go-version"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
 )

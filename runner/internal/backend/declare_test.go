@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/root"
 )

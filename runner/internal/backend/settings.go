@@ -13,8 +13,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/setting"
+	"github.com/captf/captf-runner/internal/options/setting"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
 // Settings describes where the state is kept, according to --backend-config and the root.

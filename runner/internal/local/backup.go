@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/home"
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // Backup says how to get the present state back. It copies nothing, because the server keeps every version.

@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/barestate"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/home"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
 

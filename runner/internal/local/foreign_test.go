@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/internal/test/filetest"
-	"github.com/captf/captf-runner/runner/internal/home"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/store/memory"
 )

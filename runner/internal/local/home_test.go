@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/captf/captf-runner/runner/internal/home"
+	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

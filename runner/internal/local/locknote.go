@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/lock"
 )
 

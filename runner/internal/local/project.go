@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
 	"github.com/captf/captf-runner/runner/internal/operation"
-	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/home"
-	"github.com/captf/captf-runner/runner/internal/report"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
 	"github.com/captf/captf-runner/runner/result"
 )
 

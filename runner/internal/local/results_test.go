@@ -10,10 +10,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/test/filetest"
-	"github.com/captf/captf-runner/runner/internal/home"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/result"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/runner/internal/home"
+	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/runner/review"
 )
 

@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/internal/test/filetest"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/home"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 )
 

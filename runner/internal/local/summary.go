@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/report"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
 	"github.com/captf/captf-runner/runner/result"
 )
 

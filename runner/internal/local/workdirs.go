@@ -8,8 +8,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/captf/captf-runner/runner/internal/mirror"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/preparing/worktree"
 	"github.com/captf/captf-runner/runner/lock"
 )
 
@@ -58,7 +58,7 @@ func (w *Workdirs) Claim(ctx context.Context, claimer workdir.Claimer, path stri
 // before this run, or this one at its end.
 func (w *Workdirs) WriteBack(killed bool, log *slog.Logger) (err error) {
 	for _, dir := range w.all {
-		if failed := mirror.WriteBack(dir, killed, log); failed != nil {
+		if failed := worktree.WriteBack(dir, killed, log); failed != nil {
 			dir.Temporary, err = false, errors.Join(err, failed)
 		}
 	}

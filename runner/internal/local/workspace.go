@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/atomicfile"
-	"github.com/captf/captf-runner/internal/barestate"
-	"github.com/captf/captf-runner/internal/statecmd"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/home"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/internal/files/atomicfile"
+	"github.com/captf/captf-runner/internal/options/statecmd"
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/planhash"
+	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -52,14 +52,14 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	}
 	approved := o.Approval.ExpectPlan
 	switch {
-	case o.Approvals.Resumes(approved):
-		v.differences, err = o.Approvals.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
+	case o.Resumption.Resumes(approved):
+		v.differences, err = o.Resumption.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
 		if err == nil && len(v.differences) == 0 {
 			v.coverage = restOfPlan
 		}
 	case hash.ApprovedBy(approved):
 		v.coverage = wholePlan
-	case !saved.hasChanges && o.Approvals.HasSucceeded(approved):
+	case !saved.hasChanges && o.Resumption.HasSucceeded(approved):
 		v.coverage = nothingLeft
 	}
 	v.hash = hash.P3
@@ -68,7 +68,7 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.hash = approved
 	case o.replacesOthers(): // the same command would not come to this hash
 		v.hash = ""
-	case o.Approvals.WhyUsed(approved) != "" && !o.Approvals.Resumes(approved): // nobody should be urged to approve it again
+	case o.Resumption.WhyUsed(approved) != "" && !o.Resumption.Resumes(approved): // nobody should be urged to approve it again
 		v.hash = ""
 	case o.PrefixP2:
 		v.hash = hash.AsP2()
@@ -90,14 +90,14 @@ func (o *Operation) currentHash(ctx context.Context, saved savedPlan, content pl
 	}
 	// If an apply has failed before it changed anything, its plan keeps its hash. An older controller tries again
 	// only then.
-	unfinished := o.Approvals.UnfinishedWith(content)
+	unfinished := o.Resumption.UnfinishedWith(content)
 	if o.Op == naming.Plan && unfinished != "" {
-		differences, err := o.Approvals.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
+		differences, err := o.Resumption.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
 		if err != nil || len(differences) == 0 {
 			return planhash.Hash{P3: unfinished}, err
 		}
 	}
-	return o.Approvals.Unused(content), nil
+	return o.Resumption.Unused(content), nil
 }
 
 // useApproval records that a plan is about to be applied, if a person has approved it.
@@ -108,9 +108,9 @@ func (o *Operation) useApproval(ctx context.Context, saved savedPlan, v verdict)
 		o.Steps.Console.Print("The approved plan has been applied already, and nothing is left to do.")
 	case v.coverage == restOfPlan:
 		o.Steps.Console.Print("An earlier run has begun the approved plan. This run does what is left: " + saved.result().Summary() + ".")
-		return o.Approvals.Resume(ctx, saved.summary.Resources)
+		return o.Resumption.Resume(ctx, saved.summary.Resources)
 	case isApproved && saved.hasChanges:
-		return o.Approvals.Begin(ctx, o.hasher(), saved.shown, v.content, saved.result().Summary())
+		return o.Resumption.Begin(ctx, o.hasher(), saved.shown, v.content, saved.result().Summary())
 	}
 	return nil
 }
@@ -118,12 +118,12 @@ func (o *Operation) useApproval(ctx context.Context, saved savedPlan, v verdict)
 // announceWrite tells the record of approvals that a command is about to write the state.
 func (o *Operation) announceWrite(ctx context.Context, c step.Command) error {
 	switch {
-	case c.Changes && !o.Approvals.Applies():
-		return o.Approvals.End(ctx, "another "+c.Name)
+	case c.Changes && !o.Resumption.Applies():
+		return o.Resumption.End(ctx, "another "+c.Name)
 	case c.Name == step.Exec && o.Exec.Edits:
-		return o.Approvals.End(ctx, "an edit of the state")
+		return o.Resumption.End(ctx, "an edit of the state")
 	case c.Name == step.Refresh:
-		return o.Approvals.Refreshing(ctx)
+		return o.Resumption.Refreshing(ctx)
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/review"

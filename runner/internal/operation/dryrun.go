@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 )
 
 // Print writes the exact arguments of each step, and what the environment would lose. A dry run is

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/statecmd"
-	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/internal/options/statecmd"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/result"
 )

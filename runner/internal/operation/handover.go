@@ -4,18 +4,18 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/rescue"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // HandoverStore keeps the record by which a launcher decides whether to repeat this run.
 type HandoverStore interface {
-	Put(context.Context, handover.Record) error
+	Put(context.Context, handover.Facts) error
 	Remove(context.Context) error
 }
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/captf/captf-runner/internal/atomicfile"
-	"github.com/captf/captf-runner/internal/attachment"
+	"github.com/captf/captf-runner/internal/files/atomicfile"
+	"github.com/captf/captf-runner/internal/stored/attachment"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/mirror"
-	"github.com/captf/captf-runner/runner/internal/source"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/runner/internal/preparing/source"
+	"github.com/captf/captf-runner/runner/internal/preparing/worktree"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -37,5 +37,5 @@ func (o *Operation) SettleModules(context.Context) error {
 		o.Steps.Report.Ephemeral(names)
 		o.Steps.Report.Providers(o.Dir.ProviderVersions())
 	}
-	return cmp.Or(o.Root.MarkOutputs(), mirror.Called(o.Dir))
+	return cmp.Or(o.Root.MarkOutputs(), worktree.Called(o.Dir))
 }

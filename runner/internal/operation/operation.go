@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/handover"
+	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/providercache"
-	"github.com/captf/captf-runner/runner/internal/recorder"
+	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
 	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -34,7 +34,7 @@ type Operation struct {
 	Handover  HandoverStore // nil if none is kept
 	Providers providercache.Shared
 
-	handover     handover.Record
+	handover     handover.Facts
 	handoverErr  error    // of the last write of that record
 	secretWrites []string // the resources to which the saved plan sends write-only arguments
 
@@ -51,10 +51,10 @@ func (o *Operation) Recover(ctx context.Context) error {
 		return nil
 	}
 	if o.Op == naming.Restore {
-		if err := o.Approvals.Open(ctx, false, false); err != nil {
+		if err := o.Resumption.Open(ctx, false, false); err != nil {
 			return err
 		}
-		return o.Approvals.End(ctx, "a restore")
+		return o.Resumption.End(ctx, "a restore")
 	}
 	first := step.Recover
 	commands := o.commands(o.Dir)
@@ -64,7 +64,7 @@ func (o *Operation) Recover(ctx context.Context) error {
 	if err := o.Locks.Queue(ctx, first); err != nil {
 		return err
 	}
-	if err := o.Approvals.Open(ctx, o.PlanKey != nil, o.Destroys()); err != nil {
+	if err := o.Resumption.Open(ctx, o.PlanKey != nil, o.Destroys()); err != nil {
 		return err
 	}
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
@@ -81,13 +81,13 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 	case naming.Drift:
 		return o.drift(ctx, commands[0], commands[1])
 	case naming.Recover:
-		o.Approvals.Recovered()
+		o.Resumption.Recovered()
 		return nil
 	case naming.Exec:
 		return o.exec(ctx, commands[0])
 	}
 	o.givenReplace = o.Steps.Args.Replace
-	o.Steps.Args.Replace, err = o.Approvals.ToReplace(ctx, o.Approval.ExpectPlan, o.PlanKey, o.Recovery.Pull)
+	o.Steps.Args.Replace, err = o.Resumption.ToReplace(ctx, o.Approval.ExpectPlan, o.PlanKey, o.Recovery.Pull)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	}
 	changesNothing := o.Approval.needsPlan() && len(c.Planned) == 0
 	if c.Changes && !changesNothing {
-		if err := o.Approvals.EndStarted(ctx); err != nil {
+		if err := o.Resumption.EndStarted(ctx); err != nil {
 			return step.Outcome{}, err
 		}
 	}
@@ -136,7 +136,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 		return step.Outcome{}, err
 	}
 	recorded := o.Recorder.Record(ctx, &c)
-	watched := o.Approvals.Watch(ctx, &c)
+	watched := o.Resumption.Watch(ctx, &c)
 	out, err := o.Locks.Run(ctx, c)
 	ending := o.cleanUp(ctx, out)
 	recorded(out, ending)

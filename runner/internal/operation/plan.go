@@ -7,9 +7,9 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/timeout"
-	"github.com/captf/captf-runner/runner/internal/writeonly"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -39,7 +39,7 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	doc.Hash = verdict.hash
 	doc.P2 = verdict.p2
 	if verdict.coverage == restOfPlan {
-		doc.RestOf = o.Approvals.Summary()
+		doc.RestOf = o.Resumption.Summary()
 	}
 	if o.Op == naming.Plan && o.Recovery.Due() {
 		o.Steps.Console.Warn("this plan cannot be approved, because it lacks what a killed run has created: run the operation recover, and then plan again")

@@ -10,12 +10,12 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/planhash"
-	"github.com/captf/captf-runner/runner/internal/provider"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -39,7 +39,7 @@ func (o *Operation) whyRefused(ctx context.Context, shown *tfjson.Plan, v verdic
 	if len(v.differences) > 0 {
 		return fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s", firstOf(v.differences), o.nextAfterRefusedRest(v.differences))
 	}
-	used := o.Approvals.WhyUsed(o.Approval.ExpectPlan)
+	used := o.Resumption.WhyUsed(o.Approval.ExpectPlan)
 	if used != "" {
 		return fmt.Errorf("%s: nothing was changed; plan again, and approve the new plan", used)
 	}
@@ -50,7 +50,7 @@ func (o *Operation) whyRefused(ctx context.Context, shown *tfjson.Plan, v verdic
 // nextAfterRefusedRest returns what a person has to do if the approval does not cover the plan of the rest.
 func (o *Operation) nextAfterRefusedRest(differences []string) string {
 	switch {
-	case len(o.Approvals.InDoubt(o.Recovery.Unknown())) > 0:
+	case len(o.Resumption.InDoubt(o.Recovery.Unknown())) > 0:
 		return "look for what was being created, import or dismiss it with `" + o.Recovery.Command() + "`, and repeat this command"
 	case !o.replacesOthers() && slices.ContainsFunc(differences, isAboutPackage):
 		return approveAnew + ". " + buildFirst

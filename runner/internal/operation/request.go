@@ -1,10 +1,10 @@
 package operation
 
 import (
-	"github.com/captf/captf-runner/internal/statecmd"
-	"github.com/captf/captf-runner/runner/internal/recorder"
+	"github.com/captf/captf-runner/internal/options/statecmd"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/workdir"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/runtime"
 )

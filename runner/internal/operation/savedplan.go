@@ -7,8 +7,8 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
-	"github.com/captf/captf-runner/internal/planjson"
-	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/internal/options/planjson"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -45,7 +45,7 @@ func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p save
 	file := planjson.Beside(o.Dir.Plan())
 	defer os.Remove(file) // it contains every input
 	p = savedPlan{planning: planning, hasChanges: planning.Exit.Code != 0}
-	needsContent := p.hasChanges || len(o.PlanJSON) > 0 || o.Approvals.Resumes(o.Approval.ExpectPlan)
+	needsContent := p.hasChanges || len(o.PlanJSON) > 0 || o.Resumption.Resumes(o.Approval.ExpectPlan)
 	if needsContent {
 		p.shown, err = o.Steps.ShowPlanIn(ctx, o.Dir.Plan(), file)
 		if err != nil {

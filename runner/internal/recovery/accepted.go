@@ -3,7 +3,7 @@ package recovery
 import (
 	"encoding/json"
 
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 )
 

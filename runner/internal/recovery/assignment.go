@@ -3,8 +3,8 @@ package recovery
 import (
 	"slices"
 
-	"github.com/captf/captf-runner/runner/internal/matching"
-	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/matching"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 )
 
 // group has the unspent receipts of one run and type, and the creates in flight that may have made those

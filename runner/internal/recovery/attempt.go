@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 )
 
 // attempt is the effort to bring the object of one finding into the state. Its methods decide,

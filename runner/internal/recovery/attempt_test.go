@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/graph"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/search"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/graph"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )

@@ -1,10 +1,10 @@
 package recovery
 
 import (
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/provider"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
 // defect says why only a new create finishes the object of a create that was cut off, or nothing if an update does.

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/provider"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
 )

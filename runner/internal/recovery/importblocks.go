@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/address"
+	"github.com/captf/captf-runner/internal/state/address"
 )
 
 // importFiles returns the files that make a plan import the offers, by name. declared has the local

@@ -20,18 +20,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
-	"github.com/captf/captf-runner/runner/internal/locking"
-	"github.com/captf/captf-runner/runner/internal/recorder"
-	"github.com/captf/captf-runner/runner/internal/rescue"
-	"github.com/captf/captf-runner/runner/internal/resume"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
-	"github.com/captf/captf-runner/runner/internal/timeout"
-	"github.com/captf/captf-runner/runner/internal/workdir"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -40,14 +40,14 @@ import (
 
 // Parts are what the commands of a run go through.
 type Parts struct {
-	Dir       *workdir.Dir
-	Root      *input.Root
-	Backend   backend.Backend
-	Steps     *step.Runner
-	Locks     *locking.Tracker
-	Saver     *rescue.Saver
-	Recorder  *recorder.Recorder
-	Approvals *resume.Tracker
+	Dir        *workdir.Dir
+	Root       *input.Root
+	Backend    backend.Backend
+	Steps      *step.Runner
+	Locks      *locking.Tracker
+	Saver      *rescue.Saver
+	Recorder   *recorder.Recorder
+	Resumption *resume.Tracker
 }
 
 // Recovery is the part of one run that uses the journal.
@@ -118,7 +118,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if found := triage(j, state); changes {
 		r.worklist = newWorklist(j, found, state, r.Root.Digest)
 		sought := addresses(r.worklist.attempts, func(*attempt) bool { return true })
-		if err := r.Approvals.Recovering(ctx, j, sought); err != nil {
+		if err := r.Resumption.Recovering(ctx, j, sought); err != nil {
 			return err
 		}
 		resources := len(r.worklist.attempts) + len(r.worklist.stopped)

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/plural"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/result"
 )

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/graph"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/provider"
-	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/graph"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 )
 
@@ -120,7 +120,7 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 			continue
 		}
 		a.planned = change
-		if !a.useParent(stored, r.Approvals.HasCreated) {
+		if !a.useParent(stored, r.Resumption.HasCreated) {
 			creates = append(creates, search.Create{Change: change, ID: a.ID})
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/step"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -107,7 +107,7 @@ func (r *Recovery) withoutEmptyIdentities(ctx context.Context, j journal.Journal
 	if err != nil || !doc.DropEmptyIdentities(stopped) {
 		return state, err
 	}
-	if err := r.Approvals.Refreshing(ctx); err != nil {
+	if err := r.Resumption.Refreshing(ctx); err != nil {
 		return state, err
 	}
 	if err := r.push(ctx, doc.After(state)); err != nil {

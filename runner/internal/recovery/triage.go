@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/provider"
-	"github.com/captf/captf-runner/runner/internal/recorder"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )

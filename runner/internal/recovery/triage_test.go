@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )

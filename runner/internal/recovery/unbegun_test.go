@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/runner/internal/graph"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/graph"
 	"github.com/captf/captf-runner/runner/journal"
 )
 

@@ -3,8 +3,8 @@ package recovery
 import (
 	"maps"
 
-	"github.com/captf/captf-runner/runner/internal/matching"
-	"github.com/captf/captf-runner/runner/internal/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/matching"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 )
 
 // likeness says how well an object fits a create. Each element matters more than all the later ones.

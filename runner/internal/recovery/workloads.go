@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/object"
-	"github.com/captf/captf-runner/runner/internal/provider"
-	"github.com/captf/captf-runner/runner/internal/search"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
@@ -56,7 +56,7 @@ func (w *workload) isOpen() bool {
 }
 
 func (r *Recovery) resumesApply() bool {
-	return r.Op == naming.Apply && r.Approvals.Resumes(r.ExpectPlan)
+	return r.Op == naming.Apply && r.Resumption.Resumes(r.ExpectPlan)
 }
 
 // awaitWorkloads waits until each workload is ready or has failed, as far as its status can be read.
@@ -135,7 +135,7 @@ func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time,
 // recordFailedCreates comes before the state gets their objects, so that no resumed apply replaces one.
 func (r *Recovery) recordFailedCreates(ctx context.Context) error {
 	for _, w := range r.failedWorkloads() {
-		if err := r.Approvals.FailCreate(ctx, w.Address); err != nil {
+		if err := r.Resumption.FailCreate(ctx, w.Address); err != nil {
 			return err
 		}
 	}
@@ -145,7 +145,7 @@ func (r *Recovery) recordFailedCreates(ctx context.Context) error {
 // awaitApproved makes a resumed apply wait for the workloads that the journal does not name: those of updates, and
 // those that an earlier recovery may have imported without a wait.
 func (r *Recovery) awaitApproved(ctx context.Context, run step.RunFunc) error {
-	actions, err := r.Approvals.Unconfirmed(ctx)
+	actions, err := r.Resumption.Unconfirmed(ctx)
 	maps.DeleteFunc(actions, func(at, action string) bool {
 		wait, listed := provider.WaitOf(address.Type(at))
 		return !listed || (action == plan.Update && !wait.InUpdates) || r.workloads[at] != nil

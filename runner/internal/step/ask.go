@@ -7,10 +7,10 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
-	"github.com/captf/captf-runner/internal/planjson"
+	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/plan"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/console"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 

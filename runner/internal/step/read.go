@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
 // Reading is a command that changes nothing and takes no lock, so that it can be killed at any moment.

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/captf/captf-runner/internal/lazyregexp"
-	"github.com/captf/captf-runner/runner/internal/console"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/captf/captf-runner/internal/address"
-	"github.com/captf/captf-runner/runner/internal/console"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/provider"
-	"github.com/captf/captf-runner/runner/internal/report"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/captf/captf-runner/runner/internal/console"
-	"github.com/captf/captf-runner/runner/internal/report"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )

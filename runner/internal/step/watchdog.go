@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 

@@ -17,9 +17,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/approval"
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/naming"
@@ -64,7 +64,7 @@ func (t *terminal) isRevoked(hash string) bool {
 		return false
 	}
 	t.ok(err)
-	record, err := approval.Decode[approval.Record](secret.Data[approval.DataKey])
+	record, err := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
 	t.ok(err)
 	return record.IsUsed(hash)
 }

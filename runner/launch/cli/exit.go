@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/follow"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/request"
 	"github.com/captf/captf-runner/runner/result"

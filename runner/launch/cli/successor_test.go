@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 )
 
@@ -131,7 +131,7 @@ func TestSuccessorHasTheCommitAndTheProviders(t *testing.T) {
 	term := setUp(t)
 	ended := term.begin("apply", "prod", "--image", "module", "--root", "git::https://127.0.0.1/infra?ref=main")
 	commit := strings.Repeat("c", 40)
-	record, _ := json.Marshal(handover.Record{Commit: commit, Providers: map[string]string{"example.test/a/b": "1.2.3"}})
+	record, _ := json.Marshal(handover.Facts{Commit: commit, Providers: map[string]string{"example.test/a/b": "1.2.3"}})
 	_, err := term.client.CoreV1().Secrets(term.namespace).Create(t.Context(), &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: handover.SecretName(term.job()), OwnerReferences: term.mounted().OwnerReferences},
 		Data:       map[string][]byte{handover.DataKey: record},

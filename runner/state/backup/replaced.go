@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/chunks"

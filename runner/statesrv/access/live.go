@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/files/textfile"
 )
 
 // Live is a value that is read from text files which may change while the server runs.

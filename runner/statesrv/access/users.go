@@ -14,7 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

@@ -22,7 +22,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

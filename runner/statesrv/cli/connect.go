@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 )
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/captf/captf-runner/internal/abandon"
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/table"
-	"github.com/captf/captf-runner/internal/textfile"
+	"github.com/captf/captf-runner/internal/cli/abandon"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

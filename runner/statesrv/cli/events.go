@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/abandon"
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/abandon"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/explain"
 	"github.com/captf/captf-runner/runner/statesrv"
 )

@@ -7,8 +7,8 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"

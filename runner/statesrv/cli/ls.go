@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 )

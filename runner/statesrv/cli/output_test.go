@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
 // Every command must fail if its output cannot be written. After lock, the state is locked, so the

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
 // In a directory of another user, root may read, but must not change anything.

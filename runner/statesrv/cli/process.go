@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
 // NewApp returns an App for this process.

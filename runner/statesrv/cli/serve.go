@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/captf/captf-runner/internal/atomicfile"
+	"github.com/captf/captf-runner/internal/files/atomicfile"
 	"github.com/captf/captf-runner/runner/statesrv"
 	"github.com/captf/captf-runner/runner/statesrv/access"
 	"github.com/captf/captf-runner/runner/statesrv/metrics"

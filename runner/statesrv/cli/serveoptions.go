@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/statesrv/store"
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 	"github.com/captf/captf-runner/runner/statesrv/store/kubernetes"

@@ -8,10 +8,10 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/captf/captf-runner/internal/plural"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/internal/table"
-	"github.com/captf/captf-runner/internal/trust"
+	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/jobmark"
-	"github.com/captf/captf-runner/internal/relaunch"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
 )

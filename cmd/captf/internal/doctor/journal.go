@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/result"

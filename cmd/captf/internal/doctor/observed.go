@@ -5,11 +5,11 @@ package doctor
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/approval"
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/relaunch"
-	"github.com/captf/captf-runner/internal/trust"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
@@ -42,7 +42,7 @@ type Observed struct {
 	RunsErr    error
 	Summary    history.Summary    // the same as for captf status
 	Details    map[string]Details // by the name of the Job
-	Approvals  approval.Record
+	Approvals  approval.Ledger
 	Copies     []backup.Set // newest first
 	CopiesErr  error
 	Journal    journal.Journal

@@ -11,7 +11,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/captf/captf-runner/internal/plural"
+	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"

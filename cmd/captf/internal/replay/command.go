@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

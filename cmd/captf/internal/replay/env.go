@@ -12,8 +12,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/captf/captf-runner/internal/gitsource"
-	"github.com/captf/captf-runner/internal/runflag"
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/options/runflag"
 )
 
 // gatherEnv resolves the runner's environment as a kubelet does.

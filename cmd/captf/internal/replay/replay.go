@@ -20,7 +20,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/captf/captf-runner/internal/absent"
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
 
-	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/root"
 )
 

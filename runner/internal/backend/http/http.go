@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/tfstate"
 	"github.com/captf/captf-runner/runner/lock"
 )
 

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/failure"
-	"github.com/captf/captf-runner/runner/internal/timeout"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/statesrv"

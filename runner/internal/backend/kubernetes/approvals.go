@@ -3,8 +3,8 @@ package kubernetes
 import (
 	"context"
 
-	"github.com/captf/captf-runner/internal/approval"
-	"github.com/captf/captf-runner/internal/history"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/internal/backend"
 )
 

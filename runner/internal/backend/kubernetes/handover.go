@@ -6,8 +6,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/handover"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/runner/kube"
 )
 
@@ -21,7 +21,7 @@ type Handover struct {
 func (b *Backend) Handover(job, uid string) Handover { return Handover{b, job, uid} }
 
 // Put replaces the record.
-func (h Handover) Put(ctx context.Context, r handover.Record) error {
+func (h Handover) Put(ctx context.Context, r handover.Facts) error {
 	text, _ := json.Marshal(r) // cannot fail for strings
 	return h.backend.overwrite(ctx, &kube.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: handover.SecretName(h.job), OwnerReferences: ownedBy(h.job, h.uid)},

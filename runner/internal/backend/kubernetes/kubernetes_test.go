@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/captf/captf-runner/runner/internal/failure"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/result"
 )

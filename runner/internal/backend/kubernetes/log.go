@@ -7,9 +7,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/runner/internal/logtail"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
 	"github.com/captf/captf-runner/runner/kube"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/ownoutputs"
+	"github.com/captf/captf-runner/internal/stored/ownoutputs"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"

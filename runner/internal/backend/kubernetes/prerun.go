@@ -7,7 +7,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/upsert"
+	"github.com/captf/captf-runner/internal/kube/upsert"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/naming"

@@ -5,7 +5,7 @@ package label
 import (
 	"strings"
 
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/upsert"
+	"github.com/captf/captf-runner/internal/kube/upsert"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

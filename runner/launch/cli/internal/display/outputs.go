@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/jsontext"
-	"github.com/captf/captf-runner/internal/table"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/jsonline"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -49,7 +49,7 @@ func (s *Screen) Outputs(outputs map[string]state.Output) {
 	for _, name := range slices.Sorted(maps.Keys(outputs)) {
 		value := "(sensitive)"
 		if o := outputs[name]; !o.Sensitive {
-			value = jsontext.Line(o.Value)
+			value = jsonline.Line(o.Value)
 		}
 		fmt.Fprintln(s.Out, table.Printable(name+" = "+value))
 	}

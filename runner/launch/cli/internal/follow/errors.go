@@ -13,8 +13,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/shell"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
 	"github.com/captf/captf-runner/runner/result"

@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
-	"github.com/captf/captf-runner/internal/cmdline"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/request"

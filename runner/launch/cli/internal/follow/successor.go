@@ -10,8 +10,8 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/jobmark"
-	"github.com/captf/captf-runner/internal/relaunch"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
 	"github.com/captf/captf-runner/runner/naming"

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/pflag"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/nonempty"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/nonempty"
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/cancel"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
 	"github.com/captf/captf-runner/runner/naming"

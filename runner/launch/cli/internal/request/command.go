@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/captf/captf-runner/internal/relaunch"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/redact"
 	"github.com/captf/captf-runner/runner/root"

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/subpath"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/files/subpath"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/root"
 )

@@ -8,11 +8,11 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/captf/captf-runner/internal/barestate"
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/envelope"
-	"github.com/captf/captf-runner/internal/shell"
-	"github.com/captf/captf-runner/runner/internal/home"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/internal/state/envelope"
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/root"
 	"github.com/captf/captf-runner/runner/state"

@@ -7,10 +7,10 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/nonempty"
-	"github.com/captf/captf-runner/internal/planjson"
-	"github.com/captf/captf-runner/internal/relaunch"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/nonempty"
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/runner/naming"
 )
 

@@ -12,9 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typedv1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/internal/textfile"
-	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/root"
 )

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cmdline"
-	"github.com/captf/captf-runner/internal/runflag"
-	"github.com/captf/captf-runner/internal/textfile"
-	"github.com/captf/captf-runner/runner/internal/passenv"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/root"
 )
 

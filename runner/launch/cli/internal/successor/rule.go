@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/captf/captf-runner/internal/gitsource"
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/internal/jobmark"
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -37,7 +37,7 @@ type facts struct {
 	// approved is the hash of --approve or of a yes. declined is true after any other answer.
 	approved string
 	declined bool
-	handover *handover.Record // nil if the runner has left none
+	handover *handover.Facts // nil if the runner has left none
 }
 
 // Repeats reports whether a Job of this operation can have a successor.

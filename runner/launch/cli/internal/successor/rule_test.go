@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/handover"
+	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -38,7 +38,7 @@ func TestDecideAfterAnEviction(t *testing.T) {
 			f := facts{
 				launch:  &Launch{Desired: launch.Desired{Op: naming.Apply}, Retries: 3},
 				outcome: launch.Outcome{Verdict: launch.Interrupted, Reason: launch.ReasonDisruption},
-				watched: true, handover: &handover.Record{},
+				watched: true, handover: &handover.Facts{},
 			}
 			tt.change(&f)
 			_, refusal := decide(f)

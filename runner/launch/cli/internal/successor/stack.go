@@ -12,10 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/captf/captf-runner/internal/absent"
-	"github.com/captf/captf-runner/internal/handover"
-	"github.com/captf/captf-runner/internal/history"
-	"github.com/captf/captf-runner/internal/history/store"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
@@ -91,12 +91,12 @@ func (s Stack) Approval(ctx context.Context, job *batchv1.Job) (hash string, dec
 }
 
 // handover returns nil if the Job has none that can be read.
-func (s Stack) handover(ctx context.Context, job *batchv1.Job) (*handover.Record, error) {
+func (s Stack) handover(ctx context.Context, job *batchv1.Job) (*handover.Facts, error) {
 	secret, err := s.secretOf(ctx, job, handover.SecretName(job.Name))
 	if err != nil {
 		return nil, err
 	}
-	var record handover.Record
+	var record handover.Facts
 	if json.Unmarshal(secret.Data[handover.DataKey], &record) != nil {
 		return nil, nil
 	}

@@ -1,9 +1,0 @@
-package approval
-
-// Ended reports whether a hash approves neither a new apply nor the rest of one. cause is [Apply.EndedBy], if that is known.
-func (r *Record) Ended(hash string) (cause string, ended bool) {
-	if r.Last.ApprovedBy(hash) {
-		return r.Last.EndedBy, !r.Last.Unfinished()
-	}
-	return "", r.IsUsed(hash)
-}

@@ -1,0 +1,169 @@
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Stack is an object that has a state, a history or a Job. Of its Entry, only Suffix, Object and Chunks are set.
+type Stack struct {
+	*Entry
+	// History is the Secret with its runs, without the data. It is nil if there is none.
+	History *metav1.ObjectMeta
+	// Jobs has the runs of the Jobs that exist, oldest first.
+	Jobs []history.Run
+}
+
+// Stacks lists the stacks, sorted like [Namespace.List]. It reads no Secret's data, and holds only one page
+// of Jobs at a time.
+func (n Namespace) Stacks(ctx context.Context) ([]*Stack, error) {
+	return n.stacks(ctx, managed.LabelSelector)
+}
+
+// stacks lists the Jobs last, so a Job that a history names is missing only if it is gone.
+func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error) {
+	secrets, err := n.Secrets(ctx, selector+",!"+naming.LabelCopySuffix)
+	if err != nil {
+		return nil, err
+	}
+	entries, stacks := map[string]*Entry{}, map[*Entry]*Stack{}
+	stackOf := func(suffix string, meta metav1.ObjectMeta) *Stack {
+		e := entryOf(entries, meta.Namespace, suffix, meta.Labels)
+		if !e.Exact() {
+			e.Object = store.OwnerOf(meta)
+		}
+		stacks[e] = cmp.Or(stacks[e], &Stack{Entry: e})
+		return stacks[e]
+	}
+	for _, secret := range secrets {
+		suffix, isChunk := suffixOf(secret.Name)
+		recorded := secret.Labels[history.Label]
+		switch {
+		case isChunk:
+			s := stackOf(suffix, secret.ObjectMeta)
+			s.Chunks = append(s.Chunks, secret)
+		case secret.Name == history.SecretName(recorded):
+			stackOf(recorded, secret.ObjectMeta).History = &secret.ObjectMeta
+		}
+	}
+	err = n.eachJob(ctx, selector+","+jobmark.Op, func(job *batchv1.Job) {
+		o := store.OwnerOf(job.ObjectMeta)
+		_, ours := naming.ParseJob(o, job.Name)
+		if ours {
+			s := stackOf(naming.Suffix(o), job.ObjectMeta)
+			s.Jobs = append(s.Jobs, store.RunOf(job))
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range stacks {
+		slices.SortStableFunc(s.Jobs, func(a, b history.Run) int { return a.Started.Compare(b.Started) })
+	}
+	return slices.SortedFunc(maps.Values(stacks), func(a, b *Stack) int { return a.compare(b.Entry) }), nil
+}
+
+func (n Namespace) eachJob(ctx context.Context, selector string, visit func(*batchv1.Job)) error {
+	opts := metav1.ListOptions{LabelSelector: selector, Limit: managed.Limit}
+	for {
+		page, err := n.Client.BatchV1().Jobs(n.Name).List(ctx, opts)
+		if err != nil {
+			return fmt.Errorf("list jobs: %w", err)
+		}
+		for i := range page.Items {
+			visit(&page.Items[i])
+		}
+		if page.Continue == "" {
+			return nil
+		}
+		opts.Continue = page.Continue
+	}
+}
+
+// candidates lists the stacks that have the target's name. It has to list all stacks for a suffix without a
+// history, and to tell a mistyped kind from a mistyped name.
+func (n Namespace) candidates(ctx context.Context, t Target) ([]*Stack, error) {
+	label, err := naming.LabelValue(t.Name + t.Suffix)
+	if err != nil {
+		return nil, nil // no stack has such a name
+	}
+	if t.Suffix != "" {
+		histories, err := n.Secrets(ctx, history.Label+"="+label)
+		if err != nil {
+			return nil, err
+		}
+		if len(histories) != 1 {
+			return n.Stacks(ctx)
+		}
+		label = histories[0].Labels[naming.LabelOwnerName]
+	}
+	stacks, err := n.stacks(ctx, managed.LabelSelector+","+naming.LabelOwnerName+"="+label)
+	ofKind := func(s *Stack) bool { return Spells(t.Resource, s.Object.Kind) }
+	if err == nil && t.Resource != "" && !slices.ContainsFunc(stacks, ofKind) {
+		return n.Stacks(ctx)
+	}
+	return stacks, err
+}
+
+// FindStack is [Namespace.Find] for a stack, of which only the history may be left.
+func (n Namespace) FindStack(ctx context.Context, t Target) (*Stack, error) {
+	stacks, err := n.candidates(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	suffix := t.Suffix
+	if suffix == "" {
+		var entries []*Entry
+		for _, s := range stacks {
+			entries = append(entries, s.Entry)
+		}
+		o, err := n.byName(entries, t)
+		if t.Kind != "" {
+			o, err = n.Find(ctx, t)
+		}
+		if errors.As(err, new(NoMatch)) {
+			err = cmp.Or(n.Exists(ctx), err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		suffix = naming.Suffix(o)
+	}
+	i := slices.IndexFunc(stacks, func(s *Stack) bool { return s.Suffix == suffix })
+	if i < 0 {
+		return nil, cmp.Or(n.Exists(ctx), fmt.Errorf("namespace %s has no state, run or Job of %s: %s status lists what exists", n.Name, t.Name+t.Suffix, n.Captf))
+	}
+	return stacks[i], nil
+}
+
+// Secrets returns the metadata of the Secrets that match a label selector.
+func (n Namespace) Secrets(ctx context.Context, selector string) ([]metav1.PartialObjectMetadata, error) {
+	var all []metav1.PartialObjectMetadata
+	opts := metav1.ListOptions{LabelSelector: selector, Limit: managed.Limit}
+	for {
+		page, err := n.listSecrets(ctx, opts)
+		if err != nil {
+			return nil, fmt.Errorf("list secrets: %w", err)
+		}
+		for _, secret := range page.Items {
+			secret.ManagedFields = nil // large, and of no use here
+			all = append(all, secret)
+		}
+		if page.Continue == "" {
+			return all, nil
+		}
+		opts.Continue = page.Continue
+	}
+}

@@ -1,0 +1,152 @@
+// Package relaunch writes the command that repeats a launch, for the launch's own advice and for the doctor.
+// It makes no requests.
+//
+// People paste such a command without reading it. So whatever is not known becomes a placeholder that makes the
+// command fail until it is filled in. A flag that was left out could widen the scope, or reset a variable.
+package relaunch
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Command is a command line of captf launch, without the stack and the flags that choose the cluster.
+type Command struct {
+	Op    naming.Op `json:"op"`
+	Flags []Flag    `json:"flags,omitempty"`
+	// Exec has the words after --.
+	Exec []string `json:"exec,omitempty"`
+	// Incomplete is true if the launch may have had further flags.
+	Incomplete bool `json:"-"`
+}
+
+// Flag is one occurrence of a flag.
+type Flag struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+	// Switch is true for a flag that needs no value.
+	Switch bool `json:"switch,omitempty"`
+	// Withheld is true for a --var whose Value is only the name of the variable.
+	Withheld bool `json:"withheld,omitempty"`
+	// NotForPlan is true if the operation plan has no such flag.
+	NotForPlan bool `json:"notForPlan,omitempty"`
+}
+
+// Encode returns the value of the Job's annotation jobmark.Command.
+func (c Command) Encode() string {
+	text, _ := json.Marshal(c) // cannot fail for these types
+	return string(text)
+}
+
+// Decode is the inverse of [Command.Encode]. It returns nil if there is no readable command.
+func Decode(annotation string) *Command {
+	var c Command
+	if json.Unmarshal([]byte(annotation), &c) != nil || c.Op == "" {
+		return nil
+	}
+	return &c
+}
+
+// Value returns the value of a flag, or "" if the command lacks the flag.
+func (c Command) Value(name string) string {
+	for _, f := range c.Flags {
+		if f.Name == name {
+			return f.Value
+		}
+	}
+	return ""
+}
+
+// Without returns the command without these flags.
+func (c Command) Without(names ...string) Command {
+	c.Flags = slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool { return slices.Contains(names, f.Name) })
+	return c
+}
+
+func (c Command) with(f Flag) Command {
+	c = c.Without(f.Name)
+	c.Flags = append(c.Flags, f)
+	return c
+}
+
+// Approving returns the command that carries out only the plan with this hash. An empty hash changes nothing.
+func (c Command) Approving(hash string) Command {
+	if hash == "" {
+		return c
+	}
+	return c.with(Flag{Name: "approve", Value: hash, NotForPlan: true})
+}
+
+// Plan returns the command that plans an apply or a destroy. Any other command stays as it is.
+func (c Command) Plan() Command {
+	if c.Op != naming.Apply && c.Op != naming.Destroy {
+		return c
+	}
+	c.Flags = slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool { return f.NotForPlan })
+	if c.Op == naming.Destroy {
+		c = c.with(Flag{Name: "destroy", Value: "true", Switch: true})
+	}
+	c.Op = naming.Plan
+	return c
+}
+
+// After returns the command without the limit that has ended its run, which the next run would reach too.
+func (c Command) After(o launch.Outcome) Command {
+	if o.Reason == launch.ReasonOOMKilled {
+		return c.with(Flag{Name: "memory", Value: "MORE"})
+	}
+	neverStarted := o.Result == nil && o.Untouched
+	if o.Reason != string(result.ReasonDeadline) || neverStarted {
+		return c
+	}
+	deadline, err := time.ParseDuration(c.Value("deadline"))
+	if err != nil {
+		deadline = launch.DefaultDeadline
+	}
+	return c.with(Flag{Name: "deadline", Value: (2 * deadline).String()})
+}
+
+// Line returns the command for a shell. captf and stack are quoted already, and may have flags of their own.
+func (c Command) Line(captf, stack string) string {
+	words := []string{captf, "launch", shell.Quote(string(c.Op)), stack}
+	for _, f := range c.Flags {
+		words = append(words, f.text())
+	}
+	if c.Incomplete {
+		words = append(words, "OTHER_FLAGS")
+	}
+	if len(c.Exec) > 0 {
+		words = append(words, "--", shell.Join(c.Exec...))
+	}
+	return strings.Join(words, " ")
+}
+
+func (f Flag) text() string {
+	name := shell.Quote("--" + f.Name)
+	switch {
+	case f.Name == "file":
+		return "-f " + shell.Quote(f.Value)
+	case f.Withheld: // a shell refuses the command while that variable is not set
+		return name + " " + shell.Quote(f.Value) + `="${TF_VAR_` + strings.Map(inShellName, f.Value) + `?}"`
+	case f.Switch && f.Value == "true":
+		return name
+	case f.Switch:
+		return name + "=" + shell.Quote(f.Value)
+	}
+	return name + " " + shell.Quote(f.Value)
+}
+
+// inShellName replaces a character that the name of a shell's variable cannot have.
+func inShellName(r rune) rune {
+	if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
+		return r
+	}
+	return '_'
+}

@@ -1,0 +1,166 @@
+// Package gitsource reads the address of a root module in a git repository, which is written like the
+// source of a module: git::REMOTE//DIRECTORY?ref=REF.
+package gitsource
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+const prefix = "git::"
+
+// Example is a source for messages.
+const Example = prefix + "https://example.com/infra.git//envs/prod?ref=main"
+
+// The variables with the login. They are no flags, because everybody can read the arguments of a process.
+const (
+	EnvToken      = "CAPTF_GIT_TOKEN"
+	EnvUsername   = "CAPTF_GIT_USERNAME"
+	EnvSSHKey     = "CAPTF_GIT_SSH_KEY"
+	EnvKnownHosts = "CAPTF_GIT_KNOWN_HOSTS"
+)
+
+// IsLogin reports whether a variable is one of those.
+func IsLogin(name string) bool {
+	return name == EnvToken || name == EnvUsername || name == EnvSSHKey || name == EnvKnownHosts
+}
+
+// Source is a directory in one revision of a repository. None of its parts is a credential, and git
+// takes none for an option.
+type Source struct {
+	Remote string // as git takes it
+	Host   string // with the port only if that is the one for HTTPS
+	SSH    bool   // otherwise it is HTTPS
+	Dir    string // empty for the top
+	Ref    string // a branch, a tag or a commit; empty for the default branch
+}
+
+// Is reports whether text is meant to be a source in git. That includes a URL without the prefix, so
+// that [Parse] says what it lacks, and no other message quotes its password.
+func Is(text string) bool { return meant().MatchString(text) }
+
+var meant = lazyregexp.New(`^(` + prefix + `|\w+://|git@|` + hoster + `/)`)
+
+// hoster matches the hosts whose repositories a module block names without a scheme.
+const hoster = `(?:github\.com|bitbucket\.org)`
+
+// shortForm captures the repository, the directory and the query of such a source.
+var shortForm = lazyregexp.New(`^(` + hoster + `/[^/?]+/[^/?]+?)(?:\.git)?(?:/+([^?]*))?(\?.*)?$`)
+
+// expand returns the long form of a source that a module block may write in a short one.
+func expand(text string) string {
+	if strings.HasPrefix(text, "git@") {
+		return prefix + text
+	}
+	match := shortForm().FindStringSubmatch(strings.TrimPrefix(text, prefix))
+	if match == nil {
+		return text
+	}
+	return prefix + "https://" + match[1] + ".git//" + match[2] + match[3]
+}
+
+const (
+	user = `(?:\w[\w.+-]*@)?`
+	host = `(?:\w[\w.-]*|\[[0-9a-fA-F:]+\])`
+	port = `(?::\d+)?`
+	rest = `[^\x00-\x20\x7f#]*$`
+)
+
+// Each form of a remote captures the host and the path. Only a form with a user can be told from
+// git's TRANSPORT::ADDRESS and from a URL of another scheme.
+var (
+	httpsForm = lazyregexp.New(`^https://(` + host + port + `)(/[^/\x00-\x20\x7f#]` + rest + `)`)
+	sshForm   = lazyregexp.New(`^ssh://` + user + `(` + host + `)` + port + `(/[^/\x00-\x20\x7f#]` + rest + `)`)
+	scpForm   = lazyregexp.New(`^\w[\w.+-]*@(` + host + `):(/?[\w~.]` + rest + `)`)
+
+	withLogin = lazyregexp.New(`^(https?://[^/]*|\w+://[^/]*:[^/]*)@`)
+	// A ref must not be an option, a refspec or an expression for a revision.
+	refForm = lazyregexp.New(`^[^-+\x00-\x20\x7f~^:?*\[\\{][^\x00-\x20\x7f~^:?*\[\\{]*$`)
+)
+
+// Parse reads a source. Its errors do not quote the remote or a parameter's value, where a credential may be.
+func Parse(text string) (s Source, err error) {
+	text = expand(text)
+	address, query, _ := strings.Cut(strings.TrimPrefix(text, prefix), "?")
+	if withLogin().MatchString(address) {
+		return s, fmt.Errorf("the URL has a login, which everybody who may read the Job would see: give it in a Secret, as %s and %s", EnvUsername, EnvToken)
+	}
+	match := httpsForm().FindStringSubmatch(address)
+	if s.SSH = match == nil; s.SSH {
+		if match = sshForm().FindStringSubmatch(address); match == nil {
+			match = scpForm().FindStringSubmatch(address)
+		}
+	}
+	if !strings.HasPrefix(text, prefix) || match == nil {
+		return Source{}, errors.New("want git::https://HOST/PATH, git::ssh://USER@HOST/PATH or git::USER@HOST:PATH, as in " + Example)
+	}
+	path, dir, _ := strings.Cut(match[2], "//")
+	s.Remote, s.Host, s.Dir = strings.TrimSuffix(address, match[2])+path, match[1], dir
+	if !filepath.IsLocal(cmp.Or(dir, ".")) {
+		return Source{}, fmt.Errorf("the directory %s is not inside the repository", dir)
+	}
+	if s.Ref, err = parseRef(query); err != nil {
+		return Source{}, err
+	}
+	return s, nil
+}
+
+func parseRef(query string) (string, error) {
+	values, err := url.ParseQuery(query)
+	if err != nil {
+		return "", errors.New("what follows the ? is not a query: want ?ref=REF")
+	}
+	for name := range values {
+		switch name {
+		case "ref":
+		case "depth": // the history is not fetched in any case
+			if _, err := strconv.ParseUint(values.Get(name), 10, 31); err != nil {
+				return "", errors.New("depth is not a number")
+			}
+		case "sshkey":
+			return "", errors.New("everybody who may read the Job would see the parameter sshkey: give the key in a Secret, as " + EnvSSHKey)
+		default:
+			return "", fmt.Errorf("the parameter %q is unknown: only ref and depth are taken", name)
+		}
+	}
+	if refs := values["ref"]; len(refs) > 1 || len(refs) == 1 && !refForm().MatchString(refs[0]) {
+		return "", errors.New("ref is not one branch, tag or commit; a + in a name is written %2B")
+	}
+	return values.Get("ref"), nil
+}
+
+// String is the inverse of [Parse].
+func (s Source) String() string {
+	text := prefix + s.Remote
+	if s.Dir != "" {
+		text += "//" + s.Dir
+	}
+	if s.Ref != "" {
+		text += "?ref=" + url.QueryEscape(s.Ref)
+	}
+	return text
+}
+
+// Pinned reports whether a source in git names a commit, which cannot move.
+func Pinned(root string) bool {
+	s, err := Parse(root)
+	return err == nil && (len(s.Ref) == 40 || len(s.Ref) == 64) && strings.Trim(s.Ref, "0123456789abcdef") == ""
+}
+
+// Pin returns a source in git with the commit in the place of its ref. Without a commit, and for any
+// other root, it returns root.
+func Pin(root, commit string) string {
+	s, err := Parse(root)
+	if err != nil || commit == "" {
+		return root
+	}
+	s.Ref = commit
+	return s.String()
+}

@@ -1,0 +1,92 @@
+// Package envelope reads the top-level fields that say what a state is. Serial and lineage are
+// readable even if OpenTofu has encrypted the rest.
+package envelope
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/jsonscan"
+)
+
+// Version is the only version of the state format whose content this module reads.
+const Version = 4
+
+// Envelope has the zero value for each field that a state lacks.
+type Envelope struct {
+	Version    uint64 // of the format; an encrypted state does not show it
+	Tool       string // the version of the runtime that wrote the state
+	Serial     uint64
+	Lineage    string
+	Encryption string // the version of OpenTofu's format for encrypted states
+
+	HasSerial, HasLineage bool // a state that was never saved has both, as 0 and ""
+}
+
+// Encrypted applies OpenTofu's own rule, for which encrypted_data does not count.
+func (e Envelope) Encrypted() bool { return e.Encryption != "" }
+
+// Check returns an error unless the state has the known version or is encrypted.
+func (e Envelope) Check() error {
+	switch {
+	case e.Encrypted(), e.Version == Version:
+		return nil
+	case e.Version == 0:
+		return errors.New("it has no version")
+	}
+	return fmt.Errorf("it has version %d, this program reads %d", e.Version, Version)
+}
+
+// Parse is [Read] for a state in memory whose other fields only have to be JSON.
+func Parse(state []byte) (Envelope, error) {
+	s := jsonscan.Of(state)
+	return Read(s, func([]byte) error { return s.Skip() })
+}
+
+// Read reads a whole state, and calls other to read the value of each top-level key that is not part
+// of the envelope. With an error it returns the fields that it could read.
+//
+// It follows the rules of encoding/json, as the runtimes do: the case of a key does not matter, the
+// last value that is not null counts, and one of the wrong type does not end the reading.
+func Read(s *jsonscan.Scanner, other func(key []byte) error) (Envelope, error) {
+	var e Envelope
+	var wrongType error
+	err := s.Object(func(key []byte) error {
+		field := e.field(string(key), s.Peek() != 'n')
+		if field == nil {
+			return other(key)
+		}
+		err := s.Decode(field)
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+			wrongType = fmt.Errorf("its %s: a state has no %s there", key, wrong.Value)
+			return nil
+		}
+		return err
+	})
+	if err == nil {
+		err = s.End()
+	}
+	return e, cmp.Or(err, wrongType)
+}
+
+// field returns a pointer to the field for a key, or nil. It notes whether the field gets a value.
+func (e *Envelope) field(key string, hasValue bool) any {
+	switch {
+	case strings.EqualFold(key, "version"):
+		return &e.Version
+	case strings.EqualFold(key, "terraform_version"):
+		return &e.Tool
+	case strings.EqualFold(key, "serial"):
+		e.HasSerial = e.HasSerial || hasValue
+		return &e.Serial
+	case strings.EqualFold(key, "lineage"):
+		e.HasLineage = e.HasLineage || hasValue
+		return &e.Lineage
+	case strings.EqualFold(key, "encryption_version"):
+		return &e.Encryption
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+// Package home says where local runs keep the state of a module.
+package home
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/runner/statesrv"
+)
+
+// Folder is the name of the directory in which local runs keep everything.
+const Folder = ".captf"
+
+// States is the subdirectory of a home for the states.
+const States = "state"
+
+// environments is the subdirectory of a Folder for the names of --state. Each has a directory there that
+// is laid out like the Folder itself, so no name can collide with the path of a module.
+const environments = "env"
+
+// Default is the environment of a run without --state.
+const Default = "default"
+
+// Home is where the state of a module is.
+type Home struct {
+	Dir  string // the Folder or the directory of Env in it, absolute
+	Name string // of the state in it
+	Env  string `json:",omitempty"` // empty for Default
+}
+
+// CheckEnv returns an error if name cannot be that of an environment. Upper case is left out, because
+// two names must not share a directory on any file system.
+func CheckEnv(name string) error {
+	if name != plainName(strings.ToLower(name)) {
+		return fmt.Errorf("%q is not a name: use up to 64 lower-case letters, digits, dots, dashes and underscores, and start with no dot or dash", name)
+	}
+	return nil
+}
+
+// EnvDir returns the directory of an environment in dir, which is dir itself for Default.
+func EnvDir(dir, env string) string {
+	if env == "" || env == Default {
+		return dir
+	}
+	return filepath.Join(dir, environments, env)
+}
+
+// Of returns the home of the same module in another environment.
+func (h Home) Of(env string) Home {
+	if env == Default {
+		env = ""
+	}
+	return Home{Dir: EnvDir(h.Top(), env), Name: h.Name, Env: env}
+}
+
+// Top returns the Folder that the home is in.
+func (h Home) Top() string {
+	if h.Env == "" {
+		return h.Dir
+	}
+	return filepath.Dir(filepath.Dir(h.Dir))
+}
+
+// StateDir returns the directory of the state and its history.
+func (h Home) StateDir() string { return filepath.Join(h.Dir, States, Flat(h.Name)) }
+
+// StatePath returns the file of the current state.
+func (h Home) StatePath() string { return filepath.Join(h.StateDir(), "state.tfstate") }
+
+// Flat returns the name of a state as a single file name. With a directory for each part of the
+// name, one state could be inside the directory of another.
+func Flat(name string) string { return strings.ReplaceAll(name, "/", "%2F") }
+
+// In returns the home that a module gets if its first run starts in the directory start. Both
+// paths are absolute. For a module below start the name is the relative path, so that modules of the
+// same name have different states. For any other it is the last part of the path and a hash.
+func In(start, module string) Home {
+	relative, _ := filepath.Rel(start, module)
+	h := Home{Dir: filepath.Join(start, Folder), Name: filepath.ToSlash(relative)}
+	if relative != "." && filepath.IsLocal(relative) && isPlain(h.Name) {
+		return h
+	}
+	sum := sha256.Sum256([]byte(module))
+	if relative == "." {
+		sum = sha256.Sum256([]byte("."))
+	}
+	h.Name = cmp.Or(plainName(filepath.Base(module)), "module") + "-" + hex.EncodeToString(sum[:4])
+	return h
+}
+
+// isPlain reports whether a path can be the name of a state, and an argument that is not taken for
+// a flag.
+func isPlain(path string) bool {
+	return statesrv.CheckName(path) == nil && !strings.HasPrefix(path, "-")
+}
+
+// plainName turns a file name into a valid name for a state.
+func plainName(s string) string {
+	s = strings.Map(func(r rune) rune {
+		if statesrv.CheckName("x"+string(r)) != nil || r == '/' {
+			return '-'
+		}
+		return r
+	}, s)
+	return strings.TrimLeft(s[:min(len(s), 64)], ".-")
+}
+
+// Candidates returns the homes that a module may have in an environment, the nearest first.
+func Candidates(start, module, env string) (all []Home) {
+	real, _ := filepath.EvalSymlinks(module)
+	for _, module := range slices.Compact([]string{module, cmp.Or(real, module)}) {
+		for _, dir := range append(Upwards(start), Upwards(module)...) {
+			all = append(all, In(dir, module).Of(env))
+		}
+	}
+	return all
+}
+
+// Holds reports whether the state may have resources.
+func (h Home) Holds() bool {
+	holds, err := barestate.HoldsResources(h.StatePath())
+	return h.Dir != "" && (holds || err != nil)
+}
+
+// NoteFile returns the file in a module that names a home which is not among its candidates.
+func NoteFile(module, env string) string {
+	return filepath.Join(EnvDir(filepath.Join(module, Folder), env), "elsewhere.json")
+}
+
+// Noted returns that home, or the zero value.
+func Noted(module, env string) (h Home) {
+	data, _ := os.ReadFile(NoteFile(module, env))
+	_ = json.Unmarshal(data, &h)
+	return h
+}
+
+// Holding returns a home for each environment in which local runs have made resources of a module.
+// That of Default comes first.
+func Holding(start, module string) (found []Home) {
+	envs := []string{""}
+	for _, h := range Candidates(start, module, "") {
+		entries, _ := os.ReadDir(filepath.Join(h.Dir, environments))
+		for _, entry := range entries {
+			envs = append(envs, entry.Name())
+		}
+	}
+	slices.Sort(envs)
+	for _, env := range slices.Compact(envs) {
+		homes := append(Candidates(start, module, env), Noted(module, env))
+		if i := slices.IndexFunc(homes, Home.Holds); i >= 0 {
+			found = append(found, homes[i])
+		}
+	}
+	return found
+}
+
+// State returns the file of a state with resources that local runs have made of a module, or "". Of
+// several, it prefers that of env.
+func State(start, module, env string) string {
+	homes := Holding(start, module)
+	if len(homes) == 0 {
+		return ""
+	}
+	return homes[max(0, slices.IndexFunc(homes, func(h Home) bool { return h.Env == env }))].StatePath()
+}
+
+// Upwards returns dir and every directory above it.
+func Upwards(dir string) []string {
+	if parent := filepath.Dir(dir); parent != dir {
+		return append([]string{dir}, Upwards(parent)...)
+	}
+	return []string{dir}
+}

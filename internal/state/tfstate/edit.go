@@ -1,0 +1,165 @@
+package tfstate
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+)
+
+// Document is a state of version 4 that can be changed. It keeps every field that it does not know.
+type Document struct {
+	fields    object
+	resources []*resource
+}
+
+type resource struct {
+	mode, address string
+	fields        object
+	instances     []object
+}
+
+type object map[string]json.RawMessage
+
+func (o object) text(key string) (s string) {
+	_ = json.Unmarshal(o[key], &s) // a missing field is empty
+	return s
+}
+
+func encode[T bool | string | []string | uint64 | object | []object | []json.RawMessage](v T) json.RawMessage {
+	data, _ := json.Marshal(v) // cannot fail for what was read as JSON
+	return data
+}
+
+// Edit parses a state for changing it.
+func Edit(data []byte) (*Document, error) {
+	var (
+		d         Document
+		resources []object
+	)
+	err := json.Unmarshal(data, &d.fields)
+	if err != nil || string(d.fields["version"]) != "4" || json.Unmarshal(d.fields["resources"], &resources) != nil {
+		return nil, errors.New("not a state of version 4")
+	}
+	for _, fields := range resources {
+		r := &resource{mode: fields.text("mode"), fields: fields}
+		r.address = address.Resource(fields.text("module"), r.mode, fields.text("type"), fields.text("name"))
+		if err := json.Unmarshal(fields["instances"], &r.instances); err != nil {
+			return nil, fmt.Errorf("instances of %s: %w", r.address, err)
+		}
+		d.resources = append(d.resources, r)
+	}
+	return &d, nil
+}
+
+func (r *resource) addressOf(instance object) string {
+	return address.Instance(r.address, instance["index_key"])
+}
+
+// Remove forgets the objects at these addresses, except deposed ones.
+func (d *Document) Remove(addresses map[string]bool) {
+	for _, r := range d.resources {
+		r.instances = slices.DeleteFunc(r.instances, func(i object) bool { return i["deposed"] == nil && addresses[r.addressOf(i)] })
+	}
+}
+
+// Taint marks the objects at these addresses as a runtime does after a failed provisioner.
+func (d *Document) Taint(addresses map[string]bool) {
+	for at, i := range d.current() {
+		if addresses[at] {
+			i["status"] = encode(tainted)
+		}
+	}
+}
+
+// Untaint removes that mark from the objects at these addresses.
+func (d *Document) Untaint(addresses map[string]bool) {
+	for at, i := range d.current() {
+		if addresses[at] {
+			delete(i, "status")
+		}
+	}
+}
+
+// Refresh takes the objects at these addresses from a refreshed version of the state.
+func (d *Document) Refresh(addresses map[string]bool, refreshed *Document) {
+	fresh := refreshed.current()
+	for at, i := range d.current() {
+		if addresses[at] {
+			maps.Copy(i, fresh[at])
+		}
+	}
+}
+
+// Set gives the objects at these addresses these attributes, each by a path such as access_config.0.mode.
+func (d *Document) Set(attributes map[string]map[string]json.RawMessage) {
+	for at, i := range d.current() {
+		for path, value := range attributes[at] {
+			i["attributes"] = withValue(i["attributes"], strings.Split(path, "."), value)
+		}
+	}
+}
+
+// withValue returns JSON with the value at a path. It changes nothing if what should contain the value is missing.
+func withValue(outer json.RawMessage, path []string, value json.RawMessage) json.RawMessage {
+	if len(path) == 0 {
+		return value
+	}
+	var fields object
+	if json.Unmarshal(outer, &fields) == nil && fields != nil {
+		fields[path[0]] = withValue(fields[path[0]], path[1:], value)
+		return encode(fields)
+	}
+	var list []json.RawMessage
+	index, err := strconv.Atoi(path[0])
+	if err != nil || json.Unmarshal(outer, &list) != nil || index >= len(list) {
+		return outer
+	}
+	list[index] = withValue(list[index], path[1:], value)
+	return encode(list)
+}
+
+// Depend records on which resources the objects at these addresses depend. A destroy goes by that if
+// the root no longer declares them.
+func (d *Document) Depend(on map[string][]string) {
+	for _, r := range d.resources {
+		for _, i := range r.instances {
+			if resources := on[r.addressOf(i)]; len(resources) > 0 {
+				i["dependencies"] = encode(resources)
+			}
+		}
+	}
+}
+
+// After returns the document as the version that follows base, so that a backend which has moved on
+// refuses it.
+func (d *Document) After(base File) File {
+	resources := make([]object, len(d.resources))
+	for i, r := range d.resources {
+		r.fields["instances"] = encode(r.instances)
+		resources[i] = r.fields
+	}
+	d.fields["resources"] = encode(resources)
+	d.fields["serial"], d.fields["lineage"] = encode(base.Serial+1), encode(cmp.Or(base.Lineage, NewUUID()))
+	next, _ := Parse(encode(d.fields))
+	return next
+}
+
+// current returns the objects that are not deposed, by address.
+func (d *Document) current() map[string]object {
+	all := map[string]object{}
+	for _, r := range d.resources {
+		for _, i := range r.instances {
+			if i["deposed"] == nil {
+				all[r.addressOf(i)] = i
+			}
+		}
+	}
+	return all
+}

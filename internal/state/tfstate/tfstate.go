@@ -1,0 +1,181 @@
+// Package tfstate reads what the runner has to know of a state file, and edits one for recovery.
+// It does no I/O.
+package tfstate
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/envelope"
+)
+
+// File is a state.
+type File struct {
+	Bytes     []byte
+	Serial    uint64
+	Lineage   string
+	Encrypted bool
+	Empty     bool // it is known to have no resources at all
+	// Instances has the managed resources by address. It is nil if they cannot be read: the state is
+	// encrypted, or not a valid one of version 4.
+	Instances map[string][]Instance
+}
+
+// Instance is an object in a state.
+type Instance struct {
+	ID      string // by which a runtime identifies it: its id, or else its name
+	Deposed bool
+	Tainted bool
+}
+
+// Parse returns false if data is not a state, such as one that is cut off. It accepts any version,
+// since a state that the runner does not understand must be saved all the same.
+func Parse(data []byte) (File, bool) {
+	e, err := envelope.Parse(data)
+	if err != nil && !json.Valid(data) {
+		return File{Bytes: data}, false
+	}
+	f := File{Bytes: data, Serial: e.Serial, Lineage: e.Lineage, Encrypted: e.Encrypted()}
+	var doc struct {
+		Resources []struct {
+			Module, Mode, Type, Name string
+			Instances                []struct {
+				IndexKey   json.RawMessage `json:"index_key"`
+				Deposed    string
+				Status     text
+				Attributes struct{ ID, Name text }
+			}
+		}
+	}
+	if err != nil || f.Encrypted || e.Version != envelope.Version || json.Unmarshal(data, &doc) != nil {
+		return f, f.Encrypted || e.Version > 0
+	}
+	f.Instances, f.Empty = map[string][]Instance{}, len(doc.Resources) == 0
+	for _, r := range doc.Resources {
+		if r.Mode == "data" {
+			continue
+		}
+		for _, i := range r.Instances {
+			at := address.Instance(address.Resource(r.Module, r.Mode, r.Type, r.Name), i.IndexKey)
+			id := cmp.Or(i.Attributes.ID, i.Attributes.Name)
+			f.Instances[at] = append(f.Instances[at], Instance{ID: string(id), Deposed: i.Deposed != "", Tainted: i.Status == tainted})
+		}
+	}
+	return f, true
+}
+
+// text is an attribute if it is a string, and otherwise empty.
+type text string
+
+func (t *text) UnmarshalJSON(data []byte) error {
+	_ = json.Unmarshal(data, (*string)(t))
+	return nil
+}
+
+// Has reports whether there is an object at address with this ID or, if id is empty, with any.
+func (f File) Has(address, id string) bool {
+	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return id == "" || i.ID == id })
+}
+
+// Current returns the ID of the object at address that is not deposed, if there is one.
+func (f File) Current(address string) (id string, ok bool) {
+	for _, i := range f.Instances[address] {
+		if !i.Deposed {
+			return i.ID, true
+		}
+	}
+	return "", false
+}
+
+// tainted is the status of an object that the next apply replaces.
+const tainted = "tainted"
+
+// Tainted reports whether the current object at address is tainted.
+func (f File) Tainted(address string) bool {
+	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return !i.Deposed && i.Tainted })
+}
+
+// HasDeposed reports whether address has an object that waits to be deleted after its successor.
+func (f File) HasDeposed(address string) bool {
+	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return i.Deposed })
+}
+
+// Objects returns the number of managed objects, deposed ones included.
+func (f File) Objects() (n int) {
+	for _, instances := range f.Instances {
+		n += len(instances)
+	}
+	return n
+}
+
+// WithLineage gives a lineage to a state that was never in a backend: without one, the runtimes
+// would push it over any other state. An encrypted state stays as it is.
+func (f File) WithLineage() File {
+	var fields map[string]json.RawMessage
+	if f.Lineage != "" || f.Encrypted || json.Unmarshal(f.Bytes, &fields) != nil {
+		return f
+	}
+	f.Lineage = NewUUID()
+	fields["lineage"], _ = json.Marshal(f.Lineage)
+	f.Bytes, _ = json.Marshal(fields) // cannot fail for what was just read
+	return f
+}
+
+// NewUUID returns a random UUID, like those of the runtimes.
+func NewUUID() string {
+	var b [16]byte
+	_, _ = rand.Read(b[:]) // never fails
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
+
+// SameContent reports whether two states have the same resources and outputs. The serials may
+// differ, because a pushed state gets a new one, and so may the lineages if one state had none.
+func SameContent(one, other []byte) bool {
+	var a, b struct {
+		Resources []any
+		Outputs   map[string]any
+	}
+	return json.Unmarshal(one, &a) == nil && json.Unmarshal(other, &b) == nil && len(a.Resources) > 0 && reflect.DeepEqual(a, b)
+}
+
+// Digest returns the SHA-256 of the state in hex.
+func (f File) Digest() string { return fmt.Sprintf("%x", sha256.Sum256(f.Bytes)) }
+
+// Compress gzips a state as the backend does.
+func Compress(state []byte) []byte {
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
+	_, _ = z.Write(state) // cannot fail in memory
+	_ = z.Close()
+	return compressed.Bytes()
+}
+
+// maxState is the maximum size of a decompressed state in bytes.
+const maxState = 64 << 20
+
+// Decompress reads only the first member. What follows is a chunk left behind by a larger state.
+func Decompress(compressed io.Reader) ([]byte, error) {
+	z, err := gzip.NewReader(compressed)
+	if err != nil {
+		return nil, fmt.Errorf("chunks are not gzip: %w", err)
+	}
+	z.Multistream(false)
+	state, err := io.ReadAll(io.LimitReader(z, maxState+1))
+	if err != nil {
+		return nil, fmt.Errorf("chunks are damaged: %w", err)
+	}
+	if len(state) > maxState {
+		return nil, fmt.Errorf("state is larger than %d MiB", maxState>>20)
+	}
+	return state, nil
+}

@@ -1,0 +1,195 @@
+package history
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// MaxText is the length in bytes of a note, and that at which other text is cut.
+const MaxText = 256
+
+// The outcomes of a run, besides the verdicts of package launch.
+const (
+	Running = "Running"
+	// Unknown is for a Job that was deleted before a launcher saw its end. It is never stored.
+	Unknown = "Unknown"
+)
+
+// The verdicts of package launch that a summary depends on.
+const (
+	succeeded    = "Succeeded"
+	failed       = "Failed"
+	blocked      = "Blocked"
+	planChanged  = "PlanChanged"
+	stateUnsaved = "StateUnsaved"
+)
+
+// reasonUnrecorded marks an outcome that has only the Job's condition to go by.
+const reasonUnrecorded = "unrecorded"
+
+// ReasonStopping marks a [Running] Job whose pod has been told to stop. It is never stored.
+const ReasonStopping = "stopping"
+
+// Run is what is kept of one Job.
+type Run struct {
+	UID      string    `json:"uid"` // of the Job, whose name may be used again
+	Job      string    `json:"job"`
+	Op       naming.Op `json:"operation"`
+	Targeted bool      `json:"targeted,omitempty"`
+	// Targets is a digest of the targets, which tells two targeted runs apart.
+	Targets  string    `json:"targets,omitempty"`
+	Started  time.Time `json:"started"`
+	Finished time.Time `json:"finished,omitzero"`
+
+	Who          string `json:"who,omitempty"`
+	Note         string `json:"note,omitempty"`
+	Commit       string `json:"commit,omitempty"`
+	LocalChanges bool   `json:"localChanges,omitempty"`
+	// Asks is true if the run shows its plan and waits for an answer.
+	Asks bool `json:"asks,omitempty"`
+	// Approved is the hash of the plan that the run was allowed to carry out.
+	Approved string `json:"approved,omitempty"`
+
+	Outcome string `json:"outcome"`
+	Reason  string `json:"reason,omitempty"`
+	Message string `json:"message,omitempty"`
+	// Journaled is true if the run has left a journal, from which the next one recovers.
+	Journaled bool `json:"journaled,omitempty"`
+	// Unfinished is true for an apply that has begun to change resources, and did not succeed.
+	Unfinished bool `json:"unfinished,omitempty"`
+	// Recovered counts the objects of earlier runs that this run has imported.
+	Recovered int `json:"recovered,omitempty"`
+	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
+	Changes *result.Changes `json:"changes,omitempty"`
+	Plan    *result.Plan    `json:"plan,omitempty"`
+	Drift   *result.Drift   `json:"drift,omitempty"`
+}
+
+// ID returns the name by which people refer to the run.
+func (r Run) ID() string { return r.UID[:min(len(r.UID), 8)] }
+
+// Unrecorded reports whether the Job has ended, and no launcher has judged how.
+func (r Run) Unrecorded() bool { return r.Reason == reasonUnrecorded }
+
+// Stopping reports whether the run has [ReasonStopping].
+func (r Run) Stopping() bool { return r.Reason == ReasonStopping }
+
+func digestTargets(scope naming.Scope) string {
+	if !scope.Targeted() {
+		return ""
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", slices.Sorted(slices.Values(scope.Targets))))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+func (r Run) is(other Run) bool { return r.UID == other.UID }
+
+// The stages of what is known of one run, in their order.
+const (
+	stageRunning = iota
+	stageEnded
+	stageRecorded
+)
+
+func (r Run) stage() int {
+	switch {
+	case r.Outcome == Running:
+		return stageRunning
+	case r.Unrecorded():
+		return stageEnded
+	}
+	return stageRecorded
+}
+
+// End is what the conditions of a Job say. Its zero value is for a Job that has not finished.
+type End struct {
+	At       time.Time
+	Complete bool
+}
+
+// FromJob returns the run that a Job's metadata describes. It reads the Jobs of every release, and leaves
+// out what it cannot read.
+func FromJob(job metav1.ObjectMeta, end End) Run {
+	text := func(key string) string { return result.Cut(job.Annotations[key], MaxText) }
+	var scope naming.Scope
+	_ = json.Unmarshal([]byte(job.Annotations[jobmark.Scope]), &scope)
+	var approval struct {
+		ExpectPlan string
+		Await      time.Duration
+	}
+	_ = json.Unmarshal([]byte(job.Annotations[jobmark.Approval]), &approval)
+	r := Run{
+		UID: string(job.UID), Job: job.Name, Op: naming.Op(job.Labels[jobmark.Op]), Targeted: scope.Targeted(), Targets: digestTargets(scope),
+		Started: job.CreationTimestamp.UTC(), Finished: end.At.UTC(), Outcome: Running, Asks: approval.Await > 0,
+		Who: text(jobmark.Who), Note: text(jobmark.Note), Commit: text(jobmark.Commit), LocalChanges: text(jobmark.LocalChanges) == "true",
+	}
+	_, digits, _ := strings.Cut(approval.ExpectPlan, ":")
+	if strings.Trim(digits, "0") != "" { // a controller expects a hash of zeros if it allows no change at all
+		r.Approved = result.Cut(approval.ExpectPlan, MaxText)
+	}
+	var outcome struct {
+		Outcome
+		Result json.RawMessage
+	}
+	_ = json.Unmarshal([]byte(job.Annotations[jobmark.Outcome]), &outcome)
+	switch {
+	case outcome.Verdict != "":
+		res, _ := result.Decode(outcome.Result) // nil if the run has left none
+		r.SetOutcome(outcome.Outcome, res)
+	case end.Complete:
+		r.Outcome, r.Reason = succeeded, reasonUnrecorded
+	case !end.At.IsZero():
+		r.Outcome, r.Reason = failed, reasonUnrecorded
+	}
+	return r
+}
+
+// Outcome has the fields of launch.Outcome that a run keeps.
+type Outcome struct {
+	Verdict, Reason, Message string
+	Unfinished               bool
+}
+
+// SetOutcome records how the run ended. res may be nil.
+func (r *Run) SetOutcome(o Outcome, res *result.Result) {
+	r.Outcome = result.Cut(o.Verdict, MaxText)
+	r.Reason = result.Cut(o.Reason, MaxText)
+	r.Message = result.Cut(o.Message, MaxText)
+	r.Unfinished = o.Unfinished
+	if res == nil {
+		return
+	}
+	r.Commit = cmp.Or(result.Cut(res.Commit, MaxText), r.Commit)
+	r.Journaled = Journaled(res, o.Message)
+	r.Changes = res.Changes
+	if res.Recovery != nil {
+		r.Recovered = res.Recovery.Imported + res.Recovery.Found
+	}
+	p, d := res.Plan, res.Drift
+	if p != nil {
+		r.Plan = &result.Plan{
+			Hash: result.Cut(p.Hash, MaxText), Create: p.Create, Update: p.Update, Replace: p.Replace, Delete: p.Delete,
+			OutputChanges: p.OutputChanges, Import: p.Import, Move: p.Move, Forget: p.Forget, Actions: p.Actions,
+		}
+		if res.AwaitsRecovery() { // the runner reports a hash only for the sake of older launchers
+			r.Plan.Hash = ""
+		}
+		if r.Asks && r.Changes != nil && !p.Empty() && r.Outcome != blocked { // only a yes leads to changes
+			r.Approved = r.Plan.Hash
+		}
+	}
+	if d != nil {
+		r.Drift = &result.Drift{Detected: d.Detected, Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete}
+	}
+}

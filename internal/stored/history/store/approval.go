@@ -1,0 +1,69 @@
+package store
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// EndApproval ends the approval with this hash, even if its apply has not begun yet. With an empty hash, it ends the
+// approval of whichever apply is unfinished. cause is a noun for a later run's message, such as "a cancel".
+func (s Store) EndApproval(ctx context.Context, o naming.Object, cause, hash string) error {
+	suffix := naming.Suffix(o)
+	for {
+		err := s.endApproval(ctx, suffix, cause, hash)
+		if err == nil {
+			return nil
+		}
+		if !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) {
+			return fmt.Errorf("end the approval in secret %s: %w", approval.SecretName(suffix), err)
+		}
+	}
+}
+
+func (s Store) endApproval(ctx context.Context, suffix, cause, hash string) error {
+	name := approval.SecretName(suffix)
+	secret, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
+	isNew := absent.Is(err)
+	if isNew {
+		secret = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{approval.Label: suffix}}}
+	} else if err != nil {
+		return err
+	}
+	record, err := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
+	if err != nil {
+		return err
+	}
+	if hash == "" && !record.Last.Unfinished() {
+		return nil
+	}
+	if hash == "" || record.Last.ApprovedBy(hash) {
+		record.End(cause)
+	}
+	record.Use(hash)
+	secret.Data = map[string][]byte{approval.DataKey: approval.Encode(record)}
+	if isNew {
+		_, err = s.Secrets.Create(ctx, secret, metav1.CreateOptions{})
+		return err
+	}
+	_, err = s.Secrets.Update(ctx, secret, metav1.UpdateOptions{})
+	return err
+}
+
+// removeApprovals deletes what is kept of a state's approvals.
+func (s Store) removeApprovals(ctx context.Context, suffix string) error {
+	for _, name := range []string{approval.PlanSecretName(suffix), approval.SecretName(suffix)} {
+		err := s.Secrets.Delete(ctx, name, metav1.DeleteOptions{})
+		if err != nil && !absent.Is(err) {
+			return err
+		}
+	}
+	return nil
+}

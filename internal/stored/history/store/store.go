@@ -1,0 +1,189 @@
+// Package store reads and writes the histories of a namespace, and removes those that have expired.
+package store
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/kube/upsert"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Secrets is the part of client-go's SecretInterface that this package uses. It must read live.
+type Secrets interface {
+	Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error)
+	List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error)
+	Create(ctx context.Context, secret *corev1.Secret, opts metav1.CreateOptions) (*corev1.Secret, error)
+	Update(ctx context.Context, secret *corev1.Secret, opts metav1.UpdateOptions) (*corev1.Secret, error)
+	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
+}
+
+// Store has the histories of one namespace.
+type Store struct{ Secrets Secrets }
+
+// RunOf returns the run of a Job.
+func RunOf(job *batchv1.Job) history.Run {
+	var end history.End
+	for _, c := range job.Status.Conditions {
+		if (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue {
+			end = history.End{At: c.LastTransitionTime.Time, Complete: c.Type == batchv1.JobComplete}
+		}
+	}
+	return history.FromJob(job.ObjectMeta, end)
+}
+
+// OwnerOf returns the object that the labels of a Job or a Secret name. A name that is too long for a label
+// is in an annotation.
+func OwnerOf(meta metav1.ObjectMeta) naming.Object {
+	return naming.Object{
+		Kind: naming.Kind(meta.Labels[naming.LabelOwnerKind]), Namespace: meta.Namespace,
+		Name: cmp.Or(meta.Annotations[jobmark.OwnerName], meta.Labels[naming.LabelOwnerName]),
+	}
+}
+
+// Read returns the history of a state, which is empty if there is none.
+func (s Store) Read(ctx context.Context, suffix string) (history.History, error) {
+	h, _, err := s.read(ctx, suffix)
+	return h, err
+}
+
+// read returns a nil Secret if there is none.
+func (s Store) read(ctx context.Context, suffix string) (history.History, *corev1.Secret, error) {
+	name := history.SecretName(suffix)
+	secret, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
+	if absent.Is(err) {
+		return history.History{}, nil, nil
+	}
+	if err != nil {
+		return history.History{}, nil, fmt.Errorf("get secret %s: %w", name, err)
+	}
+	h, err := history.Decode(secret.Data)
+	if err != nil {
+		return h, nil, fmt.Errorf("secret %s: %w", name, err)
+	}
+	return h, secret, nil
+}
+
+// Begin is [Store.Change] for an object that probably has no history yet, which then takes one request.
+func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
+	err := s.write(ctx, o, change(history.History{}), nil)
+	if upsert.MayExist(err) {
+		return s.Change(ctx, o, change)
+	}
+	return err
+}
+
+// Change replaces the object's history by what change makes of it. If another writer comes between, it
+// starts again, until ctx ends. It leaves a Secret alone that it cannot read, and stores no history without runs.
+func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
+	for {
+		before, secret, err := s.read(ctx, naming.Suffix(o))
+		if err != nil {
+			return err
+		}
+		after := change(before)
+		if len(after.Runs) == 0 || reflect.DeepEqual(before, after) {
+			return nil
+		}
+		err = s.write(ctx, o, after, secret)
+		raced := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || secret != nil && absent.Is(err)
+		if !raced {
+			return err
+		}
+	}
+}
+
+// write replaces exactly the Secret that was read, or creates one if that is nil.
+func (s Store) write(ctx context.Context, o naming.Object, h history.History, old *corev1.Secret) error {
+	meta, data, err := h.Encode(o)
+	if err != nil {
+		return err
+	}
+	if old == nil {
+		_, err = s.Secrets.Create(ctx, &corev1.Secret{ObjectMeta: meta, Data: data}, metav1.CreateOptions{})
+		return err
+	}
+	delete(old.Labels, history.LabelDestroyed)
+	old.Labels, old.Annotations, old.Data = overlay(old.Labels, meta.Labels), overlay(old.Annotations, meta.Annotations), data
+	_, err = s.Secrets.Update(ctx, old, metav1.UpdateOptions{})
+	return err
+}
+
+// overlay keeps the labels or annotations that others have added.
+func overlay(theirs, ours map[string]string) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, theirs)
+	maps.Copy(all, ours)
+	return all
+}
+
+// Expire removes the histories, logs and used approvals of the states that were destroyed over [history.Retention] ago.
+// It first calls removeJobs with the object of each, and keeps the history if that fails.
+func (s Store) Expire(ctx context.Context, now time.Time, removeJobs func(context.Context, naming.Object) error) error {
+	cutoff := now.Add(-history.Retention)
+	list, err := s.Secrets.List(ctx, metav1.ListOptions{LabelSelector: fmt.Sprintf("%s,%s<%d", history.Label, history.LabelDestroyed, cutoff.Unix())})
+	if err != nil {
+		return fmt.Errorf("list the expired histories: %w", err)
+	}
+	for _, secret := range list.Items {
+		if err := s.remove(ctx, secret.ObjectMeta, cutoff, removeJobs); err != nil {
+			return fmt.Errorf("remove the expired history %s: %w", secret.Name, err)
+		}
+	}
+	return nil
+}
+
+// remove deletes the Jobs and the logs first, since nothing leads to them afterwards.
+func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff time.Time, removeJobs func(context.Context, naming.Object) error) error {
+	suffix := expired.Labels[history.Label]
+	if expired.Name != history.SecretName(suffix) {
+		return nil // somebody's copy
+	}
+	// A push, or a launcher that keeps no history, may have given the object a new state.
+	_, err := s.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
+	if !absent.Is(err) {
+		return err
+	}
+	owner := OwnerOf(expired)
+	if owner.Validate() == nil && naming.Suffix(owner) == suffix {
+		if err := removeJobs(ctx, owner); err != nil {
+			return err
+		}
+	}
+	logs, err := s.Secrets.List(ctx, metav1.ListOptions{LabelSelector: history.LabelLog + "=" + suffix})
+	if err != nil {
+		return err
+	}
+	for _, log := range logs.Items {
+		if log.CreationTimestamp.After(cutoff) || log.Name != history.LogName(history.FromLog(log.ObjectMeta).UID) {
+			continue
+		}
+		if err := s.deleteUnchanged(ctx, log.ObjectMeta); err != nil {
+			return err
+		}
+	}
+	if err := s.removeApprovals(ctx, suffix); err != nil {
+		return err
+	}
+	return s.deleteUnchanged(ctx, expired)
+}
+
+func (s Store) deleteUnchanged(ctx context.Context, read metav1.ObjectMeta) error {
+	err := s.Secrets.Delete(ctx, read.Name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &read.ResourceVersion}})
+	if absent.Is(err) || apierrors.IsConflict(err) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,63 @@
+package planhash
+
+import (
+	"encoding/json"
+	"reflect"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/address"
+)
+
+// Arguments returns a short digest of each data source, and of each argument of the changed resources. They only
+// explain why a hash differs, so a plan without a data source gets none. The names have no instance keys, which may
+// be secret.
+func (r Run) Arguments(p *tfjson.Plan) map[string]string {
+	digests := map[string]string{}
+	add := func(name string, value any) {
+		text, _ := json.Marshal(value) // cannot fail for what was decoded from JSON
+		digests[name] = r.sign(digests[name], string(text))[:8]
+	}
+	for _, source := range DataSources(p) {
+		add(address.WithoutKeys(source.Address), source.AttributeValues)
+	}
+	if len(digests) == 0 {
+		return nil
+	}
+	for _, rc := range p.ResourceChanges {
+		if rc == nil || rc.Change == nil || rc.Change.Actions.NoOp() || rc.Mode == tfjson.DataResourceMode {
+			continue
+		}
+		before, _ := rc.Change.Before.(map[string]any)
+		after, _ := rc.Change.After.(map[string]any)
+		for name, value := range after {
+			if !reflect.DeepEqual(before[name], value) {
+				add(address.WithoutKeys(rc.Address)+"."+name, value)
+			}
+		}
+	}
+	return digests
+}
+
+// DataSources returns those that a plan has read.
+func DataSources(p *tfjson.Plan) []*tfjson.StateResource {
+	if p.PriorState == nil || p.PriorState.Values == nil {
+		return nil
+	}
+	return dataSources(p.PriorState.Values.RootModule)
+}
+
+func dataSources(m *tfjson.StateModule) (all []*tfjson.StateResource) {
+	if m == nil {
+		return nil
+	}
+	for _, r := range m.Resources {
+		if r.Mode == tfjson.DataResourceMode {
+			all = append(all, r)
+		}
+	}
+	for _, child := range m.ChildModules {
+		all = append(all, dataSources(child)...)
+	}
+	return all
+}

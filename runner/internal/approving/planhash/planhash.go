@@ -1,0 +1,177 @@
+// Package planhash computes p3, the hash by which a plan is approved. Beside the changes, it covers what
+// decides what an apply does although no plan shows it: the stack, the files of the root and its modules, the
+// variables, and the values that provisioners read.
+package planhash
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// Run is the run that has made a plan.
+type Run struct {
+	Key     []byte
+	Stack   string    // tells its state from every other
+	Commit  string    // of a root from git
+	Started time.Time // before the plan was made
+	Dir     *workdir.Dir
+	Root    *input.Root
+}
+
+// Hash is a plan's hash in each version.
+type Hash struct {
+	// P3 is the hash that a run reports.
+	P3 string
+	// P2 is what a released runner reports for the same plan.
+	P2 string
+	// Inputs has a short digest of all that P3 covers beside the changes, by a name for people.
+	Inputs map[string]string
+
+	wholeObjects string // the hash of the first release
+}
+
+// Of returns the hash of a plan. Every digest in it is an HMAC, so that no value can be guessed without the key.
+func (r Run) Of(p *tfjson.Plan) (Hash, error) {
+	//lint:ignore SA1019 the hashes of a run are built on it
+	changes, err := plan.HashChanges(p, r.Key)
+	if err != nil {
+		return Hash{}, err
+	}
+	covered, err := r.inputs(p, Footprint{Provisioned: createdOrDeleted(p)})
+	if err != nil {
+		return Hash{}, err
+	}
+	h := Hash{P2: changes, Inputs: map[string]string{}}
+	all := []string{changes}
+	for _, name := range slices.Sorted(maps.Keys(covered.Inputs)) {
+		digest := r.sign(name, covered.Inputs[name])
+		h.Inputs[name] = digest[:16]
+		all = append(all, digest)
+	}
+	h.P3 = "p3:" + r.sign(all...)
+	if r.Commit != "" {
+		//lint:ignore SA1019 the hashes of a run are built on it
+		h.P2 = plan.AtCommit(changes, r.Commit)
+		return h, nil
+	}
+	//lint:ignore SA1019 stored approvals have this hash
+	h.wholeObjects, err = plan.Hash(p, r.Key)
+	return h, err
+}
+
+// AsP2 returns P3 with the prefix p2, for a released launcher, which refuses any other.
+func (h Hash) AsP2() string { return strings.Replace(h.P3, "p3:", "p2:", 1) }
+
+// ApprovedBy reports whether approved is one of the plan's hashes.
+func (h Hash) ApprovedBy(approved string) bool {
+	return approved != "" && slices.Contains([]string{h.P3, h.AsP2(), h.P2, h.wholeObjects}, approved)
+}
+
+// Unused returns the hash without the forms that an earlier apply has used up.
+func (h Hash) Unused(record *approval.Ledger) Hash {
+	unused := record.Unused(h.P3)
+	if unused != h.P3 || record.IsUsed(h.P2) || record.IsUsed(h.wholeObjects) {
+		h.P2 = ""
+		h.wholeObjects = ""
+	}
+	h.P3 = unused
+	return h
+}
+
+// Forms returns each hash that approves the plan, beginning with P3.
+func (h Hash) Forms() []string {
+	return slices.DeleteFunc([]string{h.P3, h.P2, h.wholeObjects}, func(form string) bool { return form == "" })
+}
+
+func (r Run) sign(texts ...string) string {
+	mac := hmac.New(sha256.New, r.Key)
+	_ = json.NewEncoder(mac).Encode(append([]string{"p3", r.Stack}, texts...)) // cannot fail for strings
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// inputs returns the content of what the hash covers beside the changes. A plan without changes has no
+// configuration, and applies nothing whatever the files say.
+func (r Run) inputs(p *tfjson.Plan, f Footprint) (Lasting, error) {
+	l := Lasting{Inputs: map[string]string{"the state's location": r.Stack}}
+	if p.Config == nil {
+		return l, nil
+	}
+	installed, err := root.Installed(r.Dir.Root, r.Dir.Data())
+	if err != nil {
+		return Lasting{}, err
+	}
+	tree := root.Tree{"": r.Dir.Root}
+	addCalled(tree, installed, "", p.Config.RootModule)
+	references, provisions, complete, err := tree.ProvisionerInputs(f.Provisioned)
+	if err != nil {
+		return Lasting{}, err
+	}
+	// A file that is too large to be parsed may refer to anything, which matters only if there is a provisioner.
+	complete = complete || !provisions && !hasProvisioner(p.Config.RootModule)
+	l.References = references
+	l.ReadsAll = !complete
+	mentioned, err := mentionsIn(tree, p.Variables)
+	if err != nil {
+		return Lasting{}, err
+	}
+	if err := r.addValues(l, p, mentioned, f.Changed); err != nil {
+		return Lasting{}, err
+	}
+	// A folder on a person's machine also has logs and results, which come and go between a plan and its apply.
+	// They void an approval only if the configuration mentions them, or a command could read them.
+	everything := provisions || !complete || len(p.ActionInvocations) > 0 || r.Commit != ""
+	return l, r.addFiles(l.Inputs, tree, mentioned, everything)
+}
+
+// addCalled adds the modules that m calls. Init also lists those that an earlier root has called.
+func addCalled(tree, installed root.Tree, prefix string, m *tfjson.ConfigModule) {
+	if m == nil {
+		return
+	}
+	for name, call := range m.ModuleCalls {
+		if dir, ok := installed[prefix+name]; ok && call != nil {
+			tree[prefix+name] = dir
+			addCalled(tree, installed, prefix+name+".", call.Module)
+		}
+	}
+}
+
+func hasProvisioner(m *tfjson.ConfigModule) bool {
+	if m == nil {
+		return false
+	}
+	for _, call := range m.ModuleCalls {
+		if call != nil && hasProvisioner(call.Module) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(m.Resources, func(r *tfjson.ConfigResource) bool { return r != nil && len(r.Provisioners) > 0 })
+}
+
+// createdOrDeleted returns the resources whose provisioners may run, without keys.
+func createdOrDeleted(p *tfjson.Plan) (resources []string) {
+	for _, rc := range p.ResourceChanges {
+		if rc == nil || rc.Change == nil {
+			continue
+		}
+		if slices.Contains(rc.Change.Actions, tfjson.ActionCreate) || slices.Contains(rc.Change.Actions, tfjson.ActionDelete) {
+			resources = append(resources, address.WithoutKeys(rc.Address))
+		}
+	}
+	return resources
+}

@@ -1,0 +1,84 @@
+package planhash
+
+import (
+	"encoding/json"
+	"slices"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/address"
+)
+
+// addValues adds the variables, and the attributes of resources and data sources that a provisioner reads.
+// A sensitive variable in a provider block is often a login that each run gets anew, so it too counts only if a
+// provisioner reads it.
+// An ephemeral one is meant to differ between a plan and its apply.
+func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned mentions, except map[string]bool) error {
+	ephemeral, err := r.Root.Ephemeral()
+	if err != nil {
+		return err
+	}
+	values := map[string]any{}
+	var ofProviders []string
+	for _, provider := range p.Config.ProviderConfigs {
+		if provider != nil {
+			ofProviders = append(ofProviders, referencesIn(provider.Expressions)...)
+		}
+	}
+	for name, variable := range p.Variables {
+		login := r.Root.Module.Variables[name].Sensitive && (slices.Contains(ofProviders, "var."+name) || !mentioned.has("var."+name))
+		if variable != nil && !slices.Contains(ephemeral, name) && (!login || l.refersTo("var."+name)) {
+			values["var."+name] = variable.Value
+		}
+	}
+	if p.PriorState != nil && p.PriorState.Values != nil {
+		l.addAttributes(values, p.PriorState.Values.RootModule, except)
+	}
+	for name, value := range values {
+		text, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		l.Inputs[name] = string(text)
+	}
+	return nil
+}
+
+func referencesIn(block map[string]*tfjson.Expression) (all []string) {
+	for _, e := range block {
+		if e == nil || e.ExpressionData == nil {
+			continue
+		}
+		all = append(all, e.References...)
+		for _, nested := range e.NestedBlocks {
+			all = append(all, referencesIn(nested)...)
+		}
+	}
+	return all
+}
+
+// addAttributes takes the values before the apply. The changes say what becomes of them. The names have no
+// instance keys, which may be secret.
+func (l Lasting) addAttributes(values map[string]any, m *tfjson.StateModule, except map[string]bool) {
+	if m == nil {
+		return
+	}
+	for _, r := range m.Resources {
+		resource := address.WithoutKeys(r.Address)
+		for attribute, value := range r.AttributeValues {
+			name := resource + "." + attribute
+			if except[r.Address] || !l.IsRead(resource, attribute) {
+				continue
+			}
+			instances, _ := values[name].(map[string]any)
+			if instances == nil {
+				instances = map[string]any{}
+				values[name] = instances
+			}
+			instances[r.Address+" "+r.DeposedKey] = value
+		}
+	}
+	for _, child := range m.ChildModules {
+		l.addAttributes(values, child, except)
+	}
+}

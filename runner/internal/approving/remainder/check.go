@@ -1,0 +1,235 @@
+package remainder
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// Check says how a plan differs from what is left of the approved plan. If it returns nothing, the approval covers
+// the plan. It is a pure function.
+func (a Approved) Check(progress approval.Progress, now Plan) (differences []string) {
+	if a.Untracked || now.untracked() {
+		return []string{"the plan invokes actions or defers changes, and it is not known which of them have ended"}
+	}
+	objects := now.objects()
+	for name, rc := range objects {
+		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
+		c.approved = a.changeOf(rc)
+		why := cmp.Or(c.check(), c.checkRead())
+		if why != "" {
+			differences = append(differences, name+": "+why)
+		}
+	}
+	for name, c := range a.Changes {
+		shouldExist := creates(c.Actions) || c.Actions.Update()
+		if shouldExist && objects[name] == nil {
+			differences = append(differences, name+": "+noLongerPlanned(c.Actions))
+		}
+	}
+	for name, output := range now.OutputChanges {
+		changes := output != nil && !output.Actions.NoOp()
+		if changes && !key(now.Key).matches(a.Outputs[name], withoutEmpty(planned(output))) {
+			differences = append(differences, "output."+name+" has another value")
+		}
+	}
+	differences = append(differences, a.checkSources(now)...)
+	slices.Sort(differences)
+	return append(planhash.Differences(a.Inputs, now.Inputs), differences...)
+}
+
+// changeOf returns the approved change of an object, or a zero one. An object that create_before_destroy has
+// deposed since belongs to the replacement at its address.
+func (a Approved) changeOf(rc *tfjson.ResourceChange) change {
+	c, isListed := a.Changes[objectName(rc)]
+	if !isListed && a.Changes[rc.Address].Actions.Replace() {
+		return a.Changes[rc.Address]
+	}
+	return c
+}
+
+// comparison has all that is known about one object. Its methods return why the approval does not cover what is now
+// planned for the object, or "" if it does.
+type comparison struct {
+	key
+	plan     Plan
+	now      *tfjson.ResourceChange
+	approved change
+	steps    approval.Steps
+	progress approval.Progress
+}
+
+func (c comparison) before() object       { return attributes(c.now.Change.Before) }
+func (c comparison) after() object        { return attributes(planned(c.now.Change)) }
+func (c comparison) kind() string         { return address.Type(c.now.Address) }
+func (c comparison) stateOnly() bool      { return journal.Entry{Address: c.now.Address}.StateOnly() }
+func (c comparison) arguments() arguments { return c.plan.argumentsOf(c.now.Address) }
+
+const anotherObject = "it is not the object that the approved plan showed, or it has changed since"
+
+func (c comparison) check() string {
+	actions := c.now.Change.Actions
+	switch {
+	case c.plan.InDoubt[c.now.Address]:
+		return "its create was cut off, and may have left an object"
+	case c.now.PreviousAddress != "" && c.now.PreviousAddress != c.approved.From:
+		return "move was not approved"
+	case c.now.Change.Importing != nil && c.importOf(c.now.Change) != c.approved.Import:
+		return "import was not approved"
+	case actions.NoOp():
+		return c.checkUnchanged()
+	case len(c.approved.Actions) == 0 || c.approved.Actions.NoOp():
+		return describe(actions) + " was not approved"
+	case c.now.DeposedKey != "" && actions.Delete() && deletes(c.approved.Actions):
+		return c.checkOld() // the events of a delete do not say which deposed object they are about
+	case actions.Create() && creates(c.approved.Actions):
+		return c.checkCreate()
+	case c.hasNewObject():
+		return c.checkRepair()
+	case !slices.Equal(actions, c.approved.Actions):
+		return describe(actions) + " instead of " + describe(c.approved.Actions)
+	case actions.Update():
+		return c.checkUpdate()
+	case creates(actions):
+		return c.checkReplace()
+	}
+	return c.checkDelete()
+}
+
+// hasNewObject reports whether the address has an object in place of the approved create.
+func (c comparison) hasNewObject() bool {
+	if c.approved.Actions.Create() {
+		return true
+	}
+	oldIsGone := c.steps.Delete == approval.Ended && c.approved.Actions.DestroyBeforeCreate() && !c.lostWithState()
+	return creates(c.approved.Actions) && (oldIsGone || c.id(c.before()) != c.approved.Old.ID)
+}
+
+// checkUnchanged refuses a plan that has lost an approved change, because the other changes may rely on it.
+func (c comparison) checkUnchanged() string {
+	approved := c.approved.Actions
+	lost := false
+	switch {
+	case approved.Delete():
+		lost = true
+	case approved.Update() && c.steps.Update == approval.Waiting:
+		lost = len(c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), nil)) > 0
+	case approved.Replace() && c.steps.Create == approval.Waiting:
+		lost = c.looksOld() || c.hasOldIdentity()
+	}
+	if lost {
+		return noLongerPlanned(approved)
+	}
+	return ""
+}
+
+// lostWithState reports whether all that a change has done may have been lost with an unsaved state. That holds
+// for an object that lives only in the state, unless a provisioner has run to its end.
+func (c comparison) lostWithState() bool {
+	provisioned := c.steps.Provisioned && c.steps.Create == approval.Ended
+	deprovisioned := c.steps.Deprovisioned && c.steps.Delete == approval.Ended
+	return !c.progress.Exact && c.stateOnly() && !provisioned && !deprovisioned
+}
+
+func (c comparison) checkCreate() string {
+	lostWithPod := planhash.WritesFile(c.now.Address) && !c.steps.Provisioned
+	switch {
+	case c.steps.Create != approval.Ended, c.lostWithState(), lostWithPod:
+		return c.checkNew()
+	case c.steps.Provisioned:
+		return "it has been created once and is gone, and another create would run its provisioners again"
+	}
+	return "it has been created once, and is gone"
+}
+
+func (c comparison) checkUpdate() string {
+	if c.steps.Update == approval.Ended && !c.lostWithState() {
+		return c.differsAgain("updated")
+	}
+	if !c.looksOld() {
+		return anotherObject
+	}
+	return otherValues("update", c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments()))
+}
+
+// differsAgain is for a change that has ended and is planned again. Nothing tells its two causes apart.
+func (c comparison) differsAgain(done string) string {
+	return "it has been " + done + " once, and differs again " + listed(changedArguments(c.before(), c.after(), c.arguments())) +
+		": either somebody has changed it since, or it differs in every plan, which ignore_changes prevents"
+}
+
+func (c comparison) checkDelete() string {
+	if c.steps.Delete == approval.Ended && !c.lostWithState() {
+		return "it has been deleted once, so this is another object"
+	}
+	return c.checkOld()
+}
+
+// checkReplace is for a replacement whose old object seems to be still there.
+func (c comparison) checkReplace() string {
+	// After a kill the progress may be late, so the object itself has to show that it is not the successor: by its
+	// identity, or because it still differs from the configuration.
+	provablyOld := c.progress.Exact || c.hasOldIdentity() || c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate
+	mayHaveEnded := !provablyOld || c.steps.Create == approval.Ended
+	if mayHaveEnded && !c.lostWithState() {
+		return "its replacement may have ended, and is not made again"
+	}
+	return cmp.Or(c.checkOld(), c.checkNew())
+}
+
+// checkOld compares an object that is deleted or forgotten.
+func (c comparison) checkOld() string {
+	// A delete that was started may have freed the name, and then an equal object is no evidence.
+	mayBeGone := c.steps.Delete != approval.Waiting && !c.stateOnly()
+	if mayBeGone && !c.hasOldIdentity() {
+		return "its delete was started, and nothing shows that this is still the same object and not a newer one with its name"
+	}
+	if !mayBeGone && !c.looksOld() {
+		return anotherObject
+	}
+	return otherValues("a provisioner", c.mismatches(c.approved.ReadOld, c.plan.readByProvisioners(c.now.Address, c.before())))
+}
+
+// checkNew compares an object that is created.
+func (c comparison) checkNew() string {
+	return otherValues("create", c.mismatches(c.approved.New, c.after()))
+}
+
+// checkRead compares what provisioners read of a changed object. The inputs cover the other objects.
+func (c comparison) checkRead() string {
+	if len(c.approved.Actions) == 0 || c.now.Change.After == nil {
+		return ""
+	}
+	return otherValues("a provisioner", c.mismatches(c.approved.ReadNew, c.plan.readByProvisioners(c.now.Address, c.after())))
+}
+
+func otherValues(what string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return what + " with other values " + listed(names)
+}
+
+func listed(names []string) string { return "(" + strings.Join(names, ", ") + ")" }
+
+func noLongerPlanned(actions tfjson.Actions) string {
+	return describe(actions) + " is no longer planned"
+}
+
+func describe(actions tfjson.Actions) string {
+	if actions.Replace() {
+		return "replace"
+	}
+	var words []string
+	for _, action := range actions {
+		words = append(words, string(action))
+	}
+	return strings.Join(words, " and ")
+}

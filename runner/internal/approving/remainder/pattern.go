@@ -1,0 +1,163 @@
+package remainder
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/matching"
+)
+
+// key is the key of the plan's hash. Without it, nobody can guess a value from its digest.
+type key []byte
+
+// digest returns "" for null. v has no unknown part.
+func (k key) digest(v value) string {
+	if v == nil {
+		return ""
+	}
+	mac := hmac.New(sha256.New, k)
+	_ = json.NewEncoder(mac).Encode(v) // cannot fail for what was decoded from JSON
+	return base64.RawStdEncoding.EncodeToString(mac.Sum(nil)[:12])
+}
+
+// pattern stands for every value that a planned value may turn out to be. At most one field is set, and the zero
+// pattern matches only null.
+type pattern struct {
+	Digest  string `json:"digest,omitempty"` // of a value that is wholly known
+	Unknown bool   `json:"unknown,omitempty"`
+	// Members has no null members. Its keys are digests too, because the keys of a map may be secret.
+	Members  map[string]pattern `json:"members,omitempty"`
+	Elements []pattern          `json:"elements,omitempty"`
+}
+
+func (k key) pattern(v value) pattern {
+	if !hasUnknown(v) {
+		return pattern{Digest: k.digest(v)}
+	}
+	switch v := v.(type) {
+	case object:
+		return k.objectPattern(v)
+	case list:
+		var p pattern
+		for _, element := range v {
+			p.Elements = append(p.Elements, k.pattern(element))
+		}
+		return p
+	}
+	return pattern{Unknown: true}
+}
+
+// objectPattern keeps the members apart even if all are known, so that a refusal can name the one that differs.
+func (k key) objectPattern(o object) pattern {
+	p := pattern{Members: map[string]pattern{}}
+	for name, member := range o {
+		if member != nil {
+			p.Members[k.digest(name)] = k.pattern(member)
+		}
+	}
+	return p
+}
+
+func (p pattern) isKnown() bool { return !p.Unknown && len(p.Members) == 0 && len(p.Elements) == 0 }
+
+// matches reports whether v has every value that the pattern knows, and nothing that the pattern has no room for.
+func (k key) matches(p pattern, v value) bool {
+	switch {
+	case p.Unknown:
+		return true
+	case p.isKnown():
+		return !hasUnknown(v) && k.digest(v) == p.Digest
+	case len(p.Elements) > 0:
+		elements, _ := v.(list)
+		return k.matchesElements(p.Elements, elements)
+	}
+	members, isObject := v.(object)
+	return (isObject || v == nil) && len(k.mismatches(p, members)) == 0
+}
+
+// missingMember stands for a member whose name only the approved plan had.
+const missingMember = "an argument"
+
+// mismatches returns the names of the members that do not match the pattern of an object.
+func (k key) mismatches(p pattern, o object) (names []string) {
+	unseen := maps.Clone(p.Members)
+	for _, name := range slices.Sorted(maps.Keys(o)) {
+		digest := k.digest(name)
+		delete(unseen, digest)
+		if !k.matches(p.Members[digest], o[name]) {
+			names = append(names, name)
+		}
+	}
+	for _, member := range unseen {
+		if !k.matches(member, nil) {
+			return append(names, missingMember)
+		}
+	}
+	return names
+}
+
+// matchesElements compares a list or a set, which look the same in a plan. A set is sorted by value, so an element
+// may move when it becomes known. The elements that were known have to keep their order.
+func (k key) matchesElements(patterns []pattern, elements list) bool {
+	if len(patterns) != len(elements) {
+		return false
+	}
+	if slices.EqualFunc(patterns, elements, k.matches) {
+		return true
+	}
+	var movable []pattern
+	var others list
+	for _, p := range patterns {
+		if !p.isKnown() {
+			movable = append(movable, p)
+			continue
+		}
+		i := slices.IndexFunc(elements, func(element value) bool { return k.matches(p, element) })
+		if i < 0 {
+			return false
+		}
+		others = append(others, elements[:i]...)
+		elements = elements[i+1:]
+	}
+	return k.matchesInAnyOrder(movable, append(others, elements...))
+}
+
+func (k key) matchesInAnyOrder(patterns []pattern, elements list) bool {
+	fits := make(matching.Weights, len(patterns))
+	for row, p := range patterns {
+		fits[row] = make([]int64, len(elements))
+		for column, element := range elements {
+			if k.matches(p, element) {
+				fits[row][column] = 1
+			}
+		}
+	}
+	_, pairs := fits.Best()
+	return pairs == int64(len(patterns))
+}
+
+// strayChanges returns the names of the members that an update changes to something else than the pattern says.
+func (k key) strayChanges(p pattern, before, after object) (names []string) {
+	for _, name := range namesIn(before, after) {
+		member := p.Members[k.digest(name)]
+		stays := reflect.DeepEqual(withoutEmpty(before[name]), withoutEmpty(after[name])) // an import leaves nulls
+		if stays || k.matches(member, after[name]) {
+			continue
+		}
+		if len(member.Elements) == 1 {
+			member = member.Elements[0]
+		}
+		was := block(before[name])
+		will := block(after[name])
+		isNested := len(member.Members) > 0 && was != nil && will != nil
+		if !isNested || len(k.strayChanges(member, was, will)) > 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,214 @@
+package resume
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/internal/approving/remainder"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Unused returns the hash by which a plan with changes is approved now.
+func (t *Tracker) Unused(h planhash.Hash) planhash.Hash { return h.Unused(&t.record) }
+
+// Resumes reports whether this run repeats the command of an unfinished apply.
+func (t *Tracker) Resumes(hash string) bool { return t.record.Last.Unfinished() && t.repeats(hash) }
+
+// HasSucceeded reports whether this run repeats the command of the last approved apply, and that has succeeded.
+func (t *Tracker) HasSucceeded(hash string) bool {
+	return t.repeats(hash) && t.record.Last.Succeeded && t.hasSameRoot()
+}
+
+func (t *Tracker) repeats(hash string) bool {
+	return t.record.Last.ApprovedBy(hash) && t.record.Last.Scope == t.scope
+}
+
+// Summary counts the changes of the plan that this run resumes.
+func (t *Tracker) Summary() string { return t.record.Last.Summary }
+
+// UnfinishedWith returns the hash of the unfinished apply if its plan had this content, and otherwise "".
+func (t *Tracker) UnfinishedWith(content planhash.Hash) string {
+	last := t.record.Last
+	if !last.Unfinished() || last.Content != content.P3 || last.Scope != t.scope {
+		return ""
+	}
+	return last.Hashes[0]
+}
+
+// WhyUsed says why a hash approves nothing more. It returns "" for a hash that is not known to be used.
+func (t *Tracker) WhyUsed(hash string) string {
+	last := t.record.Last
+	switch {
+	case !t.record.IsUsed(hash):
+		return ""
+	case !last.ApprovedBy(hash):
+		return "this approval has been used, cancelled or ended by a later apply, and an approval holds only once"
+	case last.Succeeded:
+		return "the approved plan has been applied, and an approval holds only once"
+	case last.EndedBy != "":
+		return "the approved plan was begun, and " + last.EndedBy + " has ended its approval"
+	}
+	return "the approved plan was begun by another operation, or with another --target, --replace or --refresh"
+}
+
+// ToReplace returns the addresses for -replace in a run with this approval, so that each approved replacement is
+// made once. pull reads the state.
+func (t *Tracker) ToReplace(ctx context.Context, hash string, key []byte, pull func(context.Context) (tfstate.File, error)) ([]string, error) {
+	if t.HasSucceeded(hash) {
+		return nil, nil
+	}
+	if !t.Resumes(hash) {
+		return t.Steps.Args.Replace, nil
+	}
+	err := t.loadPlan(ctx)
+	if err != nil || t.stored == nil {
+		return nil, err
+	}
+	state, err := pull(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return t.stored.Approved.ToReplace(key, t.record.Last.Progress, state), nil
+}
+
+// Differences says how a plan differs from what is left of the unfinished apply's plan. unknown has the creates
+// that the recovery knows nothing about.
+func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.Plan, unknown []journal.Entry) ([]string, error) {
+	if err := t.loadPlan(ctx); err != nil {
+		return nil, err
+	}
+	progress := t.record.Last.Progress
+	switch {
+	case t.stored == nil:
+		return []string{"the approved plan is missing from " + t.Plan.String()}, nil
+	case t.stored.Approved.Sources == nil && t.stored.Footprint.DefersReads():
+		return []string{"the runner that began the apply has not recorded the arguments of the data sources that it reads"}, nil
+	case t.Steps.Args.SkipRefresh && !allSettled(progress):
+		return []string{"with --refresh=false no plan shows what has become of the changes that were interrupted"}, nil
+	}
+	lasting, err := run.Lasting(p, t.stored.Footprint)
+	if err != nil {
+		return nil, err
+	}
+	now := remainder.Plan{Plan: p, Lasting: lasting, Key: run.Key, InDoubt: cutOffSince(t.record.Last.Began, unknown)}
+	return t.stored.Approved.Check(progress, now), nil
+}
+
+// InDoubt returns the addresses of the unfinished apply's creates that are among the unknown ones.
+func (t *Tracker) InDoubt(unknown []journal.Entry) []string {
+	return slices.Sorted(maps.Keys(cutOffSince(t.record.Last.Began, unknown)))
+}
+
+// errOvertaken is the failure of a run whose approval has changed since the run read the record.
+var errOvertaken = errors.New("the approval has just been cancelled, or used by another run: nothing was changed; plan again, and approve the new plan")
+
+// maxPlanSize is what fits into a Secret, in bytes.
+const maxPlanSize = 1000 << 10
+
+// Begin records that an approved plan is about to be applied. content is its hash before [Tracker.Unused].
+func (t *Tracker) Begin(ctx context.Context, run planhash.Run, p *tfjson.Plan, content planhash.Hash, summary string) error {
+	if t.Record == nil {
+		return t.unrecorded(failure.Usagef("this run has no place for the record of approvals: name one with --rescue-dir"))
+	}
+	hash := t.Unused(content)
+	footprint := run.FootprintOf(p)
+	lasting, err := run.Lasting(p, footprint)
+	if err != nil {
+		return err
+	}
+	digests := approval.Encode(storedPlan{hash.P3, footprint, remainder.Approve(remainder.Plan{Plan: p, Lasting: lasting, Key: run.Key})})
+	if len(digests) > maxPlanSize {
+		t.Steps.Console.Warn("the plan is too large to be recorded: if this apply does not finish, the rest needs a new approval")
+		digests = nil
+	}
+	if err := t.replacePlan(ctx, digests); err != nil {
+		return t.unrecorded(t.failure(err))
+	}
+	apply := approval.Apply{
+		Hashes: hash.Forms(), Content: content.P3, Began: time.Now().UTC(), Root: t.Root.ConfigDigest(content.P3), Scope: t.scope,
+		Summary: summary,
+	}
+	return t.takeOver(ctx, func(r *approval.Ledger) bool {
+		isUnused := slices.Equal(content.Unused(r).Forms(), apply.Hashes)
+		r.Begin(apply)
+		return isUnused
+	})
+}
+
+// unrecorded lets a run go on without a record if nothing depends on one.
+func (t *Tracker) unrecorded(err error) error {
+	isLasting := t.Record == nil || failure.ReasonOf(err) == result.ReasonRBAC
+	if t.Once || t.record.Last.Unfinished() || !isLasting {
+		return err
+	}
+	t.Steps.Console.Warn("if this apply does not finish, the rest needs a new approval", "error", err)
+	return nil
+}
+
+// Resume records that the rest of the unfinished apply's plan, which has these changes, is about to be applied.
+func (t *Tracker) Resume(ctx context.Context, changes []plan.Change) error {
+	checked := t.record.Last
+	return t.takeOver(ctx, func(r *approval.Ledger) bool {
+		isAsChecked := r.Last.Unfinished() && r.Last.Run == checked.Run && maps.Equal(r.Last.Progress.Resources, checked.Progress.Resources)
+		if !isAsChecked {
+			return false
+		}
+		r.Last.State = ""
+		r.Last.Progress = approval.Progress{Resources: withoutLost(checked.Progress.Resources, changes), Made: checked.Progress.Made}
+		return true
+	})
+}
+
+// takeOver makes this run the one that carries out the last approval, if claim agrees.
+func (t *Tracker) takeOver(ctx context.Context, claim func(*approval.Ledger) bool) error {
+	run := tfstate.NewUUID()
+	err := t.update(ctx, func(r *approval.Ledger) error {
+		if !claim(r) {
+			return errOvertaken
+		}
+		r.Last.Run = run
+		return nil
+	})
+	if errors.Is(err, errOvertaken) {
+		return &failure.Error{Kind: result.KindPlanChanged, Step: step.Plan, Err: err}
+	}
+	if err != nil {
+		return t.failure(err)
+	}
+	t.run = run
+	return nil
+}
+
+// Applies reports whether this run has begun or resumed an approved plan.
+func (t *Tracker) Applies() bool { return t.run != "" }
+
+// succeed records that the plan has been carried out.
+func (t *Tracker) succeed(ctx context.Context) error {
+	err := t.update(ctx, func(r *approval.Ledger) error {
+		if r.Last == nil || r.Last.Run != t.run {
+			return nil
+		}
+		r.Last.Succeeded = true
+		r.Last.Progress = approval.Progress{}
+		if !t.Once && !t.replaces {
+			r.Release(r.Last.Hashes...)
+		}
+		return nil
+	})
+	if err == nil && !t.record.Last.Unfinished() {
+		t.dropPlan(ctx)
+	}
+	return err
+}

@@ -1,0 +1,101 @@
+package resume
+
+import (
+	"maps"
+	"time"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// resources is [approval.Progress.Resources].
+type resources = map[string]approval.Steps
+
+// withEvent returns the steps of a resource after one of its changes has begun or ended, or has reached a provisioner.
+func withEvent(s approval.Steps, e runtime.Event, cancelled bool) approval.Steps {
+	stage := approval.Begun
+	switch {
+	case cancelled:
+		stage = approval.Stopped
+	case e.Fails():
+		stage = approval.Failed
+	case e.Completes():
+		stage = approval.Ended
+	}
+	switch {
+	case e.Provisions() && s.Create == approval.Begun:
+		s.Provisioned = true
+	case e.Provisions():
+		s.Deprovisioned = true
+	case e.Hook.Action == plan.Create && e.Starts(): // what was known of an earlier create does not hold for this one
+		s = approval.Steps{Create: stage, Delete: s.Delete, Deprovisioned: s.Deprovisioned}
+	case e.Hook.Action == plan.Create:
+		s.Create = stage
+	case e.Hook.Action == plan.Update:
+		s.Update = stage
+	case e.Hook.Action == plan.Delete && s.Delete != approval.Ended: // a later delete is about a half-made object
+		s.Delete = stage
+	}
+	return s
+}
+
+// withJournal adds what the journal says about the objects that a recovery is going to import. Runs from before the
+// apply began have not made their objects under its approval.
+func withJournal(known resources, j journal.Journal, sought map[string]bool, began time.Time) resources {
+	all := resources{}
+	maps.Copy(all, known)
+	for _, run := range j.Runs {
+		for _, e := range run.Entries {
+			s := all[e.Address]
+			s.Named = s.Named || e.ImportID != ""
+			if sought[e.Address] { // the newest run with this address decides
+				s.Recovered = !run.Started.Before(began) && !e.Failed
+			}
+			if s != (approval.Steps{}) || sought[e.Address] {
+				all[e.Address] = s
+			}
+		}
+	}
+	return all
+}
+
+// withoutLost forgets that those steps have ended which an accepted plan takes again, because they were lost with an
+// unsaved state.
+func withoutLost(known resources, changes []plan.Change) resources {
+	all := maps.Clone(known)
+	for _, c := range changes {
+		s := all[c.Address]
+		isHalfMade := s.Create == approval.Stopped || (s.Create == approval.Begun && s.Provisioned)
+		livesInState := journal.Entry{Address: c.Address}.StateOnly()
+		deletesDeposed := c.Action == plan.Delete && s.Create == approval.Ended
+		if livesInState && !isHalfMade && !deletesDeposed {
+			delete(all, c.Address)
+		}
+	}
+	return all
+}
+
+// cutOffSince returns the addresses of the creates that were begun since a time, and that have not failed by themselves.
+func cutOffSince(began time.Time, creates []journal.Entry) map[string]bool {
+	cutOff := map[string]bool{}
+	for _, e := range creates {
+		if !e.Began.Before(began) && !e.Failed {
+			cutOff[e.Address] = true
+		}
+	}
+	return cutOff
+}
+
+// allSettled reports whether the state alone says which objects the apply would delete. After a delete that was
+// started, or a create that was stopped, only a refresh shows whether a newer object has taken the name.
+func allSettled(p approval.Progress) bool {
+	for at, s := range p.Resources {
+		isOpen := s.Create == approval.Stopped || (s.Delete != approval.Waiting && s.Delete != approval.Ended)
+		if isOpen && !(journal.Entry{Address: at}).StateOnly() {
+			return false
+		}
+	}
+	return p.Exact
+}

@@ -1,0 +1,166 @@
+// Package resume lets an approval cover its plan once, to its end, over as many runs as that takes.
+//
+//  1. Before an approved apply changes anything, it stores the digests of its plan and marks its hash as used (apply.go).
+//  2. While it works, it records which changes have begun and ended (watch.go).
+//  3. Every later run notes what it does to the state, and ends the approval if that is more than a refresh or a
+//     recovery with the same root, or if something else has written the state (this file).
+//  4. A run with the same hash asks package remainder whether its plan is what is left, and goes on with step 2.
+package resume
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// Tracker is the part of one run that keeps the record of approvals. Without stores it keeps nothing, and a hash
+// approves only the whole plan.
+type Tracker struct {
+	Root    *input.Root
+	Backend backend.Backend
+	Steps   *step.Runner
+
+	backend.ApprovalStores
+	// Once keeps a hash used up after its apply has succeeded. A run then applies nothing that it cannot record.
+	Once bool
+
+	record  approval.Ledger
+	version string // of the record in its store
+	run     string // [approval.Apply.Run], once this run has begun to apply
+	scope   string // [approval.Apply.Scope] of this run
+	stored  *storedPlan
+	// replaces is true for a run with --replace. Its plan may look the same after its apply, so its hash stays used.
+	replaces bool
+	// recovers is true once a recovery has begun, which has waited for a free lock.
+	recovers bool
+	// stateAtRest is true if the last command that took the lock has saved all that it had to save.
+	stateAtRest bool
+}
+
+// Open reads the record, once it is this run's turn. hashes is true if the run computes a plan's hash, and destroys
+// if its plan is a destroy.
+func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
+	t.scope = scopeOf(t.Steps.Args, destroys)
+	t.replaces = len(t.Steps.Args.Replace) > 0
+	if t.Record == nil {
+		return nil
+	}
+	err := t.load(ctx)
+	isDenied := failure.ReasonOf(err) == result.ReasonRBAC
+	isUnreadable := errors.Is(err, approval.ErrUnreadable)
+	if (isDenied && !t.Once) || (isUnreadable && !hashes) {
+		t.ApprovalStores = backend.ApprovalStores{}
+		return nil
+	}
+	if err != nil {
+		return t.failure(err)
+	}
+	last := t.record.Last
+	if !last.Unfinished() || last.State == "" {
+		return nil
+	}
+	state, err := t.stateVersion(ctx)
+	if err != nil {
+		return t.failure(fmt.Errorf("read the state: %w", err))
+	}
+	if state != last.State {
+		return t.End(ctx, "a write to the state by another program")
+	}
+	return nil
+}
+
+// scopeOf returns a digest of the flags that say what a run plans.
+func scopeOf(args runtime.Args, destroys bool) string {
+	text := fmt.Appendf(nil, "%t %t %q %q", destroys, args.SkipRefresh, slices.Sorted(slices.Values(args.Targets)), slices.Sorted(slices.Values(args.Replace)))
+	return fmt.Sprintf("%.16x", sha256.Sum256(text))
+}
+
+// End ends the approval of an unfinished apply. cause is a noun, such as "a restore".
+func (t *Tracker) End(ctx context.Context, cause string) error {
+	if !t.record.Last.Unfinished() {
+		return nil
+	}
+	err := t.update(ctx, func(r *approval.Ledger) error {
+		r.End(cause)
+		return nil
+	})
+	if err != nil {
+		return t.failure(err)
+	}
+	t.Steps.Console.Info("the approval of an unfinished apply has been ended by " + cause)
+	t.dropPlan(ctx)
+	return nil
+}
+
+// Refreshing is called before a refresh writes the state.
+func (t *Tracker) Refreshing(ctx context.Context) error {
+	return t.changeUnfinished(ctx, func(a *approval.Apply) { a.State = "" })
+}
+
+// Recovering is called before a recovery writes the state. sought has the addresses that it may import.
+func (t *Tracker) Recovering(ctx context.Context, j journal.Journal, sought map[string]bool) error {
+	t.recovers = true
+	if t.record.Last.Unfinished() && !t.hasSameRoot() {
+		return t.End(ctx, "a recovery with another root")
+	}
+	return t.changeUnfinished(ctx, func(a *approval.Apply) {
+		a.State = ""
+		a.Progress.Resources = withJournal(a.Progress.Resources, j, sought, a.Began)
+		noteReceipts(&a.Progress, j, a.Began)
+	})
+}
+
+// Recovered is called if a run has only recovered, and has succeeded.
+func (t *Tracker) Recovered() { t.stateAtRest = t.recovers }
+
+func (t *Tracker) hasSameRoot() bool {
+	last := t.record.Last
+	return last.Root == t.Root.ConfigDigest(last.Content)
+}
+
+// Close notes which state the run leaves, so that the next one notices if something else writes it.
+func (t *Tracker) Close(ctx context.Context) {
+	last := t.record.Last
+	if !last.Unfinished() || last.State != "" || !t.stateAtRest {
+		return
+	}
+	state, err := t.stateVersion(ctx)
+	if err != nil {
+		return // as after a kill
+	}
+	_ = t.changeUnfinished(ctx, func(a *approval.Apply) { a.State = state })
+}
+
+// pullTime limits reading the state through the runtime.
+const pullTime = 2 * time.Minute
+
+// stateVersion returns the present value for [approval.Apply.State].
+func (t *Tracker) stateVersion(ctx context.Context) (string, error) {
+	ctx, cancel := timeout.Share(ctx, t.Steps.Stop, pullTime, timeout.RequestShare)
+	defer cancel()
+	header, err := t.Backend.Peek(ctx)
+	if errors.Is(err, errors.ErrUnsupported) {
+		var state []byte
+		state, _, err = t.Steps.Runtime.PullState(ctx)
+		header = tfstate.ReadHeader(bytes.NewReader(state))
+	}
+	if header.Serial == 0 { // a runtime may make up a lineage for a state that does not exist
+		header.Lineage = ""
+	}
+	return fmt.Sprintf("%s/%d", header.Lineage, header.Serial), err
+}

@@ -1,0 +1,129 @@
+package resume
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// writePause is the time between two writes of the progress. The rule does not count on the progress being up to date.
+const writePause = 250 * time.Millisecond
+
+// watcher follows the events of an apply, and never delays it.
+type watcher struct {
+	mu      sync.Mutex // guards steps and stopped
+	steps   resources
+	stopped map[string]bool // the creates of real objects that a stop of this run has cancelled
+	changed chan struct{}
+}
+
+func (w *watcher) see(e runtime.Event, cancelled bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	at := e.Hook.Resource.Addr
+	w.steps[at] = withEvent(w.steps[at], e, cancelled)
+	if cancelled && e.Hook.Action == plan.Create && !(journal.Entry{Address: at}).StateOnly() {
+		w.stopped[at] = true
+	}
+	w.writeSoon()
+}
+
+func (w *watcher) writeSoon() {
+	select {
+	case w.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (w *watcher) progress(exact bool) approval.Progress {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return approval.Progress{Resources: maps.Clone(w.steps), Exact: exact}
+}
+
+// Watch makes c record its progress, if it applies an approved plan. Call end once c has run and been cleaned up
+// after. stored is true if the backend has the last state that c wrote.
+func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step.Outcome, succeeded, stored bool)) {
+	if !c.Changes || !t.Applies() {
+		return t.noteState
+	}
+	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1)}
+	maps.Copy(w.steps, t.record.Last.Progress.Resources)
+	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
+		if e.ChangesResource() || e.Provisions() {
+			w.see(e, t.Steps.CutOff(e))
+		}
+	})
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var writing sync.WaitGroup
+	writing.Go(func() { t.keepWriting(running, w) })
+	return func(out step.Outcome, succeeded, stored bool) {
+		stop()
+		writing.Wait()
+		t.noteState(out, succeeded, stored)
+		if err := t.writeEnd(ctx, w, out, succeeded, stored); err != nil {
+			t.Steps.Console.Warn("the end of the approved apply could not be recorded, so the next run treats it as killed", "error", err)
+		}
+		if err := t.recordStopped(ctx, w.stopped); err != nil {
+			t.Steps.Console.Warn("the half-made objects could not be recorded, so replacing them may need a new approval", "error", err)
+		}
+	}
+}
+
+func (t *Tracker) noteState(out step.Outcome, succeeded, stored bool) {
+	if !out.Locks || out.Output == nil {
+		return
+	}
+	hadLock := succeeded || len(out.Output.Changes) > 0
+	t.stateAtRest = hadLock && stored
+}
+
+func (t *Tracker) keepWriting(running context.Context, w *watcher) {
+	for running.Err() == nil {
+		select {
+		case <-running.Done():
+			return
+		case <-w.changed:
+		}
+		if err := t.writeProgress(running, w.progress(false)); err != nil {
+			w.writeSoon()
+		}
+		timeout.Sleep(running, writePause)
+	}
+}
+
+func (t *Tracker) writeEnd(ctx context.Context, w *watcher, out step.Outcome, succeeded, stored bool) error {
+	switch {
+	case out.Output == nil: // the runtime was not started
+		return t.writeProgress(ctx, w.progress(true))
+	case out.TooLarge(): // it is started again
+		return nil
+	case succeeded:
+		return t.succeed(ctx)
+	}
+	return t.writeProgress(ctx, w.progress(stored && out.Concluded()))
+}
+
+func (t *Tracker) writeProgress(ctx context.Context, progress approval.Progress) error {
+	return t.update(ctx, func(r *approval.Ledger) error {
+		if !r.Last.Unfinished() {
+			return nil
+		}
+		if r.Last.Run != t.run { // neither run knows all that has happened
+			r.End("another apply at the same time")
+			return nil
+		}
+		r.Last.Progress.Resources = progress.Resources
+		r.Last.Progress.Exact = progress.Exact
+		r.Last.State = ""
+		return nil
+	})
+}

@@ -1,0 +1,88 @@
+package resume
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// unfinishedApply returns the path of a record with an apply that was killed.
+func unfinishedApply(t *testing.T) string {
+	path := filepath.Join(t.TempDir(), "state")
+	var record approval.Ledger
+	record.Begin(approval.Apply{Hashes: []string{"p3:1"}, Run: "killed"})
+	record.Last.Progress.NoteMade("aws_vpc", "vpc-1")
+	_, err := InFiles(path).Record.Swap(t.Context(), "", approval.Encode(record))
+	must(t, err)
+	return path
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// open returns the tracker of a new run.
+func open(t *testing.T, path string) *Tracker {
+	steps := &step.Runner{Stop: runtime.NewStop(time.Minute), Console: console.New(io.Discard, false, slog.DiscardHandler)}
+	tracker := &Tracker{ApprovalStores: InFiles(path), Steps: steps}
+	must(t, tracker.Open(t.Context(), true, false))
+	return tracker
+}
+
+// failAfter lets an apply create so many resources, and fail.
+func failAfter(t *testing.T, tracker *Tracker, creates int) {
+	c := step.Command{Changes: true}
+	end := tracker.Watch(t.Context(), &c)
+	for i := range creates {
+		c.Watch[0](event(fmt.Sprint("aws_vpc.a", i), "apply_complete create"), nil)
+	}
+	end(step.Outcome{}, false, true)
+}
+
+func TestNextRunReadsTheWholeProgress(t *testing.T) {
+	path := unfinishedApply(t)
+	tracker := open(t, path)
+	must(t, tracker.Resume(t.Context(), nil))
+	failAfter(t, tracker, 1000)
+	got := open(t, path).record.Last.Progress
+	if len(got.Resources) != 1000 || !got.Exact || !got.HasMade("aws_vpc", "vpc-1") {
+		t.Errorf("%d resources, exact: %t, made: %v", len(got.Resources), got.Exact, got.Made)
+	}
+}
+
+func TestRunThatWasOvertakenDoesNotResume(t *testing.T) {
+	for name, overtake := range map[string]func(*Tracker) error{
+		"resumed":   func(other *Tracker) error { return other.Resume(t.Context(), nil) },
+		"cancelled": func(other *Tracker) error { return other.End(t.Context(), "a cancel") },
+	} {
+		path := unfinishedApply(t)
+		late := open(t, path)
+		must(t, overtake(open(t, path)))
+		if err := late.Resume(t.Context(), nil); !errors.Is(err, errOvertaken) || late.Applies() {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestTwoAppliesAtOnceEndTheApproval(t *testing.T) {
+	path := unfinishedApply(t)
+	first := open(t, path)
+	must(t, first.Resume(t.Context(), nil))
+	must(t, open(t, path).Resume(t.Context(), nil))
+	failAfter(t, first, 1)
+	if open(t, path).record.Last.Unfinished() {
+		t.Error("the approval still holds")
+	}
+}

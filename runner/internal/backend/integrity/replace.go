@@ -1,0 +1,99 @@
+package integrity
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/runner/kube"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Replace copies every chunk aside, overwrites the chunks with a compressed state, and takes the
+// backend's labels off stray Secrets. It returns the names of the copies. The caller holds the lock.
+//
+// Replace can be killed and repeated: it changes nothing before all copies exist, and it never
+// leaves the state missing or empty, which a run would build on.
+func (s *Store) Replace(ctx context.Context, compressed []byte) (kept []string, err error) {
+	scan, err := s.Scan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	old := map[int]metav1.ObjectMeta{}
+	for _, c := range scan.chunks {
+		name := naming.DamagedSecret(s.suffix, scan.Version, c.part)
+		if old[c.part], err = s.copyAside(ctx, c.part, name); err != nil {
+			return kept, fmt.Errorf("copy Secret %s to %s: %w", s.name(c.part), name, err)
+		}
+		kept = append(kept, name)
+	}
+	if err := s.overwrite(ctx, old, compressed); err != nil {
+		return kept, err
+	}
+	for _, name := range scan.strays {
+		if err := s.unlabel(ctx, name); err != nil {
+			return kept, fmt.Errorf("remove the labels of Secret %s: %w", name, err)
+		}
+	}
+	return kept, nil
+}
+
+// copyAside copies a chunk, and returns the metadata of the version that it copied.
+func (s *Store) copyAside(ctx context.Context, part int, name string) (metav1.ObjectMeta, error) {
+	secret, err := s.secrets.Get(ctx, s.name(part), metav1.GetOptions{})
+	if err != nil {
+		return metav1.ObjectMeta{}, err
+	}
+	_, err = s.secrets.Create(ctx, &kube.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{naming.LabelDamaged: s.suffix}},
+		Immutable:  new(true), Data: secret.Data,
+	}, metav1.CreateOptions{})
+	if apierrors.IsAlreadyExists(err) {
+		err = nil // the name stands for this version, so an earlier attempt copied the same bytes
+	}
+	return secret.ObjectMeta, err
+}
+
+// overwrite writes the chunks and deletes the rest, each only in the version that was copied.
+func (s *Store) overwrite(ctx context.Context, old map[int]metav1.ObjectMeta, compressed []byte) (err error) {
+	for part, data := range slices.Collect(slices.Chunk(compressed, state.ChunkSize)) {
+		meta, exists := old[part]
+		delete(old, part)
+		secret := &kube.Secret{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: data}}
+		if exists {
+			_, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{})
+		} else {
+			secret.ObjectMeta = metav1.ObjectMeta{Name: s.name(part), Labels: s.selector, Annotations: map[string]string{"encoding": "gzip"}}
+			_, err = s.secrets.Create(ctx, secret, metav1.CreateOptions{})
+		}
+		if err != nil {
+			return fmt.Errorf("write Secret %s: %w", secret.Name, err)
+		}
+	}
+	for _, part := range slices.Backward(slices.Sorted(maps.Keys(old))) { // last first, to leave no gap
+		copied := &metav1.Preconditions{ResourceVersion: new(old[part].ResourceVersion)}
+		if err := s.secrets.Delete(ctx, s.name(part), metav1.DeleteOptions{Preconditions: copied}); err != nil && !absent.Is(err) {
+			return fmt.Errorf("delete Secret %s: %w", s.name(part), err)
+		}
+	}
+	return nil
+}
+
+// unlabel hides a stray Secret from the backend. It is somebody's own, so its name and data stay.
+func (s *Store) unlabel(ctx context.Context, name string) error {
+	secret, err := s.Get(ctx, name)
+	if secret == nil {
+		return err
+	}
+	for key := range naming.StateSelector(s.suffix) {
+		delete(secret.Labels, key)
+	}
+	_, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{})
+	return err
+}

@@ -1,0 +1,73 @@
+package input
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// A launcher renders the root that calls a module without seeing that module, which is in the image.
+// What it cannot know is made up for here, after [Root.InspectModules].
+
+// called returns the directory of the module that a rendered root calls, or "".
+func (r *Root) called() string {
+	if r.Origin != "" {
+		return ""
+	}
+	return r.tree[naming.ModuleCall]
+}
+
+// MarkOutputs declares those outputs of a rendered root sensitive that only pass on a sensitive one of
+// its module. A runtime would refuse the root otherwise.
+func (r *Root) MarkOutputs() error {
+	if r.called() == "" {
+		return nil
+	}
+	own, err := root.ReadOutline(r.dir.Root)
+	if err != nil {
+		return failure.Module(err)
+	}
+	called, err := root.ReadOutline(r.called())
+	if err != nil {
+		return failure.Module(err)
+	}
+	marks := map[string]map[string]bool{}
+	for name, output := range own.Outputs {
+		if !output.Sensitive && called.Outputs[name].Sensitive && output.Value == "${"+prefix+name+"}" {
+			marks[name] = map[string]bool{"sensitive": true}
+		}
+	}
+	if len(marks) == 0 {
+		return nil
+	}
+	override, _ := json.Marshal(map[string]map[string]map[string]bool{"output": marks}) // cannot fail for these types
+	path := filepath.Join(r.dir.Root, "captf_outputs_override.tf.json")
+	r.Private = append(r.Private, path) // so that it is removed
+	if err := os.WriteFile(path, override, 0o600); err != nil {
+		return failure.Workdir(err)
+	}
+	return nil
+}
+
+// Ephemeral returns the names of the root's variables that it, or the module that it was rendered for,
+// declares ephemeral.
+func (r *Root) Ephemeral() (names []string, err error) {
+	called := &root.Module{}
+	if dir := r.called(); dir != "" {
+		if called, err = root.Scan(dir); err != nil {
+			return nil, failure.Module(err)
+		}
+	}
+	for name, variable := range r.Module.Variables {
+		if variable.Ephemeral || called.Variables[name].Ephemeral {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}

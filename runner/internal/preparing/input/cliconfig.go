@@ -1,0 +1,114 @@
+package input
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/redact"
+)
+
+func (r *Root) cliConfig() string { return filepath.Join(r.dir.Path, "cli.tfrc") }
+
+// WriteCLIConfig writes the CLI configuration for all steps. It reports whether the providers come
+// from mirror, which may be empty.
+func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool, err error) {
+	config := []byte("disable_checkpoint = true")
+	if r.CLIConfig != "" {
+		if config, err = textfile.ReadFile(r.CLIConfig, maxInput); err != nil {
+			return false, failure.Usagef("--cli-config: %w: name a readable file", err)
+		}
+		r.console.Secrets.Add(redact.FromSettings(string(config))...)
+		r.Private = append(r.Private, r.cliConfig())
+	}
+	complete, mirrored, err := withMirror(config, mirror)
+	if err != nil {
+		return false, failure.Usagef("--cli-config %s: %w", r.CLIConfig, err)
+	}
+	if r.CLIConfig != "" && !r.DryRun {
+		if err := r.checkCLIConfig(ctx, config); err != nil {
+			return false, err
+		}
+	}
+	if mirror != "" && !mirrored {
+		r.console.Info("--cli-config says where providers come from, so --providers is not added to it", "providers", mirror)
+	}
+	if err := os.WriteFile(r.cliConfig(), complete, 0o600); err != nil {
+		return false, failure.Workdir(err)
+	}
+	return mirrored, nil
+}
+
+// checkCLIConfig asks the runtime what it makes of the user's file. It alone knows the syntax and the
+// settings of its version, and after an error it goes on without them: providers would then come from
+// the registry instead of a mirror. The file has no additions yet, so that the lines are the user's.
+func (r *Root) checkCLIConfig(ctx context.Context, config []byte) error {
+	if err := os.WriteFile(r.cliConfig(), config, 0o600); err != nil {
+		return failure.Workdir(err)
+	}
+	if err := r.findRuntime(r.environ(nil)); err != nil {
+		return err
+	}
+	problems := r.runtime.CLIConfigErrors(ctx)
+	if len(problems) == 0 {
+		return nil
+	}
+	text := strings.NewReplacer("Error parsing "+r.cliConfig()+": ", "", r.cliConfig(), r.CLIConfig).Replace(problems[0].Text())
+	place := r.CLIConfig
+	if m := position().FindStringSubmatch(text); m != nil {
+		place += ":" + m[1]
+	} else if strings.HasSuffix(text, "got: EOF") { // older versions give no position for it
+		place += fmt.Sprintf(":%d", bytes.Count(config, []byte("\n"))+1)
+	}
+	return failure.Usagef("--cli-config %s: %s: correct the file, which the runtime would ignore in whole or in part", place, strings.TrimSuffix(text, "."))
+}
+
+// position matches the line and column in an error of HCL 1.
+var position = lazyregexp.New(`\b[Aa]t (\d+):\d+`)
+
+const installation = "provider_installation"
+
+// withMirror makes the mirror, unless it is empty, the only source of providers in a CLI
+// configuration. One that names its own sources stays as it is: the runtimes allow one such block.
+func withMirror(config []byte, mirror string) (_ []byte, added bool, _ error) {
+	if bytes.HasPrefix(bytes.TrimSpace(config), []byte("{")) {
+		return withMirrorJSON(config, mirror)
+	}
+	// The file is in HCL 1, of which today's parser accepts only a part. The words are the same.
+	tokens, _ := hclsyntax.LexConfig(config, "", hcl.InitialPos)
+	if mirror == "" || slices.ContainsFunc(tokens, func(t hclsyntax.Token) bool { return string(t.Bytes) == installation }) {
+		return config, false, nil
+	}
+	const block = "\n%s {\n  filesystem_mirror {\n    path    = %q\n    include = [\"*/*/*\"]\n  }\n}\n"
+	return fmt.Appendf(config, block, installation, mirror), true, nil
+}
+
+func withMirrorJSON(config []byte, mirror string) (_ []byte, added bool, _ error) {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(config, &members); err != nil {
+		line := 1
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+			line += bytes.Count(config[:syntax.Offset], []byte("\n"))
+		}
+		return nil, false, fmt.Errorf("it starts with { but is not valid JSON, in line %d", line)
+	}
+	if mirror == "" || members[installation] != nil {
+		return config, false, nil
+	}
+	path, _ := json.Marshal(mirror) // cannot fail for a string
+	members[installation] = fmt.Appendf(nil, `{"filesystem_mirror": [{"path": %s, "include": ["*/*/*"]}]}`, path)
+	config, err := json.Marshal(members)
+	return config, true, err
+}

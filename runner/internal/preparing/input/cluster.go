@@ -1,0 +1,37 @@
+package input
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/passenv"
+)
+
+// choosers has the variables by which the providers for Kubernetes choose their cluster.
+var choosers = []string{"KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS", "KUBE_CTX", "KUBE_CTX_CLUSTER", "KUBE_HOST", "KUBE_LOAD_CONFIG_FILE"}
+
+// kubeProviders has the types of the providers that read them.
+var kubeProviders = []string{"argocd", "flux", "helm", "k8s", "kubectl", "kubernetes"}
+
+// CheckCluster returns an error if a provider that init has installed goes without a variable that
+// chooses its cluster. It would fall back on another one, such as the current context.
+func (r *Root) CheckCluster() error {
+	lost := slices.DeleteFunc(slices.Clone(r.runtime.Env.Dropped), func(name string) bool {
+		return !slices.Contains(choosers, name) || Getenv(r.Environ, name) == ""
+	})
+	if len(lost) == 0 {
+		return nil
+	}
+	advice := "pass it with --pass-env 'KUBE_*', or unset it"
+	if passenv.Redirects(lost[0], r.backend) {
+		advice = "choose the cluster in the provider's block, since the variable would redirect the backend too"
+	}
+	for _, source := range r.dir.Providers() {
+		if provider := path.Base(source); slices.Contains(kubeProviders, provider) {
+			return fmt.Errorf("the provider %s does not get %s, so it may work on another cluster: %s", provider, strings.Join(lost, ", "), advice)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,33 @@
+package input
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+var (
+	localExec = lazyregexp.New(`local-exec`)
+	// listsOwnFolder matches a fileset or an archive of the module's whole folder.
+	listsOwnFolder = lazyregexp.New(`(fileset\(|source_dir\s*=)\s*("?(\$\{)?path\.\w+\}?|"\.)[./]*"?\s*(,\s*"\*\*|[\n#]| \})`)
+)
+
+// RelativeDataDir returns the NAME=value pairs for a command that may run provisioners. Call remove once it has ended.
+//
+// A provisioner inherits TF_DATA_DIR. With an absolute path, a runtime that the provisioner starts in another
+// folder would use the backend of this run. So the command reaches its data directory through a link in the root.
+// Init keeps the absolute path, which is part of path.module and so of users' states. A root that lists its own
+// folder gets no link, because it would find more files than its plan did.
+func (r *Root) RelativeDataDir() (env []string, remove func()) {
+	const name = ".terraform"
+	if !r.Mentions(localExec()) || mentions(r.dir.Root, listsOwnFolder()) {
+		return nil, func() {}
+	}
+	link := filepath.Join(r.dir.Root, name)
+	if err := os.Symlink(r.dir.Data(), link); err != nil {
+		r.console.Warn("a provisioner that starts a runtime has to unset TF_DATA_DIR", "error", err)
+		return nil, func() {}
+	}
+	return []string{"TF_DATA_DIR=" + name}, func() { _ = os.Remove(link) } // the next run makes the root anew
+}

@@ -1,0 +1,96 @@
+package input
+
+import (
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/root"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// environ returns the environment of the children.
+func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
+	set := map[string]string{
+		"HOME":               r.dir.Path,
+		"TF_DATA_DIR":        r.dir.Data(),
+		"TF_CLI_CONFIG_FILE": r.cliConfig(),
+		"TF_IN_AUTOMATION":   "1",
+		"CHECKPOINT_DISABLE": "1",
+	}
+	if info, err := os.Stat(Getenv(r.Environ, "TMPDIR")); err != nil || !info.IsDir() {
+		set["TMPDIR"] = r.dir.Temp()
+	}
+	if r.DebugLog != "" {
+		set["TF_LOG"], set["TF_LOG_PATH"] = "DEBUG", r.DebugLog
+	}
+	maps.Copy(set, collectorSettings(r.Environ, memoryRoom(os.DirFS("/"))))
+	passed := passenv.Select(r.Environ, r.PassEnv, r.backend)
+	maps.Copy(set, passed)
+	maps.Copy(set, backendEnv)
+	for name, value := range backendEnv {
+		if value == Getenv(r.Environ, name) {
+			passed[name] = value
+		}
+	}
+	env := runtime.NewEnviron(r.Environ, set)
+	env.Dropped = slices.DeleteFunc(env.Dropped, func(name string) bool {
+		_, ok := passed[name]
+		return ok
+	})
+	return env
+}
+
+// warnDropped logs the variables that the children do not get, and one by one those that were
+// probably meant for them.
+func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
+	if len(dropped) > 0 {
+		log.Warn("dropped environment variables that would change the run", "names", dropped)
+	}
+	for _, name := range dropped {
+		if name == "TF_WORKSPACE" {
+			log.Warn("TF_WORKSPACE is dropped, so the run uses the same state whatever it says: " +
+				"give each environment a state of its own, in a local run with --state NAME, and on a root's own backend with --workspace NAME")
+		}
+		if loss := lostWith(name, module); loss != "" {
+			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
+		}
+	}
+}
+
+// lostWith says what a run lacks without a variable, or "" if nobody is likely to miss it.
+func lostWith(name string, module *root.Module) string {
+	variable, isVariable := strings.CutPrefix(name, "TF_VAR_")
+	switch _, declared := module.Variables[variable]; {
+	case name == "TF_ENCRYPTION":
+		return "the state is not encrypted as it says"
+	case strings.HasPrefix(name, "TF_TOKEN_"):
+		return "init does not log in with it"
+	case isVariable && declared:
+		return "the root's variable does not get its value"
+	}
+	return ""
+}
+
+// Getenv returns the value of a variable, or "" if it is not set.
+func Getenv(environ []string, name string) string {
+	for _, pair := range environ {
+		if key, value, _ := strings.Cut(pair, "="); key == name {
+			return value
+		}
+	}
+	return ""
+}
+
+// Secrets returns the secrets in an environment. Those of the runner's own variables are known by
+// the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret. The values
+// of the root's variables are judged as those in a file are.
+func Secrets(environ []string) []string {
+	return redact.FromEnv(slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
+		return strings.HasPrefix(pair, "CAPTF_") || strings.HasPrefix(pair, "TF_VAR_")
+	}))
+}

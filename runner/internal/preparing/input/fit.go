@@ -1,0 +1,125 @@
+package input
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// prefix starts every address of a module that the rendered root calls.
+const prefix = "module." + naming.ModuleCall + "."
+
+// CheckFit returns an error if the root would do with the state what its author cannot have meant,
+// because a root is called as a module or the other way round. It follows [Root.InspectModules].
+func (r *Root) CheckFit(state tfstate.Managed) (err error) {
+	var own, called root.Outline
+	dir := r.tree[naming.ModuleCall]
+	if dir != "" || slices.ContainsFunc(state.Addresses, prefixed) {
+		own, err = root.ReadOutline(r.dir.Root)
+	}
+	source, calls := own.Calls[naming.ModuleCall]
+	if err == nil && calls && dir != "" {
+		called, err = root.ReadOutline(dir)
+	}
+	if err != nil {
+		return failure.Module(err)
+	}
+	switch from, to := shifted(state.Addresses, own, called); {
+	case prefixed(from):
+		return failure.Usagef("the state has %s, and the root declares it as %s, so it would be destroyed and created again: the state was made by a root "+
+			"that calls the module; launch without -f and --root, or add moved blocks", from, to)
+	case from != "":
+		return failure.Usagef("the state has %s, and the root declares it as %s, so it would be destroyed and created again: the state was made with "+
+			"the module as the root; launch with -f or --root, or add moved blocks", from, to)
+	}
+	if r.Origin != "" {
+		return r.checkBareState(state)
+	}
+	if !filepath.IsAbs(source) { // a module from elsewhere is not the user's root
+		return nil
+	}
+	return r.checkRootOnly(state, source, called)
+}
+
+func prefixed(address string) bool { return strings.HasPrefix(address, prefix) }
+
+// shifted returns a resource that the root would rebuild only because the prefix has come or gone,
+// with its new address. called is the module that the prefix stands for.
+func shifted(state []string, own, called root.Outline) (from, to string) {
+	mixed := slices.ContainsFunc(state, func(address string) bool { return prefixed(address) != prefixed(state[0]) })
+	if mixed || slices.ContainsFunc(own.Moved, func(address string) bool { return prefixed(address + ".") }) {
+		return "", ""
+	}
+	for _, address := range state {
+		switch inner, was := strings.CutPrefix(address, prefix); {
+		case was && !called.Declares(inner) && own.Declares(inner):
+			return address, inner
+		case !was && !own.Declares(address) && called.Declares(address):
+			return address, prefix + address
+		}
+	}
+	return "", ""
+}
+
+func (r *Root) checkBareState(state tfstate.Managed) error {
+	path, err := barestate.Find(r.Origin, "")
+	if err != nil {
+		return failure.Module(err)
+	}
+	if path == "" {
+		return nil
+	}
+	return r.object(state, path+" is a state of this root, which the run does not read: bring it in with captf state push, or remove it")
+}
+
+// checkRootOnly objects to what a runtime heeds only in a root, in the module at source.
+func (r *Root) checkRootOnly(state tfstate.Managed, source string, called root.Outline) error {
+	entries, err := os.ReadDir(source)
+	var module *root.Module
+	if err == nil {
+		module, err = root.Scan(source)
+	}
+	if workdir.Absent(err) { // the source has a form of its own, such as an archive
+		return nil
+	} else if err != nil {
+		return failure.Module(err)
+	}
+	var ignored []string
+	for _, entry := range entries {
+		if name := entry.Name(); root.IsAutoLoaded(name) || name == root.LockFile {
+			ignored = append(ignored, name)
+		}
+	}
+	if module.Backend != nil {
+		ignored = append(ignored, "the backend block in "+module.Backend.File)
+	}
+	if module.Cloud != nil {
+		ignored = append(ignored, "the cloud block in "+module.Cloud.File)
+	}
+	for _, block := range called.Imports {
+		ignored = append(ignored, "the import blocks in "+block.File)
+	}
+	if len(ignored) == 0 {
+		return nil
+	}
+	return r.object(state, fmt.Sprintf("%s is called as a module, and has what only a root can use: %s; run it with --root %[1]s, or remove that from it",
+		source, strings.Join(slices.Compact(ignored), ", ")))
+}
+
+// object refuses a first run. Once there are resources it only warns, since they must stay manageable.
+func (r *Root) object(state tfstate.Managed, objection string) error {
+	if state.Complete && len(state.Addresses) == 0 {
+		return failure.Usagef("%s", objection)
+	}
+	r.console.Warn(objection)
+	return nil
+}

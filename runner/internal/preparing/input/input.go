@@ -1,0 +1,107 @@
+// Package input gives the runtime what the user meant it to have: variables, environment and CLI
+// configuration. It tells the console which of their values are secret.
+package input
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/root"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// Sources says where the inputs come from. Most fields are the options of the same name.
+type Sources struct {
+	Bin, Environ, PassEnv, VarFiles, Vars []string
+	HideVars                              []string
+	CLIConfig, DebugLog                   string
+	DryRun                                bool
+	Origin                                string // the directory that a root was copied from, unless a controller has rendered it
+	NoRuntime                             string // the hint if Bin is not executable
+}
+
+// Root is the root in the working directory, with its inputs.
+type Root struct {
+	Sources
+	Module  *root.Module // what the root declares
+	Private []string     // files with the user's secrets that were written for the runtime
+
+	dir     *workdir.Dir
+	console *console.Console
+	stop    *runtime.Stop
+	tree    root.Tree        // nil until init has run
+	backend string           // its type, empty until that is known
+	values  root.Inputs      // until the called modules are known
+	runtime *runtime.Runtime // nil until it is needed
+
+	maskedByName []string // variables; known once the called modules are
+
+	pins    map[string]string // the versions that were added to the lock file, by source
+	ownLock []byte            // the lock file without them
+}
+
+// Read reads what the root in dir declares.
+func Read(ctx context.Context, from Sources, dir *workdir.Dir, con *console.Console, stop *runtime.Stop) (*Root, error) {
+	r := &Root{Sources: from, dir: dir, console: con, stop: stop}
+	return r, r.scan(ctx)
+}
+
+// Runtime gives the root its variables, and returns the runtime in its clean environment, to which
+// a backend of this type adds backendEnv.
+func (r *Root) Runtime(backend string, backendEnv map[string]string) (*runtime.Runtime, error) {
+	if err := passenv.CheckBackend(r.PassEnv, backend); err != nil && backend != "" { // init explains a root whose backend cannot be read
+		return nil, failure.Usagef("--pass-env: %w", err)
+	}
+	r.backend = backend
+	env := r.environ(backendEnv)
+	if err := r.collectVariables(env.Vars); err != nil {
+		return nil, err
+	}
+	r.console.Secrets.Add(redact.FromSettings(Getenv(env.Vars, "TF_ENCRYPTION"))...)
+	warnDropped(r.console.Logger, env.Dropped, r.Module)
+	err := r.findRuntime(env)
+	return r.runtime, err
+}
+
+// WriteBackendFile writes a file of secret settings for init, and returns its path. Init copies them into
+// its data directory, so [Root.Remove] removes both.
+func (r *Root) WriteBackendFile(settings []byte) (string, error) {
+	path := filepath.Join(r.dir.Path, "backend.tfbackend.json")
+	r.Private = append(r.Private, path, r.dir.Configured())
+	if err := os.WriteFile(path, settings, 0o600); err != nil {
+		return "", failure.Workdir(err)
+	}
+	return path, nil
+}
+
+func (r *Root) findRuntime(env runtime.Environ) (err error) {
+	switch r.runtime, err = runtime.New(r.Bin, r.dir.Root, env, r.stop); {
+	case errors.Is(err, runtime.ErrNotExecutable):
+		return failure.Layoutf("%w: %s", err, r.NoRuntime)
+	case err != nil:
+		return fmt.Errorf("runtime: %w", err)
+	}
+	r.runtime.Inherited = r.dir.InUse
+	return nil
+}
+
+// Remove removes the files that contain inputs and outputs: the copies of what the flags gave, the
+// saved plan and the state of a restore.
+func (r *Root) Remove() {
+	for _, file := range append(r.Private, r.dir.Plan(), r.dir.Restore()) {
+		if err := os.Remove(file); err != nil && !os.IsNotExist(err) {
+			r.console.Warn("a file that contains secrets could not be removed", "error", err)
+		}
+	}
+}
+
+// maxInput is the maximum size in bytes of a file that is read whole. A pipe may have no end.
+const maxInput = 64 << 20

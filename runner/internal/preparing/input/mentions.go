@@ -1,0 +1,30 @@
+package input
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// Mentions reports whether the text of the root, or of a module that it calls, has a match. It is a cheap
+// way to spare most roots some work. A comment counts too.
+func (r *Root) Mentions(pattern *regexp.Regexp) bool {
+	dirs := slices.AppendSeq([]string{r.dir.Root}, maps.Values(r.tree))
+	return slices.ContainsFunc(dirs, func(dir string) bool { return mentions(dir, pattern) })
+}
+
+func mentions(dir string, pattern *regexp.Regexp) bool {
+	paths, _ := workdir.List(dir, "", "")
+	return slices.ContainsFunc(paths, func(path string) bool {
+		if !root.IsConfig(filepath.Base(path)) {
+			return false
+		}
+		text, _ := os.ReadFile(path) // init has read it
+		return pattern.Match(text)
+	})
+}

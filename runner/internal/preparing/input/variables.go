@@ -1,0 +1,170 @@
+package input
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/redact"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// collectVariables gives the root the values of --var-file and --var, and hides the values of its
+// sensitive variables, wherever they come from. environ is that of the children.
+func (r *Root) collectVariables(environ []string) error {
+	own, err := readAutoLoaded(r.dir.Root)
+	if err != nil {
+		return fmt.Errorf("variables: %w", err)
+	}
+	given, err := r.givenVariables(r.Module)
+	if err != nil {
+		return err
+	}
+	for _, name := range r.HideVars {
+		if _, declared := r.Module.Variables[name]; !declared {
+			r.console.Warn("--hide-var: the root declares no variable " + name)
+		}
+	}
+	for _, file := range slices.Concat(own, given) {
+		if err := r.add(file); err != nil {
+			return fmt.Errorf("variables: %w: correct the file", err)
+		}
+	}
+	for _, file := range r.fromEnvironment(environ) {
+		_ = r.add(file)
+	}
+	r.console.Secrets.Add(r.secrets()...)
+	for i, name := range overridingNames(own, given) {
+		path := filepath.Join(r.dir.Root, name)
+		r.Private = append(r.Private, path)
+		if err := os.WriteFile(path, given[i].Content, 0o600); err != nil {
+			return failure.Workdir(err)
+		}
+	}
+	return nil
+}
+
+// fromEnvironment returns a file for each TF_VAR_ variable with a valid value. A file may override an invalid one;
+// if none does, the runtime reports it.
+func (r *Root) fromEnvironment(environ []string) (files []root.VarFile) {
+	for name, variable := range r.Module.Variables {
+		value := Getenv(environ, "TF_VAR_"+name)
+		if value == "" {
+			continue
+		}
+		file, err := variable.Assign(name, value)
+		if err == nil {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+// add notes the values in a file. Secrets in JSON are also hidden as they are written: a runtime
+// normalises Unicode and numbers, but a program that has the same secret from elsewhere does not.
+func (r *Root) add(file root.VarFile) error {
+	r.console.Secrets.Add(redact.FromVariables(file.Content, r.sensitive)...)
+	return r.values.Add(file)
+}
+
+// sensitive reports whether a variable of the root is secret, by its name, its declaration or --hide-var.
+func (r *Root) sensitive(name string) bool {
+	return r.markedSensitive(name) || (secretName(name) && !r.Module.Variables[name].NotSensitive)
+}
+
+func (r *Root) markedSensitive(name string) bool {
+	return r.Module.Variables[name].Sensitive || slices.Contains(r.HideVars, name)
+}
+
+// leaves returns the strings and numbers in a variable's default and in its values.
+func (r *Root) leaves(name string) []string {
+	return slices.Concat(r.Module.Variables[name].Default, r.values.Leaves(name))
+}
+
+// secrets returns the values of the sensitive variables.
+func (r *Root) secrets() (found []string) {
+	names := slices.AppendSeq(r.values.Names(), maps.Keys(r.Module.Variables))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if r.sensitive(name) {
+			found = append(found, r.leaves(name)...)
+		}
+	}
+	return found
+}
+
+// overridingNames returns the names under which the given files go into the root. A runtime loads
+// them by itself, in their order and after the root's own. So every command sees the same values,
+// although the versions disagree on which commands take -var-file, and which need it.
+func overridingNames(own, given []root.VarFile) []string {
+	last := "~" // the files are loaded in the order of their names
+	for _, file := range own {
+		last = max(last, file.Name)
+	}
+	names := make([]string, len(given))
+	for i, file := range given {
+		stem, _, _ := strings.Cut(filepath.Base(file.Name), ".") // the runtime's errors name the file
+		names[i] = fmt.Sprintf("%s%04d-%s.auto%s", last, i+1, stem, file.Ext())
+	}
+	return names
+}
+
+// IsOverriding reports whether a file in the root may be one of those for --var and --var-file.
+func IsOverriding(name string) bool { return name >= "~" && root.IsAutoLoaded(name) }
+
+// GivesValues reports whether the file of this name in the root has values of variables, or the CLI
+// configuration. A rendered root has copies of the files that the flags name.
+func (r *Root) GivesValues(name string) bool {
+	given := func(path string) bool { return filepath.Base(path) == name }
+	return root.IsAutoLoaded(name) || r.Origin == "" && (given(r.CLIConfig) || slices.ContainsFunc(r.VarFiles, given))
+}
+
+// readAutoLoaded returns the variables files in dir that a runtime loads by itself.
+func readAutoLoaded(dir string) ([]root.VarFile, error) {
+	paths, err := workdir.List(dir, "", "")
+	var files []root.VarFile
+	for _, path := range paths {
+		if name := filepath.Base(path); root.IsAutoLoaded(name) {
+			content, err := textfile.ReadFile(path, maxInput)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, root.VarFile{Name: name, Content: content})
+		}
+	}
+	return files, err
+}
+
+// givenVariables returns a file for each of VarFiles and Vars. A later one overrides an earlier one.
+func (s Sources) givenVariables(module *root.Module) ([]root.VarFile, error) {
+	var all []string
+	for _, path := range s.VarFiles {
+		all = append(all, "@"+path)
+	}
+	var files []root.VarFile
+	for _, arg := range append(all, s.Vars...) {
+		if path, isFile := strings.CutPrefix(arg, "@"); isFile {
+			content, err := textfile.ReadFile(path, maxInput)
+			if err != nil {
+				return nil, failure.Usagef("--var-file: %w: %s", err, failure.OrMoreFiles(err, "name a readable file"))
+			}
+			if arg = string(content); !strings.HasSuffix(path, runflag.AssignmentExt) {
+				files = append(files, root.VarFile{Name: path, Content: content})
+				continue
+			}
+		}
+		file, err := module.Assign(arg)
+		if err != nil {
+			return nil, failure.Usagef("--var: %w", err)
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}

@@ -1,0 +1,66 @@
+// Package reach tells whether the strings of a module show which files around its root it reads. The plan
+// hash and the digest of a checkout may leave files out only if they do.
+package reach
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// Unbounded reports whether the module in dir may read any file around the root in rootDir: it names a folder
+// that contains the root, or builds a path with dirname or abspath. Both paths are absolute, without links.
+func Unbounded(dir, rootDir string) (bool, error) {
+	named, err := Ancestors(dir, rootDir)
+	if err != nil || len(named) > 0 {
+		return true, err
+	}
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		if root.IsConfig(entry.Name()) && buildsPath(filepath.Join(dir, entry.Name())) {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// Ancestors returns the folders outside the root that the module in dir names, and that contain the root or
+// the module.
+func Ancestors(dir, rootDir string) (found []string, err error) {
+	named, err := root.Above(dir, rootDir)
+	for _, pattern := range named {
+		contains := subpath.Contains(pattern.Dir, rootDir) || (pattern.Dir != dir && subpath.Contains(pattern.Dir, dir))
+		if contains && !subpath.Contains(rootDir, pattern.Dir) {
+			found = append(found, pattern.Dir)
+		}
+	}
+	return found, err
+}
+
+var pathCall = lazyregexp.New(`\b(dirname|abspath)\s*\(`)
+
+// buildsPath reports whether a configuration file calls dirname or abspath. A comment does not count.
+func buildsPath(path string) bool {
+	src, _ := os.ReadFile(path) // the runtime reports a file that it cannot read
+	if !pathCall().Match(src) {
+		return false
+	}
+	if strings.HasSuffix(path, ".json") {
+		return true
+	}
+	tokens, _ := hclsyntax.LexConfig(src, path, hcl.InitialPos)
+	for _, token := range tokens {
+		name := string(token.Bytes)
+		if token.Type == hclsyntax.TokenIdent && (name == "dirname" || name == "abspath") {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,82 @@
+package workdir
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+)
+
+// generatedPrefix starts the names of the files that recovery adds to a module for one command.
+const generatedPrefix = "captf_recovery_"
+
+// IsGenerated reports whether a file in the root is one of those.
+func IsGenerated(name string) bool { return strings.HasPrefix(name, generatedPrefix) }
+
+// Generate adds such a file to the root.
+func (d *Dir) Generate(name string, content []byte) (remove func(), err error) {
+	path := filepath.Join(d.Root, generatedPrefix+name)
+	remove = func() { _ = os.Remove(path) } // the next run makes the root anew
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		remove()
+		return nil, failure.Workdir(err)
+	}
+	return remove, nil
+}
+
+// GenerateIn adds such a file to several modules, given by their address; that of the root is empty.
+// A called module may be read-only or the user's own folder, so it gets a stand-in of links, which
+// only a command with the returned NAME=value pairs uses.
+func (d *Dir) GenerateIn(name string, contents map[string][]byte) (env []string, remove func(), err error) {
+	scratch, removeOwn := filepath.Join(d.Path, "recovery"), func() {}
+	if content, inRoot := contents[""]; inRoot {
+		if removeOwn, err = d.Generate(name, content); err != nil || len(contents) == 1 {
+			return nil, removeOwn, err
+		}
+	}
+	remove = func() { removeOwn(); _ = os.RemoveAll(scratch) }
+	data := filepath.Join(scratch, "data")
+	if err := errors.Join(os.RemoveAll(scratch), d.standIns(scratch, data, generatedPrefix+name, contents)); err != nil {
+		remove()
+		return nil, nil, failure.Workdir(err)
+	}
+	return []string{"TF_DATA_DIR=" + data}, remove, nil
+}
+
+// standIns makes a data directory whose list of installed modules points to stand-ins in scratch.
+func (d *Dir) standIns(scratch, data, name string, contents map[string][]byte) error {
+	list := filepath.Join("modules", "modules.json")
+	var installed struct{ Modules []map[string]string }
+	text, err := os.ReadFile(filepath.Join(d.Data(), list))
+	if err = errors.Join(err, json.Unmarshal(text, &installed)); err != nil {
+		return err
+	}
+	for _, m := range installed.Modules {
+		address := "module." + strings.ReplaceAll(m["Key"], ".", ".module.")
+		if content, wanted := contents[address]; wanted {
+			original, standIn := m["Dir"], filepath.Join(scratch, address)
+			if !filepath.IsAbs(original) {
+				original = filepath.Join(d.Root, original)
+			}
+			m["Dir"] = standIn
+			err = errors.Join(err, linkAll(original, standIn, name), os.WriteFile(filepath.Join(standIn, name), content, 0o600))
+		}
+	}
+	text, _ = json.Marshal(installed) // cannot fail for strings
+	return errors.Join(err, linkAll(d.Data(), data, "modules"), os.Mkdir(filepath.Join(data, "modules"), 0o700), os.WriteFile(filepath.Join(data, list), text, 0o600))
+}
+
+// linkAll makes a directory with a link to everything in another, except for one name.
+func linkAll(from, to, except string) error {
+	entries, err := os.ReadDir(from)
+	err = errors.Join(err, os.MkdirAll(to, 0o700))
+	for _, entry := range entries {
+		if entry.Name() != except {
+			err = errors.Join(err, os.Symlink(filepath.Join(from, entry.Name()), filepath.Join(to, entry.Name())))
+		}
+	}
+	return err
+}

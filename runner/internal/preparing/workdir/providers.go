@@ -1,0 +1,51 @@
+package workdir
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+var lockedProvider = lazyregexp.New(`(?m)^provider "([^"]+)"(?:[^}]*?\bversion\s*=\s*"([^"]+)")?`)
+
+// LockFile returns the root's dependency lock file.
+func (d *Dir) LockFile() string { return filepath.Join(d.Root, root.LockFile) }
+
+// Installed returns the directory into which init installs providers.
+func (d *Dir) Installed() string { return filepath.Join(d.Data(), "providers") }
+
+// Offered returns the directory for the links into a provider cache.
+func (d *Dir) Offered() string { return filepath.Join(d.Path, ".cached-providers") }
+
+// ForgetCache removes an earlier init's links into a provider cache. Init would unpack a download through them.
+func (d *Dir) ForgetCache() error {
+	if _, err := os.Lstat(d.Offered()); err != nil {
+		return nil
+	}
+	if err := os.RemoveAll(d.Installed()); err != nil {
+		return err
+	}
+	return os.RemoveAll(d.Offered())
+}
+
+// Providers returns the sources of the providers that init has installed, such as
+// registry.terraform.io/hashicorp/aws.
+func (d *Dir) Providers() (sources []string) {
+	text, _ := os.ReadFile(d.LockFile()) // a root without providers has none
+	for _, m := range lockedProvider().FindAllSubmatch(text, -1) {
+		sources = append(sources, string(m[1]))
+	}
+	return sources
+}
+
+// ProviderVersions returns the versions of [Dir.Providers] by their sources.
+func (d *Dir) ProviderVersions() map[string]string {
+	text, _ := os.ReadFile(d.LockFile()) // a root without providers has none
+	versions := map[string]string{}
+	for _, m := range lockedProvider().FindAllSubmatch(text, -1) {
+		versions[string(m[1])] = string(m[2])
+	}
+	return versions
+}

@@ -1,0 +1,116 @@
+// Package workdir owns the working directory of a run: who may use it, what goes where in it, and
+// the states that earlier runs left there.
+package workdir
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+)
+
+// Dir is a working directory.
+type Dir struct {
+	Path      string
+	Root      string   // in which every step runs: Tree, or a directory below it
+	InUse     *os.File // flock that the children inherit
+	Temporary bool     // to be removed at the end, unless it contains a state
+
+	running *os.File // flock held by the runner alone
+}
+
+// At returns the layout of the working directory at path, without claiming it.
+func At(path string) *Dir { return &Dir{Path: path, Root: filepath.Join(path, "root")} }
+
+// Tree returns the directory that every run makes anew for its root.
+func (d *Dir) Tree() string { return At(d.Path).Root }
+
+// Called returns the directory that every run makes anew for the copy of a module that it calls.
+func (d *Dir) Called(call string) string { return filepath.Join(d.Path, calledPrefix+call) }
+
+const calledPrefix = ".called-"
+
+// GitLogin returns the directory for the files that git logs in with. No run finds that of an earlier one.
+func (d *Dir) GitLogin() string { return filepath.Join(d.Path, ".git-login") }
+
+// Data returns the runtime's data directory.
+func (d *Dir) Data() string { return filepath.Join(d.Path, ".terraform") }
+
+// Configured returns the file in which init records the settings of the backend.
+func (d *Dir) Configured() string { return filepath.Join(d.Data(), "terraform.tfstate") }
+
+// Selected returns the file that names the workspace. No run finds that of an earlier one.
+func (d *Dir) Selected() string { return filepath.Join(d.Data(), "environment") }
+
+// Plan returns the file for a saved plan.
+func (d *Dir) Plan() string { return filepath.Join(d.Path, "captf.tfplan") }
+
+// Restore returns the file for the state that a restore pushes.
+func (d *Dir) Restore() string { return filepath.Join(d.Path, "restore.tfstate") }
+
+// maxTMPDIR is the maximum length in bytes of the directory in which a provider creates its socket.
+// The path of a socket may have 107 bytes, which include "/plugin" and a random number of ten
+// digits. With a longer directory no provider starts.
+const maxTMPDIR = 90
+
+// Temp returns the directory for temporary files of the children. It is in the working directory,
+// unless that path is too long.
+func (d *Dir) Temp() string {
+	if dir := filepath.Join(d.Path, "tmp"); len(dir) <= maxTMPDIR {
+		return dir
+	}
+	return "/tmp"
+}
+
+// Reset creates the directories. It starts with an empty root, so that nothing of an earlier run
+// affects this one, but keeps a state that an earlier run could not save.
+func (d *Dir) Reset(log *slog.Logger) error {
+	if err := d.KeepErrored(log); err != nil {
+		return err
+	}
+	called, err := List(d.Path, calledPrefix, "")
+	for _, dir := range append(called, d.Tree(), d.GitLogin()) {
+		err = cmp.Or(err, os.RemoveAll(dir))
+	}
+	if _, absent := os.Lstat(d.Selected()); absent == nil {
+		err = cmp.Or(err, os.Remove(d.Selected()))
+	}
+	if err = cmp.Or(err, d.ForgetCache()); err != nil {
+		return failure.Workdir(err)
+	}
+	for _, dir := range []string{d.Root, filepath.Join(d.Path, "tmp")} {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return failure.Workdir(err)
+		}
+	}
+	return nil
+}
+
+// Close releases the directory, and removes it if it is temporary.
+func (d *Dir) Close() {
+	if d.Temporary && d.InUse != nil {
+		if unsaved, err := d.unsavedStates(); err == nil && len(unsaved) == 0 {
+			d.remove()
+		}
+	}
+	for _, lock := range []*os.File{d.InUse, d.running} {
+		_ = lock.Close() // harmless for nil
+	}
+	d.InUse, d.running = nil, nil
+}
+
+// remove removes the directory. The file by which the next run would find it comes last.
+func (d *Dir) remove() {
+	entries, err := os.ReadDir(d.Path)
+	for _, entry := range entries {
+		if entry.Name() != runningFile {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(d.Path, entry.Name())))
+		}
+	}
+	if err == nil {
+		_ = os.RemoveAll(d.Path)
+	}
+}

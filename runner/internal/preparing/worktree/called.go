@@ -1,0 +1,37 @@
+package worktree
+
+import (
+	"cmp"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// Called lets the read-only modules that a root calls by an absolute path write to their path.module.
+// init has installed each as a symbolic link, which now leads to a copy. So path.module, which a state
+// may hold, stays the same. The next init in this directory finds the link broken, and makes it anew.
+func Called(work *workdir.Dir) error {
+	installed, err := root.Installed(work.Root, work.Data())
+	if err != nil {
+		return failure.Workdir(err)
+	}
+	for call, link := range installed {
+		module, err := os.Readlink(link)
+		if err != nil || call == "" || unix.Access(link, unix.W_OK) == nil || !strings.HasPrefix(link, work.Data()) {
+			continue
+		}
+		twin, err := Copy(module, work.Called(call))
+		if err != nil {
+			return err
+		}
+		if err := cmp.Or(os.Remove(link), os.Symlink(twin, link)); err != nil {
+			return failure.Workdir(err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,55 @@
+package worktree
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode"
+
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// reach is what a module may use above itself, judged by the words of its configuration, variables
+// and scripts. It errs towards too much, which only costs time. Too little leaves a symbolic link in
+// the worktree, and a command that copies the link and changes the copy changes the original.
+type reach struct {
+	words  map[string]bool
+	levels int // the most .. in one line
+}
+
+// read adds the words of a file, if it is of a kind that names paths.
+func (r *reach) read(path string) {
+	name := filepath.Base(path)
+	if !root.IsConfig(name) && !strings.Contains(name, ".tfvars") && filepath.Ext(name) != ".sh" && name != "Makefile" {
+		return
+	}
+	text, _ := os.ReadFile(path)
+	outside := func(c rune) bool {
+		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("._-", c)
+	}
+	for line := range strings.Lines(string(text)) {
+		levels := 0
+		for word := range strings.FieldsFuncSeq(line, outside) {
+			if r.words[word] = true; word == ".." {
+				levels++
+			}
+		}
+		r.levels = max(r.levels, levels)
+	}
+}
+
+// above returns what the module names in the directories above it. The root directory is left out:
+// dev and var are common words.
+func (r *reach) above(m worktree) (named []string) {
+	way := home.Upwards(m.Module)
+	for level := 1; level <= r.levels && level < len(way)-1; level++ {
+		paths, _ := m.list("", way[level])
+		for _, path := range paths {
+			if r.words[filepath.Base(path)] {
+				named = append(named, path)
+			}
+		}
+	}
+	return named
+}

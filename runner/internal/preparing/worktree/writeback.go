@@ -1,0 +1,210 @@
+package worktree
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/captf/captf-runner/internal/files/atomicfile"
+	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// WriteBack does to the module what the run in work did to its worktree. It can be killed and repeated.
+// After a killed run it removes nothing, since anybody may have deleted twins in the meantime. A module
+// that is read-only, as in an image, only gets a warning.
+func WriteBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
+	m, err := readWorktree(work)
+	if m == nil {
+		return err
+	}
+	changed, removed, err := m.changes()
+	if len(removed) > 0 && (killed || slices.ContainsFunc(removed, m.isConfig)) {
+		log.Warn("files are gone from the run's mirror of the module, perhaps not by its doing: the originals stay",
+			"count", len(removed), "such as", removed[:min(len(removed), 10)])
+		removed = nil
+	}
+	var kept []string
+	m.apply(changed, removed, func(path string, failed error) {
+		if !errors.Is(failed, fs.ErrPermission) && !errors.Is(failed, syscall.EROFS) {
+			err = cmp.Or(err, failed)
+		} else if filepath.Base(path) != root.LockFile {
+			kept = append(kept, path)
+		}
+	})
+	if err == nil {
+		err = os.Remove(worktreeNote(work))
+	}
+	if err != nil {
+		return failure.File(fmt.Errorf("the files that a run wrote are still in %s: %w", m.Tree, err),
+			"move them, or clear the way for the next run to do so", "make room, and the next run moves them")
+	}
+	if len(kept) > 0 {
+		log.Warn("files that cannot be written were changed only in the run's mirror, which the next run replaces", "files", kept, "mirror", m.Tree)
+		return nil
+	}
+	m.collapse()
+	return nil
+}
+
+// readWorktree returns the record of a worktree whose changes are not written back, or nil.
+func readWorktree(work *workdir.Dir) (m *worktree, err error) {
+	note, err := os.ReadFile(worktreeNote(work))
+	if err != nil && !workdir.Absent(err) {
+		return nil, failure.Workdir(err)
+	}
+	if json.Unmarshal(note, &m) != nil || m == nil { // no runtime has run in this tree
+		return nil, nil
+	}
+	now, _ := os.Stat(work.Tree())
+	noted, _ := os.Stat(m.Tree)
+	if there, _ := workdir.Exists(m.Module); !there || !os.SameFile(now, noted) || identity(now) != m.Root {
+		return nil, fmt.Errorf("%s has the files of a killed run of %s, and one of them was moved or copied since: take what you need, and remove %s",
+			work.Tree(), m.Module, worktreeNote(work))
+	}
+	return m, nil
+}
+
+func (m worktree) isConfig(path string) bool {
+	return filepath.Dir(path) == m.Module && root.IsConfig(filepath.Base(path))
+}
+
+// changes returns the originals whose twins are new or changed, and those whose twins are gone. A
+// directory comes before what is in it.
+func (m worktree) changes() (changed, removed []string, err error) {
+	missing := maps.Clone(m.Twins)
+	for dirs := home.Upwards(m.Module); len(dirs) > 0; dirs = dirs[1:] {
+		paths, err := m.list(m.Tree, dirs[0])
+		if err != nil && !workdir.Absent(err) {
+			return nil, nil, err
+		}
+		for _, path := range paths {
+			info, err := os.Lstat(m.twin(path))
+			if err != nil {
+				return nil, nil, err
+			}
+			if info.IsDir() {
+				dirs = append(dirs, path)
+			}
+			was := m.Twins[path]
+			if was.Mode.IsDir() == info.IsDir() {
+				delete(missing, path)
+			}
+			if was != identity(info) && was != stampOf(info) && !input.IsOverriding(info.Name()) && !workdir.IsStandIn(m.twin(path)) {
+				changed = append(changed, path)
+			}
+		}
+	}
+	return changed, slices.Sorted(maps.Keys(missing)), nil
+}
+
+// apply makes the changes, and tells done how each went.
+func (m worktree) apply(changed, removed []string, done func(path string, err error)) {
+	for _, path := range changed {
+		if target, moved := m.movedLink(path); moved { // it needs its original
+			removed = slices.DeleteFunc(removed, func(gone string) bool { return gone == target })
+		}
+	}
+	if len(removed) > 0 {
+		_ = os.RemoveAll(m.aside(""))
+	}
+	for _, path := range slices.Backward(removed) {
+		done(path, m.discard(path))
+	}
+	for _, path := range changed {
+		done(path, m.bringBack(path))
+	}
+}
+
+// aside returns where a file is kept that the last run to remove any has removed.
+func (m worktree) aside(original string) string {
+	return filepath.Join(filepath.Dir(m.Tree), "removed", original)
+}
+
+// discard removes a file that nobody has written since the worktree was made, or an empty directory. The
+// removal is inferred and not seen, so the file is only moved aside.
+func (m worktree) discard(original string) error {
+	info, err := os.Lstat(original)
+	switch {
+	case err != nil:
+	case info.IsDir():
+		_ = os.Remove(original)
+	case !info.ModTime().After(m.Made):
+		return move(original, m.aside(original), info)
+	}
+	return nil
+}
+
+// movedLink reports whether the twin of path is one of the worktree's own symbolic links, which the run
+// has moved or copied there.
+func (m worktree) movedLink(path string) (target string, moved bool) {
+	target, _ = os.Readlink(m.twin(path))
+	_, moved = m.Twins[target]
+	return target, moved
+}
+
+// bringBack moves a changed twin to its original. As between any two writers, the later one wins, but
+// a link of the worktree never takes the place of real content.
+func (m worktree) bringBack(original string) error {
+	info, err := os.Lstat(m.twin(original))
+	if err != nil {
+		return err
+	}
+	if info.IsDir() {
+		return os.MkdirAll(original, info.Mode().Perm())
+	}
+	_, link := m.movedLink(original)
+	if now, err := os.Lstat(original); err == nil && (link || now.ModTime().After(m.Made) && now.ModTime().After(info.ModTime())) {
+		return nil
+	}
+	return move(m.twin(original), original, info)
+}
+
+// move moves a file or a link, also to another file system.
+func move(from, to string, info fs.FileInfo) error {
+	err := os.MkdirAll(filepath.Dir(to), 0o700)
+	if err == nil {
+		err = os.Rename(from, to)
+	}
+	if errors.Is(err, syscall.EXDEV) {
+		if err = copyOver(from, to, info); err == nil {
+			err = os.Remove(from)
+		}
+	}
+	return err
+}
+
+// copyOver replaces to with a copy of a file or a link. A file is on the disk when it returns, so the
+// original may go.
+func copyOver(from, to string, info fs.FileInfo) error {
+	if target, err := os.Readlink(from); err == nil {
+		link := to + "." + rand.Text()
+		defer os.Remove(link)
+		return cmp.Or(os.Symlink(target, link), os.Rename(link, to))
+	}
+	if !info.Mode().IsRegular() {
+		return nil
+	}
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	return atomicfile.WriteVia(to, in, info.Mode().Perm()|0o600, func(copied, to string) error {
+		_ = os.Chtimes(copied, time.Time{}, info.ModTime()) // only the content must arrive
+		return os.Rename(copied, to)
+	})
+}

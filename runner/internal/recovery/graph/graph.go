@@ -1,0 +1,100 @@
+// Package graph reads what depends on what from the output of `graph -type=plan`. Only the runtime
+// knows that: the JSON form of a configuration leaves out locals.
+package graph
+
+import (
+	"bufio"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+// Graph has the dependencies in a root. In the zero value nothing depends on anything.
+type Graph struct {
+	edges     map[string][]string
+	resources map[string]bool
+	providers map[string]bool
+	known     map[string]ancestors // by resource, since each of its instances asks
+}
+
+type ancestors struct{ all, ofProviders []string }
+
+const node = `("\[root\] (?:[^"\\]|\\.)*")`
+
+// statement matches an edge, or the shape of a node.
+var statement = lazyregexp.New(`^\s*` + node + `(?: -> ` + node + `| \[.*shape = "(\w+)")`)
+
+// Read parses the DOT text that both runtimes print.
+func Read(dot io.Reader) (Graph, error) {
+	g := Graph{edges: map[string][]string{}, resources: map[string]bool{}, providers: map[string]bool{}, known: map[string]ancestors{}}
+	lines := bufio.NewScanner(dot)
+	for lines.Scan() {
+		switch m := statement().FindStringSubmatch(lines.Text()); {
+		case m == nil:
+		case m[2] != "":
+			g.edges[name(m[1])] = append(g.edges[name(m[1])], name(m[2]))
+		case m[3] == "box" && strings.HasSuffix(m[1], ` (expand)"`):
+			g.resources[name(m[1])] = true
+		case m[3] == "diamond":
+			g.providers[name(m[1])] = true
+		}
+	}
+	return g, lines.Err()
+}
+
+func name(quoted string) string {
+	text, _ := strconv.Unquote(quoted)
+	return strings.TrimSuffix(strings.TrimPrefix(text, "[root] "), " (expand)")
+}
+
+// Dependencies returns the resources that the one at this address depends on, also through others, as
+// a state records them: sorted, and without instance keys.
+func (g Graph) Dependencies(of string) []string { return g.ancestors(of).all }
+
+// ProviderDependencies returns those of the Dependencies from which a provider is configured.
+func (g Graph) ProviderDependencies(of string) []string { return g.ancestors(of).ofProviders }
+
+func (g Graph) ancestors(of string) ancestors {
+	resource := address.WithoutKeys(of)
+	found, known := g.known[resource]
+	if !known && g.known != nil {
+		found = ancestors{g.above(g.resources, resource), g.above(g.resources, g.above(g.providers, resource)...)}
+		g.known[resource] = found
+	}
+	return found
+}
+
+// above returns the nodes of one kind that can be reached from the given ones.
+func (g Graph) above(kind map[string]bool, start ...string) []string {
+	return g.walk(kind, start, func(string) bool { return true })
+}
+
+// DependenciesThrough returns those of the Dependencies to which a way leads through no other resources than
+// the passable ones.
+func (g Graph) DependenciesThrough(of string, passable func(resource string) bool) []string {
+	return g.walk(g.resources, []string{address.WithoutKeys(of)}, passable)
+}
+
+func (g Graph) walk(kind map[string]bool, queue []string, passable func(resource string) bool) []string {
+	reached := map[string]bool{}
+	for i := 0; i < len(queue); i++ {
+		for _, next := range g.edges[queue[i]] {
+			if !reached[next] && (!g.resources[next] || passable(next)) {
+				queue = append(queue, next)
+			}
+			reached[next] = true
+		}
+	}
+	maps.DeleteFunc(reached, func(node string, _ bool) bool { return !kind[node] })
+	return slices.Sorted(maps.Keys(reached))
+}
+
+// Lacks reports whether the graph was read, and does not have the resource at this address.
+func (g Graph) Lacks(at string) bool {
+	return len(g.edges) > 0 && !g.resources[address.WithoutKeys(at)]
+}

@@ -1,0 +1,85 @@
+// Package object tells whether a real object is the one that a plan describes. An equal ID does not
+// prove that: a table of the same name can exist in every region.
+//
+// Its rules go by the names of arguments, because a schema does not say which of them identify an
+// object. Package provider has the exceptions. It does no I/O.
+package object
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/internal/text/jsonscan"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// Attributes has the strings, numbers and booleans of an object as text, by their path, such as
+// tags.Name or metadata.0.name. It leaves out what is null or empty, since providers use both for
+// "not set".
+type Attributes map[string]string
+
+// UnmarshalJSON reads the attributes from a state, a plan or a listing.
+func (a *Attributes) UnmarshalJSON(data []byte) error {
+	*a = Attributes{}
+	return a.add("", jsonscan.Of(data))
+}
+
+func (a Attributes) add(path string, s *jsonscan.Scanner) error {
+	below := func(step string) error { return a.add(strings.TrimPrefix(path+"."+step, "."), s) }
+	switch s.Peek() {
+	case '{':
+		return s.Object(func(key []byte) error { return below(string(key)) })
+	case '[':
+		i := -1
+		return s.Array(func() error { i++; return below(strconv.Itoa(i)) })
+	case '"', 'n':
+		var text string
+		err := s.Decode(&text)
+		if text != "" {
+			a[path] = text
+		}
+		return err
+	}
+	text, err := s.Text()
+	a[path] = string(text)
+	return err
+}
+
+// ID returns what a runtime reports as the ID of the object.
+func (a Attributes) ID() string { return cmp.Or(a["id"], a["name"]) }
+
+// Created returns when the object was made, or zero if it does not say.
+func (a Attributes) Created() time.Time {
+	for _, name := range append([]string{"launch_time"}, provider.CreationTimes...) {
+		if t, err := time.Parse(time.RFC3339, a[name]); err == nil {
+			return t
+		}
+	}
+	return provider.FirstDeployed(a)
+}
+
+// Same reports whether two objects of this type are one: they have the same ID, and nothing shows that
+// they are in different places.
+func Same(kind string, a, b Attributes) bool {
+	if a.ID() == "" || a.ID() != b.ID() {
+		return false
+	}
+	p := provider.Of(kind)
+	for path, value := range a {
+		if (p.IsPlace(path) || p.IsKey(path)) && b[path] != "" && b[path] != value {
+			return false
+		}
+	}
+	return true
+}
+
+// within reports whether path is outer, or a part of it.
+func within(path, outer string) bool { return path == outer || strings.HasPrefix(path, outer+".") }
+
+// argument returns the first step of a path.
+func argument(path string) string {
+	name, _, _ := strings.Cut(path, ".")
+	return name
+}

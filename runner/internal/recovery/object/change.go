@@ -1,0 +1,141 @@
+package object
+
+import (
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// Change is what a plan says about one resource instance.
+type Change struct {
+	Address, Type string
+	Actions       tfjson.Actions
+	Imports       bool // Before is an object that the plan imports
+	Before, After Attributes
+	Unknown       []string        // the paths in After that are only known after the apply
+	Replacing     []string        // the paths that force a replacement
+	Configured    map[string]bool // the arguments that the root sets
+	Provisioned   bool            // the resource has provisioners
+	Provider      Provider
+	// Settings has the arguments of an imported object that steer the provider, as the root sets them.
+	Settings map[string]json.RawMessage
+
+	neverReturned map[string]json.RawMessage // the planned values of [provider.NeverReturned], by path
+}
+
+// Provider is the configuration of a provider.
+type Provider struct {
+	Module string `json:"module_address"` // the module that has it; empty for the root
+	Name   string `json:"name"`           // within that module
+	Alias  string `json:"alias"`
+	Source string `json:"full_name"`
+}
+
+// Reference returns the value for the provider argument of a block in p.Module.
+func (p Provider) Reference() string { return strings.TrimSuffix(p.Name+"."+p.Alias, ".") }
+
+// ReadChanges returns the changes at the wanted addresses from the output of `show -json`.
+func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]Change, error) {
+	s, changes := jsonscan.New(plan), map[string]Change{}
+	var config configuration
+	err := s.Object(func(key []byte) error {
+		switch string(key) {
+		case "configuration":
+			return s.Decode(&config)
+		case "resource_changes":
+			return s.Array(func() (err error) {
+				var r resourceChange
+				if err = s.Decode(&r); err == nil && wanted(r.Address) && r.Deposed == "" {
+					changes[r.Address], err = r.read()
+				}
+				return err
+			})
+		}
+		return s.Skip()
+	})
+	for at, c := range changes {
+		changes[at] = config.complete(c)
+	}
+	return changes, err
+}
+
+type resourceChange struct {
+	Address, Type, Deposed string
+	Change                 json.RawMessage
+}
+
+func (r resourceChange) read() (Change, error) {
+	var doc struct {
+		Actions       tfjson.Actions
+		Before, After Attributes
+		Unknown       Attributes          `json:"after_unknown"`
+		Replacing     [][]json.RawMessage `json:"replace_paths"`
+		Importing     *struct{}
+	}
+	err := json.Unmarshal(r.Change, &doc)
+	c := Change{Address: r.Address, Type: r.Type, Actions: doc.Actions, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
+	if c.Imports {
+		c.Settings = c.settings(r.Change)
+		c.neverReturned = plannedValues(r.Change, slices.Concat(provider.NeverReturned(c.Type), provider.Shortened(c.Type, c.Before, c.After)))
+	}
+	for path, unknown := range doc.Unknown {
+		if unknown == "true" {
+			c.Unknown = append(c.Unknown, path)
+		}
+	}
+	for _, steps := range doc.Replacing {
+		path := make([]string, len(steps))
+		for i, step := range steps {
+			if json.Unmarshal(step, &path[i]) != nil {
+				path[i] = string(step) // an index
+			}
+		}
+		c.Replacing = append(c.Replacing, strings.Join(path, "."))
+	}
+	return c, err
+}
+
+type configuration struct {
+	Providers map[string]Provider `json:"provider_config"`
+	Root      module              `json:"root_module"`
+}
+
+type module struct {
+	Resources []struct {
+		Address      string
+		Provider     string `json:"provider_config_key"`
+		Expressions  map[string]ignored
+		Provisioners []ignored
+	}
+	Calls map[string]struct{ Module module } `json:"module_calls"`
+}
+
+// ignored is a value of which only the presence matters.
+type ignored struct{}
+
+func (*ignored) UnmarshalJSON([]byte) error { return nil }
+
+// complete adds to a change what the configuration says about its resource.
+func (config configuration) complete(c Change) Change {
+	m, steps := config.Root, strings.Split(address.WithoutKeys(c.Address), ".")
+	for ; len(steps) > 2; steps = steps[2:] {
+		m = m.Calls[steps[1]].Module
+	}
+	for _, r := range m.Resources {
+		if r.Address != strings.Join(steps, ".") {
+			continue
+		}
+		c.Provider, c.Provisioned, c.Configured = config.Providers[r.Provider], len(r.Provisioners) > 0, map[string]bool{}
+		for name := range r.Expressions {
+			c.Configured[name] = true
+		}
+	}
+	return c
+}

@@ -1,0 +1,413 @@
+package provider
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+var aws = Provider{
+	name:      "aws",
+	newReader: func(s *sink) reader { return &awsReader{sink: s, calls: waiting[*awsCall]{}} },
+	sure:      func(kind, ofReceipt string) bool { return kind == ofReceipt },
+	keys:      []string{"arn"},
+	unique: func(path, value string) bool {
+		return slices.Contains(awsUnique, path) || madeUpName().MatchString(value)
+	},
+	importID:  awsImportID,
+	likelyIDs: []string{"id", "name", "arn"},
+	inPlace: func(id string, configured Attributes) string {
+		return strings.TrimSuffix(id+"@"+configured["region"], "@")
+	},
+	names: map[string]string{"aws_key_pair": "key_name", "aws_s3_bucket": "bucket", "aws_s3_directory_bucket": "bucket"},
+	containers: map[string][]string{
+		"aws_apigatewayv2_api":     {"api_id"},
+		"aws_cloudwatch_log_group": {"log_group_name"},
+		"aws_ecr_repository":       {"repository"},
+		"aws_eks_cluster":          {"cluster_name"},
+		"aws_iam_role":             {"role"},
+		"aws_iam_user":             {"user"},
+		"aws_lambda_function":      {"function_name"},
+		"aws_lb":                   {"load_balancer_arn"},
+		"aws_lb_listener":          {"listener_arn"},
+		"aws_lb_target_group":      {"target_group_arn"},
+		"aws_network_acl":          {"network_acl_id"},
+		"aws_route53_zone":         {"zone_id"},
+		"aws_route_table":          {"route_table_id"},
+		"aws_s3_bucket":            {"bucket"},
+		"aws_security_group":       {"security_group_id"},
+		"aws_subnet":               {"subnet_id", "subnet_ids", "subnets"},
+		"aws_vpc":                  {"vpc_id"},
+	},
+	hiddenSteps: map[string]hiddenStep{
+		"aws_db_instance":    passwordOfCopy,
+		"aws_docdb_cluster":  passwordOfCopy,
+		"aws_rds_cluster":    passwordOfCopy,
+		"aws_security_group": {done: "revoked the rule that allows all egress"},
+	},
+	// For these a query tells less: neither when an instance was launched, nor which route table came with its VPC.
+	listings: map[string]Listing{
+		"aws_instance": {
+			Source: "aws_instances", Key: "instance_id", Tags: "instance_tags",
+			Fixed: map[string][]string{"instance_state_names": {"pending", "running", "stopping", "stopped"}},
+		},
+		"aws_ebs_volume":  {Source: "aws_ebs_volumes", Filter: "volume-id"},
+		"aws_route_table": {Source: "aws_route_tables", Key: "route_table_id", BuiltIn: "associations.*.main"},
+		"aws_vpc":         {Source: "aws_vpcs", Key: "id", BuiltIn: "default"},
+	},
+	neverReturned: map[string][]string{
+		"aws_cloudfront_distribution": {"wait_for_deployment", "retain_on_delete"},
+		"aws_eks_cluster":             {"access_config.0.bootstrap_cluster_creator_admin_permissions", "bootstrap_self_managed_addons"},
+	},
+	statuses:        awsStatuses,
+	newStatusReader: func(s statuses) reader { return &awsStatusReader{statuses: s} },
+	statusKeys:      awsStatusKeys,
+}
+
+// passwordOfCopy is the last step of a database that starts as a copy, and so with the password of its source.
+var passwordOfCopy = hiddenStep{"set the password", func(a Attributes) bool {
+	source := cmp.Or(a["snapshot_identifier"], a["replicate_source_db"],
+		a["restore_to_point_in_time.0.restore_time"], a["restore_to_point_in_time.0.restore_to_time"], a["restore_to_point_in_time.0.use_latest_restorable_time"])
+	password := cmp.Or(a["password"], a["password_wo_version"], a["master_password"], a["master_password_wo_version"])
+	return source != "" && (password != "" || a["manage_master_user_password"] == "true")
+}}
+
+// awsUnique has the identifiers whose values AWS picks, or keeps unique across accounts.
+var awsUnique = []string{"id", "api_id", "bucket", "network_acl_id", "queue_url", "rest_api_id", "route_table_id", "security_group_id", "target_group_arn", "version_id", "zone_id"}
+
+// madeUpName matches what the provider adds to a name_prefix: a time and a counter.
+var madeUpName = lazyregexp.New(`\d{18}[0-9a-f]{8}$`)
+
+// awsType has the calls that create the object of a type, joined by |, and the form of its import ID.
+// The attributes id, arn and version_id come from the answer, and all others from the request. A field
+// such as /apis is what follows that step in the request's path.
+type awsType struct {
+	calls string
+	id    template
+}
+
+// awsTypes has the common types, and those for which the rule of [awsTypeOf] does not hold.
+var awsTypes = map[string]awsType{
+	"aws_acm_certificate":                 {"RequestCertificate", "{arn=CertificateArn}"},
+	"aws_alb":                             {"CreateLoadBalancer", "{arn=LoadBalancerArn}"},
+	"aws_alb_listener":                    {"CreateListener", "{arn=ListenerArn}"},
+	"aws_alb_target_group":                {"CreateTargetGroup", "{arn=TargetGroupArn}"},
+	"aws_api_gateway_deployment":          {"CreateDeployment", "{rest_api_id=/restapis}/{id}"},
+	"aws_api_gateway_resource":            {"CreateResource", "{rest_api_id=/restapis}/{id}"},
+	"aws_api_gateway_stage":               {"CreateStage", "{rest_api_id=/restapis}/{stage_name}"},
+	"aws_apigatewayv2_api":                {"CreateApi", "{id=apiId}"},
+	"aws_apigatewayv2_integration":        {"CreateIntegration", "{api_id=/apis}/{id=integrationId}"},
+	"aws_apigatewayv2_route":              {"CreateRoute", "{api_id=/apis}/{id=routeId}"},
+	"aws_apigatewayv2_stage":              {"CreateStage", "{api_id=/apis}/{name=stageName}"},
+	"aws_autoscaling_group":               {"CreateAutoScalingGroup", "{name=AutoScalingGroupName}"},
+	"aws_cloudfront_distribution":         {"CreateDistributionWithTags", "{id}"},
+	"aws_cloudwatch_event_rule":           {"PutRule", "[{event_bus_name}/]{name}"},
+	"aws_cloudwatch_event_target":         {"PutTargets", "[{event_bus_name}/]{rule}/{target_id=Id}"},
+	"aws_cloudwatch_log_group":            {"CreateLogGroup", "{name=logGroupName}"},
+	"aws_cloudwatch_log_stream":           {"CreateLogStream", "{log_group_name}:{name=logStreamName}"},
+	"aws_cognito_user_pool_client":        {"CreateUserPoolClient", "{user_pool_id}/{id=ClientId}"},
+	"aws_db_instance":                     {"CreateDBInstance|CreateDBInstanceReadReplica|RestoreDBInstanceFromDBSnapshot|RestoreDBInstanceToPointInTime", "{identifier=DBInstanceIdentifier|identifier=TargetDBInstanceIdentifier}"},
+	"aws_db_subnet_group":                 {"CreateDBSubnetGroup", "{name=DBSubnetGroupName}"},
+	"aws_dynamodb_table":                  {"CreateTable", "{name=TableName}"},
+	"aws_ebs_volume":                      {"CreateVolume", "{id=volumeId}"},
+	"aws_ecr_repository":                  {"CreateRepository", "{name=repositoryName}"},
+	"aws_ecr_repository_policy":           {"SetRepositoryPolicy", "{repository=repositoryName}"},
+	"aws_ecs_cluster":                     {"CreateCluster", "{name=clusterName}"},
+	"aws_ecs_service":                     {"CreateService", "{~cluster}/{name=serviceName}"},
+	"aws_ecs_task_definition":             {"RegisterTaskDefinition", "{arn=taskDefinitionArn}"},
+	"aws_eip":                             {"AllocateAddress", "{id=allocationId}"},
+	"aws_eks_access_entry":                {"CreateAccessEntry", "{cluster_name=/clusters}:{principal_arn}"},
+	"aws_eks_addon":                       {"CreateAddon", "{cluster_name=/clusters}:{addon_name}"},
+	"aws_eks_cluster":                     {"CreateCluster", "{name}"},
+	"aws_eks_fargate_profile":             {"CreateFargateProfile", "{cluster_name=/clusters}:{fargate_profile_name}"},
+	"aws_eks_node_group":                  {"CreateNodegroup", "{cluster_name=/clusters}:{node_group_name}"},
+	"aws_iam_instance_profile":            {"CreateInstanceProfile", "{name=InstanceProfileName}"},
+	"aws_iam_policy":                      {"CreatePolicy", "{arn}"},
+	"aws_iam_role":                        {"CreateRole", "{name=RoleName}"},
+	"aws_iam_role_policy":                 {"PutRolePolicy", "{role=RoleName}:{name=PolicyName}"},
+	"aws_iam_role_policy_attachment":      {"AttachRolePolicy", "{role=RoleName}/{policy_arn}"},
+	"aws_iam_user":                        {"CreateUser", "{name=UserName}"},
+	"aws_instance":                        {"RunInstances", "{id=instanceId}"},
+	"aws_internet_gateway":                {"CreateInternetGateway", "{id=internetGatewayId}"},
+	"aws_key_pair":                        {"ImportKeyPair", "{key_name}"},
+	"aws_kms_alias":                       {"CreateAlias", "{name=AliasName}"},
+	"aws_kms_key":                         {"CreateKey", "{id=KeyId}"},
+	"aws_lambda_event_source_mapping":     {"CreateEventSourceMapping", "{id=UUID}"},
+	"aws_lambda_function":                 {"CreateFunction", "{~function_name}"},
+	"aws_lambda_permission":               {"AddPermission", "{function_name=/functions}[:{qualifier}]/{statement_id}"},
+	"aws_launch_template":                 {"CreateLaunchTemplate", "{id=launchTemplateId}"},
+	"aws_lb":                              {"CreateLoadBalancer", "{arn=LoadBalancerArn}"},
+	"aws_lb_listener":                     {"CreateListener", "{arn=ListenerArn}"},
+	"aws_lb_target_group":                 {"CreateTargetGroup", "{arn=TargetGroupArn}"},
+	"aws_lb_target_group_attachment":      {"RegisterTargets", "{target_group_arn},{target_id=Id}[,{port}][,{availability_zone}]"},
+	"aws_msk_cluster":                     {"CreateCluster", "{arn=clusterArn}"},
+	"aws_nat_gateway":                     {"CreateNatGateway", "{id=natGatewayId}"},
+	"aws_network_acl":                     {"CreateNetworkAcl", "{id=networkAclId}"},
+	"aws_network_acl_rule":                {"CreateNetworkAclEntry", "{network_acl_id}:{rule_number}:{protocol=plan}:{egress}"},
+	"aws_rds_cluster":                     {"CreateDBCluster|RestoreDBClusterFromSnapshot|RestoreDBClusterToPointInTime", "{cluster_identifier=DBClusterIdentifier}"},
+	"aws_rds_cluster_instance":            {"CreateDBInstance", "{identifier=DBInstanceIdentifier}"},
+	"aws_route":                           {"CreateRoute", "{route_table_id}_{destination_cidr_block|destination_ipv6_cidr_block|destination_prefix_list_id}"},
+	"aws_route53_record":                  {"ChangeResourceRecordSets", "{zone_id=/hostedzone}_{name=plan|fqdn=Name}_{type}[_{set_identifier}]"},
+	"aws_route53_zone":                    {"CreateHostedZone", "{id=HostedZone.Id}"},
+	"aws_route_table":                     {"CreateRouteTable", "{id=routeTableId}"},
+	"aws_route_table_association":         {"AssociateRouteTable", "{subnet_id|gateway_id}/{route_table_id}"},
+	"aws_s3_bucket":                       {"CreateBucket", "{bucket}"},
+	"aws_s3_bucket_ownership_controls":    {"PutBucketOwnershipControls", "{bucket}"},
+	"aws_s3_bucket_public_access_block":   {"PutPublicAccessBlock", "{bucket}"},
+	"aws_s3_bucket_versioning":            {"PutBucketVersioning", "{bucket}"},
+	"aws_s3_object":                       {"PutObject", "{bucket}/{key}"},
+	"aws_secretsmanager_secret":           {"CreateSecret", "{arn}"},
+	"aws_secretsmanager_secret_version":   {"PutSecretValue", "{secret_id}|{version_id}"},
+	"aws_security_group":                  {"CreateSecurityGroup", "{id=groupId}"},
+	"aws_security_group_rule":             {"AuthorizeSecurityGroupIngress|AuthorizeSecurityGroupEgress", "{security_group_id=GroupId}_{type}_{protocol=IpProtocol}_{from_port}_{to_port}"},
+	"aws_sns_topic":                       {"CreateTopic", "{arn=TopicArn}"},
+	"aws_sqs_queue":                       {"CreateQueue", "{id=QueueUrl}"},
+	"aws_sqs_queue_policy":                {"SetQueueAttributes", "{queue_url}"},
+	"aws_ssm_parameter":                   {"PutParameter", "{name}"},
+	"aws_subnet":                          {"CreateSubnet", "{id=subnetId}"},
+	"aws_vpc":                             {"CreateVpc", "{id=vpcId}"},
+	"aws_vpc_endpoint":                    {"CreateVpcEndpoint", "{id=vpcEndpointId}"},
+	"aws_vpc_security_group_egress_rule":  {"AuthorizeSecurityGroupEgress", "{id=securityGroupRuleId}"},
+	"aws_vpc_security_group_ingress_rule": {"AuthorizeSecurityGroupIngress", "{id=securityGroupRuleId}"},
+	"aws_wafv2_ip_set":                    {"CreateIPSet", "{id}/{name}/{scope}"},
+	"aws_wafv2_web_acl":                   {"CreateWebACL", "{id}/{name}/{scope}"},
+}
+
+// awsTypeOf returns how a call creates the object of a type, or false if it does not. For a type that is
+// not listed, that is a call such as CreateWidget for aws_example_widget.
+func awsTypeOf(kind, call string) (awsType, bool) {
+	if t, listed := awsTypes[kind]; listed {
+		return t, slices.Contains(strings.Split(t.calls, "|"), call)
+	}
+	noun, creates := strings.CutPrefix(call, "Create")
+	id := strings.ReplaceAll("{id=NOUNId|id|name=NOUNName|name=NOUNIdentifier|name=NOUNId|name|arn=NOUNArn|arn}", "NOUN", noun)
+	return awsType{call, template(id)}, creates && noun != "" && strings.HasSuffix(squashed(kind), squashed(noun))
+}
+
+func awsImportID(kind string, a, planned Attributes) string {
+	if kind == "aws_security_group_rule" {
+		return securityGroupRuleID(awsTypes[kind].id, a)
+	}
+	return awsTypes[kind].id.fill(a, planned)
+}
+
+// securityGroupRuleID adds to the start of such an ID all the sources of the rule.
+func securityGroupRuleID(start template, a Attributes) string {
+	parts := []string{start.fill(a, nil)}
+	for _, path := range slices.Sorted(maps.Keys(a)) {
+		switch name, _, _ := strings.Cut(path, "."); name {
+		case "cidr_blocks", "ipv6_cidr_blocks", "prefix_list_ids", "source_security_group_id":
+			parts = append(parts, a[path])
+		case "self":
+			if a[path] == "true" {
+				parts = append(parts, "self")
+			}
+		}
+	}
+	if parts[0] == "" || len(parts) == 1 {
+		return ""
+	}
+	return strings.Join(parts, "_")
+}
+
+// awsCall is a request that creates, of which only the identifiers are kept.
+type awsCall struct {
+	awsType
+	action      string
+	identifiers Attributes
+	name        string // of the object, in case its ARN is masked
+	sent        string // its body, to tell what the answer only repeats
+}
+
+// awsReader pairs requests with their answers. The calls for one resource share an ID, and follow each other.
+type awsReader struct {
+	*sink
+	calls waiting[*awsCall]
+	long  longEntry
+}
+
+const (
+	awsRequestTitle = "HTTP Request Sent"
+	awsAnswerTitle  = "HTTP Response Received"
+)
+
+func (a *awsReader) read(message string) {
+	title, _, _ := strings.Cut(message, ":")
+	f := a.long.join(message)
+	if f != nil {
+		title = f[titleField]
+	} else {
+		f = fieldsOf(message, title)
+	}
+	if f["tf_rpc"] != "ApplyResourceChange" {
+		return
+	}
+	switch title {
+	case awsRequestTitle:
+		a.sent(f)
+	case awsAnswerTitle:
+		a.answered(f)
+	}
+}
+
+// actionOf returns the name of a call without that of its service.
+func actionOf(f map[string]string) string {
+	method := cmp.Or(f["rpc.method"], f["aws.operation"])
+	return method[strings.LastIndexByte(method, '/')+1:]
+}
+
+// maxSent is how much of a request is kept until its answer.
+const maxSent = 64 << 10
+
+func (a *awsReader) sent(f map[string]string) {
+	action := actionOf(f)
+	t, creates := awsTypeOf(f["tf_resource_type"], action)
+	if !creates || f["tf_req_id"] == "" {
+		return
+	}
+	request, sent := awsRequest(f), f["http.request.body"]
+	if action == "ChangeResourceRecordSets" && request.get("Action") != "CREATE" && request.get("Action") != "UPSERT" {
+		return
+	}
+	c := &awsCall{awsType: t, action: action, identifiers: Attributes{}, sent: strings.Clone(sent[:min(len(sent), maxSent)])}
+	c.name = strings.Clone(cmp.Or(request.get(strings.TrimPrefix(action, "Create")+"Name"), request.get("Name")))
+	c.note(request, func(p part) bool { return !p.picked() })
+	if f["tf_resource_type"] == "aws_security_group_rule" {
+		c.noteRule(request)
+	}
+	if region := f["aws.region"]; region != "" && region != "aws-global" {
+		c.identifiers["region"] = strings.Clone(region)
+	}
+	a.calls.put(f["tf_req_id"]+action, c)
+}
+
+// awsRequest returns the fields of a request's body, path and query.
+func awsRequest(f map[string]string) body {
+	request := readBody(f["http.request.body"])
+	if u, err := url.Parse(f["http.url"]); err == nil {
+		request.addForm(u.RawQuery)
+		steps := strings.Split(u.Path, "/")
+		for i := 1; i < len(steps); i++ {
+			request.add("/"+steps[i-1], steps[i], i)
+		}
+		if strings.HasPrefix(f["tf_resource_type"], "aws_s3_") {
+			bucket, _, inHost := strings.Cut(u.Host, ".s3.")
+			if !inHost && len(steps) > 1 {
+				bucket = steps[1]
+			}
+			request.add("bucket", cmp.Or(f["aws.s3.bucket"], bucket), -1)
+			request.add("key", f["aws.s3.key"], -1)
+		}
+	}
+	return request
+}
+
+func (a *awsReader) answered(f map[string]string) {
+	a.understood = a.understood || f["http.status_code"] != "" && f["tf_req_id"] != "" && f["tf_resource_type"] != "" && actionOf(f) != ""
+	if actionOf(f) == "CreateFunction" && f["tf_resource_type"] == "aws_lambda_function" {
+		a.sent(f) // a request with megabytes of code may be lost from the log, and the answer has all that is needed
+	}
+	c, creates := a.calls.take(f["tf_req_id"] + actionOf(f))
+	if !creates || !strings.HasPrefix(f["http.status_code"], "2") {
+		return
+	}
+	answer := readBody(f["http.response.body"])
+	if c.action == "PutTargets" && answer.get("ErrorCode") != "" { // it refuses with 200
+		return
+	}
+	noun, isCreate := strings.CutPrefix(c.action, "Create")
+	_, listed := awsTypes[f["tf_resource_type"]]
+	c.note(answer, func(p part) bool { return p.picked() || isCreate && listed }) // the log may have cut the name from the request
+	if isCreate {
+		c.noteAnswer("arn", cmp.Or(answer.get(noun+"Arn"), answer.get("Arn")))
+	}
+	if field, listed := awsIdentityFields[f["tf_resource_type"]]; listed {
+		c.noteAnswer(identityPaths[f["tf_resource_type"]][0], answer.get(field))
+	}
+	a.accept(f["tf_req_id"], strings.Clone(f["tf_resource_type"]), c.whole())
+}
+
+// awsUniqueNames has the calls whose object imports by its ARN, and has a name that no other in its place can have.
+var awsUniqueNames = []string{"CreateLoadBalancer", "CreatePolicy", "CreateSecret", "CreateTargetGroup", "CreateTopic"}
+
+// whole returns the identifiers, or nil if some are missing: the rest would fit other objects too.
+func (c *awsCall) whole() Attributes {
+	anyPlan := Attributes{}
+	for _, p := range c.id.parts() {
+		anyPlan[p.attribute] = fromPlan
+	}
+	id := c.id.fill(c.identifiers, anyPlan)
+	if isMasked(id) && slices.Contains(awsUniqueNames, c.action) {
+		id = c.name
+		c.identifiers["name"] = c.name
+	}
+	if id == "" || isMasked(id) {
+		return nil
+	}
+	for _, attribute := range c.id.unset(c.identifiers) {
+		c.identifiers[attribute] = ""
+	}
+	return c.identifiers
+}
+
+// picked reports whether only an answer has the part.
+func (p part) picked() bool {
+	return p.attribute == "id" || p.attribute == "arn" || p.attribute == "version_id"
+}
+
+// note takes the wanted identifiers that are still missing.
+func (c *awsCall) note(b body, wanted func(part) bool) {
+	for _, p := range c.id.parts() {
+		value := strings.TrimPrefix(b.get(p.field), "/hostedzone/")
+		switch {
+		case !wanted(p), p.field == fromPlan, value == "", c.identifiers[p.attribute] != "":
+		case p.attribute == "id" || p.attribute == "arn":
+			c.noteAnswer(p.attribute, value)
+		default:
+			c.identifiers[p.attribute] = strings.Clone(value)
+		}
+	}
+}
+
+// noteAnswer takes an identifier that the cloud has picked. One that the request had is that of another
+// object, such as the source of a replica.
+func (c *awsCall) noteAnswer(attribute, value string) {
+	sent := strings.ToLower(c.sent)
+	repeats := func(text string) bool { return strings.Contains(sent, strings.ToLower(text)) }
+	if value != "" && c.identifiers[attribute] == "" && !repeats(value) && !repeats(url.QueryEscape(value)) {
+		c.identifiers[attribute] = strings.Clone(value)
+	}
+}
+
+// noteRule takes the direction and the sources of a security group rule.
+func (c *awsCall) noteRule(request body) {
+	const rule = "IpPermissions.1."
+	c.identifiers["type"] = strings.ToLower(strings.TrimPrefix(c.action, "AuthorizeSecurityGroup"))
+	if c.identifiers["protocol"] == "-1" { // the provider sends no ports then, and reads them as 0
+		c.identifiers["from_port"], c.identifiers["to_port"] = "0", "0"
+	}
+	for attribute, field := range map[string]string{"cidr_blocks": "IpRanges.N.CidrIp", "ipv6_cidr_blocks": "Ipv6Ranges.N.CidrIpv6", "prefix_list_ids": "PrefixListIds.N.PrefixListId"} {
+		for i := 0; ; i++ {
+			value := request.get(rule + strings.Replace(field, "N", strconv.Itoa(i+1), 1))
+			if value == "" {
+				break
+			}
+			c.identifiers[attribute+"."+strconv.Itoa(i)] = value
+		}
+	}
+	switch source := request.get(rule + "Groups.1.GroupId"); source {
+	case "":
+	case c.identifiers["security_group_id"]:
+		c.identifiers["self"] = "true"
+	default:
+		c.identifiers["source_security_group_id"] = source
+	}
+	if request.get("Version") == "" { // the last field: the log has cut the request
+		delete(c.identifiers, "security_group_id")
+	}
+}

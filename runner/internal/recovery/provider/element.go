@@ -1,0 +1,107 @@
+package provider
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+// element is a node of a JSON or XML document. The elements of a JSON list have no name.
+type element struct {
+	name, text string
+	children   []*element
+}
+
+// parseDocument reads JSON or XML as far as it is whole, because a log may have only its start.
+func parseDocument(text string) *element {
+	if strings.HasPrefix(text, "<") {
+		return parseXML(text)
+	}
+	root := &element{}
+	root.readJSON(json.NewDecoder(strings.NewReader(text)))
+	return root
+}
+
+func (e *element) addChild(name string) *element {
+	child := &element{name: name}
+	e.children = append(e.children, child)
+	return child
+}
+
+// all returns the elements at a path such as nodePools.*.name. The empty path is e itself.
+func (e *element) all(path string) []*element {
+	if path == "" {
+		return []*element{e}
+	}
+	step, rest, _ := strings.Cut(path, ".")
+	var found []*element
+	for _, child := range e.children {
+		if step == "*" || step == child.name {
+			found = append(found, child.all(rest)...)
+		}
+	}
+	return found
+}
+
+func (e *element) has(path string) bool { return len(e.all(path)) > 0 }
+
+// get returns the text at a path, or "" unless exactly one element is there.
+func (e *element) get(path string) string {
+	found := e.all(path)
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0].text
+}
+
+// readJSON reads one value, and reports whether it was whole. It leaves out numbers, since a number that
+// was cut looks whole.
+func (e *element) readJSON(d *json.Decoder) bool {
+	token, err := d.Token()
+	switch value := token.(type) {
+	case string:
+		e.text = value
+	case bool:
+		e.text = strconv.FormatBool(value)
+	case json.Delim:
+		for d.More() {
+			var name string
+			if value == '{' {
+				key, err := d.Token()
+				if err != nil {
+					return false
+				}
+				name, _ = key.(string)
+			}
+			if !e.addChild(name).readJSON(d) {
+				return false
+			}
+		}
+		_, err = d.Token()
+	}
+	return err == nil
+}
+
+// xmlTag matches a tag with the text before it.
+var xmlTag = lazyregexp.New(`([^<]*)<(/?)([^\s/>]*)[^>]*?([/?]?)>`)
+
+var xmlEntities = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&quot;", `"`, "&apos;", "'", "&amp;", "&")
+
+func parseXML(text string) *element {
+	open := []*element{{}}
+	for _, m := range xmlTag().FindAllStringSubmatch(text, -1) {
+		closes := m[2] != ""
+		empty := m[4] != ""
+		innermost := open[len(open)-1]
+		switch {
+		case closes && len(open) > 1:
+			innermost.text = xmlEntities.Replace(strings.TrimSpace(m[1]))
+			open = open[:len(open)-1]
+		case !closes && !empty:
+			open = append(open, innermost.addChild(m[3]))
+		}
+	}
+	return open[0]
+}

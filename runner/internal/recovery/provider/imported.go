@@ -1,0 +1,36 @@
+package provider
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+// CreatesAtOnce reports whether a create of this type sends all its values in one request. If its object has
+// another value, somebody has changed that since.
+func CreatesAtOnce(kind string) bool { return Of(kind) == &kubernetes || Of(kind) == &helm }
+
+// kubeUnread matches what the import of a Kubernetes object leaves out: the arguments that only steer the provider,
+// and the labels and annotations that the provider takes for the cluster's own.
+var kubeUnread = lazyregexp.New(`^(wait|timeouts|manifest|field_manager|computed_fields)|_wo_revision$|\.(labels|annotations)\.([^/]*\.)?kubernetes\.io/`)
+
+// ImportReads reports whether an import is known to read the attribute at a path. If the imported object lacks
+// such an attribute, the real object lacks it too.
+func ImportReads(kind, path string) bool {
+	isAppLabel := strings.Contains(path, ".0.labels.app.kubernetes.io/")
+	return Of(kind) == &kubernetes && (isAppLabel || !kubeUnread().MatchString(path))
+}
+
+// WasUpgraded reports whether an object shows that it has been changed since its create. The import of a Helm
+// release reads none of its values, so only the revision shows that.
+func WasUpgraded(kind string, o Attributes) bool {
+	return kind == "helm_release" && cmp.Or(o["metadata.revision"], o["metadata.0.revision"]) != "1"
+}
+
+// ImportsByName reports whether the object of a create with these unknown attributes always imports by its namespace
+// and name. The Kubernetes types without a UID only edit an object.
+func ImportsByName(kind string, unknown []string) bool {
+	return Of(kind) == &kubernetes && slices.Contains(unknown, kubeUID)
+}

@@ -1,0 +1,110 @@
+package provider
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+const (
+	kubeName      = "metadata.0.name"
+	kubeNamespace = "metadata.0.namespace"
+	kubeUID       = "metadata.0.uid"
+)
+
+var kubernetes = Provider{
+	name:      "kubernetes",
+	newReader: newTransport(kubernetesCreated),
+	sure: func(kind, collection string) bool {
+		noun := strings.TrimPrefix(squashed(unversioned(kind)), "kubernetes")
+		return inCollection(noun, collection) && len(collection) >= len(noun) // a cluster_role is none of the roles
+	},
+	keys: []string{kubeUID},
+	importID: func(kind string, a, _ Attributes) string {
+		if kind == manifestType {
+			return manifestID.fill(a, nil)
+		}
+		if a[kubeName] == "" || a[kubeUID] == "" { // the types that only edit an object have its name too
+			return ""
+		}
+		return strings.TrimPrefix(a[kubeNamespace]+"/"+a[kubeName], "/")
+	},
+	tags:       "metadata.0.labels",
+	places:     []string{kubeNamespace},
+	containers: map[string][]string{"kubernetes_namespace": {kubeNamespace, manifestNamespace}},
+	isMissing:  manifestIsMissing,
+}
+
+// collectionURI matches where objects are created. A subresource, such as a token, has more steps, and a
+// dry run says so in its query.
+var collectionURI = lazyregexp.New(`/(?:api|apis/[^/]+)/v\w+(?:/namespaces/([^/]+))?/([a-z]+)$`)
+
+func kubernetesCreated(s *sink, call, uri, answer string) {
+	m := collectionURI().FindStringSubmatch(uri)
+	if m == nil {
+		return
+	}
+	name, uid := objectMeta(answer)
+	identifiers := Attributes{kubeName: name, kubeUID: uid}
+	if m[1] != "" {
+		identifiers[kubeNamespace] = m[1]
+	}
+	if uid == "" {
+		identifiers = nil
+	}
+	s.accept(call, m[2], identifiers)
+}
+
+// protobufUID matches an answer up to the object's UID. No real decoder can read the answer, because the log has
+// replaced the bytes of the lengths. The groups are the fields between the API version and the UID, and the UID.
+var protobufUID = lazyregexp.New(`(?s)^k8s\\x00\n.*?v\d(.*?)"\\x00\*\$([0-9a-f-]{36})`)
+
+const (
+	maxKubeName = 253
+	// maxKubeHead is more than the bytes of an answer up to its UID.
+	maxKubeHead = 2048
+)
+
+// objectMeta returns the name and the UID of the object in an answer, or nothing.
+func objectMeta(answer string) (name, uid string) {
+	var object struct{ Metadata struct{ Name, UID string } }
+	if json.Unmarshal([]byte(answer), &object) == nil {
+		return object.Metadata.Name, object.Metadata.UID
+	}
+	m := protobufUID().FindStringSubmatch(escaped(answer[:min(len(answer), maxKubeHead)]))
+	if m == nil {
+		return "", ""
+	}
+	// The name comes after a newline and its length, which may look like a newline or like a part of the name.
+	const nextTag = `\x12`
+	fields := m[1]
+	for length := maxKubeName; length > 0; length-- {
+		start := "\n" + escaped(string(binary.AppendUvarint(nil, uint64(length))))
+		for i := range len(fields) {
+			rest, hasLength := strings.CutPrefix(fields[i:], start)
+			if hasLength && strings.Index(rest, nextTag) == length && !strings.ContainsAny(rest[:length], "\\\n") {
+				return strings.Clone(rest[:length]), strings.Clone(m[2])
+			}
+		}
+	}
+	return "", ""
+}
+
+// escaped returns bytes as a runtime logs them. That cannot be undone, since a backslash stays as it is.
+func escaped(raw string) string {
+	var text strings.Builder
+	for _, r := range raw {
+		switch {
+		case r == '\x7f':
+			text.WriteString(`\u007f`)
+		case r < ' ' && r != '\n':
+			text.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		default:
+			text.WriteRune(r)
+		}
+	}
+	return text.String()
+}

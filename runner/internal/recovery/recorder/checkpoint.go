@@ -1,0 +1,200 @@
+package recorder
+
+import (
+	"archive/zip"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-version"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// persistEvery returns the setting for an interval of whole seconds, or for a save after each change if that is 0.
+//
+// A runtime multiplies the seconds in TF_STATE_PERSIST_INTERVAL into an int64 of nanoseconds, after it
+// has refused fewer than 20. These values wrap around. That is not documented, so a run checks that it works.
+func persistEvery(interval time.Duration) string {
+	if interval == 0 {
+		return "TF_STATE_PERSIST_INTERVAL=9223372037" // to a negative interval
+	}
+	return fmt.Sprint("TF_STATE_PERSIST_INTERVAL=", 1<<55+int64(interval/time.Second))
+}
+
+// Every save of a state in Secrets stays in etcd until the next compaction, so the saves are limited in bytes too.
+const (
+	maxBytes       = 16 << 20 // of one apply that saves after each change
+	bytesPerSecond = 32 << 10 // of one that saves at intervals
+)
+
+// The limits of such an interval. The longest is the runtime's own.
+const (
+	shortestInterval = 3 * time.Second
+	longestInterval  = 20 * time.Second
+)
+
+// savesAfterEach reports whether a state of this compressed size may be saved after each of the changes, which
+// are nil if they are not known yet.
+func savesAfterEach(changes []plan.Change, size int64) bool {
+	saves := len(changes)
+	if changes == nil {
+		saves = maxCheckpoints
+	}
+	return saves <= maxCheckpoints && int64(saves)*size <= maxBytes
+}
+
+// plannedSize estimates how large the compressed state grows, from the values in a saved plan. It returns 0 if
+// the plan is encrypted.
+func plannedSize(file string) int64 {
+	archive, err := zip.OpenReader(file)
+	if err != nil {
+		return 0
+	}
+	defer archive.Close()
+	for _, entry := range archive.File {
+		if entry.Name == "tfplan" {
+			return int64(entry.CompressedSize64)
+		}
+	}
+	return 0
+}
+
+// intervalFor returns the time between two saves of a state of this compressed size.
+func intervalFor(size int64) time.Duration {
+	seconds := (size + bytesPerSecond - 1) / bytesPerSecond
+	return min(max(time.Duration(seconds)*time.Second, shortestInterval), longestInterval)
+}
+
+// maxCheckpoints is the number of changes up to which the state is saved after each. One save takes
+// 0.2 to 0.4 s on the kubernetes backend.
+const maxCheckpoints = 200
+
+// The oldest versions that `make matrix` shows to have that setting.
+const (
+	firstTerraform = "1.10.3"
+	firstTofu      = "1.9.1"
+)
+
+// saveTime is how long after a change the state has to be saved. Without checkpoints that takes 20 s.
+const saveTime = 5 * time.Second
+
+// againstCheckpoints says why this runtime should not save a state of this compressed size after
+// every resource, or nothing.
+func againstCheckpoints(tofu bool, release string, size int64) string {
+	first := firstTerraform
+	if tofu {
+		first = firstTofu
+	}
+	switch v, err := version.NewVersion(release); {
+	case err != nil || v.LessThan(version.Must(version.NewVersion(first))):
+		return fmt.Sprintf("they need version %s of this runtime, and this is %q", first, release)
+	case size > state.ChunkSize*80/100:
+		return "the state is near or past the size of one Secret, where each write can tear it"
+	}
+	return ""
+}
+
+// createsOutside reports whether one of the providers has resources that are more than their state.
+func createsOutside(sources []string) bool {
+	return slices.ContainsFunc(sources, func(source string) bool {
+		name := path.Base(source)
+		return name != "external" && name != "http" && !journal.Entry{Address: name + "_"}.StateOnly() // these two only read
+	})
+}
+
+// Checkpoints says when an apply saves its state more often than the runtime would.
+type Checkpoints int
+
+// The choices.
+const (
+	CheckpointsByProvider Checkpoints = iota // if the root has a provider that creates something outside the state
+	CheckpointsAlways
+	CheckpointsNever
+)
+
+// RunCheckpointed runs an apply so that the runtime saves after every resource, or every few seconds if
+// the plan or the state is large, or the backend needs that. The interval cannot be changed once the runtime has started, and the
+// size is only known then. So an apply that announces a large plan is stopped before its first change, and started
+// again. An ordinary plan pays nothing for that.
+func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run step.RunFunc) (step.Outcome, error) {
+	if when == CheckpointsNever || when == CheckpointsByProvider && !createsOutside(r.Dir.Providers()) {
+		return run(ctx, c)
+	}
+	tofu, release, _ := r.Steps.Runtime.Identify(ctx)
+	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
+	var size int64
+	secrets, inSecrets := r.Backend.(backend.Secrets)
+	if inSecrets {
+		size = secrets.SecretSize(looking)
+	}
+	if why := againstCheckpoints(tofu, release, size); why != "" {
+		r.withoutCheckpoints(result.CheckpointOff, why, when == CheckpointsAlways)
+		return run(ctx, c)
+	}
+	r.Steps.Report.Checkpoint(result.CheckpointOn)
+	if inSecrets && c.Planned != nil {
+		size = max(size, plannedSize(r.Dir.Plan()))
+	}
+	if savesAfterEach(c.Planned, size) && !backend.Configured(r.Dir.Configured()).SuffersFromWrites() {
+		small := c
+		small.MaxPlanned = maxCheckpoints
+		if out, err := r.runSaving(ctx, small, 0, run); err != nil || !out.TooLarge() {
+			return out, err
+		}
+		r.Steps.Console.Info(fmt.Sprintf("the plan has more than %d changes: starting it again, to save the state every %s and not after each", maxCheckpoints, intervalFor(size)))
+		c.Retries++
+	}
+	return r.runSaving(ctx, c, intervalFor(size), run)
+}
+
+// runSaving runs a command with a setting that stands for this interval, and checks that it takes
+// effect. A runtime has no timer: it saves when a resource ends and the interval has passed.
+func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.Duration, run step.RunFunc) (step.Outcome, error) {
+	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
+	before, unseen := r.Backend.Peek(looking)
+	var checking sync.WaitGroup
+	defer checking.Wait()
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(running, before) }) })
+	first := sync.OnceValue(time.Now)
+	c.Env = append(slices.Clip(c.Env), persistEvery(interval))
+	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
+		if unseen == nil && e.Completes() && e.Hook.Action == plan.Create && time.Since(first()) >= interval {
+			check()
+		}
+	})
+	return run(ctx, c)
+}
+
+func (r *Recorder) checkSaved(ctx context.Context, before tfstate.Header) {
+	if !timeout.Sleep(ctx, saveTime) {
+		return
+	}
+	if now, err := r.Backend.Peek(ctx); err == nil && now == before {
+		r.withoutCheckpoints(result.CheckpointIgnored, fmt.Sprintf("the runtime has not saved its state %s after it created a resource", saveTime), true)
+	}
+}
+
+func (r *Recorder) withoutCheckpoints(outcome result.Checkpoint, why string, warn bool) {
+	if warn {
+		r.Steps.Console.Warn("checkpoints have no effect, so recovery relies on the journal: " + why)
+	} else {
+		r.Steps.Console.Info("there are no checkpoints, so recovery relies on the journal: " + why)
+	}
+	r.Steps.Report.Checkpoint(outcome)
+}

@@ -1,0 +1,55 @@
+package recorder
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/hashicorp/go-version"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/debuglog"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// ReadLog makes a command pass its debug log to reader. Call end once the command has ended.
+//
+// It refuses a runtime that escapes nothing in its log. There the end of a field cannot be told from its content.
+func (r *Recorder) ReadLog(ctx context.Context, c *step.Command, reader debuglog.Reader) (end func(), err error) {
+	_, release, _ := r.Steps.Runtime.Identify(ctx)
+	v, err := version.NewVersion(release)
+	if err == nil && v.Core().LessThan(version.Must(version.NewVersion("1.6.0"))) {
+		return nil, fmt.Errorf("the log of version %s of this runtime cannot be read", release)
+	}
+	file := r.debugFile()
+	log, err := debuglog.Open(filepath.Join(r.Dir.Path, ".debug-log"), reader, file)
+	if err != nil {
+		file.Close()
+		return nil, err
+	}
+	c.Override = slices.Concat(c.Override, log.Env())
+	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
+		if e.HoldsLock() { // before that, the command may be started again
+			log.Seal()
+		}
+	})
+	return func() {
+		log.Close()
+		file.Close()
+	}, nil
+}
+
+// debugFile returns where a copy of the log goes, which is nowhere without --debug-log.
+func (r *Recorder) debugFile() io.WriteCloser {
+	if file, err := os.OpenFile(r.Root.DebugLog, os.O_WRONLY|os.O_APPEND, 0); err == nil {
+		return file
+	}
+	return nowhere{io.Discard}
+}
+
+type nowhere struct{ io.Writer }
+
+func (nowhere) Close() error { return nil }

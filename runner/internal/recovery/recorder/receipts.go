@@ -1,0 +1,62 @@
+package recorder
+
+import (
+	"context"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// spareReceipts is how many more receipts than creates a run keeps. Some updates have one too.
+const spareReceipts = 1000
+
+// collectReceipts makes an apply write its debug log to the recorder. Call end once the apply has ended.
+func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end func()) {
+	if c.Name != step.Apply || !slices.ContainsFunc(r.Dir.Providers(), provider.Readable) {
+		return func() {}
+	}
+	if r.NoReceipts {
+		r.Steps.Report.Receipts(result.ReceiptsOff)
+		return func() {}
+	}
+	reader := provider.NewLog(r)
+	closeLog, err := r.ReadLog(ctx, c, reader)
+	if err != nil {
+		r.Steps.Console.Warn("there are no receipts, so after a kill a recovery may have to ask you", "error", err)
+		r.Steps.Report.Receipts(result.ReceiptsOff)
+		return func() {}
+	}
+	r.Steps.Report.Receipts(result.ReceiptsOn)
+	return func() {
+		closeLog()
+		if slices.ContainsFunc(r.entries, func(e journal.Entry) bool {
+			return e.Status == journal.Created && reader.Missed(address.Type(e.Address))
+		}) {
+			r.Steps.Console.Warn("a provider's log was not understood, or came too fast: after a kill, a recovery may have had to ask you")
+			r.Steps.Report.Receipts(result.ReceiptsMissed)
+		}
+	}
+}
+
+// Accept adds a receipt to the journal. The log may be ahead of the events, so the run counts as busy.
+func (r *recording) Accept(call string, receipt journal.Receipt) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.Contains(r.calls, call) && len(r.calls) < len(r.entries)+spareReceipts {
+		r.calls, r.run.Receipts, r.run.Busy = append(r.calls, call), append(r.run.Receipts, receipt), true
+		r.writeSoon()
+	}
+}
+
+// Withdraw takes a receipt out of the journal.
+func (r *recording) Withdraw(call string) {
+	r.note(func() {
+		if i := slices.Index(r.calls, call); i >= 0 { // a write may be reading the receipts
+			r.calls, r.run.Receipts = slices.Delete(r.calls, i, i+1), slices.Concat(r.run.Receipts[:i], r.run.Receipts[i+1:])
+		}
+	})
+}

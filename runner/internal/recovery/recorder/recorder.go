@@ -1,0 +1,49 @@
+// Package recorder writes down, while an apply runs, what the next run needs if this one is killed or stopped.
+// Package recovery reads it.
+//
+// The journal gets an entry for each create, from the runtime's events, and a receipt for each call that a cloud
+// has accepted, from the providers' debug log. Checkpoints make the runtime itself save its state more often.
+package recorder
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// Recorder records the steps of one run.
+type Recorder struct {
+	Dir     *workdir.Dir
+	Root    *input.Root
+	Backend backend.Backend
+	Steps   *step.Runner
+	Saver   *rescue.Saver
+
+	Journal    *journal.Handle // nil if no place for it outlives the pod
+	NoReceipts bool
+
+	ids    map[string]string // of the objects that this run has refreshed, by address
+	warned bool
+}
+
+// WarnNoJournal says once that the journal cannot be kept.
+func (r *Recorder) WarnNoJournal(err error) {
+	if !r.warned {
+		r.warned = true
+		r.Steps.Console.Warn("no journal: if this run is killed, the next one does not know what it has created", "error", err)
+	}
+}
+
+// TakeCopy keeps a copy of the state, from which the next run can repair one that is partly written.
+func (r *Recorder) TakeCopy(ctx context.Context, secrets backend.Secrets) journal.Copy {
+	taken, err := secrets.TakeCopy(ctx)
+	if err != nil && ctx.Err() == nil {
+		r.Steps.Console.Warn("the state could not be copied: if a kill tears it, it takes a restore", "error", err)
+	}
+	return taken
+}

@@ -1,0 +1,202 @@
+package recorder
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+const (
+	// batchTime is the pause between two writes while changes keep coming. The first change after a
+	// quiet time is written at once. docs/guarantees.md says that the journal is up to 250 ms late, which
+	// has to cover this pause and one write.
+	batchTime = 150 * time.Millisecond
+	// retryTime is the pause after a write has failed.
+	retryTime = time.Second
+)
+
+// recording keeps the journal up to date while a step runs, and never delays the step.
+type recording struct {
+	*Recorder
+	copying sync.WaitGroup
+	locked  bool            // the step has shown that it holds the lock
+	copies  backend.Secrets // nil unless a copy of the state was begun
+	written bool            // the journal may have this run
+
+	mu sync.Mutex // guards the rest
+	createTracker
+	run   journal.Run // without its entries
+	calls []string    // of which run has the receipts
+	wake  chan struct{}
+}
+
+// Record makes c keep the journal. Call end once c has run and been cleaned up after.
+func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
+	if r.ids == nil {
+		r.ids = map[string]string{}
+	}
+	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
+		if e.Refreshes() {
+			r.ids[e.Hook.Resource.Addr] = e.Hook.IDValue
+		}
+	})
+	if r.Journal == nil && c.Name == step.Apply {
+		r.WarnNoJournal(errors.New("this backend has no place for it: name one with --rescue-dir"))
+	}
+	if r.Journal == nil || !c.Changes && c.Name != step.Refresh {
+		return func(step.Outcome, Ending) {}
+	}
+	rec := &recording{Recorder: r, wake: make(chan struct{}, 1), createTracker: createTracker{index: map[string]int{}, ids: r.ids}}
+	rec.run = journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()}
+	if c.Name == step.Apply {
+		rec.run.Lineage, rec.run.Inputs = r.lineage(ctx), r.Root.Digest(rec.run.ID)
+	}
+	for _, planned := range c.Planned {
+		rec.plan(planned.Address, planned.Action)
+	}
+	rec.writeSoon()
+	requests, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	running, stop := context.WithCancel(requests)
+	c.Watch = append(c.Watch, func(e runtime.Event, sofar *runtime.Output) { rec.see(requests, e, sofar) })
+	c.OwnLock = func(id string) { rec.note(func() { rec.run.Lock = id }) }
+	collected := rec.collectReceipts(ctx, c)
+	var writing sync.WaitGroup
+	writing.Go(func() { rec.keepWriting(running, requests) })
+	return func(o step.Outcome, ending Ending) {
+		collected()
+		// A request that is cancelled may still arrive, after the last one. So they get time to end.
+		ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
+		defer cancel()
+		context.AfterFunc(ctx, abandon)
+		stop()
+		writing.Wait()
+		rec.copying.Wait()
+		rec.finish(ctx, o, ending)
+	}
+}
+
+// lineage returns that of the state, or "" if it has none yet or cannot be read.
+func (r *Recorder) lineage(ctx context.Context) string {
+	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
+	header, err := r.Backend.Peek(ctx)
+	if errors.Is(err, errors.ErrUnsupported) {
+		state, _, _ := r.Steps.Runtime.PullState(ctx)
+		header = tfstate.ReadHeader(bytes.NewReader(state))
+	}
+	return header.Lineage
+}
+
+func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Output) {
+	if secrets, ok := r.Backend.(backend.Secrets); ok && !r.locked && e.HoldsLock() {
+		if r.locked = true; backend.CanChunk(sofar.Tofu, sofar.Version) {
+			r.copies = secrets
+			r.copying.Go(func() {
+				taken := r.TakeCopy(ctx, secrets)
+				r.note(func() { r.run.Copy = taken })
+			})
+		}
+	}
+	switch {
+	case e.EndsPlan(): // written ahead, this names whatever a later write misses
+		r.note(func() {
+			for _, c := range sofar.Planned {
+				r.plan(c.Resource.Addr, c.Action)
+			}
+		})
+	case (e.ChangesResource() || e.Provisions()) && (len(r.index) > 0 || e.Hook.Action == plan.Create):
+		r.note(func() {
+			r.change(e, r.Steps.CutOff(e))
+			r.run.Busy = true
+		})
+	}
+}
+
+func (r *recording) note(change func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change()
+	r.writeSoon()
+}
+
+func (r *recording) writeSoon() {
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// keepWriting writes until running ends. It pauses only while the journal says that it is busy.
+func (r *recording) keepWriting(running, requests context.Context) {
+	for running.Err() == nil {
+		select {
+		case <-running.Done():
+			return
+		case <-r.wake:
+		}
+		r.mu.Lock()
+		run := r.run
+		run.Entries, r.run.Busy = slices.Clone(r.entries), false
+		r.mu.Unlock()
+		switch err := r.write(requests, run); {
+		case err != nil:
+			timeout.Sleep(running, retryTime)
+			r.writeSoon()
+		case run.Busy:
+			timeout.Sleep(running, batchTime)
+			r.writeSoon()
+		}
+	}
+}
+
+func (r *recording) write(ctx context.Context, run journal.Run) error {
+	if r.written = r.written || !run.Empty(); !r.written {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout.Request)
+	defer cancel()
+	err := r.Journal.Update(ctx, func(j *journal.Journal) error { j.Put(run); return nil })
+	where := ""
+	if err != nil {
+		r.WarnNoJournal(err)
+	} else if !run.Empty() {
+		where = r.Journal.Store.String()
+	}
+	r.Steps.Report.Journaled(where)
+	return err
+}
+
+// finish leaves in the journal only what the next run has to know.
+func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
+	run, saved := r.run, cmp.Or(ending.State.Saved, result.SavedNormally)
+	stored := ending.Stored()
+	run.Busy, run.Torn = false, ending.Torn
+	if o.Output != nil {
+		run.Made = MadeBy(journal.Run{Entries: r.entries})
+		run.Entries = leftOver(r.entries, o, stored)
+	}
+	if !slices.ContainsFunc(run.Entries, run.Searchable) {
+		run.Made, run.Receipts = nil, nil
+	}
+	if saved != result.SavedLost && r.Saver.CanLoad(ending.State.Where) {
+		run.Rescue = ending.State.Where
+	}
+	if r.copies != nil && stored {
+		run.Copy = journal.Copy{}
+		_ = r.copies.DropCopy(ctx) // the next run overwrites it
+	}
+	_ = r.write(ctx, run) // the next run compares what it finds with the state
+}

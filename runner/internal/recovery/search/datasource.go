@@ -1,0 +1,213 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// dataSource reads the data source that has the name of the resource, with the arguments that the two
+// share. All lookups go into one plan.
+type dataSource struct{}
+
+func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error) {
+	asked, blocks := map[string]Create{}, map[string]map[string]body{}
+	for i, c := range creates {
+		schema, err := s.schemaOf(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		name := blockName(i)
+		blocks[name] = lookup(schema, c, name)
+		if blocks[name] != nil && c.ID == "" { // a data source gives only the ID, by which the import has failed
+			asked[name] = c
+			s.await(ctx, c)
+		}
+	}
+	var found lookups
+	err := despiteCulprits(asked, func() (culprits []string, err error) {
+		found, err = s.planLookups(ctx, lookupFiles(asked, blocks))
+		return found.culprits, err
+	})
+	answers := map[string]Answer{}
+	for name, c := range asked {
+		listing, _ := provider.ListingOf(c.Type)
+		if found.ambiguous[name] {
+			answers[c.Address] = Answer{More: true}
+		} else if answer, answered := answerOf(c, found.read[c.Type+"."+name], found.read[listing.Source+"."+name]); answered {
+			answers[c.Address] = answer
+		}
+	}
+	return answers, err
+}
+
+// lookupFiles returns the file for each module that configures a provider of these creates.
+func lookupFiles(asked map[string]Create, blocks map[string]map[string]body) map[string][]byte {
+	modules := map[string]map[string]map[string]body{}
+	for name, c := range asked {
+		if modules[c.Provider.Module] == nil {
+			modules[c.Provider.Module] = map[string]map[string]body{}
+		}
+		for kind, b := range blocks[name] {
+			put(modules[c.Provider.Module], kind, name, b)
+		}
+	}
+	files := map[string][]byte{}
+	for module, all := range modules {
+		files[module] = encode(body{"data": encode(all)})
+	}
+	return files
+}
+
+// lookup returns the data blocks that look for the object of a create, by type, or nil if there are none.
+func lookup(schema schema, c Create, name string) map[string]body {
+	l, listed := provider.ListingOf(c.Type)
+	source, exists := schema.sources[cmp.Or(l.Source, c.Type)]
+	args, usable := source.arguments(c, cmp.Or(l.Tags, provider.Of(c.Type).Tags()))
+	if !exists || !usable || !listed && !args.narrows(c) {
+		return nil
+	}
+	// The values go through for_each. Constants would be validated before the plan, and one that a
+	// provider refuses would stop all other lookups too.
+	reference := encode(c.Provider.Reference())
+	first := body{"provider": reference, "for_each": encode(map[string]body{"0": args})}
+	for argument := range args {
+		first[argument] = encode("${each.value." + argument + "}")
+	}
+	if !listed {
+		return map[string]body{c.Type: first}
+	}
+	for argument, values := range l.Fixed {
+		first[argument] = encode(values)
+	}
+	each := body{"provider": reference, "for_each": encode("${toset(data." + l.Source + "." + name + `["0"].ids)}`)}
+	if l.Key != "" {
+		each[l.Key] = encode("${each.key}")
+	} else {
+		each["filter"] = encode(body{"name": encode(l.Filter), "values": encode([]string{"${each.key}"})})
+	}
+	if region, set := args["region"]; set {
+		each["region"] = region
+	}
+	return map[string]body{l.Source: first, c.Type: each}
+}
+
+// answerOf returns the answer for the objects that were read, and the listing that named them, if any.
+func answerOf(c Create, objects, listed []object.Attributes) (a Answer, answered bool) {
+	l, isListed := provider.ListingOf(c.Type)
+	if isListed && (len(listed) == 0 || listed[0]["ids."+strconv.Itoa(len(objects))] != "") {
+		return a, false // some object could not be read
+	}
+	found := newSieve(c, isListed)
+	for _, o := range objects {
+		if !isBuiltIn(l, o) {
+			found.consider(o, nil)
+		}
+	}
+	return found.Answer, isListed || len(found.Candidates) > 0
+}
+
+func isBuiltIn(l provider.Listing, o object.Attributes) bool {
+	for at, value := range o {
+		if builtIn, _ := path.Match(l.BuiltIn, at); builtIn && value == "true" {
+			return true
+		}
+	}
+	return false
+}
+
+// several matches how providers say that a data source has more than one result. Any other error may
+// mean that there is none, or that the lookup has failed.
+var several = lazyregexp.New(`(?i)\bmultiple\b.*\b(match|found|results)|too many results|more than one|returned [2-9]\d* results`)
+
+// lookups is what a plan with data sources has shown.
+type lookups struct {
+	read      map[string][]object.Attributes // by TYPE.NAME
+	ambiguous map[string]bool                // the names of those that had several results
+	culprits  []string                       // the names of those that had an error, or no end
+	errors    map[string]string              // by name
+}
+
+// planLookups adds a file to each of these modules, and plans.
+func (s *Search) planLookups(ctx context.Context, files map[string][]byte) (found lookups, err error) {
+	env, remove, err := s.Dir.GenerateIn("lookups.tf.json", files)
+	if err != nil {
+		return found, err
+	}
+	defer remove()
+	_ = os.Remove(s.Dir.Plan()) // if this plan fails, an earlier one must not stand in for it
+	defer os.Remove(s.Dir.Plan())
+	// Without the lock, the plan can be killed at its time limit.
+	args := append(runtime.Args{Parallelism: s.Steps.Args.Parallelism}.Plan(s.Dir.Plan(), false), "-lock=false")
+	err = s.Steps.Read(ctx, step.Reading{Name: step.Lookup, Args: args, Env: env, Limit: commandTime, MayFail: true}, func(out io.Reader) error {
+		found = readLookups(out)
+		return nil // the saved plan shows how far it got
+	})
+	if err != nil {
+		return found, err
+	}
+	objects, err := s.lookedUp(ctx, env)
+	for _, o := range objects {
+		key := strings.TrimPrefix(address.InModule(o.Address), "data.")
+		found.read[key] = append(found.read[key], o.Attributes)
+	}
+	return found, err
+}
+
+// lookedUp returns what the generated blocks of the saved plan have read.
+func (s *Search) lookedUp(ctx context.Context, env []string) (objects []object.Stored, err error) {
+	isGenerated := func(at string) bool { return strings.Contains(at, "."+blockPrefix) }
+	_, state, err := runtime.PlannedStates(s.Dir.Plan())
+	if err == nil {
+		return object.ReadState(state, isGenerated)
+	}
+	if !errors.Is(err, runtime.ErrOpaquePlan) {
+		return nil, err
+	}
+	show := step.Reading{Name: step.Show, Args: runtime.Args{}.Show(s.Dir.Plan()), Env: env, Limit: commandTime}
+	err = s.Steps.Read(ctx, show, func(plan io.Reader) (err error) {
+		objects, err = object.ReadPriorState(plan, isGenerated)
+		return err
+	})
+	return objects, err
+}
+
+// readLookups reads the events of such a plan.
+func readLookups(out io.Reader) lookups {
+	found := lookups{read: map[string][]object.Attributes{}, ambiguous: map[string]bool{}, errors: map[string]string{}}
+	reading := map[string]bool{} // by address
+	for d := json.NewDecoder(out); ; {
+		var e runtime.Event
+		if err := d.Decode(&e); err != nil && !errors.As(err, new(*json.UnmarshalTypeError)) {
+			break
+		}
+		switch name := blamed(e.Diagnostic); {
+		case name != "" && several().MatchString(e.Diagnostic.Summary+" "+e.Diagnostic.Detail):
+			found.ambiguous[name] = true
+		case name != "":
+			found.errors[name] = e.Diagnostic.Summary + ": " + e.Diagnostic.Detail
+			found.culprits = append(found.culprits, name)
+		case e.Hook != nil && e.Type != "apply_progress":
+			reading[e.Hook.Resource.Addr] = e.Starts()
+		}
+	}
+	for at, hangs := range reading {
+		if name := generatedName().FindString(at); hangs && name != "" {
+			found.culprits = append(found.culprits, name)
+		}
+	}
+	return found
+}

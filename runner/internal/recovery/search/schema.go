@@ -1,0 +1,114 @@
+package search
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/jsonscan"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+)
+
+// schema has the data sources and list resources of a provider that a search may use, by type.
+type schema struct{ sources, lists map[string]block }
+
+// block says which arguments a data source or a list resource takes.
+type block struct {
+	Attributes map[string]struct{ Required, Optional bool }
+	Blocks     map[string]struct {
+		Least int `json:"min_items"`
+	} `json:"block_types"`
+}
+
+// schemaOf returns the schema of the provider of a create.
+func (s *Search) schemaOf(ctx context.Context, c Create) (schema, error) {
+	if s.schemas != nil {
+		return s.schemas[c.Provider.Source], nil
+	}
+	s.schemas = map[string]schema{}
+	wanted := map[string]bool{}
+	for kind := range s.Types {
+		listing, _ := provider.ListingOf(kind)
+		wanted[kind], wanted[listing.Source] = true, true
+	}
+	err := s.Steps.Read(ctx, step.Reading{Name: step.Schema, Args: []string{"providers", "schema", "-json"}, Limit: commandTime}, func(out io.Reader) error {
+		return readSchemas(out, wanted, s.schemas)
+	})
+	return s.schemas[c.Provider.Source], err
+}
+
+func readSchemas(out io.Reader, wanted map[string]bool, into map[string]schema) error {
+	s := jsonscan.New(out)
+	return s.Object(func(key []byte) error {
+		if string(key) != "provider_schemas" {
+			return s.Skip()
+		}
+		return s.Object(func(source []byte) error {
+			of := schema{sources: map[string]block{}, lists: map[string]block{}}
+			into[string(source)] = of
+			return s.Object(func(part []byte) error {
+				blocks := map[string]map[string]block{"data_source_schemas": of.sources, "list_resource_schemas": of.lists}[string(part)]
+				if blocks == nil {
+					return s.Skip()
+				}
+				return s.Object(func(kind []byte) error {
+					if !wanted[string(kind)] {
+						return s.Skip()
+					}
+					var one struct{ Block block }
+					err := s.Decode(&one)
+					blocks[string(kind)] = one.Block
+					return err
+				})
+			})
+		})
+	})
+}
+
+// body is the content of a generated block, in the JSON syntax of a configuration.
+type body map[string]json.RawMessage
+
+func encode[T string | []string | map[string]string | body | map[string]body | map[string]map[string]body](v T) json.RawMessage {
+	data, _ := json.Marshal(v) // cannot fail for these types
+	return data
+}
+
+// arguments returns the arguments that b shares with the identity of a create, under the name that b
+// has for tags. It returns false if b requires one that the plan does not have.
+func (b block) arguments(c Create, tagsName string) (body, bool) {
+	args, identity, tags := body{}, c.Identity(), map[string]string{}
+	for path, value := range identity {
+		if key, isTag := strings.CutPrefix(path, provider.Of(c.Type).Tags()+"."); isTag {
+			tags[address.Literal(key)] = address.Literal(value)
+		}
+	}
+	for name, a := range b.Attributes {
+		switch {
+		case name == tagsName && len(tags) > 0 && (a.Optional || a.Required):
+			args[name] = encode(tags)
+		case a.Required && c.After[name] == "":
+			return nil, false
+		case a.Required, a.Optional && identity[name] != "":
+			args[name] = encode(address.Literal(c.After[name]))
+		}
+	}
+	for _, nested := range b.Blocks {
+		if nested.Least > 0 {
+			return nil, false
+		}
+	}
+	return args, true
+}
+
+// narrows reports whether the arguments say more than where to look.
+func (args body) narrows(c Create) bool {
+	for name := range args {
+		if !c.IsPlace(name) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,73 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// anyKubernetesObject is the data source that returns an object with its status.
+const anyKubernetesObject = "kubernetes_resource"
+
+// Statuses reads the status of the objects that these changes start from, by address. Their types must have a
+// [provider.Wait]. The text of an unread status says what went wrong. The error says that the run was asked to stop.
+//
+// Like every search, it removes the saved plan.
+func (s *Search) Statuses(ctx context.Context, changes []object.Change) (map[string]provider.Status, error) {
+	asked := map[string]Create{}
+	blocks := map[string]map[string]body{}
+	for i, c := range changes {
+		asked[blockName(i)] = Create{Change: c}
+		blocks[blockName(i)] = map[string]body{anyKubernetesObject: statusLookup(c)}
+	}
+	found, err := s.planLookups(ctx, lookupFiles(asked, blocks))
+	if err != nil && s.Steps.Stop.Cause() != nil {
+		return nil, err
+	}
+	whyUnread := "the plan has not read it"
+	if err != nil {
+		whyUnread = err.Error()
+	}
+	statuses := map[string]provider.Status{}
+	for name, c := range asked {
+		wait, _ := provider.WaitOf(c.Type)
+		read := found.read[anyKubernetesObject+"."+name]
+		switch {
+		case len(read) > 0:
+			statuses[c.Address] = wait.Status(c.Before, liveFields(read[0]))
+		case strings.HasPrefix(found.errors[name], nullObject): // its answer for a missing object
+			statuses[c.Address] = wait.Status(c.Before, nil)
+		default:
+			statuses[c.Address] = provider.Status{Text: cmp.Or(found.errors[name], whyUnread)}
+		}
+	}
+	return statuses, nil
+}
+
+func statusLookup(c object.Change) body {
+	wait, _ := provider.WaitOf(c.Type)
+	return body{
+		"provider":    encode(c.Provider.Reference()),
+		"api_version": encode(wait.APIVersion),
+		"kind":        encode(wait.Kind),
+		"metadata": encode(map[string]string{
+			"name":      address.Literal(c.Before["metadata.0.name"]),
+			"namespace": address.Literal(c.Before["metadata.0.namespace"]),
+		}),
+	}
+}
+
+// liveFields returns the attribute object of the data source. A state file has it as a value beside its type.
+func liveFields(read object.Attributes) object.Attributes {
+	fields := object.Attributes{}
+	for path, value := range read {
+		if field, inside := strings.CutPrefix(path, "object."); inside {
+			fields[strings.TrimPrefix(field, "value.")] = value
+		}
+	}
+	return fields
+}

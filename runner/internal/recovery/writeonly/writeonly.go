@@ -1,0 +1,95 @@
+// Package writeonly notices when resources that should share a generated secret have got different ones.
+//
+// An ephemeral resource such as random_password makes a new value in every run, and a write-only argument takes
+// it only when its resource is created or its version changes. If an apply ends between two such resources, the
+// next one gives the second another secret. No state has either, so no plan shows that. It does no I/O.
+package writeonly
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/recovery/graph"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+)
+
+var (
+	// Generator matches the declaration of an ephemeral resource that makes a new secret in every run.
+	Generator = lazyregexp.New(`ephemeral"?[\s:{]+"?(\w*random_|tls_private_key)`)
+	generator = lazyregexp.New(`^ephemeral\.(\w*random_|tls_private_key)`)
+	version   = lazyregexp.New(`_wo_(version|revision)$`)
+)
+
+// Versions has the versions of the write-only arguments in a state, by the address of their resource.
+type Versions map[string]object.Attributes
+
+// Read returns the versions in a state, which may be empty.
+func Read(state []byte) Versions {
+	stored, _ := object.ReadState(state, func(string) bool { return true })
+	all := Versions{}
+	for _, s := range stored {
+		maps.DeleteFunc(s.Attributes, func(path, value string) bool { return !version().MatchString(path) || value == "0" })
+		if len(s.Attributes) > 0 {
+			all[s.Address] = s.Attributes
+		}
+	}
+	return all
+}
+
+// Writes says which resources an apply has sent their write-only arguments, and which have kept older values.
+type Writes struct{ Sent, Kept []string }
+
+// Compare returns the writes of an apply that has created the resources at these addresses.
+func Compare(before, after Versions, created map[string]bool) (w Writes) {
+	for at, versions := range after {
+		if created[at] || !maps.Equal(before[at], versions) {
+			w.Sent = append(w.Sent, at)
+		} else {
+			w.Kept = append(w.Kept, at)
+		}
+	}
+	return w
+}
+
+// Diverged returns the resources that take one generated secret, and of which only some were sent it.
+func (w Writes) Diverged(g graph.Graph) []string {
+	sources := map[string][]string{}
+	for _, at := range slices.Concat(w.Sent, w.Kept) {
+		sources[at] = generators(g, at)
+	}
+	diverged := map[string]bool{}
+	for _, sent := range w.Sent {
+		for _, kept := range w.Kept {
+			shared := slices.ContainsFunc(sources[sent], func(source string) bool { return slices.Contains(sources[kept], source) })
+			if shared && sent != kept && belongTogether(sent, kept) {
+				diverged[sent] = true
+				diverged[kept] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(diverged))
+}
+
+// generators returns the nearest ones that a resource depends on. The graph leaves out an edge that other edges
+// imply, so the way may lead through other resources. It ends at an ephemeral resource that reads a stored secret.
+func generators(g graph.Graph, at string) []string {
+	through := func(passable func(string) bool) []string {
+		return slices.DeleteFunc(g.DependenciesThrough(at, passable), func(r string) bool { return !generator().MatchString(address.InModule(r)) })
+	}
+	direct := through(func(string) bool { return false })
+	if len(direct) > 0 {
+		return direct
+	}
+	return through(func(resource string) bool { return address.Type(resource) != "ephemeral" })
+}
+
+// belongTogether reports whether two instances have the same keys, as far as both have any. Instances with
+// different keys usually have a secret each.
+func belongTogether(one, other string) bool {
+	a := address.Keys(one)
+	b := address.Keys(other)
+	n := min(len(a), len(b))
+	return slices.Equal(a[:n], b[:n])
+}

@@ -1,0 +1,76 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// End records how the run ended. For a failure it returns the whole story for the log, without
+// secrets: the error, what is unsaved, and last, if that is not empty. The state that the run was about
+// gets a line of its own, so that the error begins with what has happened.
+func (r *Report) End(err error, state, last string) error {
+	r.saver.settle()
+	if err == nil {
+		return nil
+	}
+	f := failure.From(err, r.stop)
+	r.doc.Error = r.errorOf(f)
+	if state != "" {
+		r.console.Info("the run ends with an error", "state", state)
+	}
+	text := f.Error() + unsavedText(r.doc.Unsaved, r.doc.Journal != "") + journalText(r.doc.Journal)
+	op := cmp.Or(r.doc.Op, "run")
+	if f.Step != op { // the error of a step begins with its name
+		text = op + ": " + text
+	}
+	if last != "" {
+		text += "; " + last
+	}
+	return errors.New(r.console.Secrets.String(text))
+}
+
+// errorOf returns the failure as it appears in the result. It removes secrets from the tail before
+// cutting it, because half a secret would not be recognised.
+func (r *Report) errorOf(f *failure.Error) *result.Error {
+	tail := result.Tail(r.console.Secrets.String(cmp.Or(f.Tail, f.Err.Error())))
+	return &result.Error{Kind: f.Kind, Reason: f.Reason, Step: f.Step, Tail: tail, Resources: f.Resources}
+}
+
+// Finish writes the final result after [Report.End], sends the last event, and returns the result.
+// The error says that it could not be written.
+func (r *Report) Finish() (*result.Result, error) {
+	err := r.writeLast()
+	r.discardList()
+	if e := r.doc.Error; e != nil {
+		r.console.Alert("RunFinished", fmt.Sprintf("%s: %s: %s", r.doc.Op, e.Kind, e.Tail))
+	} else {
+		r.console.Notify("RunFinished", r.doc.Op+": "+r.outcome())
+	}
+	r.console.Drain(r.stop)
+	return r.cleaned(), err
+}
+
+// writeLast writes the final result. A result that cannot be written makes the run fail, whatever
+// else it did. A file is written once before anything that takes time; a stream can only take a
+// single document.
+func (r *Report) writeLast() (err error) {
+	stream := r.file != nil && r.file.Stream()
+	if !stream {
+		err = r.write(false)
+	}
+	if r.overflow() || stream {
+		err = r.write(false)
+	}
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("%w: the run is over (%s), but its result is lost: name a writable file with --result", err, r.outcome())
+	if r.doc.Error == nil {
+		r.doc.Error = r.errorOf(failure.New("", "", err))
+	}
+	return errors.New(r.console.Secrets.String(err.Error()))
+}

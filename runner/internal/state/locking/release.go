@@ -1,0 +1,137 @@
+package locking
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// release is the one way in which the lock of a dead holder is released: look, fence, check, release.
+// A lock under another ID is left alone, and so is any if check returns an error.
+func (t *Tracker) release(ctx context.Context, bound timeout.Bound, id string, check func() error, command backend.UnlockFunc) (lock.Unlock, error) {
+	if found := t.compare(ctx, bound, id); found != nil {
+		if found.Outcome != lock.Released {
+			return *found, nil
+		}
+		t.fence(ctx, bound, id)
+	}
+	if err := check(); err != nil { // a write of the dead holder may have arrived before the fence
+		return lock.Unlock{}, err
+	}
+	ctx, cancel := bound(ctx, t.steps.Stop)
+	defer cancel()
+	return t.backend.Release(ctx, id, command)
+}
+
+// compare returns what releasing the lock id would find, or nil if the lock cannot be seen.
+func (t *Tracker) compare(ctx context.Context, bound timeout.Bound, id string) *lock.Unlock {
+	holder, err := t.look(ctx, bound)
+	if err != nil {
+		return nil
+	}
+	return new(backend.Compare(holder, id))
+}
+
+// fence only warns if it fails, because a late write is rare.
+func (t *Tracker) fence(ctx context.Context, bound timeout.Bound, id string) {
+	ctx, cancel := bound(ctx, t.steps.Stop)
+	defer cancel()
+	if err := t.backend.Fence(ctx, id); err != nil {
+		t.steps.Console.Warn("cannot fence off the lock's dead holder: a write that it sent may still arrive", "id", id, "error", err)
+	}
+}
+
+// AdoptEarlier takes the lock that an earlier container of the same pod left for the stale one. A
+// restarted container still gets the ID that was handed down to the first, but that one has released
+// the lock already and then taken its own.
+func (t *Tracker) AdoptEarlier(ctx context.Context, job string) {
+	if !alone(os.Getpid(), t.host, job) {
+		return
+	}
+	if holder, _ := t.look(ctx, timeout.BeforeStep); holder != nil && holder.Host() == t.host {
+		t.steps.Console.Warn("an earlier container of this pod left the state locked: releasing its lock first", "holder", holder.String())
+		t.stale = holder.ID
+	}
+}
+
+func (t *Tracker) isStale(holder *lock.Info) bool { return holder != nil && holder.ID == t.stale }
+
+// StaleHeld returns the ID of the stale lock if that is still held, and otherwise "".
+func (t *Tracker) StaleHeld(ctx context.Context) string {
+	if holder, _ := t.look(ctx, timeout.BeforeStep); t.isStale(holder) {
+		return t.stale
+	}
+	return ""
+}
+
+// UnlockUnwritten releases the stale lock before init if there is no state yet. Opening a missing
+// state locks it, so init and force-unlock would both fail at once.
+func (t *Tracker) UnlockUnwritten(ctx context.Context) error {
+	if t.stale == "" {
+		return nil
+	}
+	if state, err := t.inspect(ctx, step.Init); err != nil || !state.Unwritten {
+		return err
+	}
+	return t.releaseStale(ctx, nil)
+}
+
+// ForceUnlock releases the stale lock after init. It is not an error if the lock is free or has
+// another holder by now.
+func (t *Tracker) ForceUnlock(ctx context.Context) error {
+	return t.releaseStale(ctx, func() (unlock lock.Unlock, err error) {
+		err = t.steps.Do(step.ForceUnlock, func() error {
+			unlock, err = t.runForceUnlock(ctx)
+			return err
+		})
+		return unlock, err
+	})
+}
+
+func (t *Tracker) releaseStale(ctx context.Context, command backend.UnlockFunc) error {
+	if t.stale == "" || t.unlock != nil {
+		return nil
+	}
+	unlock, err := t.release(ctx, timeout.BeforeStep, t.stale, func() error { return t.Check(ctx, step.ForceUnlock) }, command)
+	if err != nil {
+		return t.failed(step.ForceUnlock, err)
+	}
+	t.unlocked(unlock)
+	return nil
+}
+
+func (t *Tracker) runForceUnlock(ctx context.Context) (lock.Unlock, error) {
+	exit, text, err := t.steps.Runtime.ForceUnlock(ctx, t.stale)
+	t.steps.Report.Step(step.ForceUnlock, exit, 1)
+	if err != nil {
+		return lock.Unlock{}, err
+	}
+	if unlock, known := afterCommand(t.compare(ctx, timeout.BeforeStep, t.stale), exit.Code, text); known {
+		return unlock, nil
+	}
+	output := runtime.TextOutput(text)
+	t.steps.Console.Print(strings.TrimSpace(output.Text()))
+	return lock.Unlock{}, t.steps.Failed(step.ForceUnlock, exit, output)
+}
+
+// unlocked notes what became of the stale lock.
+func (t *Tracker) unlocked(u lock.Unlock) {
+	t.unlock = &u
+	switch log := t.steps.Console.With("id", t.stale, "outcome", string(u.Outcome)); u.Outcome {
+	case lock.HeldByOther:
+		t.holder = u.Holder
+		log.Warn("somebody else holds the lock, under another ID than --force-unlock: left alone", "holder", u.Holder.String())
+	case lock.Unsupported:
+		log.Warn("this backend cannot release a lock by its ID")
+	default:
+		log.Info("force-unlock")
+	}
+	t.report()
+	t.steps.Report.Save()
+}

@@ -1,0 +1,134 @@
+package locking
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// ErrOneSecret means that a state is too large for the runtime of this run.
+var ErrOneSecret = errors.New("this runtime keeps a state in one Secret of 1 MiB")
+
+// Check returns an error unless the runtime may open the state for this step.
+func (t *Tracker) Check(ctx context.Context, name string) error {
+	state, err := t.inspect(ctx, name)
+	if err != nil {
+		return err
+	}
+	if err = state.Verdict; err == nil && state.Chunks > 1 && !t.steps.CanChunk(ctx) {
+		err = failure.New(result.ReasonStateTooLarge, "", fmt.Errorf(
+			"the state is in Secret %s and %d more, but %w: use Terraform 1.6 or later, or restore a smaller backup", state.Secret, state.Chunks-1, ErrOneSecret))
+	}
+	if err == nil {
+		return nil
+	}
+	if holder, _ := t.look(ctx, timeout.BeforeStep); t.isStale(holder) {
+		t.saw(holder)
+		err = fmt.Errorf("%w; the lock stays held: %s", err, t.steps.Hints.LeftLock(holder.ID))
+	}
+	return t.failed(name, err)
+}
+
+// inspect looks at the state. While a live holder has the lock, damage may be a write that is under
+// way, so it waits for that holder.
+func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, error) {
+	ctx, cancel := t.steps.Stop.Context(ctx)
+	defer cancel()
+	for {
+		state, err := t.backend.Inspect(ctx, t.isStale)
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = fmt.Errorf("%w a request: %w", backend.ErrUnanswered, err)
+		}
+		switch {
+		case t.steps.Stop.Cause() != nil:
+			return state, failure.Interrupted(t.steps.Stop, name, "not started")
+		case err != nil:
+			return state, t.failed(name, failure.Request("", fmt.Errorf("the state could not be checked: %w", err)))
+		case state.Writer == nil:
+			return state, nil
+		}
+		t.steps.Console.Info("waiting for the lock, whose holder may be writing the state", "step", name, "holder", state.Writer.String())
+		if err := t.waitFor(ctx, name, state.Writer); err != nil {
+			return state, err
+		}
+	}
+}
+
+// recheckTime limits a look at the state after a failed command.
+const recheckTime = 15 * time.Second
+
+// Recheck is [Tracker.Check] for the commands that follow a failed one: it does not wait, and works
+// after a stop. The error is a *failure.Error if asking again is pointless.
+func (t *Tracker) Recheck(ctx context.Context) error {
+	ctx, cancel := timeout.Share(ctx, t.steps.Stop, recheckTime, timeout.RequestShare)
+	defer cancel()
+	state, err := t.backend.Inspect(ctx, t.child.left)
+	if state.Writer != nil {
+		return fmt.Errorf("somebody may be writing the state: %s", state.Writer)
+	}
+	return cmp.Or(err, state.Verdict)
+}
+
+// Replace overwrites the state under a lock of the runner's own. If that fails, a state that a dead
+// holder's lock protected stays locked.
+func (t *Tracker) Replace(ctx context.Context, b backend.Secrets, compressed []byte) error {
+	holder, _ := t.look(ctx, timeout.BeforeStep)
+	inherited := t.isStale(holder)
+	if !inherited {
+		if err := t.Wait(ctx, step.StateReplace); err != nil {
+			return err
+		}
+	}
+	return t.steps.Do(step.StateReplace, func() error {
+		if err := t.replace(ctx, b, compressed, inherited); err != nil {
+			return t.failed(step.StateReplace, fmt.Errorf("%w: run it again", err))
+		}
+		return nil
+	})
+}
+
+func (t *Tracker) replace(ctx context.Context, b backend.Secrets, compressed []byte, inherited bool) error {
+	ctx, cancel := t.steps.Stop.Context(ctx)
+	defer cancel()
+	now := time.Now().UTC()
+	own := lock.Info{ // by the host, a launcher tells whether the holder is alive
+		ID: tfstate.NewUUID(), Operation: step.StateReplace, Who: "captf-runner@" + t.host, Created: now, CreatedText: now.Format(time.RFC3339Nano),
+	}
+	if err := b.Acquire(ctx, own, t.stale); err != nil {
+		return err
+	}
+	t.child.lock = own.ID
+	t.saw(&own)
+	t.steps.Report.Save()
+	if inherited {
+		t.unlocked(lock.Unlock{Outcome: lock.Released})
+	}
+	kept, err := b.Replace(ctx, compressed)
+	if len(kept) > 0 {
+		t.steps.Console.Warn("the Secrets that this restore replaces are kept aside", "secrets", kept)
+	}
+	if inherited {
+		if err != nil {
+			return err
+		}
+		t.fence(ctx, timeout.BeforeStep, t.stale) // a chunk that was right already has kept its version
+	}
+	releasing, cancel := timeout.AfterStep(ctx, t.steps.Stop)
+	defer cancel()
+	if _, held := t.backend.Release(releasing, own.ID, nil); held != nil {
+		return errors.Join(err, held)
+	}
+	t.child.lock = ""
+	t.saw(nil)
+	return err
+}

@@ -1,0 +1,157 @@
+package locking
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// glanceAge is how long a lock that was seen free is assumed to be free.
+const glanceAge = time.Second
+
+// errNotFree is the cause of a wait that ended because the budget was used up.
+var errNotFree = errors.New("lock timeout reached")
+
+// Glance looks at the lock in the background until done is called, so that the step after init does
+// not have to.
+func (t *Tracker) Glance(ctx context.Context) (done func()) {
+	var glance sync.WaitGroup
+	var freeAt time.Time
+	if t.steps.Budget.Left() > 0 && t.stale == "" {
+		glance.Go(func() {
+			if holder, err := t.look(ctx, timeout.BeforeStep); err == nil && holder == nil {
+				freeAt = time.Now()
+			}
+		})
+	}
+	return func() { glance.Wait(); t.freeAt = freeAt }
+}
+
+// Run runs a command until it succeeds, fails, or the lock timeout is used up. However many attempts
+// it takes, there is only one event for its start and one for its end. If the error is the Failure of
+// the outcome, the command may have left a state and a lock behind: see [Tracker.Reopen].
+func (t *Tracker) Run(ctx context.Context, c step.Command) (o step.Outcome, err error) {
+	if err := t.admit(ctx, c.Name, c.Locks); err != nil {
+		return o, err
+	}
+	// The pauses are random, so that two runs that started together do not keep colliding.
+	pauses := backoff.NewExponentialBackOff(backoff.WithInitialInterval(time.Second), backoff.WithMultiplier(2),
+		backoff.WithMaxInterval(8*time.Second), backoff.WithMaxElapsedTime(0))
+	err = t.steps.Do(c.Name, func() error {
+		for ; ; c.Retries++ {
+			if o, err = t.observe(ctx, c); o.Failure == nil {
+				return err
+			}
+			if o.Failure.Reason != result.ReasonLocked {
+				return o.Failure
+			}
+			o.Failure = nil // it never had the lock
+			if err := t.pause(ctx, o, pauses.NextBackOff()); err != nil {
+				return err
+			}
+		}
+	})
+	return o, err
+}
+
+// Queue waits for the lock before a command that takes it. The runner notices a free lock within
+// seconds, a runtime up to 16 s late. Without a budget, failing is left to the runtime.
+func (t *Tracker) Queue(ctx context.Context, name string) (err error) {
+	if t.steps.Budget.Left() > 0 && time.Since(t.freeAt) >= glanceAge {
+		err = t.Wait(ctx, name)
+		t.freeAt = time.Now()
+	}
+	return err
+}
+
+// SeenFree reports whether the lock can be seen, and is free.
+func (t *Tracker) SeenFree(ctx context.Context) bool {
+	holder, err := t.look(ctx, timeout.BeforeStep)
+	return err == nil && holder == nil
+}
+
+// admit returns once a command may start.
+func (t *Tracker) admit(ctx context.Context, name string, locks bool) error {
+	if locks {
+		if err := t.Queue(ctx, name); err != nil {
+			return err
+		}
+		t.freeAt = time.Time{}
+	}
+	return t.Check(ctx, name)
+}
+
+// pause waits before another attempt of a command that did not get the lock. A runtime or backend
+// that ignores -lock-timeout fails at once, and so does init if it has to create the first state.
+func (t *Tracker) pause(ctx context.Context, o step.Outcome, pause time.Duration) error {
+	t.lookAfter(ctx, timeout.BeforeStep, o.Output)
+	left := t.steps.Budget.Left()
+	if left < time.Second {
+		f := t.stillLocked(o.Name)
+		if t.holder.ID == "" { // otherwise the runtime's text may name itself as the holder
+			f.Tail = o.Output.Tail()
+		}
+		return f
+	}
+	start := time.Now()
+	timeout.Pause(ctx, t.steps.Stop, min(pause, left))
+	t.steps.Budget.Use(time.Since(start))
+	return t.admit(ctx, o.Name, true)
+}
+
+// Wait waits until the lock is free, and returns an error if the budget is used up first. If the lock
+// cannot be seen, waiting is left to the runtime, which also has the better message.
+func (t *Tracker) Wait(ctx context.Context, name string) error {
+	holder, _ := t.look(ctx, timeout.BeforeStep)
+	if holder == nil {
+		return nil
+	}
+	t.steps.Console.Info("waiting for the lock", "step", name, "holder", holder.String(), "for at most", t.steps.Budget.Left().Round(time.Second))
+	return t.waitFor(ctx, name, holder)
+}
+
+// waitFor waits until a held lock is free, and subtracts the time from the budget.
+func (t *Tracker) waitFor(ctx context.Context, name string, holder *lock.Info) error {
+	ctx, cancel := t.steps.Stop.Context(ctx)
+	defer cancel()
+	ctx, cancelWait := context.WithTimeoutCause(ctx, t.steps.Budget.Left(), errNotFree)
+	defer cancelWait()
+	wait, err := t.backend.WaitFree(ctx)
+	t.steps.Budget.Use(wait.Waited)
+	t.saw(holder)
+	switch {
+	case err == nil:
+		t.saw(nil)
+		return nil
+	case t.steps.Stop.Cause() != nil:
+		return failure.Interrupted(t.steps.Stop, name, "waiting for the lock")
+	case errors.Is(context.Cause(ctx), errNotFree):
+		if wait.Holder.ID != "" {
+			t.saw(&wait.Holder)
+		}
+		return t.stillLocked(name)
+	}
+	return nil
+}
+
+func (t *Tracker) stillLocked(name string) *failure.Error {
+	by := backend.ErrUnknownHolder
+	if t.holder.ID != "" {
+		by = errors.New(t.holder.String())
+	}
+	f := failure.New(result.ReasonLocked, name, fmt.Errorf("the state is still locked after %s of --lock-timeout %s: %w; "+
+		"try again when it is free, or %s if its holder is dead", t.steps.Budget.Used.Round(time.Second), t.steps.Budget.Total, by, t.steps.Hints.DeadHolder))
+	t.backend.Explain(f)
+	return f
+}

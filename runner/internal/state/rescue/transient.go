@@ -1,0 +1,50 @@
+package rescue
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// transient matches what backends say of a 5xx, a 429 or a timeout. The client of the API server prints no status code.
+var transient = lazyregexp.New(`Internal error occurred|an error on the server .* has prevented the request|the server is currently unable|` +
+	`server was unable to return a response|[Tt]oo many requests|Timeout: request did not complete|could not be completed at this time|` +
+	`etcdserver: (request timed out|leader changed|no leader)|i/o timeout|TLS handshake timeout|Client\.Timeout|context deadline exceeded|` +
+	`(HTTP error|StatusCode): (5\d\d|429)\b`)
+
+// lasting matches the causes that the next save would meet too, even if they come as a 500.
+var lasting = lazyregexp.New(`is forbidden|exceeded quota|space exceeded|too large|larger than max|Operation cannot be fulfilled`)
+
+// OnlySaveFailed reports whether a command has exited by itself, and only because of transient errors in saving its state.
+func OnlySaveFailed(o step.Outcome) bool {
+	if o.Failure == nil || o.Output == nil || o.Exit.Asked || !o.Concluded() {
+		return false
+	}
+	changes := o.Output.Changes
+	if len(changes) == 0 || slices.ContainsFunc(changes, func(c runtime.Started) bool { return !completed(c) }) {
+		return false
+	}
+	saveFailed := false
+	for _, d := range o.Output.Errors {
+		if d.Summary == "Failed to persist state to backend" { // it follows the error that has the cause
+			continue
+		}
+		if !isTransient(d) {
+			return false
+		}
+		saveFailed = saveFailed || d.Summary != "Error releasing the state lock"
+	}
+	return saveFailed
+}
+
+// isTransient reports whether an error is a backend's, and may pass. A checkpoint fails with the backend's bare
+// text, whereas the error of a provider names a resource or a place in the configuration.
+func isTransient(d runtime.Diagnostic) bool {
+	text := strings.Join(strings.Fields(d.Text()), " ")
+	ofBackend := d.Address == "" && d.File == ""
+	return ofBackend && transient().MatchString(text) && !lasting().MatchString(text) && !result.TooLarge(text)
+}

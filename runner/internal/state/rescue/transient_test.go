@@ -1,0 +1,42 @@
+package rescue
+
+import (
+	"testing"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// e2e/launch tests the texts of the real runtimes.
+func TestOnlySaveFailed(t *testing.T) {
+	also := func(text string) func(*step.Outcome) {
+		return func(o *step.Outcome) { o.Output.Errors = append(o.Output.Errors, runtime.Diagnostic{Summary: text}) }
+	}
+	for name, tt := range map[string]struct {
+		change func(*step.Outcome)
+		want   bool
+	}{
+		"429":                   {also("the server has received too many requests and has asked us to try again later"), true},
+		"conflict":              {also(`Operation cannot be fulfilled on secrets "s": the object has been modified`), false},
+		"missing right":         {also(`secrets "s" is forbidden: User "u" cannot update resource`), false},
+		"too large":             {also("Internal error occurred: etcdserver: request is too large"), false},
+		"error of a resource":   {func(o *step.Outcome) { o.Output.Errors[0].Address = "a.b" }, false},
+		"error of a provider":   {func(o *step.Outcome) { o.Output.Errors[0].File = "main.tf" }, false},
+		"only the lock":         {func(o *step.Outcome) { o.Output.Errors[0].Summary = "Error releasing the state lock" }, false},
+		"before any change":     {func(o *step.Outcome) { o.Output.Changes = nil }, false},
+		"change without an end": {func(o *step.Outcome) { o.Output.Changes[0].Ended = false }, false},
+		"stopped":               {func(o *step.Outcome) { o.Exit.Asked = true }, false},
+		"killed":                {func(o *step.Outcome) { o.Exit.Killed = true }, false},
+	} {
+		o := step.Outcome{Exit: runtime.Exit{Code: 1}, Failure: &failure.Error{}, Output: &runtime.Output{
+			Concluded: true,
+			Changes:   []runtime.Started{{Address: "a.b", Ended: true}},
+			Errors:    []runtime.Diagnostic{{Summary: "Failed to save state", Detail: "etcdserver: request timed out"}},
+		}}
+		tt.change(&o)
+		if OnlySaveFailed(o) != tt.want {
+			t.Errorf("%s: got %t", name, !tt.want)
+		}
+	}
+}
