@@ -113,7 +113,7 @@ func WithLosses(diff string, changes []Change) string {
 	if list.Len() == 0 {
 		return diff
 	}
-	return lossesTitle + list.String() + "\n" + diff
+	return Cut(lossesTitle+list.String()+"\n"+diff, false)
 }
 
 // Differences says, by address, how a plan differs from the approved one. Both must have the same key.

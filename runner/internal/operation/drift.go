@@ -10,7 +10,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -65,7 +64,7 @@ func (o *Operation) keepDrift(ctx context.Context, planned step.Outcome, d resul
 	}
 	r := o.describe(shown, result.Plan{Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete})
 	r.Drift = true
-	r.Diff = review.WithLosses(o.diff(ctx, planned), r.Changes)
+	r.Diff = withLosses(o.diff(ctx, planned), r.Changes)
 	return o.publish(ctx, r)
 }
 

@@ -80,7 +80,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 		diff = "This is what an earlier run has left of the approved plan " + r.Hash + ".\n\n" + diff
 		r.Hash = ""
 	}
-	r.Diff = review.WithLosses(diff, r.Changes)
+	r.Diff = withLosses(diff, r.Changes)
 	doc.Review = o.publish(ctx, r)
 	o.Steps.Report.Plan(doc)
 	if asks {
@@ -125,6 +125,11 @@ func (o *Operation) diff(ctx context.Context, out step.Outcome) string {
 		return review.Cut(diff, true)
 	}
 	return diff
+}
+
+// withLosses is [review.WithLosses], except that a long diff stays whole.
+func withLosses(diff string, changes []review.Change) string {
+	return review.WithLosses("", changes) + diff
 }
 
 // publish shows and stores a review. A log gets no values.
