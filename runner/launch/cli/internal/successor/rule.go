@@ -63,6 +63,7 @@ func decide(f facts) (Launch, *Refusal) {
 		refusal := rule(f)
 		if refusal != nil {
 			refusal.Approved = f.approved
+			refusal.addHazards(f)
 			return Launch{}, refusal
 		}
 	}
@@ -122,7 +123,6 @@ func refuseUnrepeatable(f facts) *Refusal {
 		return &Refusal{Why: "the job does not record its settings in a form that this version can repeat"}
 	}
 	d := f.launch.Desired
-	replaces := d.Op == naming.Apply && d.Scope != nil && len(d.Scope.Replace) > 0
 	switch {
 	case !Repeats(d.Op):
 		return &Refusal{Why: string(d.Op) + " is never repeated", First: "check what the state has now"}
@@ -130,8 +130,8 @@ func refuseUnrepeatable(f facts) *Refusal {
 		return &Refusal{Why: "it has --retries 0"}
 	case f.neverStarted():
 		return nil
-	case replaces && f.approved == "" && d.Approval.Await == 0:
-		return &Refusal{Why: "--replace without an approval could replace an object twice", First: "leave out what has been replaced"}
+	case f.doubleReplace() != nil:
+		return f.doubleReplace()
 	case gitsource.Is(f.root()) && !gitsource.Pinned(f.root()):
 		return &Refusal{Why: "the commit of its root is not known"}
 	}
@@ -148,15 +148,8 @@ func refuseHazards(f facts) *Refusal {
 		return nil
 	case f.handover == nil:
 		return &Refusal{Why: "its runner, which may be an older one, has not recorded whether that is safe"}
-	case f.handover.WriteOnly != "":
-		return &Refusal{
-			Why:   f.handover.WriteOnly + " share a generated secret in write-only arguments, which only some of them may have got",
-			First: "raise the version of that argument in all of them", NeedsPlan: true,
-		}
-	case f.handover.Provisioners != "":
-		return &Refusal{Why: "a provisioner of " + f.handover.Provisioners + " may have been cut off", First: "check that it can run again"}
 	}
-	return nil
+	return cmp.Or(f.splitSecret(), f.cutProvisioner())
 }
 
 // refuseBeyondLimits comes last, because a person who goes on by hand needs to know the other reasons.
