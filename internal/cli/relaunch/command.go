@@ -35,6 +35,8 @@ type Flag struct {
 	Switch bool `json:"switch,omitempty"`
 	// Withheld is true for a --var whose Value is only the name of the variable.
 	Withheld bool `json:"withheld,omitempty"`
+	// OverridesShell is true if the launch's shell had another value in TF_VAR_name than the withheld one.
+	OverridesShell bool `json:"overridesShell,omitempty"`
 	// NotForPlan is true if the operation plan has no such flag.
 	NotForPlan bool `json:"notForPlan,omitempty"`
 }
@@ -134,13 +136,22 @@ func (f Flag) text() string {
 	case f.Name == "file":
 		return "-f " + shell.Quote(f.Value)
 	case f.Withheld: // a shell refuses the command while that variable is not set
-		return name + " " + shell.Quote(f.Value) + `="${TF_VAR_` + strings.Map(inShellName, f.Value) + `?}"`
+		return name + " " + shell.Quote(f.Value) + `="${` + f.placeholder() + `?}"`
 	case f.Switch && f.Value == "true":
 		return name
 	case f.Switch:
 		return name + "=" + shell.Quote(f.Value)
 	}
 	return name + " " + shell.Quote(f.Value)
+}
+
+// placeholder names the shell's variable that stands for a withheld value.
+func (f Flag) placeholder() string {
+	name := strings.Map(inShellName, f.Value)
+	if f.OverridesShell {
+		return "VALUE_OF_" + name
+	}
+	return "TF_VAR_" + name
 }
 
 // inShellName replaces a character that the name of a shell's variable cannot have.

@@ -1,14 +1,17 @@
 package request
 
 import (
+	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/redact"
 	"github.com/captf/captf-runner/runner/root"
@@ -62,7 +65,10 @@ func (o *Options) commandLine(mayShow func(name, value string) bool) relaunch.Co
 		case mayShow(name, value):
 			c.Flags = append(c.Flags, relaunch.Flag{Name: "var", Value: v.arg})
 		default:
-			c.Flags = append(c.Flags, withheld(name))
+			flag := withheld(name)
+			ofShell, isSet := os.LookupEnv(passenv.VariablePrefix + name)
+			flag.OverridesShell = isSet && ofShell != value
+			c.Flags = append(c.Flags, flag)
 		}
 	}
 	for i, f := range c.Flags {
@@ -88,6 +94,10 @@ func namesFile(f relaunch.Flag) bool {
 // minSecret is the length of the shortest value that the runner hides.
 const minSecret = 4
 
+// plainWord matches values such as eu-west-1 and 10.0.0.0/16. An object, a URL or a random text may be a secret that
+// only a provider's schema hides.
+var plainWord = regexp.MustCompile(`^[a-z0-9_./-]{0,19}$`)
+
 // mayShow reports whether advice may print the value of a --var. In doubt it may not: only the runner sees
 // whether a called module declares the value sensitive.
 func (in inputs) mayShow(name, value string) bool {
@@ -98,10 +108,10 @@ func (in inputs) mayShow(name, value string) bool {
 	switch {
 	case !declared, v.Sensitive, redact.SecretVariable(name) && !v.NotSensitive:
 		return false
-	case strings.Contains(value, "@"): // a URL may have a password
-		return false
 	case len(value) < minSecret, value == "true", value == "false":
 		return true
+	case !plainWord.MatchString(value):
+		return false
 	}
 	outline, err := root.ReadOutline(in.folder.options.dir)
 	return err == nil && len(outline.Calls) == 0

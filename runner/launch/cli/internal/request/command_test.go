@@ -41,8 +41,23 @@ func TestAdviceHasNoSecret(t *testing.T) {
 	if want := `captf launch apply s -f prod --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; recorded != want {
 		t.Errorf("the Job records %s, want %s", recorded, want)
 	}
+	for _, value := range []string{`{password="a"}`, "https://hooks.example/t0/b1", "me:pw@db", "Xk3vQ9zL", "0123456789abcdef0123456789abcdef"} {
+		if in.mayShow("env", value) {
+			t.Errorf("%s is shown", value)
+		}
+	}
 	check(os.WriteFile("call.tf", []byte(`module "m" { source = "./m" }`), 0o600))
 	if in.mayShow("env", "live") {
 		t.Error("a value is shown that the module may declare sensitive")
+	}
+}
+
+func TestAdviceDoesNotTakeTheValueThatAFlagHasOverridden(t *testing.T) {
+	t.Setenv("TF_VAR_env", "stage")
+	t.Setenv("TF_VAR_zone", "a")
+	o := &Options{op: naming.Apply, variables: []variable{{arg: "env=live"}, {arg: "zone=a"}}}
+	got := o.commandLine(inputs{}.mayShow).Line("captf", "s")
+	if want := `captf launch apply s --var env="${VALUE_OF_env?}" --var zone="${TF_VAR_zone?}"`; got != want {
+		t.Errorf("the launch advises %s, want %s", got, want)
 	}
 }
