@@ -9,8 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// prepare puts the root into the working directory, and builds the runtime's environment. The variables that are
-// stripped from it, such as TF_WORKSPACE, are listed in runtime/env.go.
+// prepare puts the root into the working directory, and builds the runtime's environment. NewEnviron of package
+// runtime strips TF_WORKSPACE from it, with the other variables that would redirect a run.
 func (s *setup) prepare(ctx context.Context, o Options) error {
 	_ = o.ClearPlanJSON() // in case the run is killed early; readOptions reports the error
 	prepare := prepareJob
@@ -61,7 +61,7 @@ func (s *setup) operate(ctx context.Context) error {
 		s.operation.SettleModules,
 		s.checkCluster,
 		s.operation.Recover,
-		s.runCommands,
+		s.runCommands, // the operation itself
 	)
 }
 

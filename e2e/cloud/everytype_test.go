@@ -155,13 +155,13 @@ func TestTortureEveryTypeBeforeTheAnswers(t *testing.T) {
 // Moto reads three objects back with other values than they were created with. An undisturbed apply would not have
 // updated those, so the approval has to cover everything else.
 func TestTortureEveryTypeApproved(t *testing.T) {
-	const drift = ": aws_launch_template.p: update of the new object was not approved, " +
-		"aws_rds_cluster.x: update with other values (scaling_configuration), aws_s3_bucket.p: update of the new object was not approved;"
+	drift := regexp.MustCompile(`changed: aws_launch_template\.p: it has been made once[^.;]*, ` +
+		`aws_rds_cluster\.x: update with other values \(scaling_configuration\), aws_s3_bucket\.p: it has been made once[^.;]* prevents;`)
 	onEveryType(t, func(t *testing.T, s *site) {
 		approved := s.approve(t)
 		s.killEveryType(t, true, approved...)
 		o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, append(approved, "--parallelism", "30")...)...)
-		if !strings.Contains(o.LastLine(), drift) {
+		if !drift.MatchString(o.LastLine()) {
 			t.Errorf("want only moto's drift to be refused\n%s", o)
 		}
 	})

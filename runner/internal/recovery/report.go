@@ -75,7 +75,7 @@ func (r *Recovery) report(found []finding, changes bool) {
 	if absent := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil }); len(absent) > 0 {
 		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
 	}
-	if repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.stage == repeatable && !a.Unseen }); len(repeated) > 0 {
+	if repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.stage == repeatable }); len(repeated) > 0 {
 		con.Warn("an apply repeats the creates of these, which take over what came with their new VPC: that removes any rule or route that was added by hand meanwhile",
 			"resources", strings.Join(slices.Sorted(maps.Keys(repeated)), ", "))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
 )
 
@@ -20,7 +21,12 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []str
 		return []string{"the plan invokes actions or defers changes, and it is not known which of them have ended"}
 	}
 	objects := now.objects()
+	var inFlight []string // a person has to look at these first
 	for name, rc := range objects {
+		if now.InDoubt[rc.Address] {
+			inFlight = append(inFlight, name+": its create was cut off, and may have left an object")
+			continue
+		}
 		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
 		c.approved = a.changeOf(rc)
 		why := cmp.Or(c.check(), c.checkRead())
@@ -42,7 +48,8 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []str
 	}
 	differences = append(differences, a.checkSources(now)...)
 	slices.Sort(differences)
-	return append(planhash.Differences(a.Inputs, now.Inputs), differences...)
+	slices.Sort(inFlight)
+	return slices.Concat(inFlight, planhash.Differences(a.Inputs, now.Inputs), differences)
 }
 
 // changeOf returns the approved change of an object, or a zero one. An object that create_before_destroy has
@@ -77,8 +84,6 @@ const anotherObject = "it is not the object that the approved plan showed, or it
 func (c comparison) check() string {
 	actions := c.now.Change.Actions
 	switch {
-	case c.plan.InDoubt[c.now.Address]:
-		return "its create was cut off, and may have left an object"
 	case c.now.PreviousAddress != "" && c.now.PreviousAddress != c.approved.From:
 		return "move was not approved"
 	case c.now.Change.Importing != nil && c.importOf(c.now.Change) != c.approved.Import:
@@ -141,6 +146,8 @@ func (c comparison) lostWithState() bool {
 func (c comparison) checkCreate() string {
 	lostWithPod := planhash.WritesFile(c.now.Address) && !c.steps.Provisioned
 	switch {
+	case c.steps.Create != approval.Waiting && provider.RunsAndGoes(c.kind(), flattened(c.after())):
+		return "it may have run already, and the cluster deletes it once it has finished"
 	case c.steps.Create != approval.Ended, c.lostWithState(), lostWithPod:
 		return c.checkNew()
 	case c.steps.Provisioned:

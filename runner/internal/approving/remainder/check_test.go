@@ -89,6 +89,7 @@ func TestOneObjectAfterAKill(t *testing.T) {
 	needed := because(tfjson.ActionReasonReplaceBecauseCannotUpdate, vm(replace, old, large))
 	inState := changeAt("random_id.a", create, nil, large)
 	doubted := changeAt("cloud_vm.doubted", create, nil, large)
+	fleeting := changeAt("kubernetes_job_v1.a", create, nil, object{"spec": list{object{"ttl_seconds_after_finished": "0"}}})
 	moved := vm(noOp, old, old)
 	moved.PreviousAddress = "cloud_vm.b"
 	imported := vm(noOp, old, old)
@@ -110,6 +111,8 @@ func TestOneObjectAfterAKill(t *testing.T) {
 		"recovered and updated":     {created, resized, steps{Create: approval.Begun, Recovered: true}, ""},
 		"complete, and fixed since": {created, resized, steps{Create: approval.Ended, Recovered: true}, "(size)"},
 		"complete, but not read":    {created, vm(update, with(old, "size", nil), large), steps{Create: approval.Ended, Recovered: true}, ""},
+		"Job that has not begun":    {fleeting, fleeting, steps{}, ""},
+		"Job that may have run":     {fleeting, fleeting, steps{Create: approval.Stopped}, "may have run"},
 		"in doubt":                  {doubted, doubted, steps{Create: approval.Stopped}, "may have left an object"},
 		"updated to another value":  {created, vm(update, old, with(old, "size", "huge")), steps{Recovered: true}, "(size)"},
 		"import has left a null":    {created, vm(update, large, with(large, "logs", false)), steps{Recovered: true}, ""},

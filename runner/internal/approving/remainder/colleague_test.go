@@ -175,13 +175,14 @@ func TestDeferredReadKeepsItsArguments(t *testing.T) {
 		now  Plan
 		want string
 	}{
-		"still deferred":       {deferring(at, shown), ""},
-		"read, with defaults":  {havingRead(read), ""},
-		"deferred, with bob":   {deferring(at, with(shown, "statement", statement(nil, secret, "bob"))), "(statement)"},
-		"read, with bob":       {havingRead(with(read, "statement", statement("Allow", secret, "bob"))), "(statement)"},
-		"read, no longer null": {havingRead(with(read, "owner", "bob")), "(owner)"},
-		"another instance":     {deferring(`module.m.data.cloud_policy.a["bob"]`, shown), "read was not approved"},
-		"no instance":          {planOf(user), "read is no longer planned"},
+		"still deferred":        {deferring(at, shown), ""},
+		"read, with defaults":   {havingRead(read), ""},
+		"deferred, with bob":    {deferring(at, with(shown, "statement", statement(nil, secret, "bob"))), "(statement)"},
+		"read, with bob":        {havingRead(with(read, "statement", statement("Allow", secret, "bob"))), "(statement)"},
+		"read, no longer null":  {havingRead(with(read, "owner", "bob")), "(owner)"},
+		"read, with a new list": {havingRead(with(read, "statement", statement(list{"bob"}, secret))), "(statement)"},
+		"another instance":      {deferring(`module.m.data.cloud_policy.a["bob"]`, shown), "read was not approved"},
+		"no instance":           {planOf(user), "read is no longer planned"},
 	} {
 		wantDifference(t, name, approved.Check(approval.Progress{}, c.now), c.want)
 	}

@@ -1,6 +1,7 @@
 package remainder
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -30,7 +31,9 @@ func (p Plan) argumentsOf(at string) arguments {
 	inModule := strings.Join(steps, ".")
 	for _, r := range module.Resources {
 		if r != nil && r.Address == inModule {
-			return r.Expressions
+			shown := arguments{} // not nil, even if nothing is set
+			maps.Copy(shown, r.Expressions)
+			return shown
 		}
 	}
 	return nil

@@ -81,7 +81,8 @@ func (c comparison) hasOldIdentity() bool {
 	seen := c.approved.Old
 	now := c.identity(c.kind(), c.before())
 	if seen.Identity == "" {
-		return now != "" && seen.Unique != "" && c.looksOld()
+		isCompared := seen.Unique != "" || now == seen.ID
+		return now != "" && isCompared && c.looksOld()
 	}
 	return now == seen.Identity && c.id(c.before()) == seen.ID
 }

@@ -30,6 +30,7 @@ func (k key) digest(v value) string {
 type pattern struct {
 	Digest  string `json:"digest,omitempty"` // of a value that is wholly known
 	Unknown bool   `json:"unknown,omitempty"`
+	Scalar  bool   `json:"scalar,omitempty"` // an unknown value that is neither a list nor an object
 	// Members has no null members. Its keys are digests too, because the keys of a map may be secret.
 	Members  map[string]pattern `json:"members,omitempty"`
 	Elements []pattern          `json:"elements,omitempty"`
@@ -49,6 +50,9 @@ func (k key) pattern(v value) pattern {
 		}
 		return p
 	}
+	if v == (unknown{scalar: true}) {
+		return pattern{Scalar: true}
+	}
 	return pattern{Unknown: true}
 }
 
@@ -63,13 +67,18 @@ func (k key) objectPattern(o object) pattern {
 	return p
 }
 
-func (p pattern) isKnown() bool { return !p.Unknown && len(p.Members) == 0 && len(p.Elements) == 0 }
+func (p pattern) isKnown() bool {
+	return !p.Unknown && !p.Scalar && len(p.Members) == 0 && len(p.Elements) == 0
+}
 
 // matches reports whether v has every value that the pattern knows, and nothing that the pattern has no room for.
 func (k key) matches(p pattern, v value) bool {
 	switch {
 	case p.Unknown:
 		return true
+	case p.Scalar:
+		_, isList := v.(list)
+		return !isList && attributes(v) == nil
 	case p.isKnown():
 		return !hasUnknown(v) && k.digest(v) == p.Digest
 	case len(p.Elements) > 0:

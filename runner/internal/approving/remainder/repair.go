@@ -17,6 +17,8 @@ func (c comparison) checkRepair() string {
 	killedInProvisioner := c.steps.Create == approval.Begun && c.steps.Provisioned
 	cutOff := c.steps.Create == approval.Stopped || c.steps.Recovered || killedInProvisioner
 	halfMade := c.steps.Create != approval.Ended && c.now.ActionReason == tfjson.ActionReasonReplaceBecauseTainted
+	hasEnded := c.steps.Create == approval.Ended || c.steps.Update == approval.Ended
+	hasOtherValues := actions.Update() || c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate
 	switch {
 	case c.steps.Named:
 		return describe(actions) + " of an object that a person has named was not approved"
@@ -26,9 +28,7 @@ func (c comparison) checkRepair() string {
 		return c.checkFinish()
 	case cutOff && actions.Replace() && halfMade:
 		return cmp.Or(c.checkHalfMade(), c.checkNew())
-	case actions.Update() && (c.steps.Create == approval.Ended || c.steps.Update == approval.Ended):
-		return c.differsAgain("made")
-	case c.steps.Create == approval.Ended && c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate:
+	case hasEnded && hasOtherValues:
 		return c.differsAgain("made")
 	case actions.Replace() && c.steps.Create == approval.Ended:
 		return "it has been made once, and a second replace was not approved"

@@ -63,6 +63,8 @@ func onceRead(values object, config arguments) object {
 		switch {
 		case len(e.References) > 0:
 			expected[name] = v
+		case v == nil && config == nil: // it may be set to null, and a default is never a collection
+			expected[name] = unknown{scalar: true}
 		case isConstant || v == nil:
 			expected[name] = unknown{}
 		case areBlocks(v):

@@ -20,7 +20,9 @@ type (
 )
 
 // unknown stands for a value that a plan does not know.
-type unknown struct{}
+type unknown struct {
+	scalar bool // it is neither a list nor an object
+}
 
 // planned returns the value after a change.
 func planned(c *tfjson.Change) value { return withUnknowns(c.After, c.AfterUnknown) }

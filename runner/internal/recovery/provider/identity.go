@@ -28,8 +28,12 @@ var identityPaths = map[string][]string{
 	"google":     {"uid", "unique_id"},
 	"kubernetes": {kubeUID},
 
+	"aws_autoscaling_group":           {"arn"},
 	"aws_db_instance":                 {"resource_id"},
+	"aws_docdb_cluster":               {"cluster_resource_id"},
 	"aws_ecs_task_definition":         {"arn"},
+	"aws_eks_addon":                   {"arn"},
+	"aws_eks_fargate_profile":         {"arn"},
 	"aws_eks_node_group":              {"arn"},
 	"aws_iam_policy":                  {"policy_id"},
 	"aws_key_pair":                    {"key_pair_id"},
@@ -44,7 +48,11 @@ var identityPaths = map[string][]string{
 }
 
 // awsIdentityFields says where the answer to a create has the identity, for slow types that import by their name.
-var awsIdentityFields = map[string]string{"aws_db_instance": "DbiResourceId", "aws_rds_cluster": "DbClusterResourceId"}
+var awsIdentityFields = map[string]string{
+	"aws_db_instance":   "DbiResourceId",
+	"aws_docdb_cluster": "DbClusterResourceId",
+	"aws_rds_cluster":   "DbClusterResourceId",
+}
 
 // typesWithChosenID has the types whose ID the cloud chooses, and never uses again.
 var typesWithChosenID = []string{

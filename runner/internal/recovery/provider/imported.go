@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -26,11 +25,17 @@ func ImportReads(kind, path string) bool {
 // WasUpgraded reports whether an object shows that it has been changed since its create. The import of a Helm
 // release reads none of its values, so only the revision shows that.
 func WasUpgraded(kind string, o Attributes) bool {
-	return kind == "helm_release" && cmp.Or(o["metadata.revision"], o["metadata.0.revision"]) != "1"
+	return kind == "helm_release" && helmMetadata(o, "revision") != "1"
 }
 
 // ImportsByName reports whether the object of a create with these unknown attributes always imports by its namespace
 // and name. The Kubernetes types without a UID only edit an object.
 func ImportsByName(kind string, unknown []string) bool {
 	return Of(kind) == &kubernetes && slices.Contains(unknown, kubeUID)
+}
+
+// RunsAndGoes reports whether the object of a create with these arguments does some work, and is then deleted by its
+// cluster. That an import finds nothing does not show that it has never run.
+func RunsAndGoes(kind string, planned Attributes) bool {
+	return unversioned(kind) == "kubernetes_job" && planned["spec.0.ttl_seconds_after_finished"] != ""
 }

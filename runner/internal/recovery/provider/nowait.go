@@ -16,6 +16,7 @@ var withoutWait = []string{
 	"aws_lambda_permission",
 	"aws_launch_configuration",
 	"aws_launch_template",
+	"aws_lb_target_group",
 	"aws_s3_object",
 	"aws_secretsmanager_secret_version",
 	"aws_security_group_rule",
