@@ -114,7 +114,7 @@ resource "helm_release" "shop" {
 		return err == nil && len(pending.Items) == 1
 	}
 	l := s.Start(t, "apply", s.nextJob(t, "--stop-timeout", harness.StopBudget.String())...)
-	await(t, l, "the upgrade waits", upgradeIsPending)
+	l.AwaitLong(t, "the upgrade waits", upgradeIsPending)
 	l.Signal(t, syscall.SIGTERM)
 	stopped := l.Finish(t)
 	if !upgradeIsPending() {

@@ -87,7 +87,7 @@ func (r *rates) measure(t *testing.T) {
 			for day, variable := range days {
 				l := s.begin(t, "--var", variable)
 				began := time.Now()
-				await(t, l, "the last change", func() bool { return isComplete(l) })
+				l.AwaitLong(t, "the last change", func() bool { return isComplete(l) })
 				want[day] = undisturbed{took: time.Since(began), objects: s.objects()}
 				wantExitCode(t, l, 0)
 				s.wantEmptyPlan(t, variable)
@@ -102,7 +102,7 @@ var changeBegins = regexp.MustCompile(`: (Creat|Modify|Destroy)ing\.\.\.`)
 // begin returns an apply that has just begun its first change.
 func (s *site) begin(t *testing.T, flags ...string) *harness.Live {
 	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
-	await(t, l, "the first change", func() bool { return changeBegins.MatchString(l.Stdout.String()) })
+	l.AwaitLong(t, "the first change", func() bool { return changeBegins.MatchString(l.Stdout.String()) })
 	return l
 }
 

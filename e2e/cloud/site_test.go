@@ -85,18 +85,6 @@ func (s *site) approve(t *testing.T, flags ...string) []string {
 	return slices.Clip(append(flags, "--expect-plan", s.Must(t, 0, "plan", flags...).Result.Plan.Hash))
 }
 
-// await is more patient than the harness, since the provider starts slowly on a busy machine.
-func await(t *testing.T, l *harness.Live, what string, condition func() bool) {
-	t.Helper()
-	for !condition() {
-		select {
-		case <-l.Ended:
-			t.Fatalf("the run ended before: %s\n%s", what, l.Outcome(t))
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-}
-
 // end kills the pod of a run, or stops the run as an eviction does.
 func (s *site) end(t *testing.T, l *harness.Live) {
 	t.Helper()
@@ -116,7 +104,7 @@ func (s *site) end(t *testing.T, l *harness.Live) {
 func (s *site) killWhen(t *testing.T, what string, ready func(journal.Run) bool, flags ...string) {
 	t.Helper()
 	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
-	await(t, l, what, func() bool {
+	l.AwaitLong(t, what, func() bool {
 		return slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return !r.Busy && ready(r) })
 	})
 	s.end(t, l)

@@ -50,7 +50,7 @@ func awaitWaiting(t *testing.T, l *harness.Live, cloud slowCloud, addresses ...s
 	hasAll := func(line string) bool {
 		return !slices.ContainsFunc(wanted, func(text string) bool { return !strings.Contains(line, text) })
 	}
-	await(t, l, "it says "+strings.Join(wanted, ", "), func() bool {
+	l.AwaitLong(t, "it says "+strings.Join(wanted, ", "), func() bool {
 		writes := cloud.writes()[before:]
 		if len(writes) > 0 {
 			t.Fatalf("the run has written to the cloud before the objects were ready: %v\n%s", writes, l.Outcome(t))

@@ -44,7 +44,7 @@ func TestStopDuringABurst(t *testing.T) {
 		s := newSite(t, runtime.Name, provider+`resource "aws_eip" "a" { count = 40 }`)
 		release := s.slowWrites()
 		l := s.Start(t, "apply")
-		await(t, l, "the cloud has the first ten requests", func() bool { return s.addresses(t) >= 10 })
+		l.AwaitLong(t, "the cloud has the first ten requests", func() bool { return s.addresses(t) >= 10 })
 		s.signal = syscall.SIGTERM
 		s.end(t, l)
 		release()
@@ -135,7 +135,7 @@ resource "aws_ebs_volume" "failed" {
 resource "aws_iam_instance_profile" "stopped" { name = "stopped" }`)
 			release := s.holdAfter("CreateInstanceProfile", "GetInstanceProfile")
 			l := s.Start(t, "apply", fmt.Sprint("--receipts=", receipts))
-			await(t, l, "one has failed, and one waits", func() bool { return strings.Contains(l.Stdout.String(), "Creation errored") && s.cloud.Held() > 0 })
+			l.AwaitLong(t, "one has failed, and one waits", func() bool { return strings.Contains(l.Stdout.String(), "Creation errored") && s.cloud.Held() > 0 })
 			l.Signal(t, syscall.SIGTERM)
 			if o := l.Finish(t); o.Code != result.ExitFailed {
 				t.Errorf("want the failure from before the signal\n%s", o)

@@ -105,7 +105,7 @@ func atEachMoment(t *testing.T, converging float64, prepare func(*site)) {
 			s.stranger(t)
 			prepare(s)
 			l := s.Start(t, "apply", s.nextJob(t)...)
-			await(t, l, "the first create", func() bool { return strings.Contains(l.Stdout.String(), "Creating...") })
+			l.AwaitLong(t, "the first create", func() bool { return strings.Contains(l.Stdout.String(), "Creating...") })
 			time.Sleep(moment)
 			s.end(t, l)
 			s.next(t, tally, next, stackObjects+1)
@@ -164,7 +164,7 @@ func TestTortureApproved(t *testing.T) {
 			for _, action := range []string{"TerminateInstances", "DeleteSubnet"} {
 				release := s.cloud.Hold(action, action == "TerminateInstances")
 				l := s.Start(t, "destroy", s.nextJob(t, approved...)...)
-				await(t, l, action+" is held", func() bool { return s.cloud.Held() > 0 })
+				l.AwaitLong(t, action+" is held", func() bool { return s.cloud.Held() > 0 })
 				l.KillPod(t)
 				release()
 			}

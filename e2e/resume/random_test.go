@@ -87,6 +87,7 @@ func emptyRound(t *testing.T, runtime string) *round {
 	f.Mirror = tools.Providers(t)
 	f.Timeout = 10 * time.Minute
 	f.Env = append(f.Env, "CAPTF_PLAN_KEY_FILE="+f.PlanKey(t))
+	f.Env = append(f.Env, harness.Thrifty...)
 	r := &round{Fixture: f, t: t, kube: k, world: newWorld(t, k)}
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "site.tf", fmt.Sprintf("provider \"kubernetes\" { config_path = %q }\nlocals { namespace = %q }\n", r.world.kubeconfig, r.world.namespace))

@@ -229,3 +229,6 @@ func (f *Fixture) PlanKey(t *testing.T) string {
 
 // OtherPlan is a well-formed hash that no plan has.
 const OtherPlan = "p2:0000000000000000000000000000000000000000000000000000000000000000"
+
+// Thrifty in the environment saves processor time in a test that starts providers thousands of times.
+var Thrifty = []string{"GOGC=300", "GOMAXPROCS=1", "TF_DISABLE_PLUGIN_TLS=1", "CAPTF_PASS_ENV=TF_DISABLE_PLUGIN_TLS"}
