@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/internal/test/mirrortest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
@@ -37,11 +39,24 @@ func consoleBlocks(page string) (all []pageCommand) {
 	return all
 }
 
-// TestTutorial runs the commands of docs/tutorial.md.
+// withMirror lets the tutorial's stack spot take its providers from a mirror, because these pods have no internet.
+const withMirror = `captf() {
+	if [ "$1 $2 $3" = "launch plan spot" ]; then
+		kubectl create secret generic mirror --from-file="$mirror/ca" >&2
+	fi
+	if [ "$1 $3" = "launch spot" ]; then
+		set -- "$@" --cli-config "$mirror/cli.tfrc" --job-patch "$mirror/patch.yaml"
+	fi
+	command captf "$@"
+}`
+
+// TestTutorial runs the commands of docs/tutorial.md. They cordon the cluster's only node, so it does not run in parallel.
 func TestTutorial(t *testing.T) {
-	t.Parallel()
+	t.Cleanup(func() { tryKubectl(t, "uncordon", "node0") })
 	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false", "--ignore-not-found") })
-	followPages(t, `cd "$PROJECT"`, "tutorial.md")
+	url, ca := serveToPods(t, realProviders(t, "kubernetes", "time"))
+	mirror := filetest.Tree(t, map[string]string{"ca": ca, "cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch})
+	followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; %s`, mirror, withMirror), "tutorial.md")
 }
 
 // TestTaskPages runs those of the task pages, on a folder that the bare runtime has applied.
@@ -81,7 +96,7 @@ func followPages(t *testing.T, before string, pages ...string) {
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-ec", script)
 	shell.Dir, shell.WaitDelay, shell.Env = dir, time.Second, []string{
-		"PATH=" + dir + ":" + os.Getenv("PATH"), "HOME=" + dir, "PROJECT=" + tools.Root(t), "CHECKPOINT_DISABLE=1",
+		"PATH=" + dir + ":" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "PROJECT=" + tools.Root(t), "CHECKPOINT_DISABLE=1",
 		"ADMIN=" + kubeconfig(t), "KUBECONFIG=" + filepath.Join(dir, "kubeconfig"),
 	}
 	if out, err := shell.CombinedOutput(); err != nil {
