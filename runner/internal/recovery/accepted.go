@@ -12,7 +12,7 @@ type acceptedImports struct {
 	attempts     []*attempt
 	dependencies map[string][]string
 	settings     map[string]map[string]json.RawMessage
-	tainted      map[string]bool   // only a new create makes them whole
+	tainted      map[string]bool   // only a new create can finish them
 	replaced     map[string]string // the argument for which an apply will replace the object, if any
 	renamed      []*attempt        // the journal lacks the ID of their objects, or that they are undeletable
 }
@@ -31,7 +31,9 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 			a.Undeletable = undeletable(a.kind(), defect, imported.After) // its settings enter the state
 		}
 		a.unfinished = a.cutOff() && !a.tainted
-		in.dependencies[a.Address], in.tainted[a.Address], in.settings[a.Address] = a.parents, a.tainted, imported.Settings
+		in.dependencies[a.Address] = a.parents
+		in.tainted[a.Address] = a.tainted
+		in.settings[a.Address] = imported.Settings
 		if len(imported.Replacing) > 0 {
 			in.replaced[a.Address] = imported.Replacing[0]
 		}
@@ -40,23 +42,29 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 			a.made[a.Address] = id
 		}
 		if id != "" && (id != a.ID || a.Undeletable != "") {
-			a.ID, in.renamed = id, append(in.renamed, a)
+			a.ID = id
+			in.renamed = append(in.renamed, a)
 		}
 	}
 	return in
 }
 
-// recordIDs tells the journal the IDs ahead of the push. If this run is killed, the next one then knows the
+// recordIDs writes the IDs to the journal before the push. If this run is killed, the next one then knows the
 // objects, whether the state has them or not.
 func (in acceptedImports) recordIDs(j *journal.Journal) {
 	for _, a := range in.renamed {
 		for _, run := range j.Runs {
 			for i := range run.Entries {
-				if e := &run.Entries[i]; run.ID == a.run && e.Address == a.Address {
-					e.Status, e.ID, e.Provisioning, e.Search, e.Unseen = journal.Created, a.ID, a.Provisioning, false, false
+				e := &run.Entries[i]
+				if run.ID == a.run && e.Address == a.Address {
+					e.Status = journal.Created
+					e.ID = a.ID
+					e.Provisioning = a.Provisioning
+					e.Search = false
+					e.Unseen = false
 					e.Undeletable = a.Undeletable
 					if a.inFlight() {
-						e.Began = a.earliest() // which says that it was cut off
+						e.Began = a.earliest() // a start time marks the create as cut off
 					}
 				}
 			}

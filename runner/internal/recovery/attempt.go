@@ -16,7 +16,7 @@ import (
 type attempt struct {
 	finding
 	stage stage
-	why   string // the object was not imported
+	why   string // why the object was not imported
 
 	made       map[string]string // the IDs of what the killed run has created, by address
 	parents    []string          // the resources that it depends on
@@ -100,10 +100,16 @@ func (a *attempt) inside(o object.Attributes) []string {
 func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 	var whole, partial []search.Candidate
 	for _, found := range answer.Candidates {
-		switch match := a.planned.Match(found.Attributes); {
-		case found.Attributes == nil:
+		if found.Attributes == nil {
 			whole = append(whole, found)
-		case a.holder(found.Attributes, stored) != "":
+			continue
+		}
+		alreadyManaged := a.holder(found.Attributes, stored) != ""
+		if alreadyManaged {
+			continue
+		}
+		match := a.planned.Match(found.Attributes)
+		switch {
 		case a.Unseen && !match.Named && len(a.inside(found.Attributes)) == 0:
 			answer.Complete = false // too little to stop a run for a create that probably never began
 		case len(match.Lacks) == 0:
@@ -158,7 +164,7 @@ func (a *attempt) refuse(why string) {
 
 // verdict is the judgement on one import.
 type verdict struct {
-	why     string // it must not enter the state; empty if it may
+	why     string // why the object must not enter the state; empty if it may
 	missing bool   // there is no such object
 	foreign bool   // the object is known not to be the one
 	later   bool   // another plan may judge it otherwise
@@ -177,13 +183,15 @@ func (a *attempt) conclude(v verdict) {
 	case v.why == "":
 		a.stage = inState
 	case a.receipt != nil:
-		a.stage, a.why, a.tried[a.offer.ImportID] = unsearched, v.why, !v.later
+		a.stage = unsearched
+		a.why = v.why
+		a.tried[a.offer.ImportID] = !v.later
 	case a.inFlight() && v.missing && a.offer.Attributes == nil: // a listed object may only be slow to show
 		a.notThere()
 	case a.inFlight() && v.foreign:
 		a.stage = unanswered
 	case a.searched() && !a.inFlight() && (v.missing || v.foreign):
-		a.stage = unanswered // what the import by its own ID did says more
+		a.stage = unanswered // keep the reason why the import by its own ID failed, which is more useful
 	default:
 		a.refuse(v.why)
 	}
@@ -201,7 +209,8 @@ func (a *attempt) check(imported object.Change, p proof, stored []object.Stored)
 	if argument := imported.Misplaced(o); argument != "" && a.ImportID == "" {
 		return verdict{why: "the import yields an object with another " + argument + " than the root plans", foreign: true}
 	}
-	if differs := a.planned.Match(o).Differs; a.inFlight() && !p.holds && len(differs) > 0 {
+	differs := a.planned.Match(o).Differs
+	if a.inFlight() && !p.holds && len(differs) > 0 {
 		return verdict{why: "it has another " + differs[0] + " than the root plans", foreign: true}
 	}
 	if argument := imported.ReplacedFor(); argument != "" {
@@ -241,7 +250,8 @@ const (
 // run's. A name, tags and a creation time prove nothing: a create can run for minutes without an error and
 // without having made anything, while a foreign object has all three.
 func (a *attempt) unproven(o object.Attributes) string {
-	match, parents := a.planned.Match(o), a.inside(o)
+	match := a.planned.Match(o)
+	parents := a.inside(o)
 	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.
 	singledOut := a.derived() || slices.ContainsFunc(match.Agrees, func(path string) bool {
 		return !a.planned.IsPlace(path) && !slices.Contains(parents, path)
@@ -259,7 +269,9 @@ func (a *attempt) unproven(o object.Attributes) string {
 
 // untimely says why an object of this age is not that of the create, or nothing if it may be.
 func (a *attempt) untimely(created time.Time) string {
-	if created.IsZero() || !created.Before(a.earliest().Add(-clockSkew)) && !created.After(a.earliest().Add(stampDelay)) {
+	tooOld := created.Before(a.earliest().Add(-clockSkew))
+	tooNew := created.After(a.earliest().Add(stampDelay))
+	if created.IsZero() || (!tooOld && !tooNew) {
 		return ""
 	}
 	return "it was made at " + created.UTC().Format(time.RFC3339) + ", and the create began at " + a.earliest().Format(time.RFC3339)
@@ -275,15 +287,18 @@ type candidate struct {
 // candidates returns the objects among which a person has to choose.
 func (a *attempt) candidates() (all []candidate) {
 	for _, found := range a.answer.Candidates {
-		one := candidate{importID: found.ImportID, failed: a.why == notImported}
-		switch created := found.Attributes.Created(); {
-		case created.IsZero():
-		case created.Before(a.earliest().Add(-clockSkew)):
-			one.remark = " (older than the create, so probably somebody else's)"
-		default:
-			one.remark = " (made at " + created.UTC().Format(time.RFC3339) + ")"
-		}
-		all = append(all, one)
+		remark := a.remarkOnAge(found.Attributes.Created())
+		all = append(all, candidate{importID: found.ImportID, remark: remark, failed: a.why == notImported})
 	}
 	return all
+}
+
+func (a *attempt) remarkOnAge(created time.Time) string {
+	if created.IsZero() {
+		return ""
+	}
+	if created.Before(a.earliest().Add(-clockSkew)) {
+		return " (older than the create, so probably somebody else's)"
+	}
+	return " (made at " + created.UTC().Format(time.RFC3339) + ")"
 }

@@ -24,8 +24,9 @@ func (a *attempt) useParent(stored []object.Stored, madeEarlier func(at string) 
 	}
 	parent := stored[i]
 	isNew := a.made[parent.Address] == parent.Attributes.ID() || madeEarlier(parent.Address)
+	hasProvisioners := a.planned.Provisioned || a.Provisioning
 	switch {
-	case a.inFlight() && isNew && !a.planned.Provisioned && !a.Provisioning:
+	case a.inFlight() && isNew && !hasProvisioners:
 		a.stage = repeatable
 	case !a.inFlight() && builtIn.ImportsByParent:
 		id := provider.InPlace(a.kind(), parent.Attributes.ID(), a.planned.Arguments())

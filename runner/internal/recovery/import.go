@@ -19,13 +19,14 @@ import (
 // importOffers plans the offers of the worklist, and adds those that pass the check to the state. It
 // returns what the plan has shown, and the resources with an offer that has failed.
 //
-// A runtime ignores an import to an address in use, so the objects that the offers replace give way
-// first, and come back if that was in vain.
+// A runtime ignores an import to an address in use, so the objects that the offers replace are set aside
+// first. They are put back if nothing is imported.
 func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
 	offers := r.worklist.offers()
 	look := func() (importPlan, error) { return r.planImports(ctx, offers, run) }
-	if occupied := addresses(offers, func(a *attempt) bool { return a.occupied }); len(occupied) > 0 {
+	occupied := addresses(offers, func(a *attempt) bool { return a.occupied })
+	if len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
 			doc.Remove(addresses(offers, func(a *attempt) bool { return a.DeletesFirst }))
 			doc.SetAside(occupied)
@@ -111,7 +112,8 @@ func withImports(stored tfstate.File, inPlan []byte, in acceptedImports) (next t
 	}
 	doc.Remove(unwanted)
 	in.mark(doc)
-	if next = doc.After(stored); next.Objects() != stored.Objects()+len(in.attempts) {
+	next = doc.After(stored)
+	if next.Objects() != stored.Objects()+len(in.attempts) {
 		return next, errors.New("the plan changes the state in other ways too: run again with the root of the killed run")
 	}
 	return next, nil
@@ -129,7 +131,8 @@ func added(earlier, later tfstate.File) map[string]bool {
 		}
 		return objects
 	}
-	moved, isNew := slices.Collect(maps.Values(onlyIn(earlier, later))), map[string]bool{}
+	moved := slices.Collect(maps.Values(onlyIn(earlier, later)))
+	isNew := map[string]bool{}
 	for at, object := range onlyIn(later, earlier) {
 		isNew[at] = !slices.Contains(moved, object)
 	}

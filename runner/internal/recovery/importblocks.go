@@ -28,7 +28,8 @@ func importFiles(offers []*attempt, declared, installed []string) map[string][]b
 			b.ID = address.Literal(a.offer.ImportID)
 		}
 		blocks = append(blocks, b)
-		if name, _, _ := strings.Cut(address.Type(a.Address), "_"); !slices.Contains(declared, name) && sourceFor(name, installed) != "" {
+		name, _, _ := strings.Cut(address.Type(a.Address), "_")
+		if !slices.Contains(declared, name) && sourceFor(name, installed) != "" {
 			required[name] = requirement{sourceFor(name, installed)}
 		}
 	}

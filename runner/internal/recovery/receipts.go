@@ -12,7 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// receipt is one of a dead run, with what the plans of a recovery have shown about it.
+// receipt is a call of a dead run that the cloud has accepted, with what the import plans have shown about it.
 type receipt struct {
 	provider.Receipt
 	run      string
@@ -46,11 +46,14 @@ func (w *worklist) spend(stored []object.Stored) {
 	}
 	unproven := map[[2]string]int{} // finished creates whose receipt names nothing, by run and type
 	for _, s := range stored {
-		if a := w.byAddress[s.Address]; a != nil && a.inFlight() && a.DeletesFirst && a.stage != inState {
+		a := w.byAddress[s.Address]
+		isOldObject := a != nil && a.inFlight() && a.DeletesFirst && a.stage != inState
+		if isOldObject {
 			continue // it is gone, and its replacement may have its name
 		}
 		kind := address.Type(s.Address)
-		if i := slices.IndexFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.names(kind, s.Attributes) }); i >= 0 {
+		i := slices.IndexFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.names(kind, s.Attributes) })
+		if i >= 0 {
 			w.receipts[i].spent = true
 			continue
 		}
@@ -61,7 +64,8 @@ func (w *worklist) spend(stored []object.Stored) {
 		}
 	}
 	for _, r := range w.receipts {
-		if key := [2]string{r.run, r.Type}; len(r.Identifiers) == 0 && unproven[key] > 0 {
+		key := [2]string{r.run, r.Type}
+		if len(r.Identifiers) == 0 && unproven[key] > 0 {
 			r.spent = true
 			unproven[key]--
 		}
@@ -185,13 +189,16 @@ func (w *worklist) namesakes(a *attempt, r *receipt, p importPlan) (all []string
 	for _, at := range slices.Sorted(maps.Keys(p.changes)) {
 		change := p.changes[at]
 		begun := len(change.Before) > 0 || w.byAddress[at] != nil
-		if at != a.Address && change.Type == a.kind() && r.Fits(change.After) && (begun || r.Names(change.After)) { // a person may have dismissed it
+		alsoFits := at != a.Address && change.Type == a.kind() && r.Fits(change.After)
+		if alsoFits && (begun || r.Names(change.After)) { // a person may have dismissed it
 			all = append(all, at)
 		}
 	}
 	for _, other := range w.attempts {
-		if _, shown := p.changes[other.Address]; !shown && other.kind() == a.kind() && r.Fits(other.arguments) {
-			all, unseen = append(all, other.Address), unseen || other.open() && other.arguments == nil
+		_, shown := p.changes[other.Address]
+		if !shown && other.kind() == a.kind() && r.Fits(other.arguments) {
+			all = append(all, other.Address)
+			unseen = unseen || (other.open() && other.arguments == nil)
 		}
 	}
 	return all, unseen
@@ -204,8 +211,12 @@ func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
 	for _, r := range w.receipts {
 		var fitting, unseen, begun []*attempt
 		for _, a := range w.attempts {
-			switch fits := r.Fits(a.arguments); {
-			case r.spent || a.stage == inState || !r.isFor(a):
+			mayMatch := !r.spent && a.stage != inState && r.isFor(a)
+			if !mayMatch {
+				continue
+			}
+			fits := r.Fits(a.arguments)
+			switch {
 			case fits && !a.Unseen:
 				fitting = append(fitting, a)
 			case fits:
@@ -236,7 +247,8 @@ func (w *worklist) withoutSpent(run journal.Run) journal.Run {
 	}
 	counted := map[string]bool{}
 	for _, r := range w.receipts {
-		counted[r.Type] = counted[r.Type] || r.run == run.ID && !r.spent && len(r.Identifiers) == 0
+		leftWithoutName := r.run == run.ID && !r.spent && len(r.Identifiers) == 0
+		counted[r.Type] = counted[r.Type] || leftWithoutName
 	}
 	run.Receipts = nil
 	for _, r := range w.receipts {

@@ -98,7 +98,8 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
 		found := triage(j, tfstate.File{})
-		if r.report(found, changes); err == nil && changes {
+		r.report(found, changes)
+		if err == nil && changes {
 			err = r.blocked(stuck(found, r.StopOnUnknown))
 		}
 		return err
@@ -115,7 +116,8 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if err != nil {
 		return err
 	}
-	if found := triage(j, state); changes {
+	if changes {
+		found := triage(j, state)
 		r.worklist = newWorklist(j, found, state, r.Root.Digest)
 		sought := addresses(r.worklist.attempts, func(*attempt) bool { return true })
 		if err := r.Resumption.Recovering(ctx, j, sought); err != nil {
@@ -140,8 +142,11 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			return err
 		}
 	}
-	if err := r.settle(ctx, findings, changesNow); err != nil || !changes || r.worklist.onlyRemakesSettings(r.Steps.Args.Targets) {
+	if err := r.settle(ctx, findings, changesNow); err != nil {
 		return err
+	}
+	if !changes || r.worklist.onlyRemakesSettings(r.Steps.Args.Targets) {
+		return nil
 	}
 	if err := r.workloadFailure(); err != nil {
 		return err
@@ -165,13 +170,15 @@ func (r *Recovery) Unknown() (entries []journal.Entry) {
 // Converged ends the search for what is still unknown, once an apply or destroy has succeeded. Until
 // then each run looks again, since whatever made it fail may have made the search fail too.
 func (r *Recovery) Converged(ctx context.Context) {
-	if len(r.Steps.Args.Targets) > 0 || !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() }) {
+	anyUnsettled := slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() })
+	if len(r.Steps.Args.Targets) > 0 || !anyUnsettled {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run looks once more
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
-				j.Runs[i].Made, j.Runs[i].Receipts = nil, nil
+				j.Runs[i].Made = nil
+				j.Runs[i].Receipts = nil
 				for k := range run.Entries {
 					run.Entries[k].Search = false
 				}
@@ -205,9 +212,11 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 // readAtRest returns the journal. A runtime creates only while it holds the lock, so a run that was in
 // the journal before the lock was free creates nothing more.
 func (r *Recovery) readAtRest(ctx context.Context, run step.RunFunc) (journal.Journal, error) {
-	for r.dead = map[string]bool{}; ; {
+	r.dead = map[string]bool{}
+	mayBeAlive := func(run journal.Run) bool { return !r.dead[run.ID] }
+	for {
 		j, err := r.read(ctx)
-		if err != nil || !j.Pending() || !slices.ContainsFunc(j.Runs, func(run journal.Run) bool { return !r.dead[run.ID] }) {
+		if err != nil || !j.Pending() || !slices.ContainsFunc(j.Runs, mayBeAlive) {
 			return j, err
 		}
 		if err := r.awaitFreeLock(ctx, run); err != nil {
@@ -246,9 +255,10 @@ func (r *Recovery) update(ctx context.Context, change func(*journal.Journal)) er
 	return r.tolerate(r.Recorder.Journal.Update(ctx, func(j *journal.Journal) error { change(j); return nil }))
 }
 
-// tolerate returns the failure for an error of the journal. Missing rights are none.
+// tolerate returns the failure for an error of the journal. Missing rights only cause a warning.
 func (r *Recovery) tolerate(err error) error {
-	switch reason := failure.ReasonOf(err); {
+	reason := failure.ReasonOf(err)
+	switch {
 	case err == nil:
 		return nil
 	case reason == result.ReasonRBAC:
@@ -264,7 +274,7 @@ func (r *Recovery) tolerate(err error) error {
 	return failure.Request(step.Recover, err)
 }
 
-// settle leaves of the dead runs those findings that the next run has to know.
+// settle rewrites the dead runs in the journal, keeping only the findings that the next run needs.
 func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []finding, changes bool) error {
 	r.dropCopy(ctx)
 	return r.update(ctx, func(j *journal.Journal) {

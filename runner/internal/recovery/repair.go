@@ -9,8 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// RepairState replaces a state that a dead run has torn by the copy that it took before. What the run has
-// created since is in the journal. If there is no such copy, RepairState returns damage.
+// RepairState replaces a state that a dead run has left partly written with the copy that the run took before.
+// What it has created since is in the journal. If there is no such copy, RepairState returns damage.
 func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 	secrets, ok := r.Backend.(backend.Secrets)
 	j, err := r.read(ctx)

@@ -20,13 +20,14 @@ import (
 // maxNamed is how many resources an event names. The log names all.
 const maxNamed = 5
 
-// byUrgency orders the resources of a result, which loses its last ones first.
+// byUrgency orders the resources of a result, because one that is too large drops the last ones.
 var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateFound, result.FateImported}
 
 // reportResult records the findings, and returns their names by fate. Nothing is made again unless the
 // run goes on to change resources.
 func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][]string {
-	doc, names := r.done, map[result.Fate][]string{}
+	doc := r.done
+	names := map[result.Fate][]string{}
 	r.due = !changes && slices.ContainsFunc(found, finding.due)
 	doc.Due = r.due
 	for _, f := range begunFirst(found) {
@@ -39,8 +40,12 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 	slices.SortStableFunc(doc.Resources, func(a, b result.RecoveredResource) int {
 		return slices.Index(byUrgency, a.Fate) - slices.Index(byUrgency, b.Fate)
 	})
-	doc.Pending, doc.Unknown, doc.Remade = len(names[result.FatePending]), len(names[result.FateUnknown]), len(names[result.FateRemade])
-	doc.NotBegun, doc.Found, doc.Imported = len(names[result.FateNotBegun]), len(names[result.FateFound]), len(names[result.FateImported])
+	doc.Pending = len(names[result.FatePending])
+	doc.Unknown = len(names[result.FateUnknown])
+	doc.Remade = len(names[result.FateRemade])
+	doc.NotBegun = len(names[result.FateNotBegun])
+	doc.Found = len(names[result.FateFound])
+	doc.Imported = len(names[result.FateImported])
 	if len(found) > 0 || doc.Mended || doc.Pushed {
 		r.Steps.Report.Recovery(doc)
 	}
@@ -50,9 +55,11 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 // report puts the findings into the result, the log and events.
 func (r *Recovery) report(found []finding, changes bool) {
 	r.findings = found
-	con, names := r.Steps.Console, r.reportResult(found, changes)
+	con := r.Steps.Console
+	names := r.reportResult(found, changes)
 	say := func(fate result.Fate, level slog.Level, reason, text string) {
-		all, send := names[fate], con.Notify
+		all := names[fate]
+		send := con.Notify
 		if len(all) == 0 {
 			return
 		}
@@ -72,10 +79,12 @@ func (r *Recovery) report(found []finding, changes bool) {
 	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run the command untaint with exec", func(f finding) bool { return f.tainted })
 	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.unfinished })
 	accepted := r.worklist.unmatchedReceipts()
-	if absent := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil }); len(absent) > 0 {
-		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(absent)), ", "))
+	missing := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil })
+	if len(missing) > 0 {
+		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
 	}
-	if repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.stage == repeatable }); len(repeated) > 0 {
+	repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.stage == repeatable })
+	if len(repeated) > 0 {
 		con.Warn("an apply repeats the creates of these, which take over what came with their new VPC: that removes any rule or route that was added by hand meanwhile",
 			"resources", strings.Join(slices.Sorted(maps.Keys(repeated)), ", "))
 	}
@@ -130,7 +139,11 @@ func (r *Recovery) blocked(stuck []finding) error {
 	for _, s := range stuck {
 		why := cmp.Or(s.obstacle, "it may exist, and --on-unknown is stop")
 		for i, c := range s.candidates {
-			why += []string{"; it may be ", ", "}[min(i, 1)] + c.importID + c.remark
+			separator := ", "
+			if i == 0 {
+				separator = "; it may be "
+			}
+			why += separator + c.importID + c.remark
 		}
 		f.Resources = append(f.Resources, result.ErrorResource{Address: s.Address, Summary: why})
 		r.Steps.Console.Print(s.String() + ": " + why)
@@ -139,9 +152,11 @@ func (r *Recovery) blocked(stuck []finding) error {
 			answers = append(answers, line)
 		}
 	}
-	created, next := "has created", "--import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it"
+	created := "has created"
+	next := "--import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it"
 	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate == result.FateUnknown }) {
-		created, next = "may have created", "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
+		created = "may have created"
+		next = "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
 	}
 	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that could not be recovered: %s: %s; answer with `%s`: %s",
 		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
@@ -164,9 +179,12 @@ func (r *Recovery) answersFor(f finding) (lines []string) {
 		lines = append(lines, "to accept an object, with the import ID that its provider documents: "+r.command+" --import "+shell.Quote(f.Address+"=ID"))
 	}
 	for _, c := range f.candidates {
-		how, id := "", c.importID
-		if ids = append(ids, id); c.failed {
-			how, id = ", with the import ID that its provider documents", "ID"
+		how := ""
+		id := c.importID
+		ids = append(ids, id)
+		if c.failed {
+			how = ", with the import ID that its provider documents"
+			id = "ID"
 		}
 		lines = append(lines, "to accept "+c.importID+how+": "+r.command+" --import "+shell.Quote(f.Address+"="+id))
 	}

@@ -47,28 +47,33 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 		return err
 	}
 	for _, a := range w.attempts {
-		finder.Types[a.kind()], a.parents = true, w.graph.Dependencies(a.Address)
+		finder.Types[a.kind()] = true
+		a.parents = w.graph.Dependencies(a.Address)
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
 			finder.Types[builtIn.Parent] = true // so that the parents are read from the state
 		}
 		if w.graph.Lacks(a.Address) {
-			a.stage, a.why = unanswered, "the root no longer declares it: put it back for one run"
+			a.stage = unanswered
+			a.why = "the root no longer declares it: put it back for one run"
 		}
 	}
 	stored, err := w.readStored(state, finder.Types)
 	for round := 1; err == nil && round <= maxRounds && w.hasWork(); round++ {
 		var p importPlan
 		var failed map[string]bool
-		if p, failed, err = r.importOffers(ctx, state, stored, run); err != nil {
+		p, failed, err = r.importOffers(ctx, state, stored, run)
+		if err != nil {
 			break
 		}
 		if !slices.ContainsFunc(w.attempts, func(a *attempt) bool { return a.stage != inState }) {
 			break
 		}
-		if state, err = r.Pull(ctx); err != nil { // a push picks its own serial
+		state, err = r.Pull(ctx) // a push picks its own serial
+		if err != nil {
 			break
 		}
-		if stored, err = w.readStored(state, finder.Types); err == nil && round < maxRounds {
+		stored, err = w.readStored(state, finder.Types)
+		if err == nil && round < maxRounds {
 			err = r.search(ctx, finder, p, failed, stored)
 		}
 	}
@@ -111,7 +116,9 @@ func (r *Recovery) readGraph(ctx context.Context) (err error) {
 func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPlan, failed map[string]bool, stored []object.Stored) error {
 	w := &r.worklist
 	asked := slices.DeleteFunc(w.toSearch(), func(a *attempt) bool {
-		return failed[address.WithoutKeys(a.Address)] || w.dependsOn(a.Address, failed) || p.changes == nil && len(failed) > 0 // the next plan shows them
+		blockedByFailure := failed[address.WithoutKeys(a.Address)] || w.dependsOn(a.Address, failed)
+		planNotSaved := p.changes == nil && len(failed) > 0
+		return blockedByFailure || planNotSaved // the next plan shows them
 	})
 	var creates []search.Create
 	for _, a := range asked {

@@ -29,10 +29,13 @@ type finding struct {
 
 // triage returns the entries that the state does not account for.
 func triage(j journal.Journal, state tfstate.File) (found []finding) {
-	claimed, named, newest := map[string]bool{}, map[[2]string]int{}, map[string]string{}
+	claimed := map[string]bool{}
+	named := map[[2]string]int{}
+	newest := map[string]string{}
 	for _, run := range j.Runs {
 		for _, e := range run.Entries {
-			if e.Status == journal.Created || run.InDoubt(e) && (e.Begun() || newest[e.Address] == "") {
+			mayBeNewest := run.InDoubt(e) && (e.Begun() || newest[e.Address] == "")
+			if e.Status == journal.Created || mayBeNewest {
 				newest[e.Address] = run.ID
 			}
 		}
@@ -40,20 +43,21 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 	for _, run := range j.Runs {
 		for _, e := range run.BegunFirst() {
 			f := judge(run, e, state)
+			if f.fate == "" {
+				continue
+			}
 			f.Search = f.Search && newest[e.Address] == run.ID && !claimed[e.Address] // an address has room for one object
 			object := [2]string{e.Address, e.ID}
-			switch first, again := named[object]; {
-			case f.fate == "":
-				continue
+			first, again := named[object]
+			switch {
 			case f.fate == result.FateUnknown && again && !f.Search:
 				found[first].Unseen = found[first].Unseen && f.Unseen
 				continue
 			case f.fate == result.FateUnknown:
 				named[object] = len(found)
-			case !f.importable():
-			case claimed[e.Address]:
+			case f.importable() && claimed[e.Address]:
 				f.obstacle = "another run has created an object for the same address"
-			default:
+			case f.importable():
 				claimed[e.Address] = true
 			}
 			found = append(found, f)
@@ -79,26 +83,40 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 		}
 		return f
 	}
-	switch {
-	case savedAtStop && mayBeKept(run, e, state):
-		f.fate = result.FatePending
-		f.savedAtStop = true
-	case savedAtStop: // it stays as the runtime has saved it
-	case halfDone && remake:
-		f.fate, f.occupied = result.FateRemade, true
-	case halfDone:
+	if savedAtStop {
+		if mayBeKept(run, e, state) { // otherwise it stays as the runtime has saved it
+			f.fate = result.FatePending
+			f.savedAtStop = true
+		}
+		return f
+	}
+	if halfDone && remake {
+		f.fate = result.FateRemade
+		f.occupied = true
+		return f
+	}
+	if halfDone {
 		f.fate = result.FateUnknown
-	case saved(e, state), remake && e.Status != journal.Created:
+		return f
+	}
+	nothingWasLost := saved(e, state) || (remake && e.Status != journal.Created)
+	if nothingWasLost {
+		return f
+	}
+	switch {
 	case remake:
 		f.fate = result.FateRemade
 	case run.InDoubt(e):
-		f.fate, f.Unseen = result.FateUnknown, !e.Begun()
-		f.Search, f.occupied = run.Searchable(e) && vacant(run, e, state), state.Has(e.Address, "")
+		f.fate = result.FateUnknown
+		f.Unseen = !e.Begun()
+		f.Search = run.Searchable(e) && vacant(run, e, state)
+		f.occupied = state.Has(e.Address, "")
 	case e.Status == journal.Planned:
 		f.fate = result.FateNotBegun
 	default:
 		f.occupied = state.Has(e.Address, "")
-		f.fate, f.obstacle = result.FatePending, obstacle(run, e, state)
+		f.fate = result.FatePending
+		f.obstacle = obstacle(run, e, state)
 	}
 	return f
 }
@@ -119,7 +137,8 @@ func saved(e journal.Entry, state tfstate.File) bool {
 	if id := cmp.Or(e.ID, e.ImportID); id != "" {
 		return state.Has(e.Address, id)
 	}
-	switch id, occupied := state.Current(e.Address); {
+	id, occupied := state.Current(e.Address)
+	switch {
 	case !occupied, e.Status == journal.Unknown: // a later run has made that one
 		return false
 	case !e.Replaces:
@@ -134,23 +153,31 @@ func saved(e journal.Entry, state tfstate.File) bool {
 // vacant reports whether the state has room for the object of a create that was in flight.
 func vacant(run journal.Run, e journal.Entry, state tfstate.File) bool {
 	id, occupied := state.Current(e.Address)
-	return sameLineage(run, state) && (!occupied || e.Begun() && e.Replaces && id == e.OldID)
+	replacesStored := e.Begun() && e.Replaces && id == e.OldID
+	return sameLineage(run, state) && (!occupied || replacesStored)
 }
 
+// obstacle says why the object of a finished create must not be imported, or nothing if it may.
 func obstacle(run journal.Run, e journal.Entry, state tfstate.File) string {
-	switch id, occupied := state.Current(e.Address); {
-	case occupied && (!e.Replaces || id != e.OldID):
+	id, occupied := state.Current(e.Address)
+	replacesStored := e.Replaces && id == e.OldID
+	if occupied && !replacesStored {
 		return "the state has another object, " + finding{Entry: journal.Entry{Address: e.Address, ID: id}}.String() + ", so it cannot be imported"
-	case e.ImportID != "":
-	case e.ID == "" && !provider.ImportsWithoutID(address.Type(e.Address)):
+	}
+	namedByPerson := e.ImportID != ""
+	if namedByPerson {
+		return ""
+	}
+	if e.ID == "" && !provider.ImportsWithoutID(address.Type(e.Address)) {
 		return "its provider reported no ID"
-	case !sameLineage(run, state):
+	}
+	if !sameLineage(run, state) {
 		return "it was created for a state of lineage " + run.Lineage + ", and this one has another"
 	}
 	return ""
 }
 
-// addresses returns those of the findings or attempts that match.
+// addresses returns the addresses of the findings or attempts that match.
 func addresses[F interface{ at() string }](found []F, match func(F) bool) map[string]bool {
 	all := map[string]bool{}
 	for _, f := range found {
@@ -170,14 +197,17 @@ func (f finding) importable() bool {
 // due reports whether a recovery would change the state, or stop the run, so that a plan made now cannot
 // be applied.
 func (f finding) due() bool {
-	return f.fate == result.FatePending || f.fate == result.FateUnknown && f.Search && !f.Searched || f.fate == result.FateRemade && f.occupied
+	awaitsSearch := f.fate == result.FateUnknown && f.Search && !f.Searched
+	awaitsRemoval := f.fate == result.FateRemade && f.occupied
+	return f.fate == result.FatePending || awaitsSearch || awaitsRemoval
 }
 
 // stuck returns the objects that an apply would create twice, and a destroy would miss. With
 // stopOnUnknown, that includes those that only may exist.
 func stuck(found []finding, stopOnUnknown bool) []finding {
 	return slices.DeleteFunc(slices.Clone(found), func(f finding) bool {
-		return f.fate != result.FatePending && (f.fate != result.FateUnknown || f.obstacle == "" && !stopOnUnknown)
+		needsAnswer := f.fate == result.FateUnknown && (f.obstacle != "" || stopOnUnknown)
+		return f.fate != result.FatePending && !needsAnswer
 	})
 }
 
@@ -207,7 +237,8 @@ func (f finding) remains(changes bool) journal.Status {
 func settled(run journal.Run, found []finding, changes bool) journal.Run {
 	left := journal.Run{ID: run.ID, Started: run.Started, Lineage: run.Lineage, Lock: run.Lock, Inputs: run.Inputs}
 	for _, f := range found {
-		if f.Status = f.remains(changes); f.run == run.ID && f.Status != "" {
+		f.Status = f.remains(changes)
+		if f.run == run.ID && f.Status != "" {
 			left.Entries = append(left.Entries, f.Entry)
 		}
 	}
@@ -215,7 +246,8 @@ func settled(run journal.Run, found []finding, changes bool) journal.Run {
 		left.Inputs = ""
 	}
 	if slices.ContainsFunc(left.Entries, left.Searchable) {
-		left.Made, left.Receipts = recorder.MadeBy(run), run.Receipts
+		left.Made = recorder.MadeBy(run)
+		left.Receipts = run.Receipts
 	}
 	return left
 }

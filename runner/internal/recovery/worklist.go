@@ -31,26 +31,32 @@ type worklist struct {
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
 	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}}
 	for _, run := range j.Runs {
-		made, same := recorder.MadeBy(run), run.Inputs != "" && run.Inputs == inputs(run.ID)
+		made := recorder.MadeBy(run)
+		sameInputs := run.Inputs != "" && run.Inputs == inputs(run.ID)
 		for _, f := range found {
 			if f.run != run.ID {
 				continue
 			}
 			if f.savedAtStop {
 				id, _ := state.Current(f.Address)
-				w.stopped = append(w.stopped, &stoppedCreate{finding: f, storedID: id, receipts: receiptsOf(run), sameInputs: same})
+				w.stopped = append(w.stopped, &stoppedCreate{finding: f, storedID: id, receipts: receiptsOf(run), sameInputs: sameInputs})
 				continue
 			}
-			if _, there := state.Current(f.Address); f.Begun() && (!there || f.importable() || f.Search) {
+			_, occupied := state.Current(f.Address)
+			stateLacksIt := !occupied || f.importable() || f.Search
+			if f.Begun() && stateLacksIt {
 				resource := address.WithoutKeys(f.Address)
 				w.lost[resource] = append(w.lost[resource], f)
 			}
-			a := &attempt{finding: f, stage: unsearched, made: made, sameInputs: same, started: run.Started, tried: map[string]bool{}}
+			a := &attempt{finding: f, stage: unsearched, made: made, sameInputs: sameInputs, started: run.Started, tried: map[string]bool{}}
 			if f.importable() && cmp.Or(f.ImportID, f.ID) != "" {
-				a.stage, a.offer.ImportID = offered, cmp.Or(f.ImportID, f.ID)
+				a.stage = offered
+				a.offer.ImportID = cmp.Or(f.ImportID, f.ID)
 			}
 			if f.importable() || f.Search {
-				w.attempts, w.byAddress[f.Address], w.made[run.ID] = append(w.attempts, a), a, made
+				w.attempts = append(w.attempts, a)
+				w.byAddress[f.Address] = a
+				w.made[run.ID] = made
 			}
 		}
 		if w.made[run.ID] != nil {
@@ -67,7 +73,7 @@ func (w *worklist) attemptOf(f finding) *attempt {
 	return nil
 }
 
-// resources returns those that have an attempt which matches, without instance keys.
+// resources returns the resources that have an attempt which matches, without instance keys.
 func (w *worklist) resources(match func(*attempt) bool) map[string]bool {
 	all := map[string]bool{}
 	for _, a := range w.attempts {
@@ -114,9 +120,14 @@ func (w *worklist) offers() []*attempt {
 // toSearch returns the attempts to search for now. A plan shows the arguments of a create only once the
 // state has all that it depends on, and a create cannot have begun before that existed.
 func (w *worklist) toSearch() []*attempt {
-	open, notInState := w.resources((*attempt).open), w.resources(func(a *attempt) bool { return a.stage != inState })
+	open := w.resources((*attempt).open)
+	notInState := w.resources(func(a *attempt) bool { return a.stage != inState })
 	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool {
-		return a.stage != unsearched || w.hasReceiptToTry(a) || w.lostSetting(a) != nil || w.dependsOn(a.Address, open) || a.Unseen && w.dependsOn(a.Address, notInState)
+		if a.stage != unsearched || w.hasReceiptToTry(a) || w.lostSetting(a) != nil {
+			return true
+		}
+		awaitsDependency := w.dependsOn(a.Address, open) || (a.Unseen && w.dependsOn(a.Address, notInState))
+		return awaitsDependency
 	})
 }
 
@@ -134,7 +145,8 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 	w.learn(p, offers)
 	groups := w.groups()
 	for _, a := range offers {
-		switch change := p.changes[a.Address]; {
+		change := p.changes[a.Address]
+		switch {
 		case change.Imports:
 			proven := w.prove(a, p, groups)
 			if proven.ambiguous != nil {
@@ -161,7 +173,8 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 	for a, v := range verdicts {
 		o := p.changes[a.Address].Before
 		others := slices.DeleteFunc(slices.Clone(byID[o.ID()]), func(s object.Stored) bool { return s.Address == a.Address })
-		if rival := a.holder(o, others); v.why == "" && rival != "" {
+		rival := a.holder(o, others)
+		if v.why == "" && rival != "" {
 			verdicts[a] = verdict{why: "the same object also fits " + rival}
 		}
 		if verdicts[a].why != "" {
@@ -189,7 +202,7 @@ func (w *worklist) outcomes(found []finding) (left []finding) {
 	return left
 }
 
-// outcome returns one such finding. accepted, unless it is nil, shows that its object was made.
+// outcome returns a finding as its attempt has left it. accepted, unless it is nil, shows that its object was made.
 func (w *worklist) outcome(f finding, accepted *receipt) finding {
 	for _, s := range w.stopped {
 		if f.savedAtStop && s.run == f.run && s.Address == f.Address {
@@ -200,7 +213,9 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 	if a == nil || a.ImportID != f.ImportID { // a person has answered meanwhile
 		return f
 	}
-	f.tainted, f.unfinished, f.Searched = a.tainted, a.unfinished, false
+	f.tainted = a.tainted
+	f.unfinished = a.unfinished
+	f.Searched = false
 	setting := w.lostSetting(a)
 	ambiguity, choices := w.ambiguity(a)
 	switch {
@@ -218,7 +233,8 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 		f.obstacle = ambiguity
 		f.candidates = choices
 	case a.stage == doubtful:
-		f.obstacle, f.candidates = a.why, a.candidates()
+		f.obstacle = a.why
+		f.candidates = a.candidates()
 	case w.unfinished && a.open():
 		f.obstacle = "this run has not reached it: run again"
 	case a.inFlight() && accepted == nil:
@@ -242,7 +258,8 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 // onlyRemakesSettings reports whether a run with these targets only makes again what providers are
 // configured from. It may go on although objects are pending, since nothing else lets them be imported.
 func (w *worklist) onlyRemakesSettings(targets []string) bool {
-	settings, notInState := map[string]bool{}, w.resources(func(a *attempt) bool { return a.stage != inState })
+	settings := map[string]bool{}
+	notInState := w.resources(func(a *attempt) bool { return a.stage != inState })
 	for _, a := range w.attempts {
 		if setting := w.lostSetting(a); setting != nil && setting.StateOnly() {
 			settings[address.WithoutKeys(setting.Address)] = true

@@ -97,7 +97,8 @@ func againstCheckpoints(tofu bool, release string, size int64) string {
 	if tofu {
 		first = firstTofu
 	}
-	switch v, err := version.NewVersion(release); {
+	v, err := version.NewVersion(release)
+	switch {
 	case err != nil || v.LessThan(version.Must(version.NewVersion(first))):
 		return fmt.Sprintf("they need version %s of this runtime, and this is %q", first, release)
 	case size > state.ChunkSize*80/100:
@@ -129,7 +130,8 @@ const (
 // size is only known then. So an apply that announces a large plan is stopped before its first change, and started
 // again. An ordinary plan pays nothing for that.
 func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run step.RunFunc) (step.Outcome, error) {
-	if when == CheckpointsNever || when == CheckpointsByProvider && !createsOutside(r.Dir.Providers()) {
+	needless := when == CheckpointsByProvider && !createsOutside(r.Dir.Providers())
+	if when == CheckpointsNever || needless {
 		return run(ctx, c)
 	}
 	tofu, release, _ := r.Steps.Runtime.Identify(ctx)
@@ -165,7 +167,7 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.Duration, run step.RunFunc) (step.Outcome, error) {
 	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
-	before, unseen := r.Backend.Peek(looking)
+	before, peekErr := r.Backend.Peek(looking)
 	var checking sync.WaitGroup
 	defer checking.Wait()
 	running, stop := context.WithCancel(ctx)
@@ -174,7 +176,8 @@ func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.
 	first := sync.OnceValue(time.Now)
 	c.Env = append(slices.Clip(c.Env), persistEvery(interval))
 	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
-		if unseen == nil && e.Completes() && e.Hook.Action == plan.Create && time.Since(first()) >= interval {
+		created := e.Completes() && e.Hook.Action == plan.Create
+		if peekErr == nil && created && time.Since(first()) >= interval {
 			check()
 		}
 	})

@@ -33,9 +33,10 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 	r.Steps.Report.Receipts(result.ReceiptsOn)
 	return func() {
 		closeLog()
-		if slices.ContainsFunc(r.entries, func(e journal.Entry) bool {
+		missedAny := slices.ContainsFunc(r.entries, func(e journal.Entry) bool {
 			return e.Status == journal.Created && reader.Missed(address.Type(e.Address))
-		}) {
+		})
+		if missedAny {
 			r.Steps.Console.Warn("a provider's log was not understood, or came too fast: after a kill, a recovery may have had to ask you")
 			r.Steps.Report.Receipts(result.ReceiptsMissed)
 		}
@@ -47,7 +48,9 @@ func (r *recording) Accept(call string, receipt journal.Receipt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !slices.Contains(r.calls, call) && len(r.calls) < len(r.entries)+spareReceipts {
-		r.calls, r.run.Receipts, r.run.Busy = append(r.calls, call), append(r.run.Receipts, receipt), true
+		r.calls = append(r.calls, call)
+		r.run.Receipts = append(r.run.Receipts, receipt)
+		r.run.Busy = true
 		r.writeSoon()
 	}
 }
@@ -55,8 +58,10 @@ func (r *recording) Accept(call string, receipt journal.Receipt) {
 // Withdraw takes a receipt out of the journal.
 func (r *recording) Withdraw(call string) {
 	r.note(func() {
-		if i := slices.Index(r.calls, call); i >= 0 { // a write may be reading the receipts
-			r.calls, r.run.Receipts = slices.Delete(r.calls, i, i+1), slices.Concat(r.run.Receipts[:i], r.run.Receipts[i+1:])
+		if i := slices.Index(r.calls, call); i >= 0 {
+			r.calls = slices.Delete(r.calls, i, i+1)
+			// Make a new slice, because a write of the journal may be reading the old one.
+			r.run.Receipts = slices.Concat(r.run.Receipts[:i], r.run.Receipts[i+1:])
 		}
 	})
 }

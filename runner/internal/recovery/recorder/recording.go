@@ -39,7 +39,7 @@ type recording struct {
 	mu sync.Mutex // guards the rest
 	createTracker
 	run   journal.Run // without its entries
-	calls []string    // of which run has the receipts
+	calls []string    // the call of each receipt in run, in the same order
 	wake  chan struct{}
 }
 
@@ -56,13 +56,15 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 	if r.Journal == nil && c.Name == step.Apply {
 		r.WarnNoJournal(errors.New("this backend has no place for it: name one with --rescue-dir"))
 	}
-	if r.Journal == nil || !c.Changes && c.Name != step.Refresh {
+	writesState := c.Changes || c.Name == step.Refresh
+	if r.Journal == nil || !writesState {
 		return func(step.Outcome, Ending) {}
 	}
 	rec := &recording{Recorder: r, wake: make(chan struct{}, 1), createTracker: createTracker{index: map[string]int{}, ids: r.ids}}
 	rec.run = journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()}
 	if c.Name == step.Apply {
-		rec.run.Lineage, rec.run.Inputs = r.lineage(ctx), r.Root.Digest(rec.run.ID)
+		rec.run.Lineage = r.lineage(ctx)
+		rec.run.Inputs = r.Root.Digest(rec.run.ID)
 	}
 	for _, planned := range c.Planned {
 		rec.plan(planned.Address, planned.Action)
@@ -77,7 +79,7 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 	writing.Go(func() { rec.keepWriting(running, requests) })
 	return func(o step.Outcome, ending Ending) {
 		collected()
-		// A request that is cancelled may still arrive, after the last one. So they get time to end.
+		// Give open requests time to end: a cancelled one could still arrive after the final write.
 		ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 		defer cancel()
 		context.AfterFunc(ctx, abandon)
@@ -88,7 +90,7 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 	}
 }
 
-// lineage returns that of the state, or "" if it has none yet or cannot be read.
+// lineage returns the lineage of the state, or "" if it has none yet or cannot be read.
 func (r *Recorder) lineage(ctx context.Context) string {
 	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
@@ -102,7 +104,8 @@ func (r *Recorder) lineage(ctx context.Context) string {
 
 func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Output) {
 	if secrets, ok := r.Backend.(backend.Secrets); ok && !r.locked && e.HoldsLock() {
-		if r.locked = true; backend.CanChunk(sofar.Tofu, sofar.Version) {
+		r.locked = true
+		if backend.CanChunk(sofar.Tofu, sofar.Version) {
 			r.copies = secrets
 			r.copying.Go(func() {
 				taken := r.TakeCopy(ctx, secrets)
@@ -110,14 +113,15 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 			})
 		}
 	}
+	isChange := e.ChangesResource() || e.Provisions()
 	switch {
-	case e.EndsPlan(): // written ahead, this names whatever a later write misses
+	case e.EndsPlan(): // record the planned creates now, in case a kill prevents a later write
 		r.note(func() {
 			for _, c := range sofar.Planned {
 				r.plan(c.Resource.Addr, c.Action)
 			}
 		})
-	case (e.ChangesResource() || e.Provisions()) && (len(r.index) > 0 || e.Hook.Action == plan.Create):
+	case isChange && (len(r.index) > 0 || e.Hook.Action == plan.Create):
 		r.note(func() {
 			r.change(e, r.Steps.CutOff(e))
 			r.run.Busy = true
@@ -149,9 +153,11 @@ func (r *recording) keepWriting(running, requests context.Context) {
 		}
 		r.mu.Lock()
 		run := r.run
-		run.Entries, r.run.Busy = slices.Clone(r.entries), false
+		run.Entries = slices.Clone(r.entries)
+		r.run.Busy = false
 		r.mu.Unlock()
-		switch err := r.write(requests, run); {
+		err := r.write(requests, run)
+		switch {
 		case err != nil:
 			timeout.Sleep(running, retryTime)
 			r.writeSoon()
@@ -163,7 +169,8 @@ func (r *recording) keepWriting(running, requests context.Context) {
 }
 
 func (r *recording) write(ctx context.Context, run journal.Run) error {
-	if r.written = r.written || !run.Empty(); !r.written {
+	r.written = r.written || !run.Empty()
+	if !r.written {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout.Request)
@@ -181,15 +188,18 @@ func (r *recording) write(ctx context.Context, run journal.Run) error {
 
 // finish leaves in the journal only what the next run has to know.
 func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
-	run, saved := r.run, cmp.Or(ending.State.Saved, result.SavedNormally)
+	run := r.run
+	saved := cmp.Or(ending.State.Saved, result.SavedNormally)
 	stored := ending.Stored()
-	run.Busy, run.Torn = false, ending.Torn
+	run.Busy = false
+	run.Torn = ending.Torn
 	if o.Output != nil {
 		run.Made = MadeBy(journal.Run{Entries: r.entries})
 		run.Entries = leftOver(r.entries, o, stored)
 	}
 	if !slices.ContainsFunc(run.Entries, run.Searchable) {
-		run.Made, run.Receipts = nil, nil
+		run.Made = nil
+		run.Receipts = nil
 	}
 	if saved != result.SavedLost && r.Saver.CanLoad(ending.State.Where) {
 		run.Rescue = ending.State.Where

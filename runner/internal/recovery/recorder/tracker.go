@@ -21,7 +21,8 @@ type createTracker struct {
 func (t *createTracker) entry(address string) *journal.Entry {
 	i, ok := t.index[address]
 	if !ok {
-		i, t.entries = len(t.entries), append(t.entries, journal.Entry{Address: address, Status: journal.Planned})
+		i = len(t.entries)
+		t.entries = append(t.entries, journal.Entry{Address: address, Status: journal.Planned})
 		t.index[address] = i
 	}
 	return &t.entries[i]
@@ -29,28 +30,37 @@ func (t *createTracker) entry(address string) *journal.Entry {
 
 // plan notes a planned change.
 func (t *createTracker) plan(address, action string) {
-	switch old, refreshed := t.ids[address]; action {
+	old, refreshed := t.ids[address]
+	switch action {
 	case plan.Create: // if the refresh has found the object gone, the stored state still has it
 		e := t.entry(address)
-		e.Replaces, e.OldID, e.DeletesFirst = refreshed, old, refreshed
+		e.Replaces = refreshed
+		e.OldID = old
+		e.DeletesFirst = refreshed
 	case plan.Replace:
 		e := t.entry(address)
-		e.Replaces, e.OldID = true, old
+		e.Replaces = true
+		e.OldID = old
 	}
 }
 
 // change notes that a change has begun or ended, or has reached a provisioner. cancelled is true if a
 // stop has ended it.
 func (t *createTracker) change(event runtime.Event, cancelled bool) {
-	address, id := event.Hook.Resource.Addr, event.Hook.IDValue
+	address := event.Hook.Resource.Addr
+	id := event.Hook.IDValue
 	_, known := t.index[address]
-	switch action := event.Hook.Action; {
+	action := event.Hook.Action
+	switch {
 	case event.Provisions() && known:
 		e := t.entry(address)
 		e.Provisioning = e.Status == journal.Started // and not for the destruction of the old one
 	case action == plan.Create && event.Completes() && !cancelled:
 		e := t.entry(address)
-		e.Status, e.ID, e.Provisioning, e.Began = journal.Created, id, false, time.Time{}
+		e.Status = journal.Created
+		e.ID = id
+		e.Provisioning = false
+		e.Began = time.Time{}
 	case action == plan.Create:
 		e := t.entry(address)
 		e.Status = journal.Started
@@ -59,7 +69,8 @@ func (t *createTracker) change(event runtime.Event, cancelled bool) {
 		e.Stopped = cancelled
 	case action == plan.Delete && known && event.Starts():
 		e := t.entry(address)
-		if e.OldID = cmp.Or(e.OldID, id); e.OldID == id { // not an object that was deposed earlier
+		e.OldID = cmp.Or(e.OldID, id)
+		if e.OldID == id { // not an object that was deposed earlier
 			e.DeletesFirst = e.Status == journal.Planned
 		}
 	}
@@ -71,7 +82,8 @@ func MadeBy(run journal.Run) map[string]string {
 	made := map[string]string{}
 	maps.Copy(made, run.Made)
 	for _, e := range run.Entries {
-		if e.Status == journal.Created && e.ID != "" && e.ID != e.OldID && e.ImportID == "" && !e.StateOnly() {
+		hasNewID := e.ID != "" && e.ID != e.OldID
+		if e.Status == journal.Created && hasNewID && e.ImportID == "" && !e.StateOnly() {
 			made[e.Address] = e.ID
 		}
 	}
