@@ -21,27 +21,17 @@ func readBackend(s *setup, o Options) (err error) {
 	if o.OwnBackend {
 		config, _ = backend.Split(config)
 	}
-	if s.settings, err = s.parseBackend(o.Backend, config); err == nil && o.OwnBackend && s.settings.Values["secret_suffix"] == "" {
+	s.settings, err = s.parseBackend(o.Backend, config)
+	if err == nil && o.OwnBackend && s.settings.Values["secret_suffix"] == "" {
 		return failure.Usagef("--own-backend needs the object's Secrets: name them with --backend-config secret_suffix=SUFFIX")
 	}
 	return err
 }
 
-// declareBackend chooses the backend, now that the root is known, and is then [backend.Settings.Declare].
+// declareBackend chooses the backend, now that the root is known, and then calls [backend.Settings.Declare].
 func declareBackend(ctx context.Context, s *setup, o Options) (added bool, err error) {
 	block := s.root.Module.Backend
-	switch _, others := backend.Split(o.BackendConfig); {
-	case !o.OwnBackend:
-	case block == nil || block.Type == "kubernetes":
-		s.settings, err = s.parseBackend(o.Backend, o.BackendConfig)
-	case o.Op == naming.Restore:
-		err = failure.Usagef("root: %s declares backend %q, but a restore is for a state in Secrets: push the copy with the runtime", block.File, block.Type)
-	default:
-		place := s.settings
-		s.settings, err = s.parseBackend(block.Type, others)
-		s.settings.Inherit(s.host.Environ)
-		s.own = &ownbackend.Run{Place: place, Settings: s.settings, Request: &s.request, Dir: s.dir, Steps: s.steps}
-	}
+	err = s.chooseBackend(o)
 	if err == nil {
 		err = s.settings.Select(o.Workspace, input.Getenv(s.host.Environ, "TF_WORKSPACE"), s.own != nil, s.dir)
 	}
@@ -49,10 +39,32 @@ func declareBackend(ctx context.Context, s *setup, o Options) (added bool, err e
 		return false, err
 	}
 	overrides := s.settings.Overrides(block, s.dir.Root)
-	if added, err = s.settings.Declare(s.root.Module, s.dir); err == nil && overrides {
+	added, err = s.settings.Declare(s.root.Module, s.dir)
+	if err == nil && overrides {
 		err = ownbackend.OverrideSuffix(ctx, s.settings, block.File, o.OwnBackend && !o.DryRun && o.Op != naming.Restore, s.dir, s.steps)
 	}
 	return added, err
+}
+
+// chooseBackend reads the settings again for --own-backend, where they depend on the root's backend block.
+func (s *setup) chooseBackend(o Options) (err error) {
+	if !o.OwnBackend {
+		return nil
+	}
+	block := s.root.Module.Backend
+	if block == nil || block.Type == "kubernetes" {
+		s.settings, err = s.parseBackend(o.Backend, o.BackendConfig)
+		return err
+	}
+	if o.Op == naming.Restore {
+		return failure.Usagef("root: %s declares backend %q, but a restore is for a state in Secrets: push the copy with the runtime", block.File, block.Type)
+	}
+	_, others := backend.Split(o.BackendConfig)
+	place := s.settings
+	s.settings, err = s.parseBackend(block.Type, others)
+	s.settings.Inherit(s.host.Environ)
+	s.own = &ownbackend.Run{Place: place, Settings: s.settings, Request: &s.request, Dir: s.dir, Steps: s.steps}
+	return err
 }
 
 // warnOfWithheld says which credentials of the backend the providers do not get.

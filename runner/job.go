@@ -62,11 +62,12 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if err := awaitNetwork(ctx, s, o); err != nil {
 		return err
 	}
-	// The backend is connected even without a root, so that events tell what is wrong with that.
+	// The backend is connected even without a root, so that events can report what is wrong with the root.
 	if err := cmp.Or(prepareConfig(ctx, s, o), connect(s, o)); err != nil {
 		return err
 	}
-	if s.places.Earlier, err = s.dir.KeptStates(); err != nil {
+	s.places.Earlier, err = s.dir.KeptStates()
+	if err != nil {
 		return err
 	}
 	return prepareSteps(ctx, s, o)
@@ -74,7 +75,8 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 
 // prepareConfig makes the root of --config or --root, with a backend block.
 func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
-	if s.dir, err = claimer(s, o).Claim(ctx, o.Workdir); err != nil {
+	s.dir, err = claimer(s, o).Claim(ctx, o.Workdir)
+	if err != nil {
 		return err
 	}
 	s.onClose(s.dir.Close)
@@ -82,10 +84,12 @@ func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
 	s.onClose(from.Close)
 	err = prepareRoot(ctx, s, o, func() (string, error) {
 		fetched, err := from.Fill(ctx)
-		s.request.Commit, s.host.Environ = fetched.Commit, slices.Concat(s.host.Environ, fetched.Login)
+		s.request.Commit = fetched.Commit
+		s.host.Environ = slices.Concat(s.host.Environ, fetched.Login)
 		return from.Origin(), err
 	})
-	if o.Root == "" && source.LacksModule(o.Module) && (err != nil || from.NeedsModule()) {
+	lacksModule := o.Root == "" && source.LacksModule(o.Module)
+	if lacksModule && (err != nil || from.NeedsModule()) {
 		return cmp.Or(source.CheckModule(o.Module, jobHints.Module), err)
 	}
 	if err != nil {
@@ -100,7 +104,8 @@ func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
 
 // connect gives the runner its own access to the backend, if it has one for that type.
 func connect(s *setup, o Options) error {
-	con, dir := s.steps.Console, cmp.Or(s.dir, workdir.At(o.Workdir))
+	con := s.steps.Console
+	dir := cmp.Or(s.dir, workdir.At(o.Workdir))
 	con.Secrets.Add(s.settings.Secrets()...)
 	if s.settings.Kind == "http" {
 		s.backend = &httpbackend.Backend{Settings: s.settings, Configured: dir.Configured(), Poll: time.Second}
@@ -131,7 +136,8 @@ func connect(s *setup, o Options) error {
 	s.resumption.ApprovalStores = cluster.Approvals()
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
-		s.reviews, s.attachments = cluster.Reviews(o.JobName, o.JobUID), cluster.Attachments(o.JobName, o.JobUID)
+		s.reviews = cluster.Reviews(o.JobName, o.JobUID)
+		s.attachments = cluster.Attachments(o.JobName, o.JobUID)
 		s.keepLog(cluster, o)
 		if o.KeepHandover {
 			s.handover = cluster.Handover(o.JobName, o.JobUID)

@@ -13,7 +13,9 @@ import (
 // ClearPlanJSON removes the file of --plan-json, which only a plan that succeeds may leave. [Run] does
 // that by itself. Another operation refuses the flag, and leaves the file that was checked.
 func (o Options) ClearPlanJSON() error {
-	if op, err := naming.ParseOp(string(o.Op)); o.PlanJSON == "" || o.DryRun || err == nil && op != naming.Plan {
+	op, err := naming.ParseOp(string(o.Op))
+	isOtherOp := err == nil && op != naming.Plan
+	if o.PlanJSON == "" || o.DryRun || isOtherOp {
 		return nil
 	}
 	if err := planjson.Clear(o.PlanJSON); err != nil {
@@ -40,8 +42,12 @@ func (s *setup) choosePlanJSON(o Options) error {
 // chooseBackup says where the state goes before exec edits it. --backed-up does not cover a root's own
 // backend, which the caller cannot see.
 func (s *setup) chooseBackup(o Options) error {
+	editsState := s.request.Exec.Edits && !o.DryRun
+	hasBackup := o.Local || (o.BackedUp && s.own == nil)
+	if !editsState || hasBackup {
+		return nil
+	}
 	switch {
-	case !s.request.Exec.Edits, o.DryRun, o.Local, o.BackedUp && s.own == nil:
 	case o.RescueDir != "":
 		s.request.Backup = operation.BackUpToFolder(o.RescueDir)
 	case s.attachments != nil:

@@ -25,17 +25,12 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 		return refusal(err)
 	}
 	p := &local.Project{Steps: s.steps, Request: &s.request, Out: s.host.Out, Results: local.Results{Home: home, Report: s.steps.Report, Log: s.steps.Console.Logger}}
-	s.controller, s.steps.Hints, s.steps.QuietInit = p, p.Hints(o.Result == DefaultResult), true
+	s.controller = p
+	s.steps.Hints = p.Hints(o.Result == DefaultResult)
+	s.steps.QuietInit = true
 	s.onClose(p.Results.Close)
 	s.onClose(p.Dirs.Close)
-	switch {
-	case o.DryRun:
-	case o.Result == DefaultResult:
-		err = p.Results.Open()
-	default:
-		err = s.steps.Report.Open(result.Open, o.Result)
-	}
-	if err != nil {
+	if err := openLocalResult(s, o, p); err != nil {
 		return refusal(err)
 	}
 	if err := readOptions(s, &o); err != nil {
@@ -52,11 +47,22 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 	}
 	s.request.Stack = home.Title // the address of its server changes with every run
 	if o.needsPlanKey() && s.request.PlanKey == nil {
-		if s.request.PlanKey, err = home.PlanKey(); err != nil {
+		s.request.PlanKey, err = home.PlanKey()
+		if err != nil {
 			return err
 		}
 	}
 	return serve(ctx, s, o, p)
+}
+
+func openLocalResult(s *setup, o Options, p *local.Project) error {
+	if o.DryRun {
+		return nil
+	}
+	if o.Result == DefaultResult {
+		return p.Results.Open()
+	}
+	return s.steps.Report.Open(result.Open, o.Result)
 }
 
 // localDefaults finds the module's state, and replaces the default paths of the image contract by
@@ -73,13 +79,15 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 	}
 	start, errStart := os.Getwd()
 	module, errModule := filepath.Abs(o.Module)
-	if h.Home, err = home.In(start, module).Of(o.State), cmp.Or(errStart, errModule); err == nil && o.Config == "" { // many roots may call one module
+	h.Home = home.In(start, module).Of(o.State)
+	err = cmp.Or(errStart, errModule)
+	if err == nil && o.Config == "" { // many roots may call one module
 		h, err = local.FindHome(start, module, o.State, log)
 	}
 	if o.Workdir == DefaultWorkdir {
 		o.Workdir = h.Workdir()
 	} else if o.Workdir != "" {
-		o.Workdir = home.EnvDir(o.Workdir, o.State) // it may hold an unsaved state, which no other may get
+		o.Workdir = home.EnvDir(o.Workdir, o.State) // it may hold an unsaved state, which must not be pushed to another --state
 	}
 	if err == nil {
 		h.WarnIfNew(start, module, log)
@@ -129,8 +137,10 @@ func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
 	if err != nil {
 		return err
 	}
-	s.backend, s.settings.Env = server, server.Env
-	s.reviews, s.request.PrintDiff = server.Reviews(), true
+	s.backend = server
+	s.settings.Env = server.Env
+	s.reviews = server.Reviews()
+	s.request.PrintDiff = true
 	s.request.Backup = server.Backup
 	s.useJournalFile(server.Journal())
 	if err := prepareSteps(ctx, s, o); err != nil {
@@ -140,6 +150,7 @@ func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
 		server.Note(o.Module)
 	}
 	s.steps.Report.AddStore(p.Results.Store())
-	p.Server, s.steps.Runtime.Outputs = server, true
+	p.Server = server
+	s.steps.Runtime.Outputs = true
 	return nil
 }

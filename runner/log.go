@@ -14,13 +14,15 @@ import (
 // newConsole returns the console of a run. With KeepLog, what it prints and logs also goes to s.tail, once
 // the console has masked it.
 func (s *setup) newConsole(o Options, host Host) *console.Console {
-	out, log := host.Out, slog.DiscardHandler
+	out := host.Out
+	log := slog.DiscardHandler
 	if host.Log != nil {
 		log = host.Log.Handler()
 	}
 	if o.KeepLog {
 		s.tail = &logtail.Tail{}
-		out, log = io.MultiWriter(s.tail, out), slog.NewMultiHandler(log, slog.NewTextHandler(s.tail, nil))
+		out = io.MultiWriter(s.tail, out)
+		log = slog.NewMultiHandler(log, slog.NewTextHandler(s.tail, nil))
 	}
 	return console.New(out, host.Terminal, log)
 }

@@ -178,10 +178,11 @@ func (o Options) needsPlanKey() bool {
 }
 
 func (o Options) validateApprovals() error {
+	needsApproval := o.ExpectPlan != "" || o.AwaitApproval != 0
 	switch {
 	case o.GuardDeletes && o.Op != naming.Apply:
 		return failure.Usagef("--guard-deletes works with --op apply, not %s", o.Op)
-	case (o.ExpectPlan != "" || o.AwaitApproval != 0) && o.Op != naming.Apply && o.Op != naming.Destroy:
+	case needsApproval && o.Op != naming.Apply && o.Op != naming.Destroy:
 		return failure.Usagef("--expect-plan and --await-approval work with --op apply and destroy, not %s", o.Op)
 	case o.AwaitApproval < 0:
 		return failure.Usagef("--await-approval %s is negative: leave it out for no question", o.AwaitApproval)
@@ -274,7 +275,8 @@ func (o Options) absolute() (Options, error) {
 			continue
 		}
 		var err error
-		if *path, err = filepath.Abs(*path); err != nil {
+		*path, err = filepath.Abs(*path)
+		if err != nil {
 			return o, err
 		}
 	}

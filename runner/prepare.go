@@ -35,11 +35,13 @@ func readOptions(s *setup, o *Options) (err error) {
 	if err := cmp.Or(o.Validate(), o.ClearPlanJSON()); err != nil {
 		return err
 	}
-	if *o, err = o.absolute(); err != nil {
+	*o, err = o.absolute()
+	if err != nil {
 		return err
 	}
 	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ)...)
-	if o.Local || o.Root == "" && !source.LacksModule(o.Module) {
+	usesModule := o.Local || (o.Root == "" && !source.LacksModule(o.Module))
+	if usesModule {
 		if err := source.CheckModule(o.Module, s.steps.Hints.Module); err != nil {
 			return err
 		}
@@ -47,7 +49,9 @@ func readOptions(s *setup, o *Options) (err error) {
 	if err := o.checkOutputs(); err != nil {
 		return err
 	}
-	s.workdir, s.rescueDir, s.recovery.StopOnUnknown = o.Workdir, o.RescueDir, o.StopOnUnknown
+	s.workdir = o.Workdir
+	s.rescueDir = o.RescueDir
+	s.recovery.StopOnUnknown = o.StopOnUnknown
 	s.recorder.NoReceipts = o.NoReceipts
 	s.resumption.Once = o.ApproveOnce
 	s.recovery.SearchDelay = cmp.Or(o.SearchDelay, DefaultSearchDelay)
@@ -61,7 +65,8 @@ func readOptions(s *setup, o *Options) (err error) {
 	}
 	s.request.Exec, _ = statecmd.Of(o.Op, &o.Scope) // the options are valid
 	if o.PlanKeyFile != "" {
-		if s.request.PlanKey, err = plan.ReadKey(o.PlanKeyFile); err != nil {
+		s.request.PlanKey, err = plan.ReadKey(o.PlanKeyFile)
+		if err != nil {
 			return failure.Usagef("--plan-key-file: %w", err)
 		}
 	}
@@ -110,7 +115,8 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() (origin s
 
 // prepareSteps prepares what the steps need, once the root has its backend.
 func prepareSteps(ctx context.Context, s *setup, o Options) error {
-	if _, asks := s.reviews.(operation.Answers); o.AwaitApproval > 0 && !asks && !o.DryRun {
+	_, canAsk := s.reviews.(operation.Answers)
+	if o.AwaitApproval > 0 && !canAsk && !o.DryRun {
 		return failure.Usagef("--await-approval takes its answer from a Secret of the Job: it needs --job-name, --job-uid and access to the cluster; " +
 			"elsewhere use --op plan, and then --expect-plan")
 	}
@@ -134,11 +140,12 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
-	if s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env); err != nil {
+	s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env)
+	if err != nil {
 		return err
 	}
 	if s.request.StartsProviders() && o.Op != naming.Fetch {
-		applies := o.Op == naming.Apply || o.Op == naming.Plan && !o.Scope.Destroy
+		applies := o.Op == naming.Apply || (o.Op == naming.Plan && !o.Scope.Destroy)
 		if err := cmp.Or(s.root.CheckPassed(), s.root.CheckTerragrunt(applies)); err != nil {
 			return err
 		}

@@ -65,7 +65,7 @@ type setup struct {
 	operation *operation.Operation
 }
 
-// controller is what the starter of a run does around it. That of a Job does it from outside.
+// controller does the work before and after a run. For a Job, most of that happens outside the pod.
 type controller interface {
 	// State names the state in messages, as far as it is known.
 	State() string
@@ -96,7 +96,8 @@ func newSetup(ctx context.Context, o Options, host Host) *setup {
 		Op: string(o.Op), Targeted: o.Scope.Targeted(), Image: result.Image{Ref: o.Image}, Runtime: result.Runtime{Command: o.Bin},
 	}, con, host.Stop)
 	s.onClose(rep.Close)
-	s.host, s.controller = host, job{s}
+	s.host = host
+	s.controller = job{s}
 	s.steps = &step.Runner{Console: con, Report: rep, Stop: host.Stop, Budget: &timeout.LockBudget{Total: o.LockTimeout, OnUse: rep.Waited}}
 	return s
 }
@@ -130,7 +131,7 @@ func (s *setup) confirmBackend(context.Context) error {
 	return s.settings.Confirm(s.root.Module, s.dir)
 }
 
-// stack tells the run's state from every other, after init. Two objects may name the same backend of their own.
+// stack returns a unique name for the run's state, after init. Two objects may name the same backend of their own.
 func (s *setup) stack() string {
 	location := s.settings.Fingerprint(s.dir.Configured(), s.steps.Getenv)
 	if s.own == nil {
