@@ -46,18 +46,21 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 	chosen := slices.Concat(claims, found, []Home{own})[0]
 	// A directory beside the module may be meant as another environment, with other variables.
 	beside := !slices.Contains(home.Upwards(module), start) && !slices.Contains(home.Upwards(start), module)
-	switch {
-	case len(claims) > 1:
+	if len(claims) > 1 {
 		return own, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
 			module, claims[0].StateDir(), claims[1].StateDir())
-	case chosen.Dir == own.Dir:
-	case beside && chosen.Holds():
-		return own, elsewhere(module, chosen)
-	case beside:
-		return own, nil
-	default:
-		log.Info("the state of this module is in another folder", "state", chosen.StateDir())
 	}
+	isOwn := chosen.Dir == own.Dir
+	if isOwn {
+		return chosen, nil
+	}
+	if beside && chosen.Holds() {
+		return own, elsewhere(module, chosen)
+	}
+	if beside {
+		return own, nil
+	}
+	log.Info("the state of this module is in another folder", "state", chosen.StateDir())
 	return chosen, nil
 }
 

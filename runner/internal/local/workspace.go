@@ -73,8 +73,11 @@ func (p *Project) GuardWorkspace(variable, module string) (err error) {
 	if err != nil {
 		return err
 	}
+	needsGuard := p.workspace.Switched() && p.Request.Approval.ExpectPlan == ""
+	if !needsGuard {
+		return nil
+	}
 	switch {
-	case !p.workspace.Switched() || p.Request.Approval.ExpectPlan != "":
 	case p.Request.Op == naming.Apply:
 		p.Request.Approval.GuardDeletes = true
 	case p.Request.Op == naming.Destroy, p.Request.Exec.Edits:
@@ -96,10 +99,15 @@ func (p *Project) claimWorkspace() error {
 // workspace alone, so these stay guarded.
 func (p *Project) settleWorkspace(err error) {
 	f, failed := errors.AsType[*failure.Error](err)
-	switch {
-	case failed && f.Kind == result.KindBlocked && p.workspace.Switched():
+	if failed && f.Kind == result.KindBlocked && p.workspace.Switched() {
 		f.Err = p.workspace.Refusal()
-	case err != nil || p.Server == nil || len(p.Steps.Args.Targets) > 0:
+		return
+	}
+	succeededInFull := err == nil && p.Server != nil && len(p.Steps.Args.Targets) == 0
+	if !succeededInFull {
+		return
+	}
+	switch {
 	case p.Request.Op == naming.Destroy:
 		p.workspace.Forget()
 	case p.Request.Op == naming.Apply && p.workspace.Switched():

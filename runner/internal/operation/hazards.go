@@ -45,8 +45,11 @@ func (o *Operation) findHazards(ctx context.Context) *hazards {
 		mayProvision: o.mayProvision(), mask: o.Steps.Console.Secrets.Address,
 		provisioning: map[string]bool{}, begun: map[string]bool{}, written: map[string]bool{},
 	}
+	mayGenerateSecrets := !o.Destroys() && o.Root.Mentions(writeonly.Generator())
+	if !mayGenerateSecrets {
+		return h
+	}
 	switch {
-	case o.Destroys() || !o.Root.Mentions(writeonly.Generator()):
 	case !o.Approval.needsPlan():
 		h.secretsUnknown = true
 	case len(o.secretWrites) > 1:

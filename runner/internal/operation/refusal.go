@@ -140,11 +140,13 @@ func unstableSource(approved, now review.Review) string {
 	var arguments, sources []string
 	for _, name := range slices.Sorted(maps.Keys(now.Arguments)) {
 		digest, wasThere := approved.Arguments[name]
-		switch {
-		case !wasThere || digest == now.Arguments[name]:
-		case isDataSource(name):
+		changed := wasThere && digest != now.Arguments[name]
+		if !changed {
+			continue
+		}
+		if isDataSource(name) {
 			sources = append(sources, name)
-		default:
+		} else {
 			arguments = append(arguments, name)
 		}
 	}

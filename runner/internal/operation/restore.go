@@ -57,8 +57,10 @@ func readRestore(dir string, chunks int) ([]byte, error) {
 // show them.
 func checkBackup(data []byte, resources int) error {
 	state, _ := tfstate.Parse(data)
+	if state.Encrypted {
+		return nil // its content cannot be checked
+	}
 	switch {
-	case state.Encrypted:
 	case state.Instances == nil:
 		return errors.New("chunks do not contain a state of version 4")
 	case state.Lineage == "":

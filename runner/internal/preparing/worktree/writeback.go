@@ -138,14 +138,18 @@ func (m worktree) aside(original string) string {
 // removal is inferred and not seen, so the file is only moved aside.
 func (m worktree) discard(original string) error {
 	info, err := os.Lstat(original)
-	switch {
-	case err != nil:
-	case info.IsDir():
-		_ = os.Remove(original)
-	case !info.ModTime().After(m.Made):
-		return move(original, m.aside(original), info)
+	if err != nil {
+		return nil
 	}
-	return nil
+	if info.IsDir() {
+		_ = os.Remove(original)
+		return nil
+	}
+	changedMeanwhile := info.ModTime().After(m.Made)
+	if changedMeanwhile {
+		return nil
+	}
+	return move(original, m.aside(original), info)
 }
 
 // movedLink reports whether the twin of path is one of the worktree's own symbolic links, which the run

@@ -61,14 +61,16 @@ func (r Receipt) Names(o Attributes) bool {
 		}
 	}
 	for path, want := range r.Identifiers {
-		switch got := o[path]; {
-		case got == "" && (want == "" || p.IsPlace(path) || p.IsKey(path) || slices.Contains(identityPaths[r.Type], path)):
-		case fitsMask(want, got):
-		case same(want, got), got == "" && path == "name" && want == o["id"]:
-			named = named || !p.IsPlace(path)
-		default:
+		got := o[path]
+		harmlesslyMissing := got == "" && (want == "" || p.IsPlace(path) || p.IsKey(path) || slices.Contains(identityPaths[r.Type], path))
+		if harmlesslyMissing || fitsMask(want, got) {
+			continue
+		}
+		nameIsID := got == "" && path == "name" && want == o["id"]
+		if !same(want, got) && !nameIsID {
 			return false
 		}
+		named = named || !p.IsPlace(path)
 	}
 	return named
 }
