@@ -11,7 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// It logs the figures of docs/history.md. Sizes are those of protobuf, in which etcd stores objects.
+// It logs the figures of docs/stored.md. Sizes are those of protobuf, in which etcd stores objects.
 func TestWhatAStackCosts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes 30 runs")

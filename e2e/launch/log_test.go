@@ -71,6 +71,7 @@ func TestTheMaskedLogOutlivesAKill(t *testing.T) {
 	eachRuntime(t, leaking, func(s *site) {
 		for i := range history.MaxLogs {
 			old := history.LogMeta(naming.Suffix(s.object), history.Run{UID: fmt.Sprint(i), Op: naming.Drift})
+			s.ownSecrets = append(s.ownSecrets, old.Name)
 			_, err := s.client.CoreV1().Secrets(s.object.Namespace).Create(s.Context(), &corev1.Secret{ObjectMeta: old}, metav1.CreateOptions{})
 			s.check(err)
 		}

@@ -40,6 +40,7 @@ type site struct {
 	runtime    string
 	dir        string
 	env        []string // of the pods, beyond that of their Jobs
+	ownSecrets []string // the names of those that the test has made itself
 	// whileRunning, if not nil, is called once a pod's runner has started.
 	whileRunning func(runner *os.Process)
 
@@ -69,6 +70,7 @@ func newSerialSite(t *testing.T, runtime tools.Runtime, module string) *site {
 	s.object = naming.Object{Kind: naming.Cluster, Namespace: server.Namespace(t), Name: "prod", Cluster: "prod"}
 	s.kubeconfig = server.Kubeconfig(t, s.object.Namespace, server.RunnerRules())
 	s.write("main.tf", module)
+	t.Cleanup(s.wantStoredObjectsDocumented)
 	return s
 }
 
