@@ -2,7 +2,6 @@
 package docs
 
 import (
-	"context"
 	"fmt"
 	"go/parser"
 	"go/token"
@@ -11,13 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/internal/test/tools"
-	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 // TestGoIsQuoted wants every Go block of the documentation to stand in a test or an example, line by line: so it
@@ -110,24 +104,3 @@ func contains(tests []string, block string) bool {
 	}
 	return false
 }
-
-// nightly is quoted in library.md.
-type nightly struct{ owner corev1.ObjectReference }
-
-func (n nightly) Reference() corev1.ObjectReference { return n.owner }
-
-func (n nightly) Identity() naming.Object {
-	return naming.Object{Kind: naming.KindOf(n.owner.APIVersion, n.owner.Kind), Namespace: n.owner.Namespace, Name: n.owner.Name}
-}
-
-func (nightly) Desired() launch.Desired {
-	return launch.Desired{Op: naming.Drift, Tick: time.Now().UTC().Format(time.DateOnly)}
-}
-
-func (nightly) Template() launch.Template {
-	return launch.Template{Image: "example.com/network:1", RunnerImage: "example.com/captf-runner:1"}
-}
-
-func (nightly) Files(context.Context) (map[string][]byte, error) { return launch.Root{}.Files() }
-
-var _ launch.Object = nightly{}
