@@ -2,6 +2,7 @@ package follow
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -14,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/kube/viaproxy"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
@@ -37,6 +39,11 @@ func Transient(err error) bool {
 	if errors.As(err, &status) {
 		code := status.Status().Code
 		return code >= 500 || code == 429 || code == 409
+	}
+	proxy, atProxy := errors.AsType[*viaproxy.Error](err)
+	untrusted := errors.As(err, new(*tls.CertificateVerificationError))
+	if untrusted || (atProxy && proxy.Refused()) {
+		return false
 	}
 	return !errors.As(err, new(Exit)) && (requestFailed(err) || errors.Is(err, context.DeadlineExceeded))
 }
