@@ -20,7 +20,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
-	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/mototest"
 )
 
@@ -46,7 +45,7 @@ func newSlowSite(t *testing.T, runtime, stack string) *slowSite {
 		return inSlowCluster(t, newState(t, runtime, string(root)))
 	}
 	s := &slowSite{site: newSite(t, runtime, string(root))}
-	s.Env = append(s.Env, harness.Thrifty...)
+	s.giveWay(t)
 	s.Write(t, "f.zip", functionZip(t))
 	s.objects = func() []string { return s.application(t) }
 	if stack == "network" {
@@ -88,7 +87,7 @@ func (s *site) application(t *testing.T) []string {
 
 func inSlowCluster(t *testing.T, inner *site) *slowSite {
 	s := &slowSite{site: inner}
-	s.Env = append(s.Env, harness.Thrifty...)
+	s.giveWay(t)
 	n := namespace{dynamic.NewForConfigOrDie(s.kube.Server.Config()), s.kube.Object.Namespace + "-shop"}
 	s.Write(t, "terraform.tfvars.json", fmt.Sprintf(`{"namespace": %q}`, n.name))
 	s.Write(t, "chart/Chart.yaml", "apiVersion: v2\nname: cache\nversion: 1.0.0\n")

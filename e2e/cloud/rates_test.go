@@ -5,6 +5,8 @@ package cloud
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -55,7 +59,12 @@ func TestTortureRates(t *testing.T) {
 		return
 	}
 	for i := range 40 {
-		first := trial{stack: rateStacks[i%3], runtime: runtimes[i/2%2], signal: []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL}[i%2], share: r.random.Float64()}
+		first := trial{
+			signal:  []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL}[i%2],
+			stack:   []string{"network", "workloads", "application", "workloads"}[i/2%4], // as many on AWS as on Kubernetes
+			runtime: []string{"tofu", "terraform"}[i/8%2],
+			share:   r.random.Float64(),
+		}
 		second := first
 		second.day = 1
 		second.share = r.random.Float64()
@@ -101,9 +110,22 @@ var changeBegins = regexp.MustCompile(`: (Creat|Modify|Destroy)ing\.\.\.`)
 
 // begin returns an apply that has just begun its first change.
 func (s *site) begin(t *testing.T, flags ...string) *harness.Live {
-	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
+	urgent := *s.Fixture
+	urgent.Binary = tools.Build(t, "./cmd/captf-runner")
+	l := urgent.Start(t, "apply", s.nextJob(t, flags...)...)
 	l.AwaitLong(t, "the first change", func() bool { return changeBegins.MatchString(l.Stdout.String()) })
 	return l
+}
+
+// giveWay lowers the priority of all runs but those of [site.begin], whose providers would otherwise be starved by
+// the plans of the other sites.
+func (s *site) giveWay(t *testing.T) {
+	script := filepath.Join(t.TempDir(), "nice-runner")
+	if err := os.WriteFile(script, []byte("#!/bin/sh\nexec nice "+shell.Quote(s.Binary)+` "$@"`), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	s.Binary = script
+	s.Env = append(s.Env, harness.Thrifty...)
 }
 
 func isComplete(l *harness.Live) bool { return strings.Contains(l.Stdout.String(), "Apply complete!") }

@@ -24,3 +24,9 @@ func BuiltInOf(kind string) (BuiltIn, bool) {
 func (b BuiltIn) ComesWith(planned, parent Attributes) bool {
 	return planned[b.argument] != "" && planned[b.argument] == parent[b.ofParent]
 }
+
+// IsDefaultGroup reports whether an object that a search for this type has found is the security group that comes with
+// each VPC. No create can make one with its name.
+func IsDefaultGroup(kind string, o Attributes) bool {
+	return kind == "aws_security_group" && o["name"] == "default"
+}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
@@ -56,6 +57,9 @@ func newSieve(c Create, complete bool) *sieve {
 
 // consider adds an object to the candidates unless it contradicts the plan.
 func (a *sieve) consider(o object.Attributes, identity json.RawMessage) {
+	if provider.IsDefaultGroup(a.create.Type, o) {
+		return
+	}
 	id := a.create.inPlace(o.ID())
 	isAnother := a.create.ID != "" && o.ID() != a.create.ID
 	isRepeated := slices.ContainsFunc(a.Candidates, func(c Candidate) bool { return c.ImportID == id }) // a list may name an object twice

@@ -112,3 +112,11 @@ func TestPlannedTextStaysText(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestDefaultGroupOfAVPCIsNoCandidate(t *testing.T) {
+	c := create("aws_security_group", object.Attributes{"vpc_id": "vpc-1"})
+	got, _ := answerOf(c, []object.Attributes{{"id": "sg-1", "name": "default", "vpc_id": "vpc-1"}, {"id": "sg-2", "name": "web", "vpc_id": "vpc-1"}}, nil)
+	if len(got.Candidates) != 1 || got.Candidates[0].ImportID != "sg-2" {
+		t.Errorf("%+v", got)
+	}
+}
