@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
+	"github.com/captf/captf-runner/runner/launch/cli/internal/request"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -32,7 +33,7 @@ func TestAnErrorIsToldOnce(t *testing.T) {
 	}}
 	for log, last := range map[string]string{"": cause, "Error: " + cause + "\ncaptf-runner: apply: kubernetes backend: apply: exit 1 (provider): " + advice + "\n": advice} {
 		var screen strings.Builder
-		f := &follower{Env: Env{Screen: &display.Screen{Err: &screen}}, log: &podLog{out: &screen}}
+		f := &follower{Env: Env{Screen: &display.Screen{Err: &screen}}, log: &podLog{out: &screen}, request: &request.Request{Object: &request.Object{}}}
 		f.log.copy(io.NopCloser(strings.NewReader(log)))
 		f.printEnd(failed)
 		f.log.close()
