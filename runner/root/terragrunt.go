@@ -41,6 +41,7 @@ func CheckTerragrunt(dir string, unset []string) (warning string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveFromTerragrunt)
 	}
+	inputs.addIncluded(dir)
 	lost := slices.DeleteFunc(slices.Clone(unset), func(variable string) bool { return !slices.Contains(inputs.names, variable) })
 	if len(lost) > 0 {
 		return "", fmt.Errorf("%s, and nothing but its inputs sets %s: %s", warning, strings.Join(lost, ", "), moveFromTerragrunt)
@@ -65,6 +66,7 @@ func terragruntFile(dir string) string {
 type terragruntInputs struct {
 	names      []string
 	incomplete bool
+	includes   []hcl.Expression          // their paths
 	locals     map[string]hcl.Expression // those that have not been followed yet
 }
 
@@ -99,13 +101,55 @@ func (in *terragruntInputs) addBlocks(blocks hclsyntax.Blocks) {
 	for _, block := range blocks {
 		switch block.Type {
 		case "include":
-			in.incomplete = true
+			in.incomplete = true // a Job does not have the folders above its root
+			if path := block.Body.Attributes["path"]; path != nil {
+				in.includes = append(in.includes, path.Expr)
+			}
 		case "locals":
 			for name, a := range block.Body.Attributes {
 				in.locals[name] = a.Expr
 			}
 		}
 	}
+}
+
+// addIncluded adds the inputs of those included files that can be found and read. Terragrunt lets them include no others.
+func (in *terragruntInputs) addIncluded(dir string) {
+	for _, path := range in.includes {
+		for _, file := range includeCandidates(dir, path) {
+			if included, err := readTerragrunt(filepath.Split(file)); err == nil {
+				in.names = append(in.names, included.names...)
+				break
+			}
+		}
+	}
+}
+
+// includeCandidates returns the files that a relative path or a call of find_in_parent_folders may mean, the nearest first.
+func includeCandidates(dir string, path hcl.Expression) (files []string) {
+	call, _ := path.(*hclsyntax.FunctionCallExpr)
+	if call == nil || call.Name != "find_in_parent_folders" {
+		return []string{filepath.Join(dir, constantText(path))}
+	}
+	name := "terragrunt.hcl"
+	if len(call.Args) > 0 {
+		name = constantText(call.Args[0])
+	}
+	dir, err := filepath.Abs(dir)
+	for err == nil && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+		files = append(files, filepath.Join(dir, name))
+	}
+	return files
+}
+
+// constantText returns "" unless an expression is a constant string.
+func constantText(expr hcl.Expression) string {
+	v, diags := expr.Value(nil)
+	if diags.HasErrors() || v.Type() != cty.String || v.IsNull() || !v.IsKnown() {
+		return ""
+	}
+	return v.AsString()
 }
 
 // add adds the keys that the value of an expression may have.
@@ -150,11 +194,11 @@ func (in *terragruntInputs) addKeys(object hcl.Expression) {
 	pairs, diags := hcl.ExprMap(object)
 	in.incomplete = in.incomplete || diags.HasErrors()
 	for _, pair := range pairs {
-		key, diags := pair.Key.Value(nil)
-		if diags.HasErrors() || key.Type() != cty.String || key.IsNull() || !key.IsKnown() {
+		key := constantText(pair.Key)
+		if key == "" {
 			in.incomplete = true
 			continue
 		}
-		in.names = append(in.names, key.AsString())
+		in.names = append(in.names, key)
 	}
 }

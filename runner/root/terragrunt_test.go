@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
 func checkTerragrunt(t *testing.T, name, text string) (string, error) {
@@ -42,6 +44,25 @@ func TestTerragruntInputs(t *testing.T) {
 		wrongError := err != nil && (!strings.Contains(err.Error(), tt.err) || strings.Contains(err.Error(), "hunter2"))
 		if wrongError || (err != nil) != (tt.err != "") || !strings.HasSuffix(warning, tt.warning) {
 			t.Errorf("%q: warning %q, error %v", tt.text, warning, err)
+		}
+	}
+}
+
+func TestIncludedTerragruntInputs(t *testing.T) {
+	for path, refused := range map[string]bool{
+		`find_in_parent_folders("root.hcl")`: true,
+		`"../../root.hcl"`:                   true,
+		`find_in_parent_folders()`:           false,
+		`local.path`:                         false,
+	} {
+		dir := filetest.Tree(t, map[string]string{
+			"root.hcl":                 "inputs = { n = 3 }",
+			"envs/terragrunt.hcl":      "inputs = { m = 3 }",
+			"envs/prod/terragrunt.hcl": "include { path = " + path + " }",
+			"envs/prod/main.tf":        "",
+		})
+		if _, err := CheckTerragrunt(filepath.Join(dir, "envs/prod"), []string{"n"}); (err != nil) != refused {
+			t.Errorf("%s: %v", path, err)
 		}
 	}
 }
