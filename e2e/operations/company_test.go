@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// inPod makes the runner take itself for a pod. It still reaches the API server by its kubeconfig.
-const inPod = "KUBERNETES_SERVICE_HOST=127.0.0.1"
+// asInAPod makes the runner take itself for a pod. It still reaches the API server by its kubeconfig.
+const asInAPod = "KUBERNETES_SERVICE_HOST=127.0.0.1"
 
 func wantAdvice(t *testing.T, o harness.Outcome, advice string) {
 	t.Helper()
@@ -66,7 +66,7 @@ func TestPodWaitsForItsNetwork(t *testing.T) {
 	harness.EitherOnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		server := strings.TrimPrefix(k.Server.Config().Host, "https://")
 		f.Must(t, result.ExitRetry, "apply", "--backend-config", "host=https://"+lateSidecar(t, server))
-		f.Env = append(f.Env, inPod)
+		f.Env = append(f.Env, asInAPod)
 		f.Must(t, 0, "apply", "--backend-config", "host=https://"+lateSidecar(t, server))
 		if k.State(t) == nil {
 			t.Error("there is no state")
@@ -82,7 +82,7 @@ func TestRefusingProxyIsNamed(t *testing.T) {
 		// Go never uses a proxy for loopback, so these servers have names, which only the proxy gets to see.
 		f.Env = append(f.Env, "HTTPS_PROXY="+proxy.URL)
 		wantAdvice(t, f.Must(t, result.ExitFailed, "apply", "--providers", ""), "a proxy has refused")
-		for _, env := range [][]string{f.Env, slices.Concat(f.Env, []string{inPod})} {
+		for _, env := range [][]string{f.Env, slices.Concat(f.Env, []string{asInAPod})} {
 			f.Env = env
 			wantAdvice(t, f.Must(t, result.ExitFailed, "apply", "--backend-config", "host=https://api.test:6443"), "add api.test to NO_PROXY")
 		}
