@@ -25,15 +25,22 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// seeds returns 300 in make torture, and otherwise a few in which a colleague's work is at stake.
-func seeds() (all []uint64) {
-	if os.Getenv("CAPTF_TORTURE") == "" {
-		return []uint64{0, 1, 2, 3}
+// seeds returns a few in which a colleague's work is at stake, and in make torture also the first 300.
+func seeds() []uint64 {
+	all := []uint64{
+		19,   // Terraform is stopped while it waits for a Deployment
+		96,   // a hotfix of a Deployment whose create was killed
+		107,  // a deferred read gets another argument
+		316,  // a hotfix in a map that is known after apply
+		3538, // a namesake of a claim whose create was stopped
 	}
-	for seed := range uint64(300) {
-		all = append(all, seed)
+	if os.Getenv("CAPTF_TORTURE") != "" {
+		for seed := range uint64(300) {
+			all = append(all, seed)
+		}
 	}
-	return all
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // TestColleagueBetweenTwoRuns interrupts the approved apply of a random change, lets a colleague change an object, and
