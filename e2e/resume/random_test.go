@@ -31,7 +31,7 @@ func seeds() []uint64 {
 		19,   // Terraform is stopped while it waits for a Deployment
 		96,   // a hotfix of a Deployment whose create was killed
 		107,  // a deferred read gets another argument
-		316,  // a hotfix in a map that is known after apply
+		866,  // a hotfix in a map that is known after apply
 		3538, // a namesake of a claim whose create was stopped
 	}
 	if os.Getenv("CAPTF_TORTURE") != "" {
