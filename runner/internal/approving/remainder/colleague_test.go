@@ -187,3 +187,11 @@ func TestDeferredReadKeepsItsArguments(t *testing.T) {
 		wantDifference(t, name, approved.Check(approval.Progress{}, c.now), c.want)
 	}
 }
+
+func TestLostPasswordIsSentAgain(t *testing.T) {
+	const at = "module.m.aws_ssm_parameter.a"
+	wanted := object{"value": unknown{}}
+	now := configured(t, planOf(changeAt(at, update, object{"value": "lost"}, wanted)), "aws_ssm_parameter.a", `{"value": {"references": ["x"]}}`)
+	progress := progressAt(at, approval.Steps{Create: approval.Ended, Recovered: true})
+	wantDifference(t, "lost", stored(t, planOf(changeAt(at, create, nil, wanted))).Check(progress, now), "")
+}

@@ -78,7 +78,13 @@ func (c comparison) checkUnfixed(fixed []string) string {
 
 // undone returns the names of the members in which the plan does more than add what an import cannot read.
 func (c comparison) undone() []string {
-	names := slices.Concat(overwritten(c.before(), c.after(), c.arguments()), restored(c.kind(), c.before(), c.after()))
+	// Outside Kubernetes and Helm, an argument may be unknown again: a password that was lost with
+	// the state is made anew, and has to be sent.
+	var config arguments
+	if provider.CreatesAtOnce(c.kind()) {
+		config = c.arguments()
+	}
+	names := slices.Concat(overwritten(c.before(), c.after(), config), restored(c.kind(), c.before(), c.after()))
 	slices.Sort(names)
 	return slices.Compact(names)
 }
