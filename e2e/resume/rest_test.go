@@ -25,7 +25,7 @@ resource "probe_file" "updated" {
 }
 resource "probe_file" "requested" {
   path       = "${var.files}/requested"
-  depends_on = [probe_file.updated]
+  depends_on = [probe_file.swapped]
 }
 resource "terraform_data" "token" { triggers_replace = var.release }
 resource "probe_file" "created" {
