@@ -39,7 +39,8 @@ func TestLogsFollow(t *testing.T) {
 			return
 		}
 		proxy.ServeHTTP(w, r)
-		if strings.HasSuffix(r.URL.Path, "/pods") && len(next) > 0 {
+		seeksPod := strings.HasSuffix(r.URL.Path, "/pods") && strings.HasPrefix(r.FormValue("labelSelector"), batchv1.JobNameLabel)
+		if seeksPod && len(next) > 0 {
 			moveOn := <-next
 			if err := moveOn(); err != nil {
 				t.Error(err)
