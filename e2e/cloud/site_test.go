@@ -69,6 +69,9 @@ func newState(t *testing.T, name, root string) *site {
 	t.Cleanup(func() { <-slots })
 	f, k := harness.ClusterFixture(t, tools.Default(t, name).Runtime)
 	f.Mirror, f.Timeout = tools.Clouds(t), 15*time.Minute
+	if testing.Short() { // these providers spend a quarter of their start on collecting garbage
+		f.Env = append(f.Env, "GOGC=300")
+	}
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "main.tf", root)
 	return &site{Fixture: f, kube: k, signal: syscall.SIGKILL}
