@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
@@ -123,9 +122,6 @@ func TestDoctorsAdviceFinishesTheApply(t *testing.T) {
 				s.disrupted = tt.evicted
 				s.launch(0, "apply --detach --approve "+hash+flags)
 				s.runPods()
-				if tt.signal == syscall.SIGKILL { // the runtime has locked under the name of this machine, and not of a pod
-					s.check(jobtest.Kubelet{Client: s.client, Object: s.object}.Lock(s.Context(), "lost", "runner@"+s.ran[1].Name+"-abcde"))
-				}
 				p.wantSaid(tt.meanwhile, 0)
 				p.wantSaid("captf status -o json", 0, `"waitsFor": "`+tt.waits+`"`)
 

@@ -80,16 +80,14 @@ func TestTheMaskedLogOutlivesAKill(t *testing.T) {
 		s.launch(1, apply+"false")
 		s.wantLog("planted", "level=INFO", "captf-runner: apply")
 
-		over := filepath.Join(s.TempDir(), "over")
-		s.write("wait.sh", "echo waiting now; while [ ! -e "+over+" -a -d "+s.dir+" ]; do sleep 0.1; done")
+		s.write("wait.sh", "echo waiting now; while [ -d "+s.dir+" ]; do sleep 0.1; done")
 		s.check(os.Chmod(filepath.Join(s.dir, "wait.sh"), 0o700))
 		s.whileRunning = func(runner *os.Process) {
 			saved := func(log string) bool { return strings.Contains(log, "): waiting now") }
 			for end := time.Now().Add(time.Minute); time.Now().Before(end) && !slices.ContainsFunc(slices.Collect(maps.Values(s.savedLogs())), saved); {
 				time.Sleep(200 * time.Millisecond)
 			}
-			s.check(runner.Kill())
-			s.check(os.WriteFile(over, nil, 0o600))
+			killTree(runner.Pid)
 		}
 		s.launch(3, apply+"DIR/wait.sh", "SIGKILL")
 		s.wantLog("planted", "): waiting now")

@@ -165,6 +165,9 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	s.check(err)
 	end := jobtest.End{Message: string(result), Code: int32(cmd.ProcessState.ExitCode())}
 	status := cmd.ProcessState.Sys().(syscall.WaitStatus)
+	if status.Signaled() {
+		s.leaveLockTo(job.Name)
+	}
 	if status.Signaled() && s.losesPods {
 		return jobtest.End{NoPod: true, Condition: batchv1.JobReasonBackoffLimitExceeded}
 	}

@@ -9,14 +9,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/options/gitsource"
-	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/test/gittest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // twoFiles takes a while after it has made the file "reached".
@@ -54,18 +55,6 @@ func exists(dir, name string) func() bool {
 	}
 }
 
-// takeNextPod makes Kubernetes take the next pod away, with this signal, once reached is true.
-func (s *site) takeNextPod(signal syscall.Signal, reached func() bool) {
-	s.disrupted = true
-	s.whileRunning = func(runner *os.Process) {
-		s.whileRunning = func(*os.Process) { s.disrupted = false }
-		for end := time.Now().Add(2 * time.Minute); !reached() && time.Now().Before(end); {
-			time.Sleep(20 * time.Millisecond)
-		}
-		s.check(runner.Signal(signal))
-	}
-}
-
 func TestYesCoversTheSuccessor(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		world := s.newWorld(strings.Replace(twoFiles, "# MORE", `provisioner "local-exec" { command = "echo ran >>WORLD/log" }`, 1))
@@ -91,14 +80,19 @@ func TestYesCoversTheSuccessor(t *testing.T) {
 }
 
 func TestSuccessorAsksAnUnansweredQuestionAgain(t *testing.T) {
-	eachRuntime(t, chain, func(s *site) {
+	eachRuntime(t, "", func(s *site) {
+		world := s.newWorld(twoFiles)
+		gate := filepath.Join(world, "plan-slow")
+		s.check(os.WriteFile(gate, nil, 0o600))
 		silent, _ := io.Pipe()
 		defer silent.Close()
 		s.keyboard = silent
-		s.takeNextPod(syscall.SIGKILL, func() bool {
-			_, err := s.client.CoreV1().Secrets(s.object.Namespace).Get(s.Context(), handover.SecretName(s.ran[0].Name), metav1.GetOptions{})
-			return err == nil
-		})
+		s.takeNextPod(syscall.SIGKILL, exists(world, "plan-slow.reached"))
+		kill := s.whileRunning
+		s.whileRunning = func(runner *os.Process) {
+			kill(runner)
+			s.check(os.Remove(gate))
+		}
 		s.launch(4, "apply --image stock -f DIR --answer-timeout 1s", "retry 1 of 3", "nothing was changed")
 		s.wantResources(0)
 	})
@@ -112,7 +106,8 @@ func TestSuccessorOfALostPodKeepsItsCommit(t *testing.T) {
 		s.env = append(s.env, trust, gitsource.EnvToken+"="+gittest.Token)
 		commit := repos.Commit("infra", map[string]string{"main.tf": strings.ReplaceAll(twoFiles, "WORLD", world)})
 		s.takeNextPod(syscall.SIGKILL, func() bool {
-			if !exists(world, "reached")() {
+			j, err := launch.NewClients(s.client, s.object.Namespace).Journal(naming.Suffix(s.object)).Read(s.Context())
+			if err != nil || !harness.RestsAt(j, "probe_file.slow") {
 				return false
 			}
 			repos.Commit("infra", map[string]string{"main.tf": ""})

@@ -9,18 +9,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/gittest"
-	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/journal"
@@ -140,17 +137,6 @@ func (s *site) loseApply(files, flags string) {
 	s.runPods()
 	s.whileRunning = nil
 	s.check(os.Remove(gate))
-	// The runtime has locked under the name of this machine, and not of a pod.
-	s.check(jobtest.Kubelet{Client: s.client, Object: s.object}.Lock(s.Context(), "lost", "runner@"+job+"-abcde"))
-}
-
-// killTree kills a process and its descendants. Each is stopped first, so that none sees another die.
-func killTree(pid int) {
-	_ = syscall.Kill(pid, syscall.SIGSTOP)
-	for _, child := range harness.ChildrenOf(pid) {
-		killTree(child.PID)
-	}
-	_ = syscall.Kill(pid, syscall.SIGKILL)
 }
 
 func TestRecoverNeedsOnlyTheStack(t *testing.T) {

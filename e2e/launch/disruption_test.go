@@ -1,0 +1,51 @@
+//go:build integration
+
+package launch
+
+import (
+	"os"
+	"syscall"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// takeNextPod makes Kubernetes take the next pod away, with this signal, once reached is true.
+func (s *site) takeNextPod(signal syscall.Signal, reached func() bool) {
+	s.disrupted = true
+	s.whileRunning = func(runner *os.Process) {
+		s.whileRunning = func(*os.Process) { s.disrupted = false }
+		for end := time.Now().Add(2 * time.Minute); !reached() && time.Now().Before(end); {
+			time.Sleep(20 * time.Millisecond)
+		}
+		if signal == syscall.SIGKILL {
+			killTree(runner.Pid)
+			return
+		}
+		s.check(runner.Signal(signal))
+	}
+}
+
+// killTree kills a process and its descendants, as the end of a pod does. Each is stopped first, so that none sees
+// another die: a runtime that outlives its runner saves its state and unlocks it.
+func killTree(pid int) {
+	_ = syscall.Kill(pid, syscall.SIGSTOP)
+	for _, child := range harness.ChildrenOf(pid) {
+		killTree(child.PID)
+	}
+	_ = syscall.Kill(pid, syscall.SIGKILL)
+}
+
+// leaveLockTo puts the name of a Job's pod into the state's lock, if that is held. The runtime has locked under the
+// name of this machine.
+func (s *site) leaveLockTo(job string) {
+	lease, err := s.client.CoordinationV1().Leases(s.object.Namespace).Get(s.Context(), naming.LockLease(naming.Suffix(s.object)), metav1.GetOptions{})
+	s.check(err)
+	if lease.Spec.HolderIdentity != nil {
+		s.check(jobtest.Kubelet{Client: s.client, Object: s.object}.Lock(s.Context(), *lease.Spec.HolderIdentity, "runner@"+job+"-abcde"))
+	}
+}
