@@ -20,7 +20,8 @@ func TestRunnerKilledDuringThePause(t *testing.T) {
 			awaitText(t, filepath.Join(dir, "runtime"), "\n")
 			stop.Request(context.Canceled)
 		}()
-		p := shell(`trap ': >interrupted' INT; (until [ -e interrupted ]; do sleep 0.05; done) & echo $! >provider; echo $$ >runtime
+		// The provider starts no processes: a shell that is paused within a vfork never shows as stopped.
+		p := shell(`mkfifo calls; exec 9<>calls; trap 'echo >&9' INT; read -r _ <&9 & echo $! >provider; echo $$ >runtime
 			until wait; do :; done; echo saved >log`)
 		p.Dir = dir
 		p.Creating = func() bool { return true }
