@@ -185,7 +185,7 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 			t.Errorf("objects (-undisturbed +resumed):\n%s", diff)
 		}
 	case o.Code == result.ExitPerson && s.writes.Load() == 0:
-		t.Log(o.LastLine())
+		t.Logf("%s\nthe objects: %q", o.LastLine(), slices.Compact(s.objects()))
 	default:
 		t.Errorf("exit %d after %d writes", o.Code, s.writes.Load())
 	}
