@@ -1,0 +1,206 @@
+package provider
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// awsCall is a request that creates, of which only the identifiers are kept.
+type awsCall struct {
+	awsType
+	action      string
+	identifiers Attributes
+	name        string // of the object, in case its ARN is masked
+	sent        string // its body, to tell what the answer only repeats
+}
+
+// awsReader pairs requests with their answers. The calls for one resource share an ID, and follow each other.
+type awsReader struct {
+	*sink
+	calls waiting[*awsCall]
+	long  longEntry
+}
+
+const (
+	awsRequestTitle = "HTTP Request Sent"
+	awsAnswerTitle  = "HTTP Response Received"
+)
+
+func (a *awsReader) read(message string) {
+	title, _, _ := strings.Cut(message, ":")
+	f := a.long.join(message)
+	if f != nil {
+		title = f[titleField]
+	} else {
+		f = fieldsOf(message, title)
+	}
+	if f["tf_rpc"] != "ApplyResourceChange" {
+		return
+	}
+	switch title {
+	case awsRequestTitle:
+		a.sent(f)
+	case awsAnswerTitle:
+		a.answered(f)
+	}
+}
+
+// actionOf returns the name of a call without that of its service.
+func actionOf(f map[string]string) string {
+	method := cmp.Or(f["rpc.method"], f["aws.operation"])
+	return method[strings.LastIndexByte(method, '/')+1:]
+}
+
+// maxSent is how much of a request is kept until its answer.
+const maxSent = 64 << 10
+
+func (a *awsReader) sent(f map[string]string) {
+	action := actionOf(f)
+	t, creates := awsTypeOf(f["tf_resource_type"], action)
+	if !creates || f["tf_req_id"] == "" {
+		return
+	}
+	request, sent := awsRequest(f), f["http.request.body"]
+	if action == "ChangeResourceRecordSets" && request.get("Action") != "CREATE" && request.get("Action") != "UPSERT" {
+		return
+	}
+	c := &awsCall{awsType: t, action: action, identifiers: Attributes{}, sent: strings.Clone(sent[:min(len(sent), maxSent)])}
+	c.name = strings.Clone(cmp.Or(request.get(strings.TrimPrefix(action, "Create")+"Name"), request.get("Name")))
+	c.note(request, func(p part) bool { return !p.picked() })
+	if f["tf_resource_type"] == "aws_security_group_rule" {
+		c.noteRule(request)
+	}
+	if region := f["aws.region"]; region != "" && region != "aws-global" {
+		c.identifiers["region"] = strings.Clone(region)
+	}
+	a.calls.put(f["tf_req_id"]+action, c)
+}
+
+// awsRequest returns the fields of a request's body, path and query.
+func awsRequest(f map[string]string) body {
+	request := readBody(f["http.request.body"])
+	if u, err := url.Parse(f["http.url"]); err == nil {
+		request.addForm(u.RawQuery)
+		steps := strings.Split(u.Path, "/")
+		for i := 1; i < len(steps); i++ {
+			request.add("/"+steps[i-1], steps[i], i)
+		}
+		if strings.HasPrefix(f["tf_resource_type"], "aws_s3_") {
+			bucket, _, inHost := strings.Cut(u.Host, ".s3.")
+			if !inHost && len(steps) > 1 {
+				bucket = steps[1]
+			}
+			request.add("bucket", cmp.Or(f["aws.s3.bucket"], bucket), -1)
+			request.add("key", f["aws.s3.key"], -1)
+		}
+	}
+	return request
+}
+
+func (a *awsReader) answered(f map[string]string) {
+	a.understood = a.understood || f["http.status_code"] != "" && f["tf_req_id"] != "" && f["tf_resource_type"] != "" && actionOf(f) != ""
+	if actionOf(f) == "CreateFunction" && f["tf_resource_type"] == "aws_lambda_function" {
+		a.sent(f) // a request with megabytes of code may be lost from the log, and the answer has all that is needed
+	}
+	c, creates := a.calls.take(f["tf_req_id"] + actionOf(f))
+	if !creates || !strings.HasPrefix(f["http.status_code"], "2") {
+		return
+	}
+	answer := readBody(f["http.response.body"])
+	if c.action == "PutTargets" && answer.get("ErrorCode") != "" { // it refuses with 200
+		return
+	}
+	noun, isCreate := strings.CutPrefix(c.action, "Create")
+	_, listed := awsTypes[f["tf_resource_type"]]
+	c.note(answer, func(p part) bool { return p.picked() || isCreate && listed }) // the log may have cut the name from the request
+	if isCreate {
+		c.noteAnswer("arn", cmp.Or(answer.get(noun+"Arn"), answer.get("Arn")))
+	}
+	if field, listed := awsIdentityFields[f["tf_resource_type"]]; listed {
+		c.noteAnswer(identityPaths[f["tf_resource_type"]][0], answer.get(field))
+	}
+	a.accept(f["tf_req_id"], strings.Clone(f["tf_resource_type"]), c.whole())
+}
+
+// awsUniqueNames has the calls whose object imports by its ARN, and has a name that no other in its place can have.
+var awsUniqueNames = []string{"CreateLoadBalancer", "CreatePolicy", "CreateSecret", "CreateTargetGroup", "CreateTopic"}
+
+// whole returns the identifiers, or nil if some are missing: the rest would fit other objects too.
+func (c *awsCall) whole() Attributes {
+	anyPlan := Attributes{}
+	for _, p := range c.id.parts() {
+		anyPlan[p.attribute] = fromPlan
+	}
+	id := c.id.fill(c.identifiers, anyPlan)
+	if isMasked(id) && slices.Contains(awsUniqueNames, c.action) {
+		id = c.name
+		c.identifiers["name"] = c.name
+	}
+	if id == "" || isMasked(id) {
+		return nil
+	}
+	for _, attribute := range c.id.unset(c.identifiers) {
+		c.identifiers[attribute] = ""
+	}
+	return c.identifiers
+}
+
+// picked reports whether only an answer has the part.
+func (p part) picked() bool {
+	return p.attribute == "id" || p.attribute == "arn" || p.attribute == "version_id"
+}
+
+// note takes the wanted identifiers that are still missing.
+func (c *awsCall) note(b body, wanted func(part) bool) {
+	for _, p := range c.id.parts() {
+		value := strings.TrimPrefix(b.get(p.field), "/hostedzone/")
+		switch {
+		case !wanted(p), p.field == fromPlan, value == "", c.identifiers[p.attribute] != "":
+		case p.attribute == "id" || p.attribute == "arn":
+			c.noteAnswer(p.attribute, value)
+		default:
+			c.identifiers[p.attribute] = strings.Clone(value)
+		}
+	}
+}
+
+// noteAnswer takes an identifier that the cloud has picked. One that the request had is that of another
+// object, such as the source of a replica.
+func (c *awsCall) noteAnswer(attribute, value string) {
+	sent := strings.ToLower(c.sent)
+	repeats := func(text string) bool { return strings.Contains(sent, strings.ToLower(text)) }
+	if value != "" && c.identifiers[attribute] == "" && !repeats(value) && !repeats(url.QueryEscape(value)) {
+		c.identifiers[attribute] = strings.Clone(value)
+	}
+}
+
+// noteRule takes the direction and the sources of a security group rule.
+func (c *awsCall) noteRule(request body) {
+	const rule = "IpPermissions.1."
+	c.identifiers["type"] = strings.ToLower(strings.TrimPrefix(c.action, "AuthorizeSecurityGroup"))
+	if c.identifiers["protocol"] == "-1" { // the provider sends no ports then, and reads them as 0
+		c.identifiers["from_port"], c.identifiers["to_port"] = "0", "0"
+	}
+	for attribute, field := range map[string]string{"cidr_blocks": "IpRanges.N.CidrIp", "ipv6_cidr_blocks": "Ipv6Ranges.N.CidrIpv6", "prefix_list_ids": "PrefixListIds.N.PrefixListId"} {
+		for i := 0; ; i++ {
+			value := request.get(rule + strings.Replace(field, "N", strconv.Itoa(i+1), 1))
+			if value == "" {
+				break
+			}
+			c.identifiers[attribute+"."+strconv.Itoa(i)] = value
+		}
+	}
+	switch source := request.get(rule + "Groups.1.GroupId"); source {
+	case "":
+	case c.identifiers["security_group_id"]:
+		c.identifiers["self"] = "true"
+	default:
+		c.identifiers["source_security_group_id"] = source
+	}
+	if request.get("Version") == "" { // the last field: the log has cut the request
+		delete(c.identifiers, "security_group_id")
+	}
+}
