@@ -62,6 +62,11 @@ func (a arguments) maySet(name string, v value) bool {
 	return a == nil || a[name] != nil || mayBeDynamic
 }
 
+// leavesToProvider reports whether the planned value of a member is unknown, and no argument is seen to set it.
+func (a arguments) leavesToProvider(name string, planned value) bool {
+	return planned == unknown{} && a[name] == nil
+}
+
 // areBlocks reports whether v is a list that has only objects.
 func areBlocks(v value) bool {
 	elements, isList := v.(list)

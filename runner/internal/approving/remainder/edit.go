@@ -85,7 +85,7 @@ func changedArguments(before, after object, config arguments) []string {
 		if reflect.DeepEqual(withoutEmpty(before[name]), withoutEmpty(after[name])) {
 			continue
 		}
-		if after[name] == (unknown{}) && config[name] == nil {
+		if config.leavesToProvider(name, after[name]) {
 			computed = append(computed, name)
 		} else {
 			set = append(set, name)

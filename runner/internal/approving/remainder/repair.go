@@ -92,7 +92,7 @@ func (c comparison) undone() []string {
 // overwritten returns the names of the members that have a value, and that a change gives another one.
 func overwritten(before, after object, config arguments) (names []string) {
 	for _, name := range namesIn(before, after) {
-		isComputed := after[name] == unknown{} && config[name] == nil
+		isComputed := config.leavesToProvider(name, after[name])
 		if !isComputed && !keeps(withoutEmpty(before[name]), withoutEmpty(after[name]), config.inside(name)) {
 			names = append(names, name)
 		}
