@@ -15,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/files/ignore"
 	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/files/terragrunt"
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
@@ -59,7 +60,7 @@ func gather(dir string, o Options) (*tree, error) {
 		return nil, err
 	}
 	if configured, err := root.HasConfig(dir); !configured {
-		_, onlyTerragrunt := root.CheckTerragrunt(dir, nil)
+		_, onlyTerragrunt := terragrunt.Check(dir, nil)
 		return nil, cmp.Or(err, onlyTerragrunt, errors.New("it has no .tf, .tf.json, .tofu or .tofu.json file"))
 	}
 	t := &tree{root: dir, entries: map[string]entry{}, modules: map[string]bool{}, rules: map[string]ignore.Rules{}}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // Tree has the directories of a root and of the modules that it calls, by the path of the call,
@@ -121,7 +123,7 @@ func readFlow(dir string, calls bool) (flow, error) {
 		return f, err
 	}
 	for _, name := range names {
-		src, err := read(filepath.Join(dir, name))
+		src, err := hclfile.Read(filepath.Join(dir, name))
 		if unknown(err) {
 			return f, err
 		}
@@ -129,7 +131,7 @@ func readFlow(dir string, calls bool) (flow, error) {
 		if err != nil || !calls && !slices.ContainsFunc(secretMarks, mentions) {
 			continue
 		}
-		body, _ := parse(src, name)
+		body, _ := hclfile.Parse(src, name)
 		content, _, _ := body.PartialContent(flowSchema)
 		for _, block := range content.Blocks {
 			f.add(block)
@@ -161,7 +163,7 @@ func Calling(function, dir, dataDir string) string {
 	for _, module := range append([]string{dir}, slices.Sorted(maps.Values(tree))...) {
 		names, _ := list(module)
 		for _, name := range names {
-			if text, _ := read(filepath.Join(module, name)); bytes.Contains(text, []byte(function+"(")) {
+			if text, _ := hclfile.Read(filepath.Join(module, name)); bytes.Contains(text, []byte(function+"(")) {
 				return strings.TrimPrefix(filepath.Join(module, name), dir+string(filepath.Separator))
 			}
 		}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // declarations is what one file declares.
@@ -42,7 +42,7 @@ var (
 // found.
 func declarationsOf(path string) (d declarations, whole bool, err error) {
 	d.variables = make(map[string]Variable)
-	src, err := read(path)
+	src, err := hclfile.Read(path)
 	if unknown(err) {
 		return d, false, err
 	}
@@ -50,7 +50,7 @@ func declarationsOf(path string) (d declarations, whole bool, err error) {
 		return d, false, nil
 	}
 	name := filepath.Base(path)
-	body, diags := parse(src, name)
+	body, diags := hclfile.Parse(src, name)
 	content, _, more := body.PartialContent(fileSchema)
 	diags = append(diags, more...)
 	for _, block := range content.Blocks {
@@ -62,19 +62,6 @@ func declarationsOf(path string) (d declarations, whole bool, err error) {
 		}
 	}
 	return d, !diags.HasErrors(), nil
-}
-
-// parse returns the body of a file, or as much of it as is valid.
-func parse(src []byte, name string) (hcl.Body, hcl.Diagnostics) {
-	parser := func() (*hcl.File, hcl.Diagnostics) { return hclsyntax.ParseConfig(src, name, hcl.InitialPos) }
-	if isJSON(name) {
-		parser = func() (*hcl.File, hcl.Diagnostics) { return json.Parse(src, name) }
-	}
-	f, diags := parser()
-	if f == nil || f.Body == nil {
-		return hcl.EmptyBody(), diags
-	}
-	return f.Body, diags
 }
 
 // addSettings reads a terraform block.

@@ -12,6 +12,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // Inputs has every value that variables files give to the variables of a root, also those that a
@@ -24,7 +26,7 @@ func (in *Inputs) Add(f VarFile) error {
 	if in.given == nil {
 		in.given = scope{}
 	}
-	if isJSON(f.Ext()) {
+	if hclfile.IsJSON(f.Ext()) {
 		return in.addJSON(f)
 	}
 	attributes, err := f.attributes()
@@ -35,17 +37,17 @@ func (in *Inputs) Add(f VarFile) error {
 }
 
 func (f VarFile) attributes() (hcl.Attributes, error) {
-	if len(f.Content) > maxFileSize || tooDeep(f.Content) {
-		return nil, fmt.Errorf("%s: %w", f.Name, errTooLarge)
+	if len(f.Content) > hclfile.MaxSize || hclfile.TooDeep(f.Content) {
+		return nil, fmt.Errorf("%s: %w", f.Name, hclfile.ErrTooLarge)
 	}
-	body, diags := parse(f.Content, f.Name)
+	body, diags := hclfile.Parse(f.Content, f.Name)
 	if diags.HasErrors() {
-		return nil, syntaxError(f.Name, diags)
+		return nil, hclfile.SyntaxError(f.Name, diags)
 	}
 	attributes, diags := body.JustAttributes()
 	if diags.HasErrors() {
 		diags[0].Summary = "Unexpected block" // without its name, which may be part of a value
-		return nil, syntaxError(f.Name, diags)
+		return nil, hclfile.SyntaxError(f.Name, diags)
 	}
 	return attributes, nil
 }
@@ -76,14 +78,6 @@ func (in *Inputs) addJSON(f VarFile) error {
 		})
 	}
 	return err
-}
-
-// syntaxError leaves out the detail of the first error, which may quote the source.
-func syntaxError(name string, diags hcl.Diagnostics) error {
-	if at := diags[0].Subject; at != nil {
-		name = fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column)
-	}
-	return fmt.Errorf("%s: %s", name, diags[0].Summary)
 }
 
 // Names returns the names of the variables that have a value, sorted.

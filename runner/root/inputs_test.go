@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // scramble joins pieces of HCL and JSON at random.
@@ -27,7 +29,7 @@ func TestErrorsOfInputsQuoteNothing(t *testing.T) {
 	for range 5000 {
 		for _, name := range []string{"a.tfvars", "a.json"} {
 			text := "x = " + scramble(random)
-			if isJSON(name) {
+			if hclfile.IsJSON(name) {
 				text = `{"x":` + scramble(random)
 			}
 			var in Inputs

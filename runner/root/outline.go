@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // Outline is what a module manages, calls and puts out. It has what either runtime reads, as far as the files
@@ -50,14 +52,14 @@ func ReadOutline(dir string) (Outline, error) {
 	ordinary := slices.DeleteFunc(slices.Clone(names), isOverride)
 	overrides := slices.DeleteFunc(names, func(name string) bool { return !isOverride(name) })
 	for _, name := range append(ordinary, overrides...) {
-		src, err := read(filepath.Join(dir, name))
+		src, err := hclfile.Read(filepath.Join(dir, name))
 		if unknown(err) {
 			return o, fmt.Errorf("module: %w", err)
 		}
 		if err != nil { // it may be nested too deep for the parser
 			continue
 		}
-		body, _ := parse(src, name)
+		body, _ := hclfile.Parse(src, name)
 		content, _, _ := body.PartialContent(outlineSchema)
 		for _, block := range content.Blocks {
 			o.add(block, name, src)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // ProvisionerInputs says what the provisioners of these resources refer to, by way of locals, the arguments
@@ -71,11 +73,11 @@ func (g *referenceGraph) load(path string) *referrers {
 		g.err = err
 	}
 	for _, name := range names {
-		src, err := read(filepath.Join(dir, name))
+		src, err := hclfile.Read(filepath.Join(dir, name))
 		switch {
 		case unknown(err):
 			g.err = err
-		case errors.Is(err, errTooLarge):
+		case errors.Is(err, hclfile.ErrTooLarge):
 			g.incomplete = true
 		case err == nil:
 			m.sources[name] = src
@@ -102,7 +104,7 @@ func (g *referenceGraph) module(path string) *referrers {
 	}
 	m.refer = map[string][][]string{}
 	for name, src := range m.sources {
-		body, _ := parse(src, name)
+		body, _ := hclfile.Parse(src, name)
 		content, _, _ := body.PartialContent(referrerSchema)
 		for _, block := range content.Blocks {
 			m.add(block)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 func TestProvisionerInputs(t *testing.T) {
@@ -60,7 +62,7 @@ resource "a" "b" {
 			t.Errorf("%s: %q, found %t, complete %t, %v; want %s", resource, got, found, complete, err, want)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(tree[""], "large.tf"), make([]byte, maxFileSize+1), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(tree[""], "large.tf"), make([]byte, hclfile.MaxSize+1), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, complete, _ := tree.ProvisionerInputs([]string{"a.plain"}); complete {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // Above returns the paths with ../ that the strings of the module in dir may name, for a runtime that
@@ -59,7 +61,7 @@ func patternOf(base, path string) Pattern {
 
 // referencesOf returns the paths in a file that lead upwards, as far as the file can be parsed.
 func referencesOf(path string) ([]reference, error) {
-	src, err := read(path)
+	src, err := hclfile.Read(path)
 	if unknown(err) {
 		return nil, err
 	}
@@ -67,7 +69,7 @@ func referencesOf(path string) ([]reference, error) {
 		return nil, nil
 	}
 	var refs references
-	if isJSON(path) {
+	if hclfile.IsJSON(path) {
 		var tree any
 		if json.Unmarshal(src, &tree) == nil {
 			refs.addJSON(tree, nil)
@@ -81,7 +83,7 @@ func referencesOf(path string) ([]reference, error) {
 }
 
 func native(src []byte, path string) (*hclsyntax.Body, bool) {
-	body, _ := parse(src, filepath.Base(path))
+	body, _ := hclfile.Parse(src, filepath.Base(path))
 	b, ok := body.(*hclsyntax.Body)
 	return b, ok
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // TofuOnly is what Terraform misses of a module, because it ignores .tofu and .tofu.json files.
@@ -41,14 +43,14 @@ var managingSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 // manages reports whether one of the files may declare a resource or call a module.
 func manages(dir string, names []string) (bool, error) {
 	for _, name := range names {
-		src, err := read(filepath.Join(dir, name))
+		src, err := hclfile.Read(filepath.Join(dir, name))
 		if unknown(err) {
 			return false, err
 		}
 		if err != nil {
 			return true, nil
 		}
-		body, diags := parse(src, name)
+		body, diags := hclfile.Parse(src, name)
 		if content, _, _ := body.PartialContent(managingSchema); len(content.Blocks) > 0 || diags.HasErrors() {
 			return true, nil
 		}

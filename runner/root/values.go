@@ -6,6 +6,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // Values returns the strings and numbers in a variables file in HCL syntax, at any depth, by the
@@ -14,11 +16,11 @@ import (
 //
 // Deprecated: Use [Inputs.Add] and [Inputs.Leaves], which read JSON too.
 func Values(path string) (map[string][]string, error) {
-	src, err := read(path)
+	src, err := hclfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
-	body, _ := parse(src, filepath.Base(path))
+	body, _ := hclfile.Parse(src, filepath.Base(path))
 	attributes, _ := body.JustAttributes()
 	values := make(map[string][]string, len(attributes))
 	for name, attribute := range attributes {

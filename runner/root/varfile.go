@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // VarFile is a file that sets variables, in HCL or JSON.
@@ -21,7 +23,7 @@ type VarFile struct {
 // Ext returns the extension under which both runtimes read the content: .tfvars or .tfvars.json. If
 // the name has neither, as that of a pipe, the content decides.
 func (f VarFile) Ext() string {
-	if isJSON(f.Name) || !strings.HasSuffix(f.Name, ".tfvars") && bytes.HasPrefix(bytes.TrimSpace(f.Content), []byte("{")) {
+	if hclfile.IsJSON(f.Name) || !strings.HasSuffix(f.Name, ".tfvars") && bytes.HasPrefix(bytes.TrimSpace(f.Content), []byte("{")) {
 		return ".tfvars.json"
 	}
 	return ".tfvars"
@@ -31,7 +33,7 @@ func (f VarFile) Ext() string {
 // [Inputs.Add].
 func (f VarFile) Split() (map[string]VarFile, error) {
 	files := map[string]VarFile{}
-	if isJSON(f.Ext()) {
+	if hclfile.IsJSON(f.Ext()) {
 		members, err := f.members()
 		delete(members, "//") // a comment
 		for name, value := range members {
@@ -71,12 +73,12 @@ func (v Variable) Assign(name, value string) (VarFile, error) {
 		content, err := json.Marshal(map[string]string{name: value})
 		return VarFile{Name: name + ".tfvars.json", Content: content}, err
 	}
-	if tooDeep([]byte(value)) {
-		return VarFile{}, fmt.Errorf("%s: %w", name, errTooLarge)
+	if hclfile.TooDeep([]byte(value)) {
+		return VarFile{}, fmt.Errorf("%s: %w", name, hclfile.ErrTooLarge)
 	}
 	// Only one whole expression goes between the parentheses, so it can set no other variable.
 	if _, diags := hclsyntax.ParseExpression([]byte(value), name, hcl.InitialPos); diags.HasErrors() {
-		return VarFile{}, syntaxError(name, diags)
+		return VarFile{}, hclfile.SyntaxError(name, diags)
 	}
 	return VarFile{Name: name + ".tfvars", Content: fmt.Appendf(nil, "%s = (%s\n)\n", name, value)}, nil
 }

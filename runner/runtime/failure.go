@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/text/incurable"
 )
 
 // Failure is the class of a failed step. The values are those reasons of an error in the result
@@ -103,7 +104,7 @@ var permanent = printed(`(?is)checksum|does not match any of the|provider regist
 func Classify(exit Exit, output *Output, fetches bool) Failure {
 	class := classifyByText(exit, output, fetches)
 	advisesWaiting := class == FailureRegistry || class == FailureBackend
-	if advisesWaiting && len(output.Changes) == 0 && output.SetupAdvice() != "" {
+	if advisesWaiting && len(output.Changes) == 0 && incurable.Advice(output.everything(fromRuntime)) != "" {
 		return FailureConfig
 	}
 	return class

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/captf/captf-runner/internal/text/incurable"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -145,20 +146,22 @@ var advice = map[runtime.Failure]string{
 var staleDigest = lazyregexp.New(`state\s+data\s+in\s+S3\s+does\s+not\s+have\s+the\s+expected\s+content`)
 
 func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
+	printed := o.Output.Text() + o.Output.Tail()
+	onSetup := incurable.Advice(printed)
 	switch {
 	case class == runtime.FailureRBAC && !strings.Contains(o.Output.Tail(), "forbidden"):
 		return "the API server rejected the token, which may have expired: give the run a valid one"
 	case class == runtime.FailureCredentials && !strings.Contains(o.Output.Tail(), "HTTP "):
 		return "the backend denied a request: give the run credentials that may read and write the state and its lock"
-	case staleDigest().MatchString(o.Output.Text() + o.Output.Tail()):
+	case staleDigest().MatchString(printed):
 		return "the digest in the DynamoDB lock table is not that of the state in S3, as after a kill between the two writes: " +
 			"once no run is under way, delete the item whose LockID is BUCKET/KEY-md5 from that table, and run again"
 	case o.Output.RefusedOwnRefresh():
 		return RefreshBug(o.Output)
 	case class == runtime.FailureDisk:
 		return "the disk of the working directory is full: " + r.Hints.DiskFull
-	case class == runtime.FailureConfig && o.Output.SetupAdvice() != "":
-		return o.Output.SetupAdvice()
+	case class == runtime.FailureConfig && onSetup != "":
+		return onSetup
 	case class == runtime.FailureConfig && o.Name == Exec:
 		return "correct the command or the root: the command state list prints the whole address of each resource"
 	case class == runtime.FailureConfig && o.Name == Init:

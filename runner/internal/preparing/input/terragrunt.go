@@ -3,9 +3,9 @@ package input
 import (
 	"slices"
 
+	"github.com/captf/captf-runner/internal/files/terragrunt"
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // CheckTerragrunt warns of a terragrunt.hcl. If the run plans or applies the root, a variable that only that file sets
@@ -20,7 +20,7 @@ func (r *Root) CheckTerragrunt(applies bool) error {
 			unset = append(unset, name)
 		}
 	}
-	warning, err := root.CheckTerragrunt(r.dir.Root, unset)
+	warning, err := terragrunt.Check(r.dir.Root, unset)
 	switch {
 	case err != nil && applies:
 		return failure.Usagef("%w", err)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/captf/captf-runner/internal/files/terragrunt"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -48,7 +49,7 @@ func CheckConfig(dir string) error {
 	if err != nil || found {
 		return err
 	}
-	if _, err := root.CheckTerragrunt(dir, nil); err != nil {
+	if _, err := terragrunt.Check(dir, nil); err != nil {
 		return fmt.Errorf("%w (%w)", ErrNoConfig, err)
 	}
 	return ErrNoConfig

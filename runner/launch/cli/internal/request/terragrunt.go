@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/files/terragrunt"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // checkTerragrunt makes the runner's check before there is a Job. The runner may be too old for it, and
@@ -19,7 +19,7 @@ func (u *upload) checkTerragrunt(in inputs) error {
 	}
 	declared := slices.Collect(maps.Keys(u.module.Variables))
 	unset := slices.DeleteFunc(in.lacking(declared), func(name string) bool { return slices.Contains(given, name) })
-	warning, err := root.CheckTerragrunt(o.dir, unset)
+	warning, err := terragrunt.Check(o.dir, unset)
 	if err != nil {
 		return unread("-f "+o.dir, err)
 	}

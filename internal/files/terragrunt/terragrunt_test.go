@@ -1,4 +1,4 @@
-package root
+package terragrunt
 
 import (
 	"math/rand/v2"
@@ -17,7 +17,7 @@ func checkTerragrunt(t *testing.T, name, text string) (string, error) {
 			t.Fatal(err)
 		}
 	}
-	return CheckTerragrunt(dir, []string{"n"})
+	return Check(dir, []string{"n"})
 }
 
 func TestTerragruntInputs(t *testing.T) {
@@ -61,7 +61,7 @@ func TestIncludedTerragruntInputs(t *testing.T) {
 			"envs/prod/terragrunt.hcl": "include { path = " + path + " }",
 			"envs/prod/main.tf":        "",
 		})
-		if _, err := CheckTerragrunt(filepath.Join(dir, "envs/prod"), []string{"n"}); (err != nil) != refused {
+		if _, err := Check(filepath.Join(dir, "envs/prod"), []string{"n"}); (err != nil) != refused {
 			t.Errorf("%s: %v", path, err)
 		}
 	}

@@ -1,4 +1,5 @@
-package root
+// Package terragrunt finds the variables that a root would lose because no run reads its terragrunt.hcl.
+package terragrunt
 
 import (
 	"fmt"
@@ -11,40 +12,42 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/runner/root"
 )
 
-const moveFromTerragrunt = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
+const moveIn = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
 	"and add the files that Terragrunt generates"
 
-// CheckTerragrunt returns a warning if dir has a configuration of Terragrunt, which no run reads. unset names the
+// Check returns a warning if dir has a configuration of Terragrunt, which no run reads. unset names the
 // declared variables that get no value. It returns an error if that configuration sets one of them, because its
 // default may destroy resources, or if dir has nothing else to run.
-func CheckTerragrunt(dir string, unset []string) (warning string, err error) {
-	name := terragruntFile(dir)
+func Check(dir string, unset []string) (warning string, err error) {
+	name := configFile(dir)
 	if name == "" {
 		return "", nil
 	}
 	warning = name + " is not read"
-	configured, err := HasConfig(dir)
+	configured, err := root.HasConfig(dir)
 	if err != nil {
 		return "", err
 	}
 	if !configured {
-		return "", fmt.Errorf("%s, so there is nothing to run: %s", warning, moveFromTerragrunt)
+		return "", fmt.Errorf("%s, so there is nothing to run: %s", warning, moveIn)
 	}
 	if len(unset) == 0 {
 		return warning, nil
 	}
 	unset = slices.Sorted(slices.Values(unset))
-	inputs, err := readTerragrunt(dir, name)
+	inputs, err := readInputs(dir, name)
 	if err != nil {
-		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveFromTerragrunt)
+		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveIn)
 	}
 	inputs.addIncluded(dir)
 	lost := slices.DeleteFunc(slices.Clone(unset), func(variable string) bool { return !slices.Contains(inputs.names, variable) })
 	if len(lost) > 0 {
-		return "", fmt.Errorf("%s, and nothing but its inputs sets %s: %s", warning, strings.Join(lost, ", "), moveFromTerragrunt)
+		return "", fmt.Errorf("%s, and nothing but its inputs sets %s: %s", warning, strings.Join(lost, ", "), moveIn)
 	}
 	if inputs.incomplete {
 		warning += ", and it includes or computes inputs: check that none of them sets " + strings.Join(unset, ", ")
@@ -52,8 +55,8 @@ func CheckTerragrunt(dir string, unset []string) (warning string, err error) {
 	return warning, nil
 }
 
-// terragruntFile returns "" if dir has none.
-func terragruntFile(dir string) string {
+// configFile returns "" if dir has none.
+func configFile(dir string) string {
 	for _, name := range []string{"terragrunt.hcl", "terragrunt.hcl.json"} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
 			return name
@@ -62,16 +65,16 @@ func terragruntFile(dir string) string {
 	return ""
 }
 
-// terragruntInputs has the names of the inputs, as far as they can be told without running Terragrunt.
-type terragruntInputs struct {
+// inputSet has the names of the inputs, as far as they can be told without running Terragrunt.
+type inputSet struct {
 	names      []string
 	incomplete bool
 	includes   []hcl.Expression          // their paths
 	locals     map[string]hcl.Expression // those that have not been followed yet
 }
 
-func readTerragrunt(dir, name string) (*terragruntInputs, error) {
-	src, err := read(filepath.Join(dir, name))
+func readInputs(dir, name string) (*inputSet, error) {
+	src, err := hclfile.Read(filepath.Join(dir, name))
 	if err != nil {
 		return nil, err
 	}
@@ -79,15 +82,15 @@ func readTerragrunt(dir, name string) (*terragruntInputs, error) {
 	if err != nil {
 		return nil, err
 	}
-	if tooDeep(src) { // UTF-16 hides a part of that from read
-		return nil, errTooLarge
+	if hclfile.TooDeep(src) { // UTF-16 hides a part of that from Read
+		return nil, hclfile.ErrTooLarge
 	}
-	body, diags := parse(src, name)
+	body, diags := hclfile.Parse(src, name)
 	if diags.HasErrors() {
-		return nil, syntaxError(name, diags)
+		return nil, hclfile.SyntaxError(name, diags)
 	}
 	attributes, _ := body.JustAttributes() // it objects to the blocks, and still returns the attributes
-	in := &terragruntInputs{locals: map[string]hcl.Expression{}, incomplete: attributes["include"] != nil}
+	in := &inputSet{locals: map[string]hcl.Expression{}, incomplete: attributes["include"] != nil}
 	if native, ok := body.(*hclsyntax.Body); ok {
 		in.addBlocks(native.Blocks)
 	}
@@ -97,7 +100,7 @@ func readTerragrunt(dir, name string) (*terragruntInputs, error) {
 	return in, nil
 }
 
-func (in *terragruntInputs) addBlocks(blocks hclsyntax.Blocks) {
+func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 	for _, block := range blocks {
 		switch block.Type {
 		case "include":
@@ -114,10 +117,10 @@ func (in *terragruntInputs) addBlocks(blocks hclsyntax.Blocks) {
 }
 
 // addIncluded adds the inputs of those included files that can be found and read. Terragrunt lets them include no others.
-func (in *terragruntInputs) addIncluded(dir string) {
+func (in *inputSet) addIncluded(dir string) {
 	for _, path := range in.includes {
 		for _, file := range includeCandidates(dir, path) {
-			if included, err := readTerragrunt(filepath.Split(file)); err == nil {
+			if included, err := readInputs(filepath.Split(file)); err == nil {
 				in.names = append(in.names, included.names...)
 				break
 			}
@@ -153,7 +156,7 @@ func constantText(expr hcl.Expression) string {
 }
 
 // add adds the keys that the value of an expression may have.
-func (in *terragruntInputs) add(expr hcl.Expression) {
+func (in *inputSet) add(expr hcl.Expression) {
 	switch e := expr.(type) {
 	case *hclsyntax.ParenthesesExpr:
 		in.add(e.Expression)
@@ -169,7 +172,7 @@ func (in *terragruntInputs) add(expr hcl.Expression) {
 	}
 }
 
-func (in *terragruntInputs) addCall(call *hclsyntax.FunctionCallExpr) {
+func (in *inputSet) addCall(call *hclsyntax.FunctionCallExpr) {
 	if !slices.Contains([]string{"merge", "tomap", "try"}, call.Name) {
 		in.incomplete = true
 		return
@@ -179,7 +182,7 @@ func (in *terragruntInputs) addCall(call *hclsyntax.FunctionCallExpr) {
 	}
 }
 
-func (in *terragruntInputs) addLocal(path hcl.Traversal) {
+func (in *inputSet) addLocal(path hcl.Traversal) {
 	last, _ := path[len(path)-1].(hcl.TraverseAttr)
 	value := in.locals[last.Name]
 	if path.RootName() != "local" || len(path) != 2 || value == nil {
@@ -190,7 +193,7 @@ func (in *terragruntInputs) addLocal(path hcl.Traversal) {
 	in.add(value)
 }
 
-func (in *terragruntInputs) addKeys(object hcl.Expression) {
+func (in *inputSet) addKeys(object hcl.Expression) {
 	pairs, diags := hcl.ExprMap(object)
 	in.incomplete = in.incomplete || diags.HasErrors()
 	for _, pair := range pairs {

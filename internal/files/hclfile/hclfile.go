@@ -1,0 +1,98 @@
+// Package hclfile reads and parses a file in HCL, within limits that keep the parser from exhausting memory or the stack.
+package hclfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/hashicorp/hcl/v2/json"
+)
+
+// MaxSize is the maximum size of a file to parse. A parsed file takes about a hundred times its
+// size in memory, of which the runner uses little; real files are far smaller.
+const MaxSize = 1 << 20
+
+// maxDepth is the maximum nesting depth of a file to parse. The parser is recursive, and a much
+// deeper file would crash the process with a stack overflow.
+const maxDepth = 10_000
+
+// These errors of [Read] are due to the file itself.
+var (
+	ErrTooLarge   = errors.New("the file is larger than 1 MiB or nested too deep")
+	ErrNotRegular = errors.New("not a regular file")
+)
+
+// IsJSON reports whether a file of this name is in the JSON syntax.
+func IsJSON(name string) bool { return strings.HasSuffix(name, ".json") }
+
+// Read returns the content of a regular file that is safe to parse.
+func Read(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() { // opening a pipe would wait for a writer
+		return nil, fmt.Errorf("%s: %w", path, ErrNotRegular)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	src, err := io.ReadAll(io.LimitReader(f, MaxSize+1))
+	if err == nil && (len(src) > MaxSize || TooDeep(src)) {
+		err = fmt.Errorf("%s: %w", path, ErrTooLarge)
+	}
+	return src, err
+}
+
+// TooDeep reports whether src may be nested deeper than maxDepth, by brackets or by consecutive
+// unary operators. It also counts those in strings and comments, which only makes it stricter.
+func TooDeep(src []byte) bool {
+	depth, unary := 0, 0
+	for _, c := range src {
+		switch c {
+		case '(', '[', '{':
+			depth++
+		case ')', ']', '}':
+			depth = max(0, depth-1)
+		case '-', '!':
+			unary++
+		case ' ', '\t', '\r', '\n':
+			continue
+		}
+		if c != '-' && c != '!' {
+			unary = 0
+		}
+		if depth > maxDepth || unary > maxDepth {
+			return true
+		}
+	}
+	return false
+}
+
+// Parse returns the body of a file, or as much of it as is valid.
+func Parse(src []byte, name string) (hcl.Body, hcl.Diagnostics) {
+	parser := func() (*hcl.File, hcl.Diagnostics) { return hclsyntax.ParseConfig(src, name, hcl.InitialPos) }
+	if IsJSON(name) {
+		parser = func() (*hcl.File, hcl.Diagnostics) { return json.Parse(src, name) }
+	}
+	f, diags := parser()
+	if f == nil || f.Body == nil {
+		return hcl.EmptyBody(), diags
+	}
+	return f.Body, diags
+}
+
+// SyntaxError leaves out the detail of the first error, which may quote the source.
+func SyntaxError(name string, diags hcl.Diagnostics) error {
+	if at := diags[0].Subject; at != nil {
+		name = fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column)
+	}
+	return fmt.Errorf("%s: %s", name, diags[0].Summary)
+}

@@ -1,0 +1,37 @@
+// Package incurable recognises those messages of a runtime that neither waiting nor a change of the module cures.
+package incurable
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+var failures = []struct {
+	match  func() *regexp.Regexp
+	advice string
+}{
+	{lazyregexp.New(`x509: certificate signed by unknown authority|SSL certificate problem|server (certificate )?verification failed`),
+		"a server's certificate is from a CA that the run does not trust: name that CA's certificate with SSL_CERT_FILE, and for git with GIT_SSL_CAINFO"},
+	{lazyregexp.New(`x509: |server gave HTTP response to HTTPS client`),
+		"a server has no valid certificate for its address: correct the address or the certificate"},
+	{lazyregexp.New(`"https://[^"]*": (Forbidden|Method Not Allowed|Proxy Authentication Required)|CONNECT tunnel failed, response 40[357]`),
+		"a proxy has refused a request: allow that server in the proxy, or add it to NO_PROXY"},
+	{lazyregexp.New(`(?i)discovery document: 40[13]\b`),
+		"a registry has refused the request: give its token with --cli-config, or with --pass-env 'TF_TOKEN_*'"},
+	{lazyregexp.New(`Unsupported (Terraform|OpenTofu) Core version|This (configuration does not support|module is not compatible with) (Terraform|OpenTofu)`),
+		"this version of the runtime does not meet required_version: use an image or a runtime whose version does"},
+}
+
+// Advice returns what to do if a text shows that a step has failed because of its surroundings, such as a certificate,
+// a proxy or the version of the runtime. Otherwise it returns "".
+func Advice(printed string) string {
+	unwrapped := strings.Join(strings.Fields(printed), " ")
+	for _, f := range failures {
+		if f.match().MatchString(unwrapped) {
+			return f.advice
+		}
+	}
+	return ""
+}
