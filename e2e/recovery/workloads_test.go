@@ -139,14 +139,19 @@ func (s *site) approve(t *testing.T, flags ...string) []string {
 func (s *site) startWaiting(t *testing.T, creates int, flags ...string) *harness.Live {
 	t.Helper()
 	l := s.Start(t, "apply", flags...)
-	l.Await(t, "the creates are accepted", func() bool { return s.atRest(t, creates) })
+	l.AwaitLong(t, "the creates are accepted", func() bool { return s.atRest(t, creates) })
 	return l
+}
+
+func awaitLog(t *testing.T, l *harness.Live, text string) {
+	t.Helper()
+	l.AwaitLong(t, "it logs "+text, func() bool { return strings.Contains(l.Stderr.String(), text) })
 }
 
 // rollOut lets an apply succeed that waits for this generation of a Deployment.
 func (s *site) rollOut(t *testing.T, l *harness.Live, name string, generation int64) {
 	t.Helper()
-	l.Await(t, "the Deployment is written", func() bool { return s.metaOf(t, deployment, name).Generation == generation })
+	l.AwaitLong(t, "the Deployment is written", func() bool { return s.metaOf(t, deployment, name).Generation == generation })
 	s.setStatus(t, deployment, name, podsReady)
 	if o := l.Finish(t); o.Code != 0 {
 		t.Fatal(o)
@@ -178,10 +183,17 @@ func TestResumedApplyWaitsForEachKindOfWorkload(t *testing.T) {
 		s.allowStatus(t)
 		l := s.Start(t, "apply", approved...)
 		for _, w := range all {
-			l.Says(t, w.address()+" (")
-			s.wantNoDependent(t)
-			s.setStatus(t, w, "one", w.ready)
+			awaitLog(t, l, w.address()+" (")
 		}
+		last := statefulSet // also in the list of what the run waits for
+		for _, w := range all {
+			if w != last {
+				s.setStatus(t, w, "one", w.ready)
+			}
+		}
+		awaitLog(t, l, `resources="`+last.address())
+		s.wantNoDependent(t)
+		s.setStatus(t, last, "one", last.ready)
 		if o := l.Finish(t); o.Code != 0 || o.Result.Changes.Destroy > 0 {
 			t.Fatalf("want that the apply keeps the workloads, and succeeds\n%s", o)
 		}
@@ -268,12 +280,12 @@ terraform {
 	s.Write(t, "after.tf", dependent(deployment))
 	approved := s.approve(t, "--var", "image=second", "--stop-timeout", harness.StopBudget.String())
 	l := s.Start(t, "apply", approved...)
-	l.Await(t, "the update waits", func() bool { return s.metaOf(t, deployment, "one").Generation == 2 })
+	l.AwaitLong(t, "the update waits", func() bool { return s.metaOf(t, deployment, "one").Generation == 2 })
 	l.Signal(t, syscall.SIGTERM)
 	l.Finish(t)
 
 	l = s.Start(t, "apply", s.nextJob(t, approved...)...)
-	l.Says(t, waiting)
+	awaitLog(t, l, waiting)
 	s.wantNoDependent(t)
 	s.rollOut(t, l, "one", 2)
 	s.wantConverged(t, 1)
@@ -309,7 +321,7 @@ func TestDeploymentThatIsDeletedDuringTheWaitIsAQuestion(t *testing.T) {
 	s.allowStatus(t)
 	s.startWaiting(t, 1).KillPod(t)
 	l := s.Start(t, "apply", s.nextJob(t)...)
-	l.Says(t, waiting)
+	awaitLog(t, l, waiting)
 	if err := s.kube.Server.Clientset().AppsV1().Deployments(s.kube.Object.Namespace).Delete(t.Context(), "one", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -330,7 +342,7 @@ func TestResumedApplyWaitsAfterARecoveryThatCouldNot(t *testing.T) {
 	s.Must(t, 0, "recover", s.nextJob(t)...)
 	s.allowStatus(t)
 	l := s.Start(t, "apply", approved...)
-	l.Says(t, waiting)
+	awaitLog(t, l, waiting)
 	s.wantNoDependent(t)
 	s.rollOut(t, l, "one", 1)
 	s.wantConverged(t, 1)
