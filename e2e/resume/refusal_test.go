@@ -187,6 +187,21 @@ resource "probe_file" "old" {
 	s.apply(0)
 }
 
+func TestCutOffDeleteOfADeposedObjectNeedsAnIdentityToo(t *testing.T) {
+	s := applied(t, "kubernetes", `
+resource "probe_file" "a" {
+  path = "${var.files}/${var.release}"
+  lifecycle { create_before_destroy = true }
+}`)
+	s.approve("--var", "release=two")
+	s.interrupt("apply", "before-delete-one", syscall.SIGTERM)
+	s.wantRefusal("its delete was started")
+
+	s.approve(s.flags...) // the way out
+	s.apply(0)
+	s.wantCalls("delete one")
+}
+
 func TestHashOfAnApplyThatHasChangedNothingStays(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, tools.EitherRuntime(t)[0], "local", `resource "probe_file" "a" { path = "${var.files}/missing/a" }`)
