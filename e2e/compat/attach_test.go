@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/child"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
@@ -47,19 +47,18 @@ func TestReleasedAttachGoesOnWithTodaysJob(t *testing.T) {
 			attach, err := child.Start(command, p.path("log"))
 			check(t, err)
 			t.Cleanup(attach.Kill)
-			for !strings.Contains(attach.Tail(), "has no pod yet") {
-				check(t, attach.Died())
-				time.Sleep(100 * time.Millisecond)
-			}
+			harness.Until(t, "attach follows the Job", func() bool { return strings.Contains(attach.Tail(), "has no pod yet") })
 
 			evicted := jobtest.End{Code: result.ExitRetry, Disrupted: true, NoPod: true, Condition: batchv1.JobReasonPodFailurePolicy}
 			check(t, jobtest.Kubelet{Client: p.server.Clientset(), Object: naming.Object{Namespace: "launched"}}.Run(t.Context(), first, evicted))
 			successor := ""
-			for successor == "" && attach.Died() == nil {
-				time.Sleep(100 * time.Millisecond)
+			harness.Until(t, "attach goes on or ends", func() bool {
+				ended := attach.Died() != nil
 				successor = p.jobOtherThan(first)
-			}
-			if (successor != "") != goesOn || !strings.Contains(attach.Tail(), "evicted") {
+				return ended || successor != ""
+			})
+			refuses := strings.Contains(attach.Tail(), "does not record its settings")
+			if (successor != "") != goesOn || refuses == goesOn {
 				t.Fatalf("the successor is %q:\n%s", successor, attach.Tail())
 			}
 			if goesOn {

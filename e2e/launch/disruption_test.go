@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -19,14 +20,28 @@ func (s *site) takeNextPod(signal syscall.Signal, reached func() bool) {
 	s.disrupted = true
 	s.whileRunning = func(runner *os.Process) {
 		s.whileRunning = func(*os.Process) { s.disrupted = false }
-		for end := time.Now().Add(2 * time.Minute); !reached() && time.Now().Before(end); {
-			time.Sleep(20 * time.Millisecond)
+		for end := time.Now().Add(2 * time.Minute); !reached(); time.Sleep(20 * time.Millisecond) {
+			if time.Now().After(end) {
+				s.Error("the pod has not reached the point at which to take it")
+				break
+			}
 		}
 		if signal == syscall.SIGKILL {
 			killTree(runner.Pid)
 			return
 		}
 		s.check(runner.Signal(signal))
+	}
+}
+
+// loseNextPodAt holds the provider of the next pod at a gate, and kills that pod once ready is true.
+func (s *site) loseNextPodAt(gate string, ready func() bool) {
+	s.check(os.WriteFile(gate, nil, 0o600))
+	s.takeNextPod(syscall.SIGKILL, ready)
+	kill := s.whileRunning
+	s.whileRunning = func(runner *os.Process) {
+		kill(runner)
+		s.check(os.Remove(gate))
 	}
 }
 
@@ -44,6 +59,9 @@ func killTree(pid int) {
 // name of this machine.
 func (s *site) leaveLockTo(job string) {
 	lease, err := s.client.CoordinationV1().Leases(s.object.Namespace).Get(s.Context(), naming.LockLease(naming.Suffix(s.object)), metav1.GetOptions{})
+	if absent.Is(err) {
+		return
+	}
 	s.check(err)
 	if lease.Spec.HolderIdentity != nil {
 		s.check(jobtest.Kubelet{Client: s.client, Object: s.object}.Lock(s.Context(), *lease.Spec.HolderIdentity, "runner@"+job+"-abcde"))

@@ -82,17 +82,10 @@ func TestYesCoversTheSuccessor(t *testing.T) {
 func TestSuccessorAsksAnUnansweredQuestionAgain(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		world := s.newWorld(twoFiles)
-		gate := filepath.Join(world, "plan-slow")
-		s.check(os.WriteFile(gate, nil, 0o600))
 		silent, _ := io.Pipe()
 		defer silent.Close()
 		s.keyboard = silent
-		s.takeNextPod(syscall.SIGKILL, exists(world, "plan-slow.reached"))
-		kill := s.whileRunning
-		s.whileRunning = func(runner *os.Process) {
-			kill(runner)
-			s.check(os.Remove(gate))
-		}
+		s.loseNextPodAt(filepath.Join(world, "plan-slow"), exists(world, "plan-slow.reached"))
 		s.launch(4, "apply --image stock -f DIR --answer-timeout 1s", "retry 1 of 3", "nothing was changed")
 		s.wantResources(0)
 	})
@@ -105,7 +98,7 @@ func TestSuccessorOfALostPodKeepsItsCommit(t *testing.T) {
 		url, trust := gittest.HTTPS(s.T, repos.Handler())
 		s.env = append(s.env, trust, gitsource.EnvToken+"="+gittest.Token)
 		commit := repos.Commit("infra", map[string]string{"main.tf": strings.ReplaceAll(twoFiles, "WORLD", world)})
-		s.takeNextPod(syscall.SIGKILL, func() bool {
+		s.loseNextPodAt(filepath.Join(world, "before-create-slow"), func() bool {
 			j, err := launch.NewClients(s.client, s.object.Namespace).Journal(naming.Suffix(s.object)).Read(s.Context())
 			if err != nil || !harness.RestsAt(j, "probe_file.slow") {
 				return false
