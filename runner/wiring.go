@@ -9,7 +9,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 )
 
-// wire connects the parts of a prepared run.
+// wire announces a prepared run, and connects its parts.
 func (s *setup) wire(ctx context.Context, o Options) {
 	s.steps.Console.Notify("RunStarted", string(o.Op))
 	s.inJob = o.JobUID != ""

@@ -146,7 +146,7 @@ var advice = map[runtime.Failure]string{
 var staleDigest = lazyregexp.New(`state\s+data\s+in\s+S3\s+does\s+not\s+have\s+the\s+expected\s+content`)
 
 func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
-	printed := o.Output.Text() + o.Output.Tail()
+	printed := o.Output.Text() + "\n" + o.Output.Tail()
 	onSetup := incurable.Advice(printed)
 	switch {
 	case class == runtime.FailureRBAC && !strings.Contains(o.Output.Tail(), "forbidden"):
