@@ -4,12 +4,12 @@ package local
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/review"
@@ -19,10 +19,9 @@ const withFiles = "variable \"files\" {}\n"
 
 func TestModuleServerRefusesTheConnection(t *testing.T) {
 	t.Parallel()
-	closed := httptest.NewServer(nil)
-	closed.Close()
+	closed := kubetest.FreeAddress(t) // the kernel never picks this port for the run's own server
 	f := harness.New(t, tools.Runtimes(t)[0], harness.NewLocal)
-	f.Write(t, "main.tf", withFiles+fmt.Sprintf(`module "m" { source = "git::%s/m.git" }`, closed.URL))
+	f.Write(t, "main.tf", withFiles+fmt.Sprintf(`module "m" { source = "git::http://%s/m.git" }`, closed))
 	o := f.Must(t, result.ExitRetry, "apply", "--init-retries", "1")
 	if o.Result.Error.Reason != result.ReasonRegistry || o.Result.Steps[0].Attempts != 2 {
 		t.Errorf("want two attempts at a registry\n%s", o)
