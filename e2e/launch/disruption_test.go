@@ -27,7 +27,7 @@ func (s *site) takeNextPod(signal syscall.Signal, reached func() bool) {
 			}
 		}
 		if signal == syscall.SIGKILL {
-			killTree(runner.Pid)
+			harness.KillTree(runner.Pid)
 			return
 		}
 		s.check(runner.Signal(signal))
@@ -43,16 +43,6 @@ func (s *site) loseNextPodAt(gate string, ready func() bool) {
 		kill(runner)
 		s.check(os.Remove(gate))
 	}
-}
-
-// killTree kills a process and its descendants, as the end of a pod does. Each is stopped first, so that none sees
-// another die: a runtime that outlives its runner saves its state and unlocks it.
-func killTree(pid int) {
-	_ = syscall.Kill(pid, syscall.SIGSTOP)
-	for _, child := range harness.ChildrenOf(pid) {
-		killTree(child.PID)
-	}
-	_ = syscall.Kill(pid, syscall.SIGKILL)
 }
 
 // leaveLockTo puts the name of a Job's pod into the state's lock, if that is held. The runtime has locked under the

@@ -16,6 +16,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/kubetest"
@@ -87,7 +88,7 @@ func TestTheMaskedLogOutlivesAKill(t *testing.T) {
 			for end := time.Now().Add(time.Minute); time.Now().Before(end) && !slices.ContainsFunc(slices.Collect(maps.Values(s.savedLogs())), saved); {
 				time.Sleep(200 * time.Millisecond)
 			}
-			killTree(runner.Pid)
+			harness.KillTree(runner.Pid)
 		}
 		s.launch(3, apply+"DIR/wait.sh", "SIGKILL")
 		s.wantLog("planted", "): waiting now")

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/gittest"
@@ -119,11 +120,10 @@ func (s *site) loseApply(files, flags string) {
 	gate := filepath.Join(files, "before-create-first-second")
 	s.check(os.WriteFile(gate, nil, 0o600))
 	clients := launch.NewClients(s.client, s.object.Namespace)
-	var job string
 	s.losesPods = true
 	s.whileRunning = func(runner *os.Process) {
-		defer killTree(runner.Pid)
-		job = s.ran[len(s.ran)-1].Name
+		defer harness.KillTree(runner.Pid)
+		job := s.ran[len(s.ran)-1].Name
 		s.check(wait.PollUntilContextTimeout(s.Context(), 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
 			j, err := clients.Journal(naming.Suffix(s.object)).Read(ctx)
 			if len(j.Runs) == 0 {

@@ -185,7 +185,7 @@ func TestResumedApplyWaitsForEachKindOfWorkload(t *testing.T) {
 		for _, w := range all {
 			awaitLog(t, l, w.address()+" (")
 		}
-		last := statefulSet // also in the list of what the run waits for
+		last := statefulSet // the log sorts it last, so a list that begins with it has no other workload
 		for _, w := range all {
 			if w != last {
 				s.setStatus(t, w, "one", w.ready)

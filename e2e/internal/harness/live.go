@@ -209,18 +209,9 @@ func (l *Live) KillPod(t *testing.T) {
 			_ = syscall.Kill(p.PID, syscall.SIGSTOP)
 		}
 		for _, p := range left {
-			killFromBelow(p.PID)
+			KillTree(p.PID)
 		}
 		return len(left) == 0
 	})
 	<-l.Ended
-}
-
-// killFromBelow kills a process after its descendants. The death of a runner would wake its runtime, which
-// would then save its state.
-func killFromBelow(pid int) {
-	for _, child := range ChildrenOf(pid) {
-		killFromBelow(child.PID)
-	}
-	_ = syscall.Kill(pid, syscall.SIGKILL)
 }

@@ -62,6 +62,16 @@ func (p Process) Kill(t *testing.T) {
 	}
 }
 
+// KillTree kills a process and its descendants, as the end of a pod does. Each is stopped first, so that none sees
+// another die: a runtime that outlives its runner saves its state and unlocks it.
+func KillTree(pid int) {
+	_ = syscall.Kill(pid, syscall.SIGSTOP)
+	for _, child := range ChildrenOf(pid) {
+		KillTree(child.PID)
+	}
+	_ = syscall.Kill(pid, syscall.SIGKILL)
+}
+
 // Memory reads a field of a process's status, in KiB.
 func Memory(pid int, field string) (int, error) {
 	status, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
