@@ -10,8 +10,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 # -s -w leaves out the symbol table and DWARF, which are a third of the size. With -trimpath and an empty
 # build ID, the same sources give the same bytes anywhere. CGO_ENABLED=0 makes the binaries static.
-# -funcalign=16 halves the padding between functions on amd64, which keeps the runner within its budget.
-LDFLAGS := -s -w -funcalign=16 -buildid= -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+LDFLAGS := -s -w -buildid= -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 GOBUILD := CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)'
 BINARIES := captf-runner captf statesrv
 # Where the commands are built.

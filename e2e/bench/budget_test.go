@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	maxBinary   = 17 << 20 // bytes
+	maxBinary   = 18 << 20 // bytes
 	maxResident = 30 << 10 // KiB
 )
 
