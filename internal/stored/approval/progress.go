@@ -41,6 +41,10 @@ type Steps struct {
 	Create Stage `json:"create,omitempty"`
 	Update Stage `json:"update,omitempty"`
 	Delete Stage `json:"delete,omitempty"`
+	// UpdateBegan is when the last update started, in Unix seconds. It is 0 if an older runner has started it.
+	UpdateBegan int64 `json:"updateBegan,omitempty"`
+	// Revision is the revision that a Helm release had in the plan of that update.
+	Revision int `json:"revision,omitempty"`
 	// Provisioned is true if the create has reached a provisioner, and Deprovisioned if the delete has.
 	Provisioned   bool `json:"provisioned,omitempty"`
 	Deprovisioned bool `json:"deprovisioned,omitempty"`

@@ -38,6 +38,8 @@ type Tracker struct {
 	backend.ApprovalStores
 	// Once keeps a hash used up after its apply has succeeded. A run then applies nothing that it cannot record.
 	Once bool
+	// Revisions has the revisions of the Helm releases in the plan that the run applies, by address.
+	Revisions map[string]int
 
 	record  approval.Ledger
 	version string // of the record in its store

@@ -23,13 +23,20 @@ type watcher struct {
 	steps   resources
 	stopped map[string]bool // the creates of real objects that a stop of this run has cancelled
 	changed chan struct{}
+
+	revisions map[string]int // [Tracker.Revisions]
 }
 
 func (w *watcher) see(e runtime.Event, cancelled bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	at := e.Hook.Resource.Addr
-	w.steps[at] = withEvent(w.steps[at], e, cancelled)
+	steps := withEvent(w.steps[at], e, cancelled)
+	if e.Starts() && e.Hook.Action == plan.Update {
+		steps.UpdateBegan = time.Now().Unix()
+		steps.Revision = w.revisions[at]
+	}
+	w.steps[at] = steps
 	if cancelled && e.Hook.Action == plan.Create && !(journal.Entry{Address: at}).StateOnly() {
 		w.stopped[at] = true
 	}
@@ -55,7 +62,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	if !c.Changes || !t.Applies() {
 		return t.noteState
 	}
-	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1)}
+	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1), revisions: t.Revisions}
 	maps.Copy(w.steps, t.record.Last.Progress.Resources)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 		if e.ChangesResource() || e.Provisions() {

@@ -62,6 +62,23 @@ func TestNextRunReadsTheWholeProgress(t *testing.T) {
 	}
 }
 
+func TestStartOfAnUpdateIsRecorded(t *testing.T) {
+	const at = "helm_release.a"
+	path := unfinishedApply(t)
+	tracker := open(t, path)
+	tracker.Revisions = map[string]int{at: 7}
+	must(t, tracker.Resume(t.Context(), nil))
+	c := step.Command{Changes: true}
+	end := tracker.Watch(t.Context(), &c)
+	before := time.Now().Unix()
+	c.Watch[0](event(at, "apply_start update"), nil)
+	end(step.Outcome{}, false, true)
+	got := open(t, path).record.Last.Progress.Resources[at]
+	if got.Revision != 7 || got.UpdateBegan < before {
+		t.Errorf("got %+v, want revision 7 and a time since %d", got, before)
+	}
+}
+
 func TestRunThatWasOvertakenDoesNotResume(t *testing.T) {
 	for name, overtake := range map[string]func(*Tracker) error{
 		"resumed":   func(other *Tracker) error { return other.Resume(t.Context(), nil) },
