@@ -134,6 +134,7 @@ func connect(s *setup, o Options) error {
 	s.places.Destinations = []rescue.Destination{{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue, Prefix: "Secret ", Load: cluster.LoadRescued}}
 	s.useJournal(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
 	s.resumption.ApprovalStores = cluster.Approvals()
+	s.cluster = cluster.SecretsIn
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
 		s.reviews = cluster.Reviews(o.JobName, o.JobUID)

@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
@@ -51,6 +52,7 @@ type setup struct {
 	places      rescue.Places
 	reviews     operation.Reviews
 	handover    operation.HandoverStore
+	cluster     helm.Cluster
 	attachments *kubernetes.Attachments // nil outside a Job
 	request     operation.Request
 	tail        *logtail.Tail // nil without KeepLog

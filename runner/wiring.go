@@ -37,6 +37,7 @@ func (s *setup) wire(ctx context.Context, o Options) {
 		Recovery:  &s.recovery,
 		Reviews:   s.reviews,
 		Handover:  s.handover,
+		Cluster:   s.cluster,
 		Providers: s.providers,
 	}
 }

@@ -121,5 +121,5 @@ resource "helm_release" "shop" {
 		t.Fatalf("the stop has ended the upgrade\n%s", stopped)
 	}
 	o := s.Must(t, 1, "apply", s.nextJob(t)...)
-	harness.CheckText(t, o.LastLine(), []string{"`helm rollback shop -n " + namespace + "`"})
+	harness.CheckText(t, o.LastLine(), []string{"`helm rollback --wait shop 2 -n " + namespace + "`", "`helm rollback --wait shop 1 -n " + namespace + "`"})
 }

@@ -2,12 +2,8 @@ package operation
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/state/address"
-	"github.com/captf/captf-runner/runner/internal/recovery/object"
-	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
@@ -66,25 +62,4 @@ func (o *Operation) warnOfDivergedSecrets(ctx context.Context, before writeonly.
 		o.Steps.Console.Alert("SecretsDiffer", text+": "+diverged)
 	}
 	return nil
-}
-
-// adviseRollback adds the way out to the failure of an apply that has met a Helm release with an unfinished upgrade.
-func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
-	pending := map[string]bool{}
-	for _, d := range out.Output.Errors {
-		if provider.HelmIsPending(address.Type(d.Address), d.Text()) {
-			pending[d.Address] = true
-		}
-	}
-	if len(pending) == 0 {
-		return
-	}
-	state, _ := o.Recovery.Pull(ctx) // without it, Helm's own words have to do
-	releases, _ := object.ReadState(state.Bytes, func(at string) bool { return pending[at] })
-	for _, release := range releases {
-		advice := release.Address + " has an unfinished upgrade, as a stopped or killed run leaves it: unless somebody else is upgrading it now, run `" +
-			provider.HelmRollback(release.Attributes) + "` in its cluster, and apply again"
-		out.Failure.Err = fmt.Errorf("%w; %s", out.Failure.Err, advice)
-		out.Failure.Tail = advice + "\n" + out.Failure.Tail
-	}
 }

@@ -55,6 +55,9 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	case o.Resumption.Resumes(approved):
 		v.differences, err = o.Resumption.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
 		if err == nil && len(v.differences) == 0 {
+			v.differences, err = o.checkHelmLocks(ctx)
+		}
+		if err == nil && len(v.differences) == 0 {
 			v.coverage = restOfPlan
 		}
 	case hash.ApprovedBy(approved):
@@ -108,7 +111,10 @@ func (o *Operation) useApproval(ctx context.Context, saved savedPlan, v verdict)
 		o.Steps.Console.Print("The approved plan has been applied already, and nothing is left to do.")
 	case v.coverage == restOfPlan:
 		o.Steps.Console.Print("An earlier run has begun the approved plan. This run does what is left: " + saved.result().Summary() + ".")
-		return o.Resumption.Resume(ctx, saved.summary.Resources)
+		if err := o.Resumption.Resume(ctx, saved.summary.Resources); err != nil {
+			return err
+		}
+		return o.releaseHelmLocks(ctx)
 	case isApproved && saved.hasChanges:
 		return o.Resumption.Begin(ctx, o.hasher(), saved.shown, v.content, saved.result().Summary())
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
 	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -32,11 +33,14 @@ type Operation struct {
 	Recovery  *recovery.Recovery
 	Reviews   Reviews       // nil if there is no place for them
 	Handover  HandoverStore // nil if none is kept
+	Cluster   helm.Cluster
 	Providers providercache.Shared
 
 	handover     handover.Facts
 	handoverErr  error    // of the last write of that record
 	secretWrites []string // the resources to which the saved plan sends write-only arguments
+
+	helmLocks []helm.Upgrade // those of the saved plan that Helm would refuse
 
 	approved     plan.Summary // of the saved plan that is applied
 	started      time.Time    // of the first command after the recovery

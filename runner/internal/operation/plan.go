@@ -34,6 +34,7 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	if o.Handover != nil && o.Op == naming.Apply && o.Root.Mentions(writeonly.Generator()) {
 		o.secretWrites = writeonly.Planned(saved.hashed())
 	}
+	o.seeHelmReleases(ctx, saved.hashed())
 	verdict, err := o.judge(ctx, saved)
 	doc := saved.result()
 	doc.Hash = verdict.hash
@@ -90,7 +91,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 		return nil
 	}
 	if refusal.Kind == result.KindPlanChanged {
-		refusal.Err = o.whyRefused(ctx, saved.hashed(), v, r)
+		refusal.Err = o.whyRefused(ctx, v, r)
 	}
 	return refusal
 }

@@ -2,7 +2,6 @@ package operation
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,8 +12,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
-	"github.com/captf/captf-runner/runner/internal/recovery/object"
-	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/root"
@@ -27,14 +24,13 @@ const buildFirst = "If a module builds a package, such as a Lambda function's, b
 	`see "What a hash covers" in docs/plans.md`
 
 // whyRefused returns the error for a plan that the hash of --expect-plan does not approve.
-func (o *Operation) whyRefused(ctx context.Context, shown *tfjson.Plan, v verdict, now review.Review) error {
+func (o *Operation) whyRefused(ctx context.Context, v verdict, now review.Review) error {
 	if len(v.differences) > maxNamed {
 		o.Steps.Console.Print("The approval does not cover these differences:\n  " + strings.Join(v.differences, "\n  "))
 	}
-	rollbacks := helmRollbacks(shown)
-	if len(v.differences) > 0 && len(rollbacks) > 0 { // no plan can be applied before that
-		return fmt.Errorf("a Helm upgrade has not ended, so nothing more was changed: unless somebody else is upgrading now, run `%s` in its cluster, "+
-			"and repeat this command; the plan differs from the approved one: %s", strings.Join(rollbacks, " && "), firstOf(v.differences))
+	if len(v.differences) > 0 && len(o.helmLocks) > 0 { // no plan can be applied before that
+		return fmt.Errorf("a Helm release is locked, so nothing more was changed: %s; then repeat this command; the approval does not cover the plan: %s",
+			o.helmAdvice(ctx, o.helmLocks), firstOf(v.differences))
 	}
 	if len(v.differences) > 0 {
 		return fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s", firstOf(v.differences), o.nextAfterRefusedRest(v.differences))
@@ -70,21 +66,6 @@ func (o *Operation) nextAfterRefusedRest(differences []string) string {
 func isAboutPackage(difference string) bool {
 	isArchive := strings.HasPrefix(difference, "file ") && strings.Contains(difference, ".zip ")
 	return isArchive || strings.Contains(difference, "source_code_hash")
-}
-
-// helmRollbacks returns the command for each release that a plan shows in the middle of an upgrade.
-func helmRollbacks(shown *tfjson.Plan) (commands []string) {
-	for _, rc := range shown.ResourceChanges {
-		if rc == nil || rc.Change == nil || rc.Type != "helm_release" {
-			continue
-		}
-		var release object.Attributes
-		text, _ := json.Marshal(rc.Change.Before) // cannot fail for what was decoded from JSON
-		if json.Unmarshal(text, &release) == nil && release["status"] == "pending-upgrade" {
-			commands = append(commands, provider.HelmRollback(release))
-		}
-	}
-	return commands
 }
 
 func (o *Operation) approvedReview(ctx context.Context) *review.Review {

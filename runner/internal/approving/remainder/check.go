@@ -28,6 +28,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []str
 			continue
 		}
 		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
+		c.now = withoutOwnStatus(rc, c.steps)
 		c.approved = a.changeOf(rc)
 		why := cmp.Or(c.check(), c.checkRead())
 		if why != "" {

@@ -67,7 +67,7 @@ func (c comparison) checkFinish() string {
 
 // checkUnfixed refuses to undo what somebody has done to a new object. fixed names the members that show that.
 func (c comparison) checkUnfixed(fixed []string) string {
-	if provider.WasUpgraded(c.kind(), flattened(c.before())) {
+	if provider.WasUpgraded(c.kind(), flattened(c.before())) && !hasOwnRevision(c.now, c.steps) {
 		return "it has been upgraded since its create, and the plan would undo that"
 	}
 	if len(fixed) > 0 {

@@ -38,6 +38,9 @@ func (t *Tracker) repeats(hash string) bool {
 // Summary counts the changes of the plan that this run resumes.
 func (t *Tracker) Summary() string { return t.record.Last.Summary }
 
+// StepsOf returns what the apply that this run resumes has done to a resource.
+func (t *Tracker) StepsOf(at string) approval.Steps { return t.record.Last.Progress.Resources[at] }
+
 // UnfinishedWith returns the hash of the unfinished apply if its plan had this content, and otherwise "".
 func (t *Tracker) UnfinishedWith(content planhash.Hash) string {
 	last := t.record.Last

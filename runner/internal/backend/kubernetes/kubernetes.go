@@ -67,6 +67,9 @@ func Open(s *backend.Settings, root string) (*Backend, error) {
 	}, nil
 }
 
+// SecretsIn returns a client for the Secrets of any namespace, with the backend's account.
+func (b *Backend) SecretsIn(namespace string) kube.Secrets { return b.client.Secrets(namespace) }
+
 // configOf returns the configuration of the kubernetes backend for the runner's own client.
 func configOf(s map[string]string, root string) (kube.Config, error) {
 	c := kube.Config{

@@ -6,7 +6,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/internal/stored/approval"
+)
+
+// HelmType is the provider's only resource type.
+const HelmType = "helm_release"
+
+// The statuses of a revision whose upgrade was cut off: before and after its lock is released.
+const (
+	HelmPendingUpgrade = "pending-upgrade"
+	HelmFailed         = "failed"
 )
 
 // The log of this provider shows no request to the cluster, so it has no receipts.
@@ -40,10 +49,40 @@ func isFirstInstall(release Attributes) bool {
 
 // HelmIsPending reports whether an error says that Helm refuses to upgrade a release because an earlier upgrade has not ended.
 func HelmIsPending(kind, message string) bool {
-	return kind == "helm_release" && strings.Contains(message, "another operation (install/upgrade/rollback) is in progress")
+	return kind == HelmType && strings.Contains(message, "another operation (install/upgrade/rollback) is in progress")
 }
 
-// HelmRollback returns the command that takes a release back to its previous revision.
-func HelmRollback(release Attributes) string {
-	return "helm rollback " + shell.Quote(release["name"]) + " -n " + shell.Quote(release["namespace"])
+// HelmRelease is one revision of a release.
+type HelmRelease struct {
+	Name, Namespace string
+	Revision        int
+	Status          string
+	Chart, Version  string // as in Chart.yaml
+	// FirstDeployed is when the first revision began, and LastDeployed when this one did, in Unix seconds.
+	FirstDeployed, LastDeployed int64
+}
+
+// HelmReleaseOf returns the revision that the provider has read, which is the newest. A number that it lacks is 0.
+func HelmReleaseOf(o Attributes) HelmRelease {
+	r := HelmRelease{Name: o["name"], Namespace: o["namespace"], Status: o["status"], Chart: helmMetadata(o, "chart"), Version: helmMetadata(o, "version")}
+	r.Revision, _ = strconv.Atoi(helmMetadata(o, "revision"))
+	r.FirstDeployed, _ = strconv.ParseInt(helmMetadata(o, "first_deployed"), 10, 64)
+	r.LastDeployed, _ = strconv.ParseInt(helmMetadata(o, "last_deployed"), 10, 64)
+	return r
+}
+
+// How long after the recorded start of an update its revision may begin, and how long before: the runner reads the
+// runtime's events a little late. Both times come from the clock of the same pod.
+const (
+	helmLatestBegin   = time.Minute
+	helmEarliestBegin = -5 * time.Second
+)
+
+// WasBegunBy reports whether the revision is that of an update which was cut off. An update that has failed by
+// itself may have met a colleague's revision.
+func (r HelmRelease) WasBegunBy(s approval.Steps) bool {
+	wasCutOff := s.Update == approval.Begun || s.Update == approval.Stopped
+	isNext := s.Revision > 0 && r.Revision == s.Revision+1
+	delay := time.Unix(r.LastDeployed, 0).Sub(time.Unix(s.UpdateBegan, 0))
+	return wasCutOff && isNext && delay >= helmEarliestBegin && delay <= helmLatestBegin
 }

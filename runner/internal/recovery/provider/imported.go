@@ -25,7 +25,7 @@ func ImportReads(kind, path string) bool {
 // WasUpgraded reports whether an object shows that it has been changed since its create. The import of a Helm
 // release reads none of its values, so only the revision shows that.
 func WasUpgraded(kind string, o Attributes) bool {
-	return kind == "helm_release" && helmMetadata(o, "revision") != "1"
+	return kind == HelmType && helmMetadata(o, "revision") != "1"
 }
 
 // ImportsByName reports whether the object of a create with these unknown attributes always imports by its namespace

@@ -1,0 +1,113 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	tfjson "github.com/hashicorp/terraform-json"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// seeHelmReleases takes in the releases that a plan upgrades, and names those that are locked. A resumed apply
+// either unlocks them, or names them in its error.
+func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
+	o.Resumption.Revisions = map[string]int{}
+	for _, u := range helm.Upgrades(shown) {
+		o.Resumption.Revisions[u.Address] = u.Release.Revision
+		if u.IsLocked() {
+			o.helmLocks = append(o.helmLocks, u)
+		}
+	}
+	if len(o.helmLocks) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
+		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + o.helmAdvice(ctx, o.helmLocks))
+	}
+}
+
+// checkHelmLocks says which locks a resumed apply must not release.
+func (o *Operation) checkHelmLocks(ctx context.Context) (objections []string, err error) {
+	for i := range o.helmLocks {
+		u := &o.helmLocks[i]
+		if err := o.readHelmRelease(ctx, u); err != nil {
+			return nil, o.helmFailure(*u, err)
+		}
+		why := u.WhyKeepLock(o.Resumption.StepsOf(u.Address))
+		if why != "" {
+			objections = append(objections, u.Address+": "+why)
+		}
+	}
+	return objections, nil
+}
+
+// releaseHelmLocks comes once nothing else stands in the way of a resumed apply.
+func (o *Operation) releaseHelmLocks(ctx context.Context) error {
+	for _, u := range o.helmLocks {
+		writing, cancel := timeout.BeforeStep(ctx, o.Steps.Stop)
+		err := u.Unlock(writing, o.Cluster)
+		cancel()
+		if err != nil {
+			return o.helmFailure(u, err)
+		}
+		o.Steps.Console.Info("marked the Helm revision that an earlier run has left pending as failed, so that the upgrade can run again",
+			"resource", u.Address, "revision", u.Release.Revision)
+	}
+	return nil
+}
+
+func (o *Operation) readHelmRelease(ctx context.Context, u *helm.Upgrade) error {
+	ctx, cancel := timeout.BeforeStep(ctx, o.Steps.Stop)
+	defer cancel()
+	return u.Read(ctx, o.Cluster)
+}
+
+// helmFailure returns the failure of a run for an error of a request about a release's Secrets.
+func (o *Operation) helmFailure(u helm.Upgrade, err error) error {
+	switch {
+	case o.Steps.Stop.Cause() != nil:
+		return failure.Interrupted(o.Steps.Stop, step.Recover, "the step was interrupted")
+	case apierrors.IsForbidden(err):
+		return failure.New(result.ReasonRecovery, step.Recover,
+			fmt.Errorf("the runner may not update the Secret of a Helm release, so nothing more was changed: %s; then repeat this command", u.Advice()))
+	}
+	return failure.Request(step.Recover, fmt.Errorf("the pending revision of %s could not be marked as failed: %w", u.Address, err))
+}
+
+func (o *Operation) helmAdvice(ctx context.Context, locked []helm.Upgrade) string {
+	var advice []string
+	for _, u := range locked {
+		_ = o.readHelmRelease(ctx, &u) // without the Secrets, the advice has `helm history`
+		advice = append(advice, u.Advice())
+	}
+	return strings.Join(advice, "; ")
+}
+
+// adviseRollback adds the way out to the failure of an apply that has met a locked release.
+func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
+	var pending []string
+	for _, d := range out.Output.Errors {
+		if provider.HelmIsPending(address.Type(d.Address), d.Text()) {
+			pending = append(pending, d.Address)
+		}
+	}
+	if len(pending) == 0 {
+		return
+	}
+	state, _ := o.Recovery.Pull(ctx) // without it, Helm's own words have to do
+	releases, _ := object.ReadState(state.Bytes, func(at string) bool { return slices.Contains(pending, at) })
+	for _, stored := range releases {
+		u := helm.Upgrade{Address: stored.Address, Release: provider.HelmReleaseOf(stored.Attributes)}
+		advice := o.helmAdvice(ctx, []helm.Upgrade{u}) + "; then apply again"
+		out.Failure.Err = fmt.Errorf("%w; %s", out.Failure.Err, advice)
+		out.Failure.Tail = advice + "\n" + out.Failure.Tail
+	}
+}

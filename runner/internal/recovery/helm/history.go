@@ -1,0 +1,92 @@
+package helm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/kube"
+)
+
+// Cluster returns the client for a namespace of the cluster that has the state. The provider may use another cluster
+// or account. It is nil if the runner has no client.
+type Cluster func(namespace string) kube.Secrets
+
+// history is what the Secrets of a release add to what the provider has read.
+type history struct {
+	secret   *kube.Secret         // of the pending revision; it has the release's values, so it is never logged
+	hooks    []string             // the events for which that revision has hooks
+	newest   int                  // the highest revision
+	deployed provider.HelmRelease // the last revision with that status; zero if there is none
+}
+
+// Read looks for the Secrets of the release. It is no error if they are out of the runner's reach.
+func (u *Upgrade) Read(ctx context.Context, cluster Cluster) (err error) {
+	if cluster == nil {
+		return nil
+	}
+	u.history, err = readHistory(ctx, cluster(u.Release.Namespace), u.Release)
+	if apierrors.IsForbidden(err) || absent.Is(err) || errors.Is(err, errFormat) {
+		return nil
+	}
+	return err
+}
+
+// readHistory returns nil if the cluster has another release with that name, or the revision has changed.
+func readHistory(ctx context.Context, secrets kube.Secrets, seen provider.HelmRelease) (*history, error) {
+	secret, pending, err := readRevision(ctx, secrets, seen.Name, seen.Revision)
+	if err != nil || pending.HelmRelease != seen {
+		return nil, err
+	}
+	all, err := secrets.ListMetadata(ctx, metav1.ListOptions{LabelSelector: "owner=helm,name=" + seen.Name})
+	if err != nil {
+		return nil, err
+	}
+	h := &history{secret: secret, hooks: pending.hooks}
+	lastDeployed := 0
+	for _, item := range all.Items {
+		number, _ := strconv.Atoi(item.Labels["version"])
+		h.newest = max(h.newest, number)
+		if item.Labels["status"] == "deployed" {
+			lastDeployed = max(lastDeployed, number)
+		}
+	}
+	if lastDeployed == 0 {
+		return h, nil
+	}
+	_, deployed, err := readRevision(ctx, secrets, seen.Name, lastDeployed)
+	if err != nil {
+		return nil, err
+	}
+	h.deployed = deployed.HelmRelease
+	return h, nil
+}
+
+func readRevision(ctx context.Context, secrets kube.Secrets, name string, number int) (*kube.Secret, revision, error) {
+	secret, err := secrets.Get(ctx, fmt.Sprintf("sh.helm.release.v1.%s.v%d", name, number), metav1.GetOptions{})
+	if err != nil {
+		return nil, revision{}, err
+	}
+	r, err := decode(secret.Data[payloadKey])
+	return secret, r, err
+}
+
+// Unlock marks the pending revision as failed, unless its Secret has changed since it was read. Call it only if
+// [Upgrade.WhyKeepLock] has no objection.
+func (u Upgrade) Unlock(ctx context.Context, cluster Cluster) error {
+	secret := u.history.secret
+	payload, err := markFailed(secret.Data[payloadKey])
+	if err != nil {
+		return err
+	}
+	secret.Data[payloadKey] = payload
+	metav1.SetMetaDataLabel(&secret.ObjectMeta, "status", provider.HelmFailed)
+	_, err = cluster(u.Release.Namespace).Update(ctx, secret, metav1.UpdateOptions{})
+	return err
+}

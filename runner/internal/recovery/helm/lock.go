@@ -1,0 +1,99 @@
+// Package helm releases the lock that an interrupted upgrade has left on a Helm release.
+//
+// Helm has no lock object. It stores each revision of a release in a Secret, and refuses to upgrade while the newest
+// one is pending. The provider ignores a stop, so an upgrade that outlasts the notice stays pending for ever. Like
+// Flux's helm-controller, the runner marks that revision as failed, after which the upgrade can run again.
+package helm
+
+import (
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// Upgrade is the update of a release.
+type Upgrade struct {
+	Address string
+	// Release is the newest revision, as the provider has read it.
+	Release provider.HelmRelease
+
+	oldChart, chart, version string   // the arguments of the resource
+	history                  *history // nil until [Upgrade.Read] has found the release
+}
+
+// Upgrades returns those of a plan.
+func Upgrades(p *tfjson.Plan) (upgrades []Upgrade) {
+	for _, rc := range p.ResourceChanges {
+		if rc == nil || rc.Change == nil || rc.Type != provider.HelmType || !rc.Change.Actions.Update() {
+			continue
+		}
+		var change struct{ Before, After object.Attributes }
+		text, _ := json.Marshal(rc.Change) // neither step can fail for what was decoded from JSON
+		_ = json.Unmarshal(text, &change)
+		upgrades = append(upgrades, Upgrade{
+			Address: rc.Address, Release: provider.HelmReleaseOf(change.Before),
+			oldChart: change.Before["chart"], chart: change.After["chart"], version: change.After["version"],
+		})
+	}
+	return upgrades
+}
+
+// IsLocked reports whether Helm refuses the upgrade, because an earlier operation has not ended.
+func (u Upgrade) IsLocked() bool { return strings.HasPrefix(u.Release.Status, "pending-") }
+
+// WhyKeepLock returns "" if the pending revision may be marked as failed. steps is what the approved apply has done to
+// the resource. It is a pure function.
+func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
+	switch {
+	case u.Release.Status != provider.HelmPendingUpgrade || !u.Release.WasBegunBy(steps):
+		return "nothing shows that this apply has begun its pending revision"
+	case u.history == nil:
+		return "the runner cannot reach its Secrets with the account that stores the state"
+	case u.history.newest != u.Release.Revision:
+		return "it has got a newer revision since the plan"
+	case !u.hasPlannedChart():
+		return "nothing shows that its pending revision has the planned chart and version"
+	case slices.Contains(u.history.hooks, "pre-upgrade"), slices.Contains(u.history.hooks, "post-upgrade"):
+		return "its pending revision has a pre-upgrade or post-upgrade hook, which may be a migration that must not run twice"
+	}
+	return ""
+}
+
+// hasPlannedChart compares the chart of the pending revision with the plan. The plan only says where the chart
+// is, and a folder may have any name. If that place has not changed, the deployed revision has the chart's name.
+func (u Upgrade) hasPlannedChart() bool {
+	pending := u.Release
+	file := path.Base(u.chart)
+	isNamed := file == pending.Chart || file == pending.Chart+"-"+pending.Version+".tgz"
+	isUnchanged := u.chart == u.oldChart && pending.Chart == u.history.deployed.Chart
+	hasVersion := strings.TrimPrefix(u.version, "v") == strings.TrimPrefix(pending.Version, "v")
+	return (isNamed || isUnchanged) && hasVersion
+}
+
+// Advice tells a person how to release the lock. Each rollback has a number, because Helm would otherwise take the
+// revision before the newest, even one that has failed.
+func (u Upgrade) Advice() string {
+	r := u.Release
+	history := "`" + shell.Join("helm", "history", r.Name, "-n", r.Namespace) + "`"
+	rollback := func(revision int) string {
+		return "`" + shell.Join("helm", "rollback", "--wait", r.Name, fmt.Sprint(revision), "-n", r.Namespace) + "`"
+	}
+	if !u.IsLocked() { // the provider read the release before that operation began
+		return "another operation on " + u.Address + " has not ended: look at it with " + history
+	}
+	forward := fmt.Sprintf("revision %d of %s is %s: unless somebody is working on it now, go forward with %s in its cluster, which skips any hook that has not ended",
+		r.Revision, u.Address, r.Status, rollback(r.Revision))
+	if u.history == nil || u.history.deployed.Revision == 0 {
+		return forward + ", or find a revision to go back to with " + history
+	}
+	return forward + ", or go back with " + rollback(u.history.deployed.Revision)
+}
