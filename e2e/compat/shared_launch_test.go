@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration || matrix
 
 package compat
 
@@ -51,4 +51,14 @@ func (p person) finish(code int, name string) *result.Result {
 	r, err := result.Decode(message)
 	check(p.t, err)
 	return r
+}
+
+// keepOnly deletes the other Jobs. All Jobs are new, and so the earlier ones would pass for later than this one.
+func (p person) keepOnly(name string, jobs []batchv1.Job) {
+	background := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
+	for _, job := range jobs {
+		if job.Name != name {
+			check(p.t, p.server.Clientset().BatchV1().Jobs("launched").Delete(p.t.Context(), job.Name, background))
+		}
+	}
 }

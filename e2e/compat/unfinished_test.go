@@ -28,13 +28,7 @@ func TestUnfinished(t *testing.T) {
 		return "apply " + stack + " -f root --var n=1 --approve " + string(read(t, s.path(stack+"/hash")))
 	}
 	evicted := in(t).job(string(read(t, s.path("evicted/job"))))
-	// All Jobs are new, and so the earlier ones would pass for later than the evicted one.
-	for _, job := range stored.Jobs {
-		if job.Name != evicted.Name {
-			background := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
-			check(t, server.Clientset().BatchV1().Jobs("launched").Delete(t.Context(), job.Name, background))
-		}
-	}
+	in(t).keepOnly(evicted.Name, stored.Jobs)
 
 	t.Run("attach reads the launch and the handover", func(t *testing.T) {
 		secrets := server.Clientset().CoreV1().Secrets("launched")

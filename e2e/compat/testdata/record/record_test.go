@@ -17,7 +17,9 @@ func TestMain(m *testing.M) { os.Exit(kubetest.Run(m)) }
 
 func TestFlags(t *testing.T) {
 	s := newShell(t)
-	section, entry := regexp.MustCompile(`(?s)Commands:\n.*?\n\n`), regexp.MustCompile(`(?m)^  ([a-z-]+)`)
+	// The help of captf itself has its commands in groups, from "Plan and apply" on.
+	section := regexp.MustCompile(`(?s)(Plan and apply:\n.*)?Commands:\n.*?\n\n`)
+	entry := regexp.MustCompile(`(?m)^  ([a-z-]+)`)
 	var text string
 	var walk func(string)
 	walk = func(command string) {
