@@ -47,7 +47,7 @@ integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 	scripts/test.sh integration
 
 matrix-tools:
-	scripts/tools/conda.sh tofu terraform k8s providers aws clouds
+	scripts/tools/conda.sh tofu terraform k8s providers aws clouds $(if $(filter-out 0,$(FULL)),services)
 	scripts/tools/build.sh probe image
 
 matrix: matrix-tools ## the tests on every supported runtime version, with real providers (needs micromamba)
@@ -68,7 +68,7 @@ full: ## before a release: all that CI runs, without -short and with the race de
 	scripts/newest.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)
-	scripts/tools/conda.sh providers aws clouds
+	scripts/tools/conda.sh providers aws clouds services
 	scripts/torture.sh
 
 lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, and the API against the releases

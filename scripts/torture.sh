@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # torture.sh runs the long tests in full, as root: the kill matrix, random kills and signals, hidden secrets, two state
 # servers on one bucket under load, every interleaving of two controllers, and 50 clients that ask for leases. It needs
-# the tools of `make matrix`. With arguments, such as -run TestKillMatrix/cells/http, it only runs ./e2e/torture, and passes them on to
+# the tools of `make full`. With arguments, such as -run TestKillMatrix/cells/http, it only runs ./e2e/torture, and passes them on to
 # go test.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -7,6 +7,8 @@
 #   providers   a filesystem mirror of real providers that both runtimes can use, to .tools/providers
 #   aws         the same with the aws provider (1.3 GB), to .tools/aws, and the AWS simulator moto, to .tools/bin
 #   clouds      the same with the google, azurerm and helm providers, to .tools/clouds
+#   services    the same with the postgresql, vault and random providers, to .tools/services, and PostgreSQL and Vault
+#               themselves, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #   goreleaser  to .tools/bin, as is the group shellcheck
 #
@@ -25,8 +27,8 @@ cache=${CAPTF_TOOLS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/captf-runner/tools}/c
 
 say() { printf 'tools: %s\n' "$*" >&2; }
 
-install() { # PACKAGE=VERSION...: sets prefix to the directory that holds them
-	prefix=$cache/$(echo "$*" | sha256sum | cut -c1-16)
+install() { # PACKAGE=VERSION...: sets prefix to the directory that holds them, which is in $below or the cache
+	prefix=${below:-$cache}/$(echo "$*" | sha256sum | cut -c1-16)
 	[ ! -e "$prefix/.complete" ] || return 0
 	say "installing $*"
 	rm -rf "$prefix"
@@ -68,6 +70,15 @@ for group in "$@"; do
 		ln -sf "$prefix/bin/moto_server" "$tools/bin/"
 		;;
 	clouds) mirror clouds google=7.33.0 azurerm=4.74.0 helm=3.1.2 ;;
+	services)
+		mirror services postgresql=1.26.0 vault=5.9.0 random=3.9.0
+		# PostgreSQL refuses root, so root's tests run it as nobody, who cannot enter root's cache. It cannot be moved.
+		[ "$EUID" != 0 ] || readable=/var/cache/captf-runner
+		below=${readable:-} install postgresql=18.6
+		ln -sf "$prefix"/bin/{initdb,postgres,psql} "$tools/bin/"
+		install vault=2.0.1
+		ln -sf "$prefix/bin/vault" "$tools/bin/"
+		;;
 	k8s)
 		install "${k8s[@]}"
 		ln -sf "$prefix"/bin/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl} "$tools/bin/"
@@ -80,6 +91,6 @@ for group in "$@"; do
 		install shellcheck=0.11.0
 		ln -sf "$prefix/bin/shellcheck" "$tools/bin/"
 		;;
-	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, k8s, goreleaser or shellcheck"; exit 2 ;;
+	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, services, k8s, goreleaser or shellcheck"; exit 2 ;;
 	esac
 done

@@ -30,6 +30,12 @@ func Clouds(tb testing.TB) string {
 	return lightMirror(tb, "clouds")
 }
 
+// Services is [Providers] for the postgresql, vault and random providers, which only "make full" and "make torture" install.
+func Services(tb testing.TB) string {
+	tb.Helper()
+	return lightMirror(tb, "services")
+}
+
 // ReleasedAWS is [AWS] with the packages as they are released, for benchmarks.
 func ReleasedAWS(tb testing.TB) string {
 	tb.Helper()
