@@ -123,6 +123,8 @@ func nextFor(run journal.Run, e journal.Entry) string {
 		return "made again, unless it was saved"
 	case e.Undeletable != "":
 		return e.Undeletable + ": finish it by hand, and untaint it"
+	case e.LostSecret != "" && !e.WithoutSecret:
+		return "an import leaves its " + e.LostSecret + " empty: delete the object and --dismiss it, or --import it all the same"
 	case run.Searchable(e):
 		return "unless the state has it, the next apply or destroy searches for it; if that stops with candidates, --import one or --dismiss"
 	case !e.Begun() && run.InDoubt(e):

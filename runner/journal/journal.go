@@ -103,6 +103,10 @@ type Entry struct {
 	// Undeletable says what a half-made object lacks, and which argument rules out its replacement. No run changes
 	// resources while the state has that object as tainted.
 	Undeletable string `json:"undeletable,omitempty"`
+	// LostSecret is an attribute that the root needs and that an import leaves empty. A run sets it when it asks about
+	// the object. WithoutSecret is true if a person has given an ImportID since, and so has accepted the loss.
+	LostSecret    string `json:"lostSecret,omitempty"`
+	WithoutSecret bool   `json:"withoutSecret,omitempty"`
 }
 
 // Status is how far a creation got.
@@ -201,6 +205,7 @@ func (j *Journal) SetImportID(address, id string) bool {
 		if i := slices.IndexFunc(r.Entries, func(e Entry) bool { return e.Address == address }); i >= 0 {
 			e := &r.Entries[i]
 			e.Status, e.ImportID, e.Unseen, e.Search = Created, id, false, false
+			e.WithoutSecret = e.LostSecret != ""
 			return true
 		}
 	}

@@ -2,6 +2,7 @@ package address
 
 import (
 	"regexp"
+	"slices"
 	"sync"
 )
 
@@ -16,6 +17,14 @@ func Keys(address string) (keys []string) {
 		}
 	}
 	return keys
+}
+
+// ShareKeys reports whether two instances have the same keys, as far as both have any.
+func ShareKeys(one, other string) bool {
+	a := Keys(one)
+	b := Keys(other)
+	n := min(len(a), len(b))
+	return slices.Equal(a[:n], b[:n])
 }
 
 // InOtherModuleInstance reports whether two different resources lie in different instances of one module.

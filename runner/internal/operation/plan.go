@@ -53,6 +53,9 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	if err != nil {
 		return saved.summary, err
 	}
+	if len(verdict.differences) == 0 { // otherwise the refusal names them
+		o.Resumption.WarnOfStaleSecrets(saved.hashed())
+	}
 	// A destroy without changes needs no approval. An approved one is repeated to show that an encrypted state is empty.
 	if o.Op != naming.Destroy || saved.hasChanges {
 		if err := o.obtainApproval(ctx, saved, verdict, doc); err != nil {

@@ -45,6 +45,7 @@ const (
 	absent                  // the object does not exist
 	repeatable              // a second create makes no second object
 	doubtful                // there are candidates, and only a person may choose
+	secretless              // the object is the one, but an import loses its secret
 	unanswered              // nothing more is known
 )
 

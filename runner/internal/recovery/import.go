@@ -58,13 +58,18 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 		return slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return a.stage != inState })
 	}
 	p, err := r.awaitImports(ctx, passed(), p, run)
+	if err == nil {
+		err = r.withholdSecretless(ctx, passed(), p, run)
+	}
 	if err != nil || len(passed()) == 0 {
 		return err
 	}
 	if err := r.recordFailedCreates(ctx); err != nil {
 		return err
 	}
-	return r.pushImports(ctx, state, r.worklist.accept(passed(), p), p.moves, run)
+	in := r.worklist.accept(passed(), p)
+	r.warnOfStaleSecrets(in, p)
+	return r.pushImports(ctx, state, in, p.moves, run)
 }
 
 // pushImports pushes the state that the saved plan holds, with the imports that have passed the check.

@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -141,7 +142,8 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 	inFlight := w.kinds((*attempt).inFlight)
 	wanted := func(at string) bool {
 		mayBeNamesake := len(w.receipts) > 0 && inFlight[address.Type(at)]
-		return listed[at] || mayBeNamesake
+		mayMakeSecret := journal.Entry{Address: at}.StateOnly()
+		return listed[at] || mayBeNamesake || mayMakeSecret
 	}
 	changes, err = r.showChanges(ctx, wanted)
 	for _, a := range offers {

@@ -158,6 +158,9 @@ func (r *Recovery) blocked(stuck []finding) error {
 		created = "may have created"
 		next = "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
 	}
+	if stuck[0].withheld != "" {
+		next = "--dismiss ADDRESS once you have deleted the object, so that an apply makes a new one, or --import ADDRESS=ID to accept it without its secret"
+	}
 	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that could not be recovered: %s: %s; answer with `%s`: %s",
 		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
 	if stuck[0].Undeletable != "" || stuck[0].savedAtStop { // the state has it, so no import helps
@@ -174,6 +177,12 @@ func (r *Recovery) blocked(stuck []finding) error {
 
 // answersFor returns the commands that accept each candidate, and the one that rejects them all.
 func (r *Recovery) answersFor(f finding) (lines []string) {
+	if f.withheld != "" {
+		return []string{
+			"to get a new secret, delete the object, and then run: " + r.command + " --dismiss " + shell.Quote(f.Address),
+			"to accept the object without its " + f.LostSecret + ": " + r.command + " --import " + shell.Quote(f.Address+"="+f.withheld),
+		}
+	}
 	var ids []string
 	if len(f.candidates) == 0 && f.fate == result.FateUnknown && f.obstacle != "" {
 		lines = append(lines, "to accept an object, with the import ID that its provider documents: "+r.command+" --import "+shell.Quote(f.Address+"=ID"))

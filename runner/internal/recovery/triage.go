@@ -19,6 +19,7 @@ type finding struct {
 	fate       result.Fate
 	obstacle   string      // why a pending object, or any of the candidates, must not be imported
 	candidates []candidate // the objects that may be the unknown one
+	withheld   string      // the import ID of an object that is kept out of the state because of its lost secret
 	occupied   bool        // the state has an object at the address that has to give way
 	tainted    bool        // this run has imported it so that an apply replaces it
 	unfinished bool        // this run has imported it although its create had not ended

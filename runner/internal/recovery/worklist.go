@@ -227,6 +227,11 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 		f.fate = result.FateFound
 	case a.stage == inState:
 		f.fate = result.FateImported
+	case a.stage == secretless:
+		f.fate = result.FatePending
+		f.LostSecret = a.LostSecret
+		f.obstacle = a.why
+		f.withheld = a.offer.ImportID
 	case a.stage == absent && accepted == nil, a.stage == repeatable:
 		f.fate = ""
 	case accepted != nil && ambiguity != "":

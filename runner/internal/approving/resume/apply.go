@@ -106,7 +106,7 @@ func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.P
 		return nil, err
 	}
 	now := remainder.Plan{Plan: p, Lasting: lasting, Key: run.Key, InDoubt: cutOffSince(t.record.Last.Began, unknown)}
-	return t.stored.Approved.Check(progress, now), nil
+	return slices.Concat(t.staleSecrets(p), t.stored.Approved.Check(progress, now)), nil
 }
 
 // InDoubt returns the addresses of the unfinished apply's creates that are among the unknown ones.

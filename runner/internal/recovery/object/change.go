@@ -28,6 +28,9 @@ type Change struct {
 	Settings map[string]json.RawMessage
 
 	neverReturned map[string]json.RawMessage // the planned values of [provider.NeverReturned], by path
+	sensitive     []string                   // the paths of sensitive values, even if those are null or unknown
+	used          []string                   // the attributes that the plan's changes refer to; "" stands for all
+	expressions   map[string]json.RawMessage // of the arguments that the root sets
 }
 
 // Provider is the configuration of a provider.
@@ -45,10 +48,13 @@ func (p Provider) Reference() string { return strings.TrimSuffix(p.Name+"."+p.Al
 func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]Change, error) {
 	s, changes := jsonscan.New(plan), map[string]Change{}
 	var config configuration
+	var uses []use
 	err := s.Object(func(key []byte) error {
 		switch string(key) {
 		case "configuration":
 			return s.Decode(&config)
+		case "relevant_attributes":
+			return s.Decode(&uses)
 		case "resource_changes":
 			return s.Array(func() (err error) {
 				var r resourceChange
@@ -61,6 +67,7 @@ func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]C
 		return s.Skip()
 	})
 	for at, c := range changes {
+		c.used = usedOf(at, uses)
 		changes[at] = config.complete(c)
 	}
 	return changes, err
@@ -76,6 +83,7 @@ func (r resourceChange) read() (Change, error) {
 		Actions       tfjson.Actions
 		Before, After Attributes
 		Unknown       Attributes          `json:"after_unknown"`
+		Sensitive     Attributes          `json:"after_sensitive"`
 		Replacing     [][]json.RawMessage `json:"replace_paths"`
 		Importing     *struct{}
 	}
@@ -88,6 +96,11 @@ func (r resourceChange) read() (Change, error) {
 	for path, unknown := range doc.Unknown {
 		if unknown == "true" {
 			c.Unknown = append(c.Unknown, path)
+		}
+	}
+	for path, sensitive := range doc.Sensitive {
+		if sensitive == "true" {
+			c.sensitive = append(c.sensitive, path)
 		}
 	}
 	for _, steps := range doc.Replacing {
@@ -111,7 +124,7 @@ type module struct {
 	Resources []struct {
 		Address      string
 		Provider     string `json:"provider_config_key"`
-		Expressions  map[string]ignored
+		Expressions  map[string]json.RawMessage
 		Provisioners []ignored
 	}
 	Calls map[string]struct{ Module module } `json:"module_calls"`
@@ -133,6 +146,7 @@ func (config configuration) complete(c Change) Change {
 			continue
 		}
 		c.Provider, c.Provisioned, c.Configured = config.Providers[r.Provider], len(r.Provisioners) > 0, map[string]bool{}
+		c.expressions = r.Expressions
 		for name := range r.Expressions {
 			c.Configured[name] = true
 		}

@@ -63,7 +63,7 @@ func (w Writes) Diverged(g graph.Graph) []string {
 	for _, sent := range w.Sent {
 		for _, kept := range w.Kept {
 			shared := slices.ContainsFunc(sources[sent], func(source string) bool { return slices.Contains(sources[kept], source) })
-			if shared && sent != kept && belongTogether(sent, kept) {
+			if shared && sent != kept && address.ShareKeys(sent, kept) { // instances with different keys usually have a secret each
 				diverged[sent] = true
 				diverged[kept] = true
 			}
@@ -83,13 +83,4 @@ func generators(g graph.Graph, at string) []string {
 		return direct
 	}
 	return through(func(resource string) bool { return address.Type(resource) != "ephemeral" })
-}
-
-// belongTogether reports whether two instances have the same keys, as far as both have any. Instances with
-// different keys usually have a secret each.
-func belongTogether(one, other string) bool {
-	a := address.Keys(one)
-	b := address.Keys(other)
-	n := min(len(a), len(b))
-	return slices.Equal(a[:n], b[:n])
 }

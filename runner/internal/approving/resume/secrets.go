@@ -1,0 +1,48 @@
+package resume
+
+import (
+	"bytes"
+	"encoding/json"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// staleSecrets describes the objects of the unfinished apply that a recovery has imported, and that keep a secret
+// which the plan makes again. The undisturbed apply would have left both with the same secret.
+func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []string) {
+	if !t.record.Last.Unfinished() {
+		return nil
+	}
+	imported := map[string]bool{}
+	for at, steps := range t.record.Last.Progress.Resources {
+		if steps.Recovered {
+			imported[at] = true
+		}
+	}
+	if len(imported) == 0 {
+		return nil
+	}
+	needed := &tfjson.Plan{Config: p.Config}
+	for _, rc := range p.ResourceChanges {
+		if rc != nil && (imported[rc.Address] || journal.Entry{Address: rc.Address}.StateOnly()) {
+			needed.ResourceChanges = append(needed.ResourceChanges, rc)
+		}
+	}
+	// Neither call can fail for a plan that was decoded from JSON.
+	text, _ := json.Marshal(needed)
+	changes, _ := object.ReadChanges(bytes.NewReader(text), func(string) bool { return true })
+	for _, stale := range object.StaleSecrets(changes, imported) {
+		all = append(all, stale.String())
+	}
+	return all
+}
+
+// WarnOfStaleSecrets tells those who make a new plan what the approval of the unfinished apply does not cover.
+func (t *Tracker) WarnOfStaleSecrets(p *tfjson.Plan) {
+	for _, stale := range t.staleSecrets(p) {
+		t.Steps.Console.Warn(stale)
+	}
+}

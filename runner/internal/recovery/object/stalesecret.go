@@ -1,0 +1,120 @@
+package object
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// StaleSecret is an argument that keeps a secret which was lost with a state, although the plan makes that secret again.
+type StaleSecret struct {
+	Holder, Argument string // the imported resource, and its argument
+	Source           string // the resource that makes the secret
+}
+
+// String says what is wrong, and the way on.
+func (s StaleSecret) String() string {
+	return s.Holder + " keeps its old " + s.Argument + ", although " + s.Source + " was lost and is made again, so the new secret will not work: " +
+		"plan with --replace " + shell.Quote(s.Holder) + ", or give it the new secret by hand after the apply"
+}
+
+// StaleSecrets returns those of the resources that a recovery has imported. It follows only direct references,
+// because a plan does not show locals.
+func StaleSecrets(changes map[string]Change, imported map[string]bool) (all []StaleSecret) {
+	var sources []Change
+	for _, c := range changes {
+		isMadeAgain := journal.Entry{Address: c.Address}.StateOnly() && (c.Actions.Create() || c.Actions.Replace())
+		if isMadeAgain && len(c.generatedSecrets()) > 0 {
+			sources = append(sources, c)
+		}
+	}
+	for at := range imported {
+		holder := changes[at]
+		isKept := holder.Actions.NoOp() || holder.Actions.Update()
+		if !isKept || len(sources) == 0 {
+			continue
+		}
+		for argument, references := range holder.references() {
+			for _, source := range sources {
+				if source.feeds(at, references) && holder.keeps(argument) {
+					all = append(all, StaleSecret{Holder: at, Argument: argument, Source: source.Address})
+				}
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b StaleSecret) int { return strings.Compare(a.String(), b.String()) })
+	return all
+}
+
+var (
+	referencePath = lazyregexp.New(`^(.*)\.references\.\d+$`)
+	index         = lazyregexp.New(`\.\d+\b`)
+)
+
+// withoutIndexes returns a path without the positions of its blocks, which differ between a root and a plan.
+func withoutIndexes(path string) string { return index().ReplaceAllString(path, "") }
+
+// references returns what each argument refers to, by its path without indexes. Beside each reference, a runtime
+// lists its shorter forms.
+func (c Change) references() map[string][]string {
+	all := map[string][]string{}
+	for name, expression := range c.expressions {
+		var parts Attributes
+		_ = json.Unmarshal(expression, &parts) // it was read as JSON
+		for path, reference := range parts {
+			m := referencePath().FindStringSubmatch(name + "." + path)
+			if m != nil {
+				argument := withoutIndexes(m[1])
+				all[argument] = append(all[argument], reference)
+			}
+		}
+	}
+	return all
+}
+
+// feeds reports whether one of these references of another resource takes a value that this create generates.
+func (c Change) feeds(holder string, references []string) bool {
+	resource := address.InModule(c.Address)
+	module, key := splitAt(c.Address, resource)
+	holdersModule, _ := splitAt(holder, address.InModule(holder))
+	if module != holdersModule {
+		return false
+	}
+	for _, reference := range references {
+		attribute, isNamed := strings.CutPrefix(reference, resource+key+".")
+		if isNamed && !c.isKnown(argument(address.WithoutKeys(attribute))) {
+			return true
+		}
+	}
+	// Of a reference with a computed key, only the resource is listed.
+	namesPart := func(r string) bool { return strings.HasPrefix(r, resource+".") || strings.HasPrefix(r, resource+"[") }
+	return slices.Contains(references, resource) && !slices.ContainsFunc(references, namesPart) && address.ShareKeys(holder, c.Address)
+}
+
+// splitAt returns what an address has before and after its resource: the module's instance, and the key.
+func splitAt(at, resource string) (module, key string) {
+	i := max(strings.LastIndex(at, resource), 0)
+	return at[:i], strings.TrimPrefix(at[i:], resource)
+}
+
+// keeps reports whether the plan leaves an argument as it is. A write-only argument is in no plan, and is sent if its
+// version changes.
+func (c Change) keeps(argument string) bool {
+	isOther := func(path, _ string) bool {
+		path = withoutIndexes(path)
+		isVersion := strings.HasSuffix(argument, "_wo") && strings.HasPrefix(path, argument+"_")
+		return !within(path, argument) && !isVersion
+	}
+	mayChange := func(unknown string) bool { return !isOther(unknown, "") || within(argument, withoutIndexes(unknown)) }
+	before := maps.Clone(c.Before)
+	after := maps.Clone(c.After)
+	maps.DeleteFunc(before, isOther)
+	maps.DeleteFunc(after, isOther)
+	return maps.Equal(before, after) && !slices.ContainsFunc(c.Unknown, mayChange)
+}

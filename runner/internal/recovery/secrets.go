@@ -1,0 +1,100 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"os"
+	"regexp"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// withholdSecretless keeps out of the state the objects whose secret only the answer to their create had, such as
+// an access key. An apply would pass null on in place of that secret. A taint is no way out, because the secret
+// may be in use already.
+func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, imports importPlan, run step.RunFunc) error {
+	suspects := slices.DeleteFunc(slices.Clone(passed), func(a *attempt) bool { return !r.mayLoseSecret(imports.changes[a.Address]) })
+	if len(suspects) == 0 {
+		return nil
+	}
+	creates, err := r.planCreates(ctx, suspects, run)
+	if err != nil {
+		for _, a := range passed {
+			a.stage = offered // nothing is pushed
+		}
+		return err
+	}
+	for _, a := range suspects {
+		secret := lostSecret(imports.changes[a.Address], creates)
+		switch {
+		case secret == "":
+		case a.WithoutSecret || r.Op == naming.Destroy:
+			r.Steps.Console.Warn("this resource is imported without its secret, so whatever refers to that attribute gets null", "resource", a.Address, "attribute", secret)
+		default:
+			a.stage = secretless
+			a.LostSecret = secret
+			a.why = "an import cannot read its " + secret + ", so an apply would pass on null in place of that secret"
+		}
+	}
+	return nil
+}
+
+// mayLoseSecret spares most recoveries another plan. The plan of an import lacks a reference whose null changes no
+// output or fails a resource, so the root's text counts too.
+func (r *Recovery) mayLoseSecret(imported object.Change) bool {
+	return slices.ContainsFunc(imported.EmptySecrets(), func(name string) bool {
+		return imported.Uses(name) || r.Root.Mentions(regexp.MustCompile(`[."]`+regexp.QuoteMeta(name)+`\b`))
+	})
+}
+
+// lostSecret returns an attribute that the root refers to and that an import has lost, or "" if there is none. What
+// the plan of the creates has failed to rule out counts as lost.
+func lostSecret(imported object.Change, creates importPlan) string {
+	create, shown := creates.changes[imported.Address]
+	lost := imported.EmptySecrets()
+	if shown {
+		lost = create.LostSecrets(imported.Before)
+	}
+	for _, name := range lost {
+		if create.Uses(name) || !shown || len(creates.errors) > 0 {
+			return name
+		}
+	}
+	return ""
+}
+
+// planCreates makes a plan without imports, which shows what a create generates, and what refers to that. The saved
+// plan stays that of the imports.
+func (r *Recovery) planCreates(ctx context.Context, wanted []*attempt, run step.RunFunc) (p importPlan, err error) {
+	aside := r.Dir.Plan() + ".imports"
+	if err := os.Rename(r.Dir.Plan(), aside); err != nil {
+		return p, failure.Workdir(err)
+	}
+	defer func() {
+		if notBack := os.Rename(aside, r.Dir.Plan()); notBack != nil {
+			err = errors.Join(err, failure.Workdir(notBack))
+		}
+	}()
+	out, err := run(ctx, r.planCommand(wanted))
+	if saved, _ := workdir.Exists(r.Dir.Plan()); err != nil || !saved {
+		return p, err
+	}
+	p.errors = out.Output.Errors
+	listed := addresses(wanted, func(*attempt) bool { return true })
+	p.changes, err = r.showChanges(ctx, func(at string) bool { return listed[at] })
+	return p, err
+}
+
+// warnOfStaleSecrets names the imports that keep a secret which an apply makes again.
+func (r *Recovery) warnOfStaleSecrets(in acceptedImports, p importPlan) {
+	kept := addresses(in.attempts, func(a *attempt) bool { return !a.tainted })
+	for _, stale := range object.StaleSecrets(p.changes, kept) {
+		r.Steps.Console.Warn(stale.String())
+		r.Steps.Console.Alert("SecretsDiffer", stale.String())
+	}
+}
