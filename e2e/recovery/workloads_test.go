@@ -35,6 +35,13 @@ const (
         }
       }
     }`
+	// An import does not read this block.
+	setArguments = `service_name = "shop"
+    update_strategy {
+      type = "RollingUpdate"
+      rolling_update { partition = 0 }
+    }
+    `
 	podsReady   = `{"observedGeneration": GENERATION, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1}`
 	hasBalancer = `{"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}`
 	jobComplete = `{"startTime": "2026-01-01T00:00:00Z", "completionTime": "2026-01-01T00:00:00Z",
@@ -45,7 +52,7 @@ const (
 
 var (
 	deployment  = workload{"deployment", "apis/apps/v1", "deployments", podSelector + podTemplate, podsReady}
-	statefulSet = workload{"stateful_set", "apis/apps/v1", "statefulsets", "service_name = \"shop\"\n" + podSelector + podTemplate, podsReady}
+	statefulSet = workload{"stateful_set", "apis/apps/v1", "statefulsets", setArguments + podSelector + podTemplate, podsReady}
 	daemonSet   = workload{"daemon_set", "apis/apps/v1", "daemonsets", podSelector + podTemplate, `{"observedGeneration": GENERATION, "desiredNumberScheduled": 1, "numberReady": 1}`}
 	job         = workload{"job", "apis/batch/v1", "jobs", podTemplate, jobComplete}
 	claim       = workload{"persistent_volume_claim", "api/v1", "persistentvolumeclaims", `access_modes = ["ReadWriteOnce"]

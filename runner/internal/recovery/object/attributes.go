@@ -7,6 +7,7 @@ package object
 
 import (
 	"cmp"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -73,6 +74,11 @@ func Same(kind string, a, b Attributes) bool {
 		}
 	}
 	return true
+}
+
+// remove deletes the value at a path, or all the values of a block.
+func (a Attributes) remove(path string) {
+	maps.DeleteFunc(a, func(inner, _ string) bool { return within(inner, path) })
 }
 
 // within reports whether path is outer, or a part of it.

@@ -31,7 +31,7 @@ func (a Attributes) Traits() Traits {
 func (c Change) Traits() Traits {
 	readable := maps.Clone(c.After)
 	for _, path := range provider.NeverReturned(c.Type) {
-		delete(readable, path)
+		readable.remove(path)
 	}
 	return readable.Traits()
 }

@@ -64,7 +64,12 @@ func member(outer json.RawMessage, step string) json.RawMessage {
 func (c *Change) AssumePlanned() {
 	for path, value := range c.neverReturned {
 		c.Settings[path] = value
-		c.Before[path] = c.After[path]
+		c.Before.remove(path)
+		for inner, planned := range c.After {
+			if within(inner, path) {
+				c.Before[inner] = planned
+			}
+		}
 		c.Replacing = slices.DeleteFunc(c.Replacing, func(replacing string) bool { return replacing == path })
 	}
 }

@@ -13,7 +13,7 @@ func CreatesAtOnce(kind string) bool { return Of(kind) == &kubernetes || Of(kind
 
 // kubeUnread matches what the import of a Kubernetes object leaves out: the arguments that only steer the provider,
 // and the labels and annotations that the provider takes for the cluster's own.
-var kubeUnread = lazyregexp.New(`^(wait|timeouts|manifest|field_manager|computed_fields)|_wo_revision$|\.(labels|annotations)\.([^/]*\.)?kubernetes\.io/`)
+var kubeUnread = lazyregexp.New(`^(wait|target_state|timeouts|manifest|field_manager|computed_fields)|_wo_revision$|\.(labels|annotations)\.([^/]*\.)?kubernetes\.io/`)
 
 // ImportReads reports whether an import is known to read the attribute at a path. If the imported object lacks
 // such an attribute, the real object lacks it too.

@@ -36,6 +36,13 @@ var kubernetes = Provider{
 	places:     []string{kubeNamespace},
 	containers: map[string][]string{"kubernetes_namespace": {kubeNamespace, manifestNamespace}},
 	isMissing:  manifestIsMissing,
+	// The provider reads these only if the state has them. Once it does, a refresh shows a change by hand.
+	neverReturned: map[string][]string{
+		"kubernetes_secret":          {"binary_data"},
+		"kubernetes_secret_v1":       {"binary_data"},
+		"kubernetes_stateful_set":    {"spec.0.update_strategy"},
+		"kubernetes_stateful_set_v1": {"spec.0.update_strategy"},
+	},
 }
 
 // collectionURI matches where objects are created. A subresource, such as a token, has more steps, and a

@@ -138,6 +138,6 @@ func (l *Log) Status(kind string, o Attributes) Status {
 	return Status{}
 }
 
-// NeverReturned returns the paths of the arguments that the cloud never returns, and for which an import
+// NeverReturned returns the paths of the arguments and blocks that an import cannot read, and for which it
 // makes up a value.
 func NeverReturned(kind string) []string { return slices.Clone(Of(kind).neverReturned[kind]) }
