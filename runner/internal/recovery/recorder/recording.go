@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -24,6 +26,10 @@ const (
 	// quiet time is written at once. docs/guarantees.md says that the journal is up to 250 ms late, which
 	// has to cover this pause and one write.
 	batchTime = 150 * time.Millisecond
+	// The start of a create cuts that pause short: this many times in a row, and then so often a second.
+	// A burst of thousands of creates is thus still written in batches.
+	maxEarlyWrites       = 30
+	earlyWritesPerSecond = 2
 	// retryTime is the pause after a write has failed.
 	retryTime = time.Second
 )
@@ -41,6 +47,7 @@ type recording struct {
 	run   journal.Run // without its entries
 	calls []string    // the call of each receipt in run, in the same order
 	wake  chan struct{}
+	begun chan struct{} // has a value if a create has started that no write has taken up
 }
 
 // Record makes c keep the journal. Call end once c has run and been cleaned up after.
@@ -60,7 +67,8 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 	if r.Journal == nil || !writesState {
 		return func(step.Outcome, Ending) {}
 	}
-	rec := &recording{Recorder: r, wake: make(chan struct{}, 1), createTracker: createTracker{index: map[string]int{}, ids: r.ids}}
+	rec := &recording{Recorder: r, wake: make(chan struct{}, 1), begun: make(chan struct{}, 1)}
+	rec.createTracker = createTracker{index: map[string]int{}, ids: r.ids}
 	rec.run = journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()}
 	if c.Name == step.Apply {
 		rec.run.Lineage = r.lineage(ctx)
@@ -125,8 +133,16 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 		r.note(func() {
 			r.change(e, r.Steps.CutOff(e))
 			r.run.Busy = true
+			if startsRealCreate(e) {
+				signal(r.begun)
+			}
 		})
 	}
+}
+
+// startsRealCreate reports whether a kill may from now on leave an object that the state lacks.
+func startsRealCreate(e runtime.Event) bool {
+	return e.Starts() && e.Hook.Action == plan.Create && !journal.Entry{Address: e.Hook.Resource.Addr}.StateOnly()
 }
 
 func (r *recording) note(change func()) {
@@ -136,34 +152,65 @@ func (r *recording) note(change func()) {
 	r.writeSoon()
 }
 
-func (r *recording) writeSoon() {
+func (r *recording) writeSoon() { signal(r.wake) }
+
+func signal(c chan<- struct{}) {
 	select {
-	case r.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
 
 // keepWriting writes until running ends. It pauses only while the journal says that it is busy.
 func (r *recording) keepWriting(running, requests context.Context) {
+	earlyWrites := rate.NewLimiter(earlyWritesPerSecond, maxEarlyWrites)
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
 			return
 		case <-r.wake:
 		}
-		r.mu.Lock()
-		run := r.run
-		run.Entries = slices.Clone(r.entries)
-		r.run.Busy = false
-		r.mu.Unlock()
+		run := r.takeChanges()
 		err := r.write(requests, run)
 		switch {
 		case err != nil:
 			timeout.Sleep(running, retryTime)
 			r.writeSoon()
 		case run.Busy:
-			timeout.Sleep(running, batchTime)
+			r.rest(running, earlyWrites)
 			r.writeSoon()
+		}
+	}
+}
+
+// takeChanges returns the run for the next write. It is busy if anything has happened since the last one.
+func (r *recording) takeChanges() journal.Run {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	run := r.run
+	run.Entries = slices.Clone(r.entries)
+	r.run.Busy = false
+	select {
+	case <-r.begun: // this write has that start, so it must not end the next rest
+	default:
+	}
+	return run
+}
+
+// rest waits for [batchTime], or until a create starts. A dependent starts just after the end of another
+// create, and its object could exist before the rest is over.
+func (r *recording) rest(running context.Context, earlyWrites *rate.Limiter) {
+	over := time.After(batchTime)
+	for {
+		select {
+		case <-running.Done():
+			return
+		case <-over:
+			return
+		case <-r.begun:
+			if earlyWrites.Allow() {
+				return
+			}
 		}
 	}
 }
