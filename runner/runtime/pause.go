@@ -2,6 +2,9 @@ package runtime
 
 import (
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -14,13 +17,13 @@ const (
 	noticeTime = 2 * time.Second
 )
 
-// interruptBetweenRequests sends the first SIGINT at a moment when no create should be waiting for an answer. At
-// that signal a runtime cancels the calls of its providers, and never learns the ID of an object whose request
-// had no answer yet. It returns well within the time that is left.
+// interruptBetweenRequests sends the first SIGINT at a moment when no change should be waiting for an answer. At
+// that signal a runtime cancels the calls of its providers, and never learns what has become of a request
+// that had no answer yet. It returns well within the time that is left.
 //
 // The providers are processes of their own. First only they run, and get their answers. Then only the runtime
 // runs, which cannot start a change without them.
-func interruptBetweenRequests(runtime *os.Process, ended <-chan struct{}, left time.Duration) {
+func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan struct{}, left time.Duration) {
 	sleep := func(d time.Duration) {
 		select {
 		case <-ended:
@@ -34,5 +37,53 @@ func interruptBetweenRequests(runtime *os.Process, ended <-chan struct{}, left t
 	_ = runtime.Signal(os.Interrupt)
 	_ = runtime.Signal(syscall.SIGCONT)
 	sleep(noticeTime)
+	if p.EndingPause != nil {
+		p.EndingPause(func(provider string) bool { return killPlugins(runtime.Pid, provider) })
+	}
 	_ = syscall.Kill(group, syscall.SIGCONT)
+}
+
+// killProvider kills the processes of a provider such as aws, and reports whether there were any.
+type killProvider = func(provider string) bool
+
+// pauseSink is a [Sink] that decides which providers outlive the pause of a stop.
+type pauseSink interface {
+	EndingPause(sofar *Output, kill killProvider)
+}
+
+func (r *reader) writing() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.output.Changes, func(c Started) bool { return !c.Ended && (c.Action == "create" || c.Action == "update") })
+}
+
+func (r *reader) endingPause(kill killProvider) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if sink, decides := r.sink.(pauseSink); decides {
+		sink.EndingPause(r.output, kill)
+	}
+}
+
+// killPlugins is [killProvider] for the runtime that leads this process group. A provider has one process for each
+// of its configurations.
+func killPlugins(group int, provider string) (killed bool) {
+	for _, pid := range processes() {
+		if statOf(pid).group == group && isPlugin(pid) && providerOf(pid) == provider {
+			killed = syscall.Kill(pid, syscall.SIGKILL) == nil || killed
+		}
+	}
+	return killed
+}
+
+// providerOf returns aws for a process that was started as terraform-provider-aws_v6.0.0, and "" if it has no such name.
+func providerOf(pid int) string {
+	arguments, _ := os.ReadFile(procFile(pid, "cmdline")) // it may have ended
+	program, _, _ := strings.Cut(string(arguments), "\x00")
+	versioned, isProvider := strings.CutPrefix(filepath.Base(program), "terraform-provider-")
+	if !isProvider {
+		return ""
+	}
+	name, _, _ := strings.Cut(versioned, "_")
+	return name
 }

@@ -24,7 +24,7 @@ func TestRunnerKilledDuringThePause(t *testing.T) {
 		p := shell(`mkfifo calls; exec 9<>calls; trap 'echo >&9' INT; read -r _ <&9 & echo $! >provider; echo $$ >runtime
 			until wait; do :; done; echo saved >log`)
 		p.Dir = dir
-		p.Creating = func() bool { return true }
+		p.Writing = func() bool { return true }
 		_, err := p.Run(t.Context(), stop)
 		t.Fatalf("the runner outlived its child: %v", err)
 	}
@@ -55,7 +55,7 @@ func TestRunnerKilledDuringThePause(t *testing.T) {
 func TestStopDoesNotWakeWhatSomebodyElseHasPaused(t *testing.T) {
 	p := shell(`echo $$ >runtime; kill -STOP $$`)
 	p.Dir = t.TempDir()
-	p.Creating = func() bool {
+	p.Writing = func() bool {
 		file := filepath.Join(p.Dir, "runtime")
 		awaitText(t, file, "\n")
 		awaitText(t, procFile(pidIn(t, file), "status"), "(stopped)")

@@ -32,8 +32,10 @@ type process struct {
 	// Inherited is an open file that the process and its descendants inherit, or nil. A flock on it
 	// is held until the last of them has ended.
 	Inherited *os.File
-	// Creating, unless it is nil, reports whether a create is in flight.
-	Creating func() bool
+	// Writing, unless it is nil, reports whether a create or an update is in flight. A stop then begins with a pause.
+	Writing func() bool
+	// EndingPause, unless it is nil, is called at the end of that pause, before the providers learn of the stop.
+	EndingPause func(kill killProvider)
 }
 
 // Exit describes how a process ended.
@@ -112,10 +114,10 @@ func (p process) waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 			press(cmd, ended, localLadder, &exit)
 		}
 	case <-stop.Done():
-		creating := p.Creating != nil && p.Creating()
-		if creating && !statOf(cmd.Process.Pid).paused { // the runner ends no pause but its own
+		writing := p.Writing != nil && p.Writing()
+		if writing && !statOf(cmd.Process.Pid).paused { // the runner ends no pause but its own
 			exit.Asked = true
-			interruptBetweenRequests(cmd.Process, ended, stop.ladder().again)
+			p.interruptBetweenRequests(cmd.Process, ended, stop.ladder().again)
 			escalate(cmd, ended, stop.ladder(), &exit)
 		} else {
 			press(cmd, ended, stop.ladder(), &exit)

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 
@@ -100,7 +99,8 @@ func (r *Runtime) RunInput(ctx context.Context, args []string, input io.Reader, 
 	}
 	p := r.process(args)
 	p.Stdin, p.Stdout, p.Stderr = input, paced{stdout.lines, reader.begun}, stderr.lines
-	p.Creating = reader.creating
+	p.Writing = reader.writing
+	p.EndingPause = reader.endingPause
 	if r.MaxPlanned > 0 {
 		var halt context.CancelCauseFunc
 		ctx, halt = context.WithCancelCause(ctx)
@@ -222,12 +222,6 @@ func (r *reader) begun() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.output.Changes)
-}
-
-func (r *reader) creating() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.output.Changes, func(c Started) bool { return c.Action == "create" && !c.Ended })
 }
 
 func (r *reader) text(line []byte) {

@@ -23,7 +23,8 @@ type sink struct {
 	planned  func([]runtime.Change)  // the step has announced all of its changes; called once
 	begun    func([]runtime.Started) // a change to a resource began or ended
 
-	watch []func(runtime.Event, *runtime.Output)
+	watch       []func(runtime.Event, *runtime.Output)
+	endingPause func(sofar *runtime.Output, kill func(provider string) bool)
 
 	quiet bool // show nothing unless the step fails
 	hold  bool // show text only if the step fails
@@ -68,6 +69,11 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	if text := e.Text(); text != "" && !s.quiet {
 		s.console.Print(text)
 	}
+}
+
+// EndingPause is called at the end of a stop's pause, while the providers are still paused.
+func (s *sink) EndingPause(sofar *runtime.Output, kill func(provider string) bool) {
+	s.endingPause(sofar, kill)
 }
 
 // namesIn returns the address of the resource and the path of the file that an event is about.

@@ -7,12 +7,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/captf/captf-runner/internal/state/address"
-	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -63,6 +62,8 @@ type Command struct {
 	// Watch gets every event, and must not block. OwnLock, if not nil, gets the ID of the command's lock.
 	Watch   []func(e runtime.Event, sofar *runtime.Output)
 	OwnLock func(id string)
+	// Receipts, if not nil, returns those that the command's creates have got so far.
+	Receipts func() []journal.Receipt
 }
 
 // RunFunc runs a command, and cleans up if it fails.
@@ -84,6 +85,8 @@ type Runner struct {
 
 	started   bool // some command could be started
 	versioned bool // the version of the runtime is recorded
+
+	killed []string // the providers that a stop has killed
 }
 
 // Observer knows about the lock while a command runs.
@@ -178,16 +181,6 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	return o, nil
 }
 
-// Cancelled reports whether an event that has just come says that the stop has ended a change. Any error
-// after the request to stop counts, because providers have many words for it, such as "empty result".
-func (r *Runner) Cancelled(e runtime.Event) bool { return e.Fails() && r.Stop.Cause() != nil }
-
-// CutOff is like [Runner.Cancelled], but also knows the providers that report a cancelled change as a success.
-func (r *Runner) CutOff(e runtime.Event) bool {
-	mayBeUnfinished := e.Completes() && r.Stop.Cause() != nil && provider.SucceedsAtStop(address.Type(e.Hook.Resource.Addr))
-	return mayBeUnfinished || r.Cancelled(e)
-}
-
 // watch starts everything that runs alongside a command and depends on its output, until end is
 // called. None of it delays the command.
 func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp context.CancelCauseFunc) (out *sink, end func()) {
@@ -198,6 +191,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
 		quiet: c.Quiet, watch: c.Watch,
 	}
+	out.endingPause = func(sofar *runtime.Output, kill func(string) bool) { r.endPause(c, sofar, kill) }
 	if c.Changes {
 		out.planned = func(all []runtime.Change) { background.Go(func() { r.Report.ListChanges(running, c.Name, all) }) }
 	}

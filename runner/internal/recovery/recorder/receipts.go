@@ -31,6 +31,7 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 		return func() {}
 	}
 	r.Steps.Report.Receipts(result.ReceiptsOn)
+	c.Receipts = r.receipts
 	return func() {
 		closeLog()
 		missedAny := slices.ContainsFunc(r.entries, func(e journal.Entry) bool {
@@ -41,6 +42,12 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 			r.Steps.Report.Receipts(result.ReceiptsMissed)
 		}
 	}
+}
+
+func (r *recording) receipts() []journal.Receipt {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.run.Receipts
 }
 
 // Accept adds a receipt to the journal. The log may be ahead of the events, so the run counts as busy.

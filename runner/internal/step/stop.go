@@ -1,0 +1,83 @@
+package step
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// Cancelled reports whether an event that has just come says that the stop has ended a change. Any error
+// after the request to stop counts, because providers have many words for it, such as "empty result".
+func (r *Runner) Cancelled(e runtime.Event) bool { return e.Fails() && r.Stop.Cause() != nil }
+
+// CutOff is like [Runner.Cancelled], but also knows the providers that report a cancelled change as a success.
+func (r *Runner) CutOff(e runtime.Event) bool {
+	mayBeUnfinished := e.Completes() && r.Stop.Cause() != nil && provider.SucceedsAtStop(address.Type(e.Hook.Resource.Addr))
+	return mayBeUnfinished || r.Cancelled(e)
+}
+
+// LostProvider reports whether an event that has just come says that a change has failed because the stop has killed
+// its provider. The runtime has then kept the old values.
+func (r *Runner) LostProvider(e runtime.Event) bool {
+	return e.Fails() && r.HasKilled(e.Hook.Resource.Addr)
+}
+
+// HasKilled reports whether the stop has killed the provider of a resource.
+func (r *Runner) HasKilled(at string) bool { return slices.Contains(r.killed, providerAt(at)) }
+
+// endPause kills the providers that would cancel an update. Such a provider saves all the planned values, also those
+// that it has not sent, and no later plan shows that a password is missing.
+func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider string) bool) {
+	var receipts []journal.Receipt
+	if c.Receipts != nil {
+		receipts = c.Receipts()
+	}
+	for _, name := range providersToKill(sofar.Changes, receipts) {
+		if kill(name) {
+			r.killed = append(r.killed, name)
+			r.Console.Info("killed a provider during an update, so that the state keeps the old values; the runtime reports that as a crash", "provider", name)
+		}
+	}
+}
+
+// providersToKill returns those that would cancel an open update. It spares one that has an open create without a
+// receipt, because only the provider itself may know the ID of that object.
+func providersToKill(changes []runtime.Started, receipts []journal.Receipt) (names []string) {
+	spared := map[string]bool{}
+	for _, c := range changes {
+		kind := address.Type(c.Address)
+		switch {
+		case c.Ended || !provider.CancelsUpdates(kind):
+		case c.Action == plan.Update:
+			names = append(names, providerAt(c.Address))
+		case c.Action == plan.Create && !allHaveReceipts(kind, changes, receipts):
+			spared[providerAt(c.Address)] = true
+		}
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return spared[name] })
+}
+
+// allHaveReceipts reports whether each create of a type has a receipt. A receipt does not name its resource, so there
+// has to be one for each change that may have got one.
+func allHaveReceipts(kind string, changes []runtime.Started, receipts []journal.Receipt) bool {
+	lacking := 0
+	for _, c := range changes {
+		mayHaveOne := c.Action == plan.Create || (c.Action == plan.Update && provider.UpdatesLookLikeCreates(kind))
+		if mayHaveOne && address.Type(c.Address) == kind {
+			lacking++
+		}
+	}
+	for _, r := range receipts {
+		if len(r.Identifiers) > 0 && provider.Receipt(r).IsOf(kind, nil) {
+			lacking--
+		}
+	}
+	return lacking <= 0
+}
+
+func providerAt(at string) string { return provider.Of(address.Type(at)).Name() }
