@@ -122,13 +122,20 @@ var stopSignals = []os.Signal{
 	unix.SignalNum("SIGSTKFLT"), // only Linux has it
 }
 
+// received is the cause of a stop by a signal. The run tells a person's Ctrl-C from an eviction by that signal.
+type received struct{ signal os.Signal }
+
+func (r received) Error() string     { return fmt.Sprintf("%s: %s", runner.ErrSignal, r.signal) }
+func (r received) Unwrap() error     { return runner.ErrSignal }
+func (r received) Signal() os.Signal { return r.signal }
+
 // watchSignals turns the first of these signals, or SIGHUP, into the stop request. Later ones
 // change nothing, but are caught until the very end: without a handler, they would end the process
 // with a meaningless exit code.
 func watchSignals(signals chan os.Signal, stop *runtime.Stop, log *slog.Logger) {
 	go func() {
 		for s := range signals {
-			if stop.Request(fmt.Errorf("%w: %s", runner.ErrSignal, s)) {
+			if stop.Request(received{s}) {
 				left := time.Until(stop.Deadline()).Round(time.Second)
 				log.Warn("asked to stop: the running step ends its work and saves the state", "signal", s.String(), "for at most", left)
 				continue

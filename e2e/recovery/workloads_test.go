@@ -59,6 +59,10 @@ var (
     resources { requests = { storage = "1Gi" } }`, `{"phase": "Bound"}`}
 	service = workload{"service", "api/v1", "services", `type = "LoadBalancer"
     port { port = 80 }`, hasBalancer}
+	pod = workload{"pod", "api/v1", "pods", `container {
+      name  = "shop"
+      image = var.image
+    }`, `{"phase": "Succeeded"}`}
 	ingress = workload{"ingress", "apis/networking.k8s.io/v1", "ingresses", `rule { host = "shop.test" }`, hasBalancer}
 )
 
@@ -175,8 +179,8 @@ func (s *site) wantNoDependent(t *testing.T) {
 func TestResumedApplyWaitsForEachKindOfWorkload(t *testing.T) {
 	t.Parallel()
 	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-		all := []workload{deployment, statefulSet, daemonSet, job, claim, service, ingress}
-		more := map[workload]string{job: `timeouts { create = "10m" }`, ingress: "wait_for_load_balancer = true"}
+		all := []workload{deployment, statefulSet, daemonSet, job, claim, pod, service, ingress}
+		more := map[workload]string{job: `timeouts { create = "10m" }`, ingress: "wait_for_load_balancer = true", pod: `target_state = ["Succeeded"]`}
 		root := dependent(all...) + `resource "terraform_data" "ip" { input = kubernetes_service_v1.a.status[0].load_balancer[0].ingress[0].ip }`
 		for _, w := range all {
 			root += w.declare(more[w])

@@ -1,12 +1,13 @@
 // Package approval is the stored format of what has become of a stack's approvals: which are used up, and how
 // far the apply of the last one has got. It makes no requests.
 //
-// The runner writes the record, and captf only ends an approval in it. Like the history, it outlives a destroy.
+// The runner writes the record, and captf only ends an approval or a wait in it. Like the history, it outlives a destroy.
 package approval
 
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,9 @@ type Ledger struct {
 	Generation int `json:"generation,omitempty"`
 	// Last is nil until an approved apply has begun.
 	Last *Apply `json:"last,omitempty"`
+	// CutOff has the updates of approved applies that were not seen to succeed, by address. They outlive their
+	// approval, until an apply succeeds.
+	CutOff map[string]Update `json:"cutOff,omitempty"`
 }
 
 // Apply is an approved apply or destroy that has begun. It may take several runs.
@@ -65,7 +69,7 @@ func shortened(hash string) string { return fmt.Sprintf("%.16s", digits(hash)) }
 
 // Clone returns a record whose fields, and whose last apply's fields, can be set without changing r.
 func (r *Ledger) Clone() Ledger {
-	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation}
+	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff)}
 	if r.Last != nil {
 		clone.Last = new(*r.Last)
 	}

@@ -114,6 +114,9 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 		return cmp.Or(checkRestored(done[step.StateList].Output.Text(), o.RestoreResources), o.Recovery.Restored(ctx, o.run))
 	}
 	o.Recovery.Converged(ctx)
+	if o.Op == naming.Apply || o.Op == naming.Destroy {
+		o.Resumption.Converged(ctx)
+	}
 	return nil
 }
 
@@ -146,6 +149,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	recorded(out, ending)
 	watched(out, err == nil, ending.Stored())
 	settled(out, ending.Stored())
+	o.Recovery.WarnOfFailedUpdates(out)
 	if err != nil || out.TooLarge() {
 		return out, err
 	}

@@ -72,7 +72,9 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 			p.read[e.Hook.Resource.Addr] = true
 		}
 	})
-	log, closeLog := r.readStatuses(ctx, &c, offers)
+	unfinished := addresses(offers, (*attempt).cutOff)
+	maps.Copy(unfinished, r.worklist.undecidedStops())
+	log, closeLog := r.readStatuses(ctx, &c, unfinished)
 	out, err := run(ctx, c)
 	closeLog()
 	if err != nil {
@@ -90,7 +92,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 		p.statuses[at] = log.Status(address.Type(at), object.Attributes{"id": id})
 	}
 	for at, change := range p.changes {
-		p.statuses[at] = log.Status(change.Type, change.Before)
+		p.statuses[at] = r.statusOfCreate(log, change)
 	}
 	for at, w := range r.workloads {
 		p.statuses[at] = w.status
@@ -115,17 +117,15 @@ func (r *Recovery) planCommand(offers []*attempt) step.Command {
 
 // readStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
 // the log, only a status that the resource itself shows is known.
-func (r *Recovery) readStatuses(ctx context.Context, c *step.Command, offers []*attempt) (log *provider.Log, end func()) {
+func (r *Recovery) readStatuses(ctx context.Context, c *step.Command, unfinished map[string]bool) (log *provider.Log, end func()) {
 	log = provider.NewStatusLog()
-	unfinished := addresses(offers, (*attempt).cutOff)
-	maps.Copy(unfinished, r.worklist.undecidedStops())
 	hasStatus := func(at string) bool { return provider.HasStatus(address.Type(at)) }
 	if r.Recorder.NoReceipts || !slices.ContainsFunc(slices.Collect(maps.Keys(unfinished)), hasStatus) {
 		return log, func() {}
 	}
 	end, err := r.Recorder.ReadLog(ctx, c, log)
 	if err != nil {
-		r.Steps.Console.Warn("the providers' log cannot be read, so the run may not notice that an object is still being created", "error", err)
+		r.Steps.Console.Warn("the providers' log cannot be read, so the run may not notice that an object is still busy", "error", err)
 		return log, func() {}
 	}
 	return log, end

@@ -6,11 +6,13 @@
 //  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
 //  5. One plan imports all the offers. That plan is never applied (import.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
-//  7. Once it is ready (wait.go, workloads.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
+//  7. Once it is ready (slowcreate.go, workloads.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
 //  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
 //
 // An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
+//
+// The cloud may also still be working on an update or a delete that was cut off. An apply waits for that (cutoff.go).
 package recovery
 
 import (
@@ -88,10 +90,11 @@ func (r *Recovery) Command() string { return r.command }
 // safe now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
 	err := r.recoverJournal(ctx, changes, run)
-	if err != nil || !r.resumesApply() {
+	if err != nil {
 		return err
 	}
-	return r.awaitApproved(ctx, run)
+	r.nameCutOff()
+	return r.awaitCutOff(ctx, run)
 }
 
 func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.RunFunc) error {

@@ -1,46 +1,126 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
-	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
-	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
-// The pauses between two looks at an object that is still being created. Each look is a plan.
 const (
+	// The pauses between two looks at an object that is busy. Each look is a plan.
 	firstPoll   = 3 * time.Second
 	longestPoll = 30 * time.Second
+	// cloudWait limits a wait for a cloud. A Kubernetes workload has the timeout of its resource instead.
+	cloudWait = time.Hour
+	// maxFailedReads is how many looks in a row may fail.
+	maxFailedReads = 4
+	// reminder is the time after which a run says again what it waits for, although nothing has changed.
+	reminder = time.Minute
 )
 
-// awaitReady repeats a plan until the cloud is no longer creating an object at one of these addresses, and
-// returns the last plan. Before that an object lacks values such as its address, and its dependents would get null.
+// The causes with which a wait gives up.
+var (
+	errWaitedTooLong = errors.New("the cloud is still busy after an hour")
+	errReadsFail     = errors.New("the reads of a status keep failing")
+)
+
+// wait follows the statuses of some objects until none of them is busy.
+type wait struct {
+	addresses map[string]bool
+	deadline  time.Time // zero if the looks keep the time themselves
+
+	wasBusy     map[string]bool
+	failedReads int
+	said        string
+	saidAt      time.Time
+}
+
+func newWait(addresses map[string]bool, deadline time.Time) *wait {
+	return &wait{addresses: addresses, deadline: deadline, wasBusy: map[string]bool{}}
+}
+
+// see takes in a look, and returns the objects that are still to be waited for, each with its status. The error says
+// why the wait ends although there are some.
+func (w *wait) see(p importPlan, now time.Time) (open []string, err error) {
+	anyBusy := false
+	for _, at := range slices.Sorted(maps.Keys(w.addresses)) {
+		status := p.statuses[at]
+		switch {
+		case status.Phase == provider.Busy:
+			anyBusy = true
+			w.wasBusy[at] = true
+			open = append(open, at+" ("+status.Text+")")
+		case status.Phase == provider.Unanswered, status.Phase == provider.Unread && w.wasBusy[at] && p.failedToRead(at):
+			open = append(open, at+" (it could not be read)")
+		}
+	}
+	w.failedReads++
+	if anyBusy || len(open) == 0 { // a busy cluster may be why another object cannot be read
+		w.failedReads = 0
+	}
+	switch {
+	case w.failedReads >= maxFailedReads:
+		return open, errReadsFail
+	case anyBusy && !w.deadline.IsZero() && now.After(w.deadline):
+		return open, errWaitedTooLong
+	}
+	return open, nil
+}
+
+// isNews reports whether a line about the open objects is due.
+func (w *wait) isNews(open string, now time.Time) bool {
+	if open == w.said && now.Sub(w.saidAt) < reminder {
+		return false
+	}
+	w.said = open
+	w.saidAt = now
+	return true
+}
+
+// failedToRead reports whether a plan has failed before it could show an object, or that there is none.
+func (p importPlan) failedToRead(at string) bool {
+	_, shown := p.changes[at]
+	return !shown && len(p.errors) > 0 && !p.missing(at)
+}
+
+// awaitReady repeats a plan until the cloud is no longer busy with an object at one of these addresses, and
+// returns the last plan. Before that a new object lacks values such as its address, and its dependents would get null.
 func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	return r.await(ctx, newWait(addresses, time.Now().Add(cloudWait)), p, again)
+}
+
+// await looks again until a wait is over, and returns the last look.
+func (r *Recovery) await(ctx context.Context, w *wait, p importPlan, again func() (importPlan, error)) (importPlan, error) {
 	pauses := timeout.Backoff(firstPoll, longestPoll)
 	forgetPolls := r.Steps.Report.MarkSteps()
 	for {
-		creating := p.creating(addresses)
-		if len(creating) == 0 {
+		open, err := w.see(p, time.Now())
+		if err != nil {
+			return p, r.gaveUp(err, open, p)
+		}
+		if len(open) == 0 {
 			return p, nil
 		}
-		const text = "waiting for objects that are not ready yet"
-		r.Steps.Console.Info(text, "resources", strings.Join(creating, ", "), "if one is stuck", "correct it, or delete it if it is new")
-		r.Steps.Console.Notify("Progress", text+": "+some(creating))
+		names := strings.Join(open, ", ")
+		if w.isNews(names, time.Now()) {
+			const text = "waiting for objects that are not ready yet"
+			r.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it, or delete it if it is new")
+			r.Steps.Console.Notify("Progress", text+": "+some(open))
+		}
 		if !timeout.Pause(ctx, r.Steps.Stop, pauses.NextBackOff()) {
-			return p, failure.Interrupted(r.Steps.Stop, step.Recover, "no resource was changed, and the next run goes on waiting for "+some(creating))
+			return p, failure.Interrupted(r.Steps.Stop, step.Recover, "no resource was changed, because the run was still waiting for "+some(open))
 		}
 		forgetPolls()
-		var err error
 		p, err = again()
 		if err != nil {
 			return p, err
@@ -48,71 +128,20 @@ func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p 
 	}
 }
 
-// creating names those of the objects that are still being created, each with its status.
-func (p importPlan) creating(addresses map[string]bool) (names []string) {
-	for _, at := range slices.Sorted(maps.Keys(addresses)) {
-		status := p.statuses[at]
-		if status.Phase == provider.Creating {
-			names = append(names, at+" ("+status.Text+")")
+// gaveUp returns the failure of a wait that may succeed when it is repeated, and shows the errors of its last look.
+func (r *Recovery) gaveUp(cause error, open []string, last importPlan) error {
+	var texts []string
+	for _, d := range last.errors {
+		texts = append(texts, d.Text())
+	}
+	for _, at := range slices.Sorted(maps.Keys(last.statuses)) {
+		if status := last.statuses[at]; status.Phase == provider.Unanswered && status.Text != "" {
+			texts = append(texts, status.Text)
 		}
 	}
-	return names
-}
-
-// unreadable returns the IDs of the cut-off creates whose objects a plan has failed to read, by address. The provider's
-// read of an MSK cluster fails until the cluster is ready, but its log has the status.
-func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string {
-	ids := map[string]string{}
-	for _, a := range offers {
-		isOurs := a.receipt != nil || !a.inFlight()
-		if a.cutOff() && isOurs && !p.changes[a.Address].Imports {
-			ids[a.Address], _, _ = strings.Cut(a.offer.ImportID, "@") // without its region
-		}
+	for _, text := range texts {
+		r.Steps.Console.Print(text)
 	}
-	for _, s := range w.stopped {
-		if w.undecidedStops()[s.Address] && p.hides(s) {
-			ids[s.Address] = s.storedID
-		}
-	}
-	return ids
-}
-
-// awaitUnreadable waits for those of these objects that are still being created.
-func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p importPlan, again func() (importPlan, error)) (importPlan, error) {
-	unreadable := map[string]bool{}
-	for at := range r.worklist.unreadable(offers, p) {
-		unreadable[at] = true
-	}
-	return r.awaitReady(ctx, unreadable, p, again)
-}
-
-// awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
-// is taken back: a cloud may delete the object of a create that fails.
-func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
-	again := func() (importPlan, error) { return r.planImports(ctx, passed, run) }
-	began := map[string]time.Time{}
-	for _, a := range passed {
-		if a.cutOff() && !first.changes[a.Address].Alters("spec") { // the new values may be the fix for a stuck workload
-			began[a.Address] = cmp.Or(a.Began, time.Now())
-		}
-	}
-	last, err := r.awaitCreates(ctx, began, first, again)
-	if err == nil {
-		last, err = r.awaitReady(ctx, addresses(passed, (*attempt).cutOff), last, again)
-	}
-	for _, a := range passed {
-		now := last.changes[a.Address]
-		isAnother := now.Before.ID() != "" && !object.Same(a.kind(), first.changes[a.Address].Before, now.Before)
-		switch {
-		case err != nil || !now.Imports || (a.cutOff() && isAnother):
-			a.stage = offered // the next round judges it again
-			delete(r.workloads, a.Address)
-		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.Address]):
-			a.stage = doubtful
-			a.why = unconfirmedSuccessor + " and accept it, or delete it and reject it"
-			a.answer.Candidates = []search.Candidate{a.offer}
-		}
-		a.neverEnded = a.neverEnded || first.statuses[a.Address].NeverReady()
-	}
-	return last, err
+	err := fmt.Errorf("no resource was changed, because %w: %s; try again later", cause, some(open))
+	return &failure.Error{Kind: result.KindInterrupted, Step: step.Recover, Err: err, Tail: strings.Join(append([]string{err.Error()}, texts...), "\n")}
 }

@@ -2,13 +2,12 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
@@ -17,7 +16,6 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // workload is a Kubernetes object for which the provider was waiting when its run ended, such as a Deployment or a
@@ -40,20 +38,20 @@ func newWorkload(c object.Change, action string, began time.Time) *workload {
 	return &workload{Change: c, wait: wait, action: action, deadline: began.Add(wait.Timeout(action, c.After))}
 }
 
-// see takes in a status that was read at this time. One failed read does not end a wait.
+// see takes in a status that was read at this time. Only a status that was read lets the timeout count.
 func (w *workload) see(status provider.Status, now time.Time) {
-	if status.Phase != provider.Unread || w.status.Phase == provider.Unread {
-		w.status = status
-	}
-	if w.status.Phase == provider.Creating && now.After(w.deadline) {
+	w.status = status
+	if status.Phase == provider.Busy && now.After(w.deadline) {
 		w.timedOut = true
-		w.status = provider.Status{Phase: provider.Failed, Text: "its timeout has passed, and " + w.status.Text}
+		w.status = provider.Status{Phase: provider.Failed, Text: "its timeout has passed, and " + status.Text}
 	}
 }
 
-func (w *workload) isOpen() bool {
-	return w.status.Phase == provider.Unread || w.status.Phase == provider.Creating
+func (w *workload) isUnread() bool {
+	return w.status.Phase == provider.Unread || w.status.Phase == provider.Unanswered
 }
+
+func (w *workload) isOpen() bool { return w.isUnread() || w.status.Phase == provider.Busy }
 
 func (r *Recovery) resumesApply() bool {
 	return r.Op == naming.Apply && r.Resumption.Resumes(r.ExpectPlan)
@@ -91,7 +89,10 @@ func (r *Recovery) awaitWorkloads(ctx context.Context, workloads []*workload) er
 	if err != nil {
 		return err
 	}
-	if _, err := r.awaitReady(ctx, all, first, look); err != nil {
+	waiting := newWait(all, time.Time{})
+	_, err = r.await(ctx, waiting, first, look)
+	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
+	if err != nil && (!mayNeverBeReadable || r.resumesApply()) {
 		return err
 	}
 	return r.reportUnread(workloads)
@@ -100,11 +101,13 @@ func (r *Recovery) awaitWorkloads(ctx context.Context, workloads []*workload) er
 // reportUnread stops a resumed apply for a workload whose status is not known. Any other run only warns.
 func (r *Recovery) reportUnread(workloads []*workload) error {
 	for _, w := range workloads {
-		if w.status.Phase != provider.Unread {
+		if !w.isUnread() {
 			continue
 		}
-		text := "the status of " + w.Address + " cannot be read, so its " + w.action + " may not have succeeded: the provider needs the rights to get that " +
-			w.wait.Kind + ", and to list customresourcedefinitions.apiextensions.k8s.io"
+		text := "the status of " + w.Address + " cannot be read, so its " + w.action + " may not have succeeded"
+		if w.status.Phase == provider.Unread {
+			text += ": the provider needs the rights to get that " + w.wait.Kind + ", and to list customresourcedefinitions.apiextensions.k8s.io"
+		}
 		r.Steps.Console.Warn(text, "error", w.status.Text)
 		if r.resumesApply() {
 			return failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %s; "+
@@ -142,43 +145,27 @@ func (r *Recovery) recordFailedCreates(ctx context.Context) error {
 	return nil
 }
 
-// awaitApproved makes a resumed apply wait for the workloads that the journal does not name: those of updates, and
-// those that an earlier recovery may have imported without a wait.
-func (r *Recovery) awaitApproved(ctx context.Context, run step.RunFunc) error {
-	actions, err := r.Resumption.Unconfirmed(ctx)
-	maps.DeleteFunc(actions, func(at, action string) bool {
-		wait, listed := provider.WaitOf(address.Type(at))
-		return !listed || (action == plan.Update && !wait.InUpdates) || r.workloads[at] != nil
-	})
-	if err != nil || len(actions) == 0 {
-		return err
-	}
-	defer os.Remove(r.Dir.Plan())
-	args := func(a runtime.Args) []string {
-		a.Replace = nil
-		return a.Plan(r.Dir.Plan(), true)
-	}
-	if _, err := run(ctx, step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true}); err != nil {
-		return err
-	}
-	changes, err := r.showChanges(ctx, func(at string) bool { return actions[at] != "" })
-	if err != nil {
-		return err
-	}
+// awaitRollouts waits for the workloads that the journal does not name: those of updates, and those that an earlier
+// recovery may have imported without a wait.
+func (r *Recovery) awaitRollouts(ctx context.Context, steps []*openStep) error {
 	var workloads []*workload
-	for _, at := range slices.Sorted(maps.Keys(changes)) {
-		w := newWorkload(changes[at], actions[at], time.Now())
-		if w != nil && !w.isAwaitedByApply() && !w.Alters("spec") {
+	var names []string
+	for _, s := range steps {
+		w := newWorkload(s.change, s.Action, time.Now())
+		if w != nil && s.Action != plan.Delete && !w.isAwaitedByApply() && !w.Alters("spec") {
 			workloads = append(workloads, w)
+			names = append(names, w.Address)
 		}
 	}
 	if len(workloads) == 0 {
 		return nil
 	}
-	if err := r.awaitWorkloads(ctx, workloads); err != nil {
-		return err
-	}
-	return r.workloadFailure()
+	return r.recordingWait(ctx, names, func() error {
+		if err := r.awaitWorkloads(ctx, workloads); err != nil {
+			return err
+		}
+		return r.workloadFailure()
+	})
 }
 
 // isAwaitedByApply reports whether the planned change makes the provider itself wait.
@@ -196,7 +183,8 @@ func (r *Recovery) failedWorkloads() (failed []*workload) {
 }
 
 // workloadFailure returns the error with which a failed workload ends an apply. A resumed apply fails as the
-// undisturbed one would have. Any other apply goes on to replace the object, unless that would run a Job again.
+// undisturbed one would have, and so does any apply that has waited for an update. After a create, any other apply
+// goes on to replace the object, unless that would run a Job again.
 func (r *Recovery) workloadFailure() error {
 	if r.Op != naming.Apply {
 		return nil
@@ -207,19 +195,21 @@ func (r *Recovery) workloadFailure() error {
 	var names []string
 	for _, w := range r.failedWorkloads() {
 		wouldRunAgain := w.wait.RunsOnce && w.action == plan.Create
-		if !resumes && !wouldRunAgain {
+		if !resumes && !wouldRunAgain && w.action == plan.Create {
 			continue
 		}
 		names = append(names, w.Address+" ("+w.status.Text+")")
 		f.Resources = append(f.Resources, result.ErrorResource{Address: w.Address, Summary: w.status.Text})
 		if wouldRunAgain && (!resumes || !w.timedOut) {
 			f.Reason = result.ReasonRecovery
-			next = "check what the Job has done: the apply of a new plan runs it again, unless you first run " + untaintCommand(w.Address)
+			next = "check what the " + w.wait.Kind + " has done: the apply of a new plan runs it again, unless you first run " + untaintCommand(w.Address)
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	f.Err = fmt.Errorf("no resource was changed, because what an earlier run was waiting for has not succeeded: %s; %s", some(names), next)
+	f.Err = fmt.Errorf("no resource was changed, because %w: %s; %s", errRolloutFailed, some(names), next)
 	return f
 }
+
+var errRolloutFailed = errors.New("what an earlier run was waiting for has not succeeded")

@@ -194,3 +194,28 @@ func TestCancelOfAStackEndsAnApprovalWhoseApplyHasFailedEarly(t *testing.T) {
 		t.Errorf("the approval stands\n%s", term.err)
 	}
 }
+
+func TestOnlyTheCancelOfARunningApplyEndsItsWait(t *testing.T) {
+	term := setUp(t)
+	secrets := term.client.CoreV1().Secrets(term.namespace)
+	name := approval.SecretName(naming.Suffix(term.object))
+	cutOff := map[string]approval.Update{"t.awaited": {Stage: approval.Begun, Wait: approval.Awaited}, "t.other": {Stage: approval.Begun}}
+	data := map[string][]byte{approval.DataKey: approval.Encode(approval.Ledger{CutOff: cutOff})}
+	_, err := secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: data}, metav1.CreateOptions{})
+	term.ok(err)
+	for _, tt := range []struct {
+		op   string
+		want approval.Wait
+	}{{"plan", approval.Awaited}, {"apply", approval.GivenUp}} {
+		term.must(0, term.args(tt.op, "--detach")...)
+		term.must(0, "cancel", "prod")
+		term.end(jobtest.End{NoPod: true, Condition: batchv1.JobReasonDeadlineExceeded})
+		secret, err := secrets.Get(t.Context(), name, metav1.GetOptions{})
+		term.ok(err)
+		record, err := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
+		term.ok(err)
+		if record.CutOff["t.awaited"].Wait != tt.want || record.CutOff["t.other"].Wait != approval.NotAwaited {
+			t.Errorf("after the cancel of a %s: %+v", tt.op, record.CutOff)
+		}
+	}
+}

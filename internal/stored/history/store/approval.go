@@ -16,19 +16,38 @@ import (
 // EndApproval ends the approval with this hash, even if its apply has not begun yet. With an empty hash, it ends the
 // approval of whichever apply is unfinished. cause is a noun for a later run's message, such as "a cancel".
 func (s Store) EndApproval(ctx context.Context, o naming.Object, cause, hash string) error {
+	return s.changeApprovals(ctx, o, "end the approval", func(record *approval.Ledger) bool {
+		if hash == "" && !record.Last.Unfinished() {
+			return false
+		}
+		if hash == "" || record.Last.ApprovedBy(hash) {
+			record.End(cause)
+		}
+		record.Use(hash)
+		return true
+	})
+}
+
+// CancelWaits records that a person has cancelled an apply's wait for updates that were cut off, if there was one.
+func (s Store) CancelWaits(ctx context.Context, o naming.Object) error {
+	return s.changeApprovals(ctx, o, "end the wait for an update", (*approval.Ledger).CancelWaits)
+}
+
+// changeApprovals stores the record if change reports that it has changed it. purpose begins the text of an error.
+func (s Store) changeApprovals(ctx context.Context, o naming.Object, purpose string, change func(*approval.Ledger) bool) error {
 	suffix := naming.Suffix(o)
 	for {
-		err := s.endApproval(ctx, suffix, cause, hash)
+		err := s.swapApprovals(ctx, suffix, change)
 		if err == nil {
 			return nil
 		}
 		if !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) {
-			return fmt.Errorf("end the approval in secret %s: %w", approval.SecretName(suffix), err)
+			return fmt.Errorf("%s in secret %s: %w", purpose, approval.SecretName(suffix), err)
 		}
 	}
 }
 
-func (s Store) endApproval(ctx context.Context, suffix, cause, hash string) error {
+func (s Store) swapApprovals(ctx context.Context, suffix string, change func(*approval.Ledger) bool) error {
 	name := approval.SecretName(suffix)
 	secret, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
 	isNew := absent.Is(err)
@@ -38,16 +57,9 @@ func (s Store) endApproval(ctx context.Context, suffix, cause, hash string) erro
 		return err
 	}
 	record, err := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
-	if err != nil {
+	if err != nil || !change(&record) {
 		return err
 	}
-	if hash == "" && !record.Last.Unfinished() {
-		return nil
-	}
-	if hash == "" || record.Last.ApprovedBy(hash) {
-		record.End(cause)
-	}
-	record.Use(hash)
 	secret.Data = map[string][]byte{approval.DataKey: approval.Encode(record)}
 	if isNew {
 		_, err = s.Secrets.Create(ctx, secret, metav1.CreateOptions{})

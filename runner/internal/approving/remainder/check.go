@@ -30,7 +30,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []str
 		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
 		c.now = withoutOwnStatus(rc, c.steps)
 		c.approved = a.changeOf(rc)
-		why := cmp.Or(c.check(), c.checkRead())
+		why := cmp.Or(c.checkSent(), c.check(), c.checkRead())
 		if why != "" {
 			differences = append(differences, name+": "+why)
 		}
@@ -197,7 +197,8 @@ func (c comparison) checkOld() string {
 	// A delete that was started may have freed the name, and then an equal object is no evidence.
 	mayBeGone := c.steps.Delete != approval.Waiting && !c.stateOnly()
 	if mayBeGone && !c.hasOldIdentity() {
-		return "its delete was started, and nothing shows that this is still the same object and not a newer one with its name"
+		return "its delete was started, and nothing shows that this is still the same object and not a newer one with its name " +
+			"(if it is still being deleted, the same command works once it has gone)"
 	}
 	if !mayBeGone && !c.looksOld() {
 		return anotherObject

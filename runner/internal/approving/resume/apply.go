@@ -198,11 +198,12 @@ func (t *Tracker) takeOver(ctx context.Context, claim func(*approval.Ledger) boo
 func (t *Tracker) Applies() bool { return t.run != "" }
 
 // succeed records that the plan has been carried out.
-func (t *Tracker) succeed(ctx context.Context) error {
+func (t *Tracker) succeed(ctx context.Context, last approval.Progress) error {
 	err := t.update(ctx, func(r *approval.Ledger) error {
 		if r.Last == nil || r.Last.Run != t.run {
 			return nil
 		}
+		r.NoteUpdates(last.Resources)
 		r.Last.Succeeded = true
 		r.Last.Progress = approval.Progress{}
 		if !t.Once && !t.replaces {

@@ -8,27 +8,64 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// Unconfirmed returns the approved creates and updates that may have begun, and were not seen to succeed. It maps
-// their addresses to [plan.Create] or [plan.Update]. The run must resume an apply.
-func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]string, error) {
+// Step is a change of an approved plan that was not seen to succeed.
+type Step struct {
+	Action string         // [plan.Create], [plan.Update] or [plan.Delete]
+	Stage  approval.Stage // [approval.Waiting] for one that may have begun unseen
+}
+
+// Unconfirmed returns the steps that the cloud may still be working on, by address. It leaves out a delete that may
+// simply be repeated. The run must resume an apply.
+func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]Step, error) {
 	err := t.loadPlan(ctx)
 	if err != nil || t.stored == nil {
 		return nil, err
 	}
 	progress := t.record.Last.Progress
-	actions := map[string]string{}
-	for at, approved := range t.stored.Approved.Changes {
+	changes := t.stored.Approved.Changes
+	open := map[string]Step{}
+	for at, steps := range progress.Resources {
+		deleteWasCutOff := steps.Delete == approval.Begun || steps.Delete == approval.Stopped
+		if deleteWasCutOff && changes[at].Old.Identity == "" {
+			open[at] = Step{plan.Delete, steps.Delete}
+		}
+	}
+	for at, approved := range changes {
 		steps := progress.Resources[at]
 		updateMayHaveBegun := steps.Update != approval.Waiting || !progress.Exact
 		createWasCutOff := steps.Create == approval.Stopped || (steps.Recovered && steps.Create != approval.Ended)
 		switch {
 		case approved.Actions.Update() && updateMayHaveBegun && steps.Update != approval.Ended:
-			actions[at] = plan.Update
+			open[at] = Step{plan.Update, steps.Update}
 		case createWasCutOff:
-			actions[at] = plan.Create
+			open[at] = Step{plan.Create, steps.Create}
 		}
 	}
-	return actions, nil
+	return open, nil
+}
+
+// CutOff returns [approval.Ledger.CutOff].
+func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
+
+// NoteWait records what has become of the wait for some cut-off updates.
+func (t *Tracker) NoteWait(ctx context.Context, addresses []string, wait approval.Wait) error {
+	return t.failure(t.update(ctx, func(r *approval.Ledger) error {
+		for _, at := range addresses {
+			r.NoteWait(at, wait)
+		}
+		return nil
+	}))
+}
+
+// Converged forgets the cut-off updates, once an apply or a destroy of the whole root has succeeded.
+func (t *Tracker) Converged(ctx context.Context) {
+	if len(t.record.CutOff) == 0 || len(t.Steps.Args.Targets) > 0 {
+		return
+	}
+	_ = t.update(ctx, func(r *approval.Ledger) error { // otherwise the next run names them once more
+		r.CutOff = nil
+		return nil
+	})
 }
 
 // FailCreate records that a create which was cut off has failed since. No approval covers the replacement of its object.

@@ -65,7 +65,8 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1), revisions: t.Revisions}
 	maps.Copy(w.steps, t.record.Last.Progress.Resources)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
-		if e.ChangesResource() || e.Provisions() {
+		keepsOldValues := t.Steps.LostProvider(e) && e.Hook.Action == plan.Update // as after a kill
+		if (e.ChangesResource() || e.Provisions()) && !keepsOldValues {
 			w.see(e, t.Steps.CutOff(e))
 		}
 	})
@@ -114,13 +115,14 @@ func (t *Tracker) writeEnd(ctx context.Context, w *watcher, out step.Outcome, su
 	case out.TooLarge(): // it is started again
 		return nil
 	case succeeded:
-		return t.succeed(ctx)
+		return t.succeed(ctx, w.progress(true))
 	}
 	return t.writeProgress(ctx, w.progress(stored && out.Concluded()))
 }
 
 func (t *Tracker) writeProgress(ctx context.Context, progress approval.Progress) error {
 	return t.update(ctx, func(r *approval.Ledger) error {
+		r.NoteUpdates(progress.Resources) // also after a cancel has ended the approval
 		if !r.Last.Unfinished() {
 			return nil
 		}

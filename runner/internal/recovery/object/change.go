@@ -19,6 +19,7 @@ type Change struct {
 	Actions       tfjson.Actions
 	Imports       bool // Before is an object that the plan imports
 	Before, After Attributes
+	Deposed       Attributes      // an old object at the address that the plan deletes, as create_before_destroy leaves one
 	Unknown       []string        // the paths in After that are only known after the apply
 	Replacing     []string        // the paths that force a replacement
 	Configured    map[string]bool // the arguments that the root sets
@@ -49,6 +50,7 @@ func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]C
 	s, changes := jsonscan.New(plan), map[string]Change{}
 	var config configuration
 	var uses []use
+	deposed := map[string]Change{}
 	err := s.Object(func(key []byte) error {
 		switch string(key) {
 		case "configuration":
@@ -58,8 +60,13 @@ func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]C
 		case "resource_changes":
 			return s.Array(func() (err error) {
 				var r resourceChange
-				if err = s.Decode(&r); err == nil && wanted(r.Address) && r.Deposed == "" {
+				err = s.Decode(&r)
+				switch {
+				case err != nil || !wanted(r.Address):
+				case r.Deposed == "":
 					changes[r.Address], err = r.read()
+				default:
+					deposed[r.Address], err = r.read()
 				}
 				return err
 			})
@@ -68,6 +75,9 @@ func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]C
 	})
 	for at, c := range changes {
 		c.used = usedOf(at, uses)
+		if deposed[at].Actions.Delete() {
+			c.Deposed = deposed[at].Before
+		}
 		changes[at] = config.complete(c)
 	}
 	return changes, err
@@ -75,6 +85,7 @@ func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]C
 
 type resourceChange struct {
 	Address, Type, Deposed string
+	Source                 string `json:"provider_name"`
 	Change                 json.RawMessage
 }
 
@@ -89,6 +100,7 @@ func (r resourceChange) read() (Change, error) {
 	}
 	err := json.Unmarshal(r.Change, &doc)
 	c := Change{Address: r.Address, Type: r.Type, Actions: doc.Actions, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
+	c.Provider.Source = r.Source // all that is known of a resource that the root no longer has
 	if c.Imports {
 		c.Settings = c.settings(r.Change)
 		c.neverReturned = plannedValues(r.Change, slices.Concat(provider.NeverReturned(c.Type), provider.Shortened(c.Type, c.Before, c.After)))

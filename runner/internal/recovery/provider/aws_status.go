@@ -6,14 +6,16 @@ import (
 )
 
 const (
-	rdsCreating = "creating backing-up modifying rebooting renaming starting upgrading maintenance moving-to-vpc migrating " +
-		"preparing-data-migration resetting-master-credentials configuring-enhanced-monitoring configuring-iam-database-auth configuring-log-exports"
+	rdsBusy = "creating backing-up modifying rebooting renaming starting upgrading maintenance moving-to-vpc migrating " +
+		"preparing-data-migration resetting-master-credentials configuring-enhanced-monitoring configuring-iam-database-auth configuring-log-exports " +
+		"configuring-activity-stream converting-to-vpc storage-config-upgrade scaling-compute scaling-storage scaling-capacity " +
+		"backtracking failing-over promoting"
 	rdsReady  = "available storage-optimization"
 	rdsFailed = "failed incompatible-create incompatible-restore restore-error cloning-failed migration-failed"
 )
 
 var (
-	eksStatus = statusRule{attributes: []statusField{{"status", "CREATING PENDING", "ACTIVE", "FAILED CREATE_FAILED"}}}
+	eksStatus = statusRule{attributes: []statusField{{"status", "CREATING PENDING UPDATING", "ACTIVE", "FAILED CREATE_FAILED"}}}
 
 	loadBalancerStatus = statusRule{
 		object: "*.*.LoadBalancers.member", key: "LoadBalancerArn", name: "LoadBalancerName",
@@ -23,35 +25,44 @@ var (
 
 var awsStatuses = map[string]statusRule{
 	"aws_alb": loadBalancerStatus,
+	"aws_autoscaling_group": {
+		object: "*.*.AutoScalingGroups.member", key: "AutoScalingGroupARN", name: "AutoScalingGroupName",
+		rollout: autoscalingStatus, waitsIf: "wait_for_capacity_timeout",
+	},
 	"aws_cloudfront_distribution": {
 		attributes: []statusField{{"status", "InProgress", "Deployed", ""}},
 		waitsIf:    "wait_for_deployment",
 	},
-	"aws_db_instance": {attributes: []statusField{{"status", rdsCreating, rdsReady, rdsFailed}}},
+	"aws_db_instance": {attributes: []statusField{{"status", rdsBusy, rdsReady, rdsFailed}}},
 	"aws_dynamodb_table": {
 		object: "Table", key: "TableArn", name: "TableName",
 		member: statusField{"TableStatus", "CREATING UPDATING", "ACTIVE", ""},
+	},
+	ecsService: {
+		object: "services.*", key: "serviceArn", name: "serviceName",
+		rollout: ecsServiceStatus, waitsIf: "wait_for_steady_state",
 	},
 	"aws_eks_cluster":         eksStatus,
 	"aws_eks_fargate_profile": eksStatus,
 	"aws_eks_node_group":      eksStatus,
 	"aws_elasticache_cluster": {
 		object: "*.*.CacheClusters.*", key: "ARN", name: "CacheClusterId",
-		member: statusField{"CacheClusterStatus", "creating modifying snapshotting", "available", "create-failed restore-failed"},
+		member: statusField{"CacheClusterStatus", "creating modifying snapshotting rebooting-cluster-nodes rebooting-cache-cluster-nodes", "available", "create-failed restore-failed"},
 	},
 	"aws_elasticache_replication_group": {
 		object: "*.*.ReplicationGroups.*", key: "ARN", name: "ReplicationGroupId",
 		member: statusField{"Status", "creating modifying snapshotting", "available", "create-failed"},
 	},
-	"aws_instance": {attributes: []statusField{{"instance_state", "pending", "running", ""}}},
+	"aws_instance": {attributes: []statusField{{"instance_state", "pending stopping", "running", ""}}},
 	"aws_lambda_function": {
 		object: "Configuration", key: "FunctionArn", name: "FunctionName",
-		member: statusField{"State", "Pending", "Active", "Failed"},
+		member:   statusField{"State", "Pending", "Active", "Failed"},
+		updating: statusField{path: "LastUpdateStatus", busy: "InProgress"},
 	},
 	"aws_lb": loadBalancerStatus,
 	"aws_msk_cluster": {
 		object: "clusterInfo", key: "clusterArn", name: "clusterName",
-		member: statusField{"state", "CREATING", "ACTIVE", "FAILED"},
+		member: statusField{"state", "CREATING UPDATING MAINTENANCE REBOOTING_BROKER HEALING", "ACTIVE", "FAILED"},
 	},
 	"aws_nat_gateway": {
 		object: "*.natGatewaySet.item", key: "natGatewayId",
@@ -59,24 +70,26 @@ var awsStatuses = map[string]statusRule{
 	},
 	"aws_opensearch_domain": {
 		object: "DomainStatus", key: "ARN", name: "DomainName",
-		member:  statusField{"Processing", "true", "false", ""},
-		awaited: []string{"Endpoint", "EndpointV2", "Endpoints.*"},
+		member:   statusField{"Processing", "true", "false", ""},
+		updating: statusField{path: "UpgradeProcessing", busy: "true"},
+		awaited:  []string{"Endpoint", "EndpointV2", "Endpoints.*"},
 	},
 	"aws_rds_cluster": {
 		object: "*.*.DBClusters.DBCluster", key: "DBClusterArn", name: "DBClusterIdentifier",
-		member: statusField{"Status", rdsCreating, rdsReady, rdsFailed},
+		member: statusField{"Status", rdsBusy, rdsReady, rdsFailed},
 	},
 	"aws_rds_cluster_instance": {
 		object: "*.*.DBInstances.DBInstance", key: "DBInstanceArn", name: "DBInstanceIdentifier",
-		member: statusField{"DBInstanceStatus", rdsCreating, rdsReady, rdsFailed},
+		member: statusField{"DBInstanceStatus", rdsBusy, rdsReady, rdsFailed},
 	},
 }
 
 func awsStatusKey(parts ...string) string { return strings.Join(parts, " ") }
 
 func awsStatusKeys(kind string, o Attributes) []string {
-	keys := []string{awsStatusKey(kind, cmp.Or(o["arn"], o["id"]))}
-	arn := strings.Split(o["arn"], ":")
+	key := cmp.Or(o["arn"], o["id"])
+	keys := []string{awsStatusKey(kind, key)}
+	arn := strings.Split(key, ":")
 	if len(arn) > 3 {
 		name := cmp.Or(o["name"], o["cluster_name"], o["domain_name"], o["id"])
 		keys = append(keys, awsStatusKey(kind, arn[3], name))

@@ -7,20 +7,21 @@ import (
 )
 
 var provisioningState = statusField{
-	path:     "properties.provisioningState",
-	creating: "Accepted Activating Creating InProgress Pending Provisioning ResolvingDNS Scaling Starting Updating Upgrading Waiting",
-	ready:    "Succeeded",
-	failed:   "Failed Canceled",
+	path: "properties.provisioningState",
+	busy: "Accepted Activating Creating InProgress Migrating Pending Provisioning ResolvingDNS Scaling Starting Stopping Updating " +
+		"Upgrading UpgradingNodeImageVersion Waiting",
+	ready:  "Succeeded",
+	failed: "Failed Canceled",
 }
 
-var azureServerState = statusField{"properties.state", "Creating Provisioning Starting Updating", "Ready", ""}
+var azureServerState = statusField{"properties.state", "Creating Provisioning Restarting Starting Updating", "Ready", ""}
 
 // azureOwnStatuses has the types without a provisioningState, in lower case.
 var azureOwnStatuses = map[string]statusField{
 	"microsoft.dbformysql/flexibleservers":      azureServerState,
 	"microsoft.dbforpostgresql/flexibleservers": azureServerState,
 	"microsoft.sql/servers":                     azureServerState,
-	"microsoft.sql/servers/databases":           {"properties.status", "Creating Copying Restoring", "Online", ""},
+	"microsoft.sql/servers/databases":           {"properties.status", "Creating Copying Restoring Resuming Scaling", "Online", ""},
 }
 
 func azureStatusOf(object *element) Status {

@@ -12,6 +12,8 @@ import (
 type element struct {
 	name, text string
 	children   []*element
+	number     int  // of a JSON number, which has no text
+	whole      bool // the document has the end of this object or list
 }
 
 // parseDocument reads JSON or XML as far as it is whole, because a log may have only its start.
@@ -56,8 +58,17 @@ func (e *element) get(path string) string {
 	return found[0].text
 }
 
-// readJSON reads one value, and reports whether it was whole. It leaves out numbers, since a number that
-// was cut looks whole.
+// count returns the whole number at a path, or 0. A number that was cut looks whole, so e has to be whole.
+func (e *element) count(path string) int {
+	found := e.all(path)
+	if len(found) != 1 {
+		return 0
+	}
+	n, _ := strconv.Atoi(found[0].text)
+	return max(n, found[0].number)
+}
+
+// readJSON reads one value, and reports whether it was whole.
 func (e *element) readJSON(d *json.Decoder) bool {
 	token, err := d.Token()
 	switch value := token.(type) {
@@ -65,6 +76,8 @@ func (e *element) readJSON(d *json.Decoder) bool {
 		e.text = value
 	case bool:
 		e.text = strconv.FormatBool(value)
+	case float64:
+		e.number = int(value)
 	case json.Delim:
 		for d.More() {
 			var name string
@@ -80,6 +93,7 @@ func (e *element) readJSON(d *json.Decoder) bool {
 			}
 		}
 		_, err = d.Token()
+		e.whole = err == nil
 	}
 	return err == nil
 }
@@ -98,6 +112,7 @@ func parseXML(text string) *element {
 		switch {
 		case closes && len(open) > 1:
 			innermost.text = xmlEntities.Replace(strings.TrimSpace(m[1]))
+			innermost.whole = true
 			open = open[:len(open)-1]
 		case !closes && !empty:
 			open = append(open, innermost.addChild(m[3]))

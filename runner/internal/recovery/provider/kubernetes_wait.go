@@ -2,6 +2,7 @@ package provider
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ type Wait struct {
 	// RunsOnce is true if a new object repeats work that may not bear it, such as a migration.
 	RunsOnce bool
 
-	argument string        // that turns the wait on
+	argument string        // that turns the wait on, unless it is always on
 	timeout  time.Duration // unless the resource sets another
 	status   func(liveObject) Status
 }
@@ -45,6 +46,7 @@ var kubernetesWaits = map[string]Wait{
 		APIVersion: "v1", Kind: "PersistentVolumeClaim",
 		argument: "wait_until_bound", timeout: 5 * time.Minute, status: claimStatus,
 	},
+	"kubernetes_pod": {APIVersion: "v1", Kind: "Pod", RunsOnce: true, timeout: 5 * time.Minute},
 	"kubernetes_service": {
 		APIVersion: "v1", Kind: "Service",
 		argument: "wait_for_load_balancer", timeout: 10 * time.Minute, status: balancerStatus,
@@ -64,7 +66,7 @@ func WaitOf(kind string) (Wait, bool) {
 // IsOn reports whether a resource with these arguments waits. It is false for the zero Wait.
 func (w Wait) IsOn(planned Attributes) bool {
 	lacksBalancer := w.Kind == "Service" && planned["spec.0.type"] != "LoadBalancer"
-	return planned[w.argument] == "true" && !lacksBalancer
+	return w.Kind == "Pod" || (planned[w.argument] == "true" && !lacksBalancer)
 }
 
 // Timeout returns how long the action "create" or "update" of a resource with these arguments waits.
@@ -77,9 +79,12 @@ func (w Wait) Timeout(action string, planned Attributes) time.Duration {
 }
 
 // Status returns the status of a resource's object. live is what the API server now has under its name.
-func (w Wait) Status(resource, live Attributes) Status {
+func (w Wait) Status(resource, planned, live Attributes) Status {
 	if live["metadata.uid"] != resource[kubeUID] {
 		return Status{Failed, "it has been deleted"}
+	}
+	if w.Kind == "Pod" {
+		return podStatus(live, planned)
 	}
 	return w.status(live)
 }
@@ -110,12 +115,12 @@ func (o liveObject) isObserved() bool {
 }
 
 var (
-	rolloutNotBegun = Status{Creating, "its rollout has not begun"}
+	rolloutNotBegun = Status{Busy, "its rollout has not begun"}
 	rolledOut       = Status{Ready, "it is rolled out"}
 )
 
-func tooFewPods(have, want int, what string) Status {
-	return Status{Creating, fmt.Sprintf("%d of %d pods are %s", have, want, what)}
+func tooFew(have, want int, what string) Status {
+	return Status{Busy, fmt.Sprintf("%d of %d %s", have, want, what)}
 }
 
 func deploymentStatus(o liveObject) Status {
@@ -128,9 +133,9 @@ func deploymentStatus(o liveObject) Status {
 	case o.condition("Progressing", "reason") == "ProgressDeadlineExceeded":
 		return Status{Failed, "it has exceeded its progress deadline"}
 	case updated < pods:
-		return tooFewPods(updated, pods, "up to date")
+		return tooFew(updated, pods, "pods are up to date")
 	case available < pods:
-		return tooFewPods(available, pods, "available")
+		return tooFew(available, pods, "pods are available")
 	}
 	return rolledOut
 }
@@ -144,9 +149,9 @@ func statefulSetStatus(o liveObject) Status {
 	case !o.isObserved():
 		return rolloutNotBegun
 	case ready != pods:
-		return tooFewPods(ready, pods, "ready")
+		return tooFew(ready, pods, "pods are ready")
 	case updated < toUpdate && o["spec.updateStrategy.type"] != "OnDelete":
-		return tooFewPods(updated, toUpdate, "up to date")
+		return tooFew(updated, toUpdate, "pods are up to date")
 	}
 	return rolledOut
 }
@@ -158,7 +163,7 @@ func daemonSetStatus(o liveObject) Status {
 	case !o.isObserved():
 		return rolloutNotBegun
 	case ready < pods:
-		return tooFewPods(ready, pods, "ready")
+		return tooFew(ready, pods, "pods are ready")
 	}
 	return rolledOut
 }
@@ -170,7 +175,25 @@ func jobStatus(o liveObject) Status {
 	case o.condition("Failed", "status") == "True":
 		return Status{Failed, "it has failed"}
 	}
-	return Status{Creating, "it has not ended"}
+	return Status{Busy, "it has not ended"}
+}
+
+// podStatus counts a pod that has ended as failed unless its resource expects that.
+func podStatus(o liveObject, planned Attributes) Status {
+	var targets []string
+	for path, phase := range planned {
+		if strings.HasPrefix(path, "target_state.") {
+			targets = append(targets, phase)
+		}
+	}
+	if len(targets) == 0 {
+		targets = []string{"Running"}
+	}
+	phase := o["status.phase"]
+	if slices.Contains(targets, phase) {
+		return Status{Ready, "phase is " + phase}
+	}
+	return statusField{"phase", "Pending Running Unknown", "", "Succeeded Failed"}.status(phase)
 }
 
 func claimStatus(o liveObject) Status {
@@ -180,7 +203,7 @@ func claimStatus(o liveObject) Status {
 func balancerStatus(o liveObject) Status {
 	const first = "status.loadBalancer.ingress.0."
 	if o[first+"ip"] == "" && o[first+"hostname"] == "" {
-		return Status{Creating, "it has no load balancer"}
+		return Status{Busy, "it has no load balancer"}
 	}
 	return Status{Ready, "it has a load balancer"}
 }

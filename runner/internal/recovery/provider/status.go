@@ -1,18 +1,23 @@
 package provider
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// Phase is how far the cloud has got with the create of an object.
+// Phase is how far the cloud has got with a change of an object.
 type Phase int
 
 const (
-	Unread   Phase = iota // no listed status is known to belong to the object
-	Creating              // the provider's create would still be waiting
-	Ready                 // the create would have succeeded
-	Failed                // the create would have failed
+	Unread     Phase = iota // no listed status is known to belong to the object
+	Busy                    // the provider would still be waiting
+	Ready                   // the change would have succeeded
+	Failed                  // the change would have failed
+	Unanswered              // a read has failed, and another may succeed
 )
 
 // Status is what the cloud says about an object.
@@ -25,24 +30,31 @@ type Status struct {
 // through a status such as modifying, which an object can have again later.
 func (s Status) NeverReady() bool {
 	_, value, _ := strings.Cut(strings.ToLower(s.Text), " is ")
-	return s.Phase == Creating && slices.Contains([]string{"creating", "provisioning", "pending_create"}, value)
+	return s.Phase == Busy && slices.Contains([]string{"creating", "provisioning", "pending_create"}, value)
 }
 
 // statusField is a field that holds a status. Each phase has its values, with spaces between them. A value
-// that says nothing about the create, such as "stopped" or "deleting", is not listed.
+// that says nothing about a create or an update, such as "stopped" or "deleting", is not listed.
 type statusField struct {
-	path                    string
-	creating, ready, failed string
+	path                string
+	busy, ready, failed string
 }
 
-// status returns what a value means. The text is made from the table, so it has nothing of a log.
+// plainWord matches a value that may be shown although it comes from a log.
+var plainWord = lazyregexp.New(`^[A-Za-z_-]{1,32}$`)
+
+// status returns what a value means. Only the text tells of a value that is not listed.
 func (f statusField) status(value string) Status {
-	for phase, values := range []string{Creating: f.creating, Ready: f.ready, Failed: f.failed} {
+	value = strings.ReplaceAll(value, " ", "-")
+	for phase, values := range []string{Busy: f.busy, Ready: f.ready, Failed: f.failed} {
 		for listed := range strings.FieldsSeq(values) {
 			if strings.EqualFold(listed, value) {
 				return Status{Phase(phase), f.path + " is " + listed}
 			}
 		}
+	}
+	if plainWord().MatchString(value) {
+		return Status{Unread, f.path + " is " + value}
 	}
 	return Status{}
 }
@@ -50,24 +62,37 @@ func (f statusField) status(value string) Status {
 // statusRule says where the status of a type is: in the resource, or else in an answer of the cloud.
 type statusRule struct {
 	attributes []statusField // the first with a listed value counts
-	waitsIf    string        // an argument with which, if it is false, the create does not wait
+	waitsIf    string        // an argument with which, if it is false or no time, the provider does not wait
 
-	object  string      // the path of the object in an answer
-	member  statusField // within that object, as the following are
-	key     string      // the member that names the object in the whole world
-	marker  string      // a member that a namesake in another service lacks, if the key does not name the service
-	name    string      // the member that is the resource's ID or name, for when the log hides the key
-	awaited []string    // members of which the object has one once it is ready
+	object   string      // the path of the object in an answer
+	member   statusField // within that object, as the following are
+	updating statusField // a second member, for a type that stays ready during an update
+	key      string      // the member that names the object in the whole world
+	marker   string      // a member that a namesake in another service lacks, if the key does not name the service
+	name     string      // the member that is the resource's ID or name, for when the log hides the key
+	awaited  []string    // members of which the object has one once it is ready
+	// rollout takes the place of member for a type that is ready once enough of its tasks or machines run.
+	rollout func(object *element) Status
 }
 
 // statusOf returns the status of an object in an answer.
 func (r statusRule) statusOf(object *element) Status {
+	if r.rollout != nil {
+		return r.rollout(object)
+	}
 	status := r.member.status(object.get(r.member.path))
+	if status.Phase != Ready {
+		return status
+	}
 	isSet := func(path string) bool {
 		return slices.ContainsFunc(object.all(path), func(e *element) bool { return e.text != "" })
 	}
-	if status.Phase == Ready && len(r.awaited) > 0 && !slices.ContainsFunc(r.awaited, isSet) {
-		return Status{Creating, r.awaited[0] + " is missing"}
+	if len(r.awaited) > 0 && !slices.ContainsFunc(r.awaited, isSet) {
+		return Status{Busy, r.awaited[0] + " is missing"}
+	}
+	update := r.updating.status(object.get(r.updating.path))
+	if update.Phase == Busy {
+		return update
 	}
 	return status
 }
@@ -90,6 +115,13 @@ func HasStatus(kind string) bool {
 	return listed
 }
 
+// RollsOut reports whether an object of this type is busy until enough of its tasks or machines run. With a wrong
+// argument that never happens, and the cloud takes a correction meanwhile.
+func RollsOut(kind string) bool {
+	rule, _ := statusRuleOf(kind)
+	return rule.rollout != nil
+}
+
 // maxStatuses limits the objects whose status is held.
 const maxStatuses = 1 << 14
 
@@ -99,7 +131,7 @@ type statuses map[string]Status
 // put keeps half of the room for the objects that are not ready.
 func (s statuses) put(key string, status Status) {
 	_, held := s[key]
-	needed := status.Phase == Creating || status.Phase == Failed
+	needed := status.Phase == Busy || status.Phase == Failed
 	hasRoom := len(s) < maxStatuses/2 || (needed && len(s) < maxStatuses)
 	if held || (hasRoom && len(key) <= maxIdentifier) {
 		s[strings.Clone(key)] = status
@@ -114,28 +146,37 @@ func NewStatusLog() *Log {
 }
 
 // Status returns the status of an object, whose attributes are those that the plan of this log has read.
-// An import does not know an argument such as wait_for_deployment, so o should have the planned values
-// of [NeverReturned].
-func (l *Log) Status(kind string, o Attributes) Status {
+func (l *Log) Status(kind string, o Attributes) (status Status) {
 	rule, listed := statusRuleOf(kind)
 	if !listed {
-		return Status{}
-	}
-	if o[rule.waitsIf] == "false" {
-		return Status{Ready, rule.waitsIf + " is false"}
+		return status
 	}
 	for _, field := range rule.attributes {
-		status := field.status(o[field.path])
+		status = field.status(o[field.path])
 		if status.Phase != Unread {
 			return status
 		}
 	}
 	for _, key := range Of(kind).statusKeys(kind, o) {
-		if status, held := l.statuses[key]; held {
-			return status
+		if logged, held := l.statuses[key]; held {
+			return logged
 		}
 	}
-	return Status{}
+	return status
+}
+
+// Awaited is [Log.Status] as the provider would judge it while it waits for a resource with the planned arguments.
+func (l *Log) Awaited(kind string, o, planned Attributes) Status {
+	rule, _ := statusRuleOf(kind)
+	waits := cmp.Or(planned[rule.waitsIf], o[rule.waitsIf])
+	limit, err := time.ParseDuration(waits)
+	switch {
+	case waits == "false" || (err == nil && limit == 0):
+		return Status{Ready, rule.waitsIf + " is " + waits}
+	case kind == ecsService && !isTaskDefinition(o["task_definition"], planned["task_definition"]):
+		return Status{Unread, "it does not have the planned task definition"}
+	}
+	return l.Status(kind, o)
 }
 
 // NeverReturned returns the paths of the arguments and blocks that an import cannot read, and for which it

@@ -35,12 +35,12 @@ func TestStatusInARecordedPlan(t *testing.T) {
 		name, at, old, new string
 		want               provider.Phase
 	}{
-		{"unfinished", "aws_lb.x", ">active<", ">provisioning<", provider.Creating},
+		{"unfinished", "aws_lb.x", ">active<", ">provisioning<", provider.Busy},
 		{"failed", "aws_nat_gateway.failing", ">available<", ">failed<", provider.Failed},
 		{"not listed", "aws_nat_gateway.failing", ">available<", ">deleting<", provider.Unread},
 		{"another account", "aws_lambda_function.large", "123456789012", "222222222222", provider.Unread},
 		{"a masked ARN", "aws_lb.x", "loadbalancer/app", "load************", provider.Ready},
-		{"unfinished", "google_sql_database_instance.shop", "RUNNABLE", "PENDING_CREATE", provider.Creating},
+		{"unfinished", "google_sql_database_instance.shop", "RUNNABLE", "PENDING_CREATE", provider.Busy},
 		{"failed", "google_container_node_pool.shop", "RUNNING", "ERROR", provider.Failed},
 		{"degraded", "google_container_cluster.shop", "RUNNING", "DEGRADED", provider.Failed},
 		{"with an error", "google_container_node_pool.shop", "RUNNING", "RUNNING_WITH_ERROR", provider.Failed},
@@ -97,10 +97,10 @@ func TestAStatusBelongsToOneObject(t *testing.T) {
 func TestStatusOfAzure(t *testing.T) {
 	const prefix = "\n2026-01-02T03:04:05.000Z [DEBUG] provider.terraform-provider-azurerm_v4: "
 	for body, want := range map[string]provider.Phase{
-		`{"id": "/a/B", "properties": {"provisioningState": "Creating"}}`:                                         provider.Creating,
+		`{"id": "/a/B", "properties": {"provisioningState": "Creating"}}`:                                         provider.Busy,
 		`{"id": "/a/b", "properties": {"provisioningState": "Canceled"}}`:                                         provider.Failed,
 		`{"id": "/a/b", "properties": {"provisioningState": "Deleting"}}`:                                         provider.Unread,
-		`{"id": "/a/b", "type": "Microsoft.DBforMySQL/flexibleServers", "properties": {"state": "Provisioning"}}`: provider.Creating,
+		`{"id": "/a/b", "type": "Microsoft.DBforMySQL/flexibleServers", "properties": {"state": "Provisioning"}}`: provider.Busy,
 		`{"id": "/a/b", "type": "Microsoft.Sql/servers/databases", "properties": {"status": "Online"}}`:           provider.Ready,
 		`{"id": "/a/b", "type": "Microsoft.Web/sites", "properties": {"state": "Starting"}}`:                      provider.Unread,
 		`{"id": "/a/c", "properties": {"provisioningState": "Failed"}}`:                                           provider.Unread,
@@ -124,16 +124,17 @@ func TestStatusWithoutALog(t *testing.T) {
 		object a
 		want   provider.Phase
 	}{
-		{"aws_db_instance", a{"status": "modifying"}, provider.Creating},
+		{"aws_db_instance", a{"status": "modifying"}, provider.Busy},
 		{"aws_db_instance", a{"status": "stopped"}, provider.Unread},
+		{"aws_eks_cluster", a{"status": "UPDATING"}, provider.Busy},
 		{"aws_eks_node_group", a{"status": "CREATE_FAILED"}, provider.Failed},
-		{"aws_cloudfront_distribution", a{"status": "InProgress", "wait_for_deployment": "true"}, provider.Creating},
+		{"aws_cloudfront_distribution", a{"status": "InProgress", "wait_for_deployment": "true"}, provider.Busy},
 		{"aws_cloudfront_distribution", a{"status": "InProgress", "wait_for_deployment": "false"}, provider.Ready},
-		{"google_cloud_run_v2_service", a{"reconciling": "true", "terminal_condition.0.state": "CONDITION_FAILED"}, provider.Creating},
+		{"google_cloud_run_v2_service", a{"reconciling": "true", "terminal_condition.0.state": "CONDITION_FAILED"}, provider.Busy},
 		{"google_cloud_run_v2_service", a{"reconciling": "false", "terminal_condition.0.state": "CONDITION_FAILED"}, provider.Failed},
 		{"other_thing", a{"status": "creating"}, provider.Unread},
 	} {
-		if got := provider.NewStatusLog().Status(tt.kind, tt.object); got.Phase != tt.want {
+		if got := provider.NewStatusLog().Awaited(tt.kind, tt.object, nil); got.Phase != tt.want {
 			t.Errorf("%s %v: %+v, want phase %d", tt.kind, tt.object, got, tt.want)
 		}
 	}
@@ -141,7 +142,7 @@ func TestStatusWithoutALog(t *testing.T) {
 
 func TestADomainIsReadyOnlyWithItsEndpoint(t *testing.T) {
 	for endpoint, want := range map[string]provider.Phase{
-		`"Endpoint": null`:               provider.Creating,
+		`"Endpoint": null`:               provider.Busy,
 		`"Endpoint": "a.test"`:           provider.Ready,
 		`"Endpoints": {"vpc": "a.test"}`: provider.Ready,
 	} {
@@ -158,15 +159,18 @@ func TestStatusOfARollout(t *testing.T) {
 		want              provider.Phase
 	}{
 		{"deployment", "", provider.Ready},
-		{"deployment", "metadata.generation=2", provider.Creating},
-		{"deployment", "status.replicas=3", provider.Creating},
-		{"deployment", "status.availableReplicas=1", provider.Creating},
+		{"deployment", "metadata.generation=2", provider.Busy},
+		{"deployment", "status.replicas=3", provider.Busy},
+		{"deployment", "status.availableReplicas=1", provider.Busy},
 		{"deployment", "status.conditions.1.type=Progressing status.conditions.1.reason=ProgressDeadlineExceeded", provider.Failed},
 		{"deployment", "metadata.uid=namesake", provider.Failed},
-		{"stateful_set", "status.readyReplicas=1", provider.Creating},
-		{"stateful_set", "status.updatedReplicas=1", provider.Creating},
+		{"stateful_set", "status.readyReplicas=1", provider.Busy},
+		{"stateful_set", "status.updatedReplicas=1", provider.Busy},
 		{"stateful_set", "status.updatedReplicas=1 spec.updateStrategy.rollingUpdate.partition=1", provider.Ready},
-		{"daemonset", "status.desiredNumberScheduled=1", provider.Creating},
+		{"pod", "status.phase=Running", provider.Busy},
+		{"pod", "status.phase=Succeeded", provider.Ready},
+		{"pod", "status.phase=Failed", provider.Failed},
+		{"daemonset", "status.desiredNumberScheduled=1", provider.Busy},
 	} {
 		const ready = "metadata.uid=ours metadata.generation=1 status.observedGeneration=1 spec.replicas=2 " +
 			"status.replicas=2 status.updatedReplicas=2 status.readyReplicas=2 status.availableReplicas=2 "
@@ -176,7 +180,7 @@ func TestStatusOfARollout(t *testing.T) {
 			live[path] = value
 		}
 		wait, _ := provider.WaitOf("kubernetes_" + tt.kind)
-		if got := wait.Status(provider.Attributes{"metadata.0.uid": "ours"}, live); got.Phase != tt.want {
+		if got := wait.Status(provider.Attributes{"metadata.0.uid": "ours"}, provider.Attributes{"target_state.0": "Succeeded"}, live); got.Phase != tt.want {
 			t.Errorf("%+v: %+v", tt, got)
 		}
 	}

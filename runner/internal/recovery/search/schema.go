@@ -8,19 +8,36 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/text/jsonscan"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 )
 
-// schema has the data sources and list resources of a provider that a search may use, by type.
-type schema struct{ sources, lists map[string]block }
+// schema has the resources, data sources and list resources of a provider that a search may use, by type.
+type schema struct{ resources, sources, lists map[string]block }
 
-// block says which arguments a data source or a list resource takes.
+// block says which arguments one of those takes.
 type block struct {
-	Attributes map[string]struct{ Required, Optional bool }
+	Attributes map[string]attribute
 	Blocks     map[string]struct {
 		Least int `json:"min_items"`
+		Block block
 	} `json:"block_types"`
+}
+
+type attribute struct {
+	Required, Optional bool
+	Nested             block `json:"nested_type"`
+}
+
+// HasDeleteTimeout reports whether a resource has the argument timeouts.delete, which shows that its provider waits
+// for a delete. Its type has to be among [Search.Types].
+func (s *Search) HasDeleteTimeout(ctx context.Context, c object.Change) (bool, error) {
+	schema, err := s.schemaOf(ctx, Create{Change: c})
+	resource := schema.resources[c.Type]
+	_, inBlock := resource.Blocks["timeouts"].Block.Attributes["delete"]
+	_, inAttribute := resource.Attributes["timeouts"].Nested.Attributes["delete"]
+	return inBlock || inAttribute, err
 }
 
 // schemaOf returns the schema of the provider of a create.
@@ -47,10 +64,10 @@ func readSchemas(out io.Reader, wanted map[string]bool, into map[string]schema) 
 			return s.Skip()
 		}
 		return s.Object(func(source []byte) error {
-			of := schema{sources: map[string]block{}, lists: map[string]block{}}
+			of := schema{resources: map[string]block{}, sources: map[string]block{}, lists: map[string]block{}}
 			into[string(source)] = of
 			return s.Object(func(part []byte) error {
-				blocks := map[string]map[string]block{"data_source_schemas": of.sources, "list_resource_schemas": of.lists}[string(part)]
+				blocks := map[string]map[string]block{"resource_schemas": of.resources, "data_source_schemas": of.sources, "list_resource_schemas": of.lists}[string(part)]
 				if blocks == nil {
 					return s.Skip()
 				}

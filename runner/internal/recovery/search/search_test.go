@@ -105,7 +105,7 @@ func TestATagMakesNoObjectBuiltIn(t *testing.T) {
 }
 
 func TestPlannedTextStaysText(t *testing.T) {
-	source := block{Attributes: map[string]struct{ Required, Optional bool }{"name": {Required: true}, "tags": {Optional: true}}}
+	source := block{Attributes: map[string]attribute{"name": {Required: true}, "tags": {Optional: true}}}
 	c := create("aws_vm", object.Attributes{"name": `${file("x")}`, "tags.%{a}": "${b}"})
 	got := string(encode(lookup(schema{sources: map[string]block{"aws_vm": source}}, c, "n")))
 	if !strings.Contains(got, `{"name":"$${file(\"x\")}","tags":{"%%{a}":"$${b}"}}`) {

@@ -1,20 +1,20 @@
 package search
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
 )
 
 // anyKubernetesObject is the data source that returns an object with its status.
 const anyKubernetesObject = "kubernetes_resource"
 
 // Statuses reads the status of the objects that these changes start from, by address. Their types must have a
-// [provider.Wait]. The text of an unread status says what went wrong. The error says that the run was asked to stop.
+// [provider.Wait]. The text of an unread or unanswered status says what went wrong. The error says that the run was asked to stop.
 //
 // Like every search, it removes the saved plan.
 func (s *Search) Statuses(ctx context.Context, changes []object.Change) (map[string]provider.Status, error) {
@@ -28,21 +28,23 @@ func (s *Search) Statuses(ctx context.Context, changes []object.Change) (map[str
 	if err != nil && s.Steps.Stop.Cause() != nil {
 		return nil, err
 	}
-	whyUnread := "the plan has not read it"
-	if err != nil {
-		whyUnread = err.Error()
-	}
 	statuses := map[string]provider.Status{}
 	for name, c := range asked {
 		wait, _ := provider.WaitOf(c.Type)
 		read := found.read[anyKubernetesObject+"."+name]
 		switch {
 		case len(read) > 0:
-			statuses[c.Address] = wait.Status(c.Before, liveFields(read[0]))
+			statuses[c.Address] = wait.Status(c.Before, c.After, liveFields(read[0]))
 		case strings.HasPrefix(found.errors[name], nullObject): // its answer for a missing object
-			statuses[c.Address] = wait.Status(c.Before, nil)
+			statuses[c.Address] = wait.Status(c.Before, c.After, nil)
+		case step.Forbidden().MatchString(found.errors[name]):
+			statuses[c.Address] = provider.Status{Text: found.errors[name]}
+		case found.errors[name] != "":
+			statuses[c.Address] = provider.Status{Phase: provider.Unanswered, Text: found.errors[name]}
+		case err != nil:
+			statuses[c.Address] = provider.Status{Phase: provider.Unanswered, Text: err.Error()}
 		default:
-			statuses[c.Address] = provider.Status{Text: cmp.Or(found.errors[name], whyUnread)}
+			statuses[c.Address] = provider.Status{Text: "the plan has not read it"}
 		}
 	}
 	return statuses, nil

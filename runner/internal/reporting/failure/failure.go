@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -56,6 +57,18 @@ func Interrupted(stop *runtime.Stop, step, what string) *Error {
 		f.Reason = result.ReasonDeadline
 	}
 	return f
+}
+
+// signalled is the cause of a stop that knows its signal.
+type signalled interface {
+	error
+	Signal() os.Signal
+}
+
+// ByCtrlC reports whether a SIGINT has stopped the run. No eviction sends that.
+func ByCtrlC(stop *runtime.Stop) bool {
+	cause, isSignal := errors.AsType[signalled](stop.Cause())
+	return isSignal && cause.Signal() == os.Interrupt
 }
 
 // From converts any error to a failure.

@@ -20,6 +20,7 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 const (
@@ -118,7 +119,7 @@ func (c *canceller) cancel(ctx context.Context, job *batchv1.Job, jobs []*batchv
 	if successor.Claimed(marked) && job.Annotations[jobmark.Cancelled] == "" {
 		c.claimed = append(c.claimed, marked)
 	}
-	unrevoked := c.revoke(ctx, marked, jobs) // the pod has to stop in any case
+	unrevoked := errors.Join(c.revoke(ctx, marked, jobs), c.cancelWaits(ctx, marked)) // the pod has to stop in any case
 	if store.RunOf(marked).Outcome != history.Running {
 		return unrevoked
 	}
@@ -159,7 +160,21 @@ func (c *canceller) revoke(ctx context.Context, job *batchv1.Job, jobs []*batchv
 }
 
 func (c *canceller) endApproval(ctx context.Context, hash string) error {
-	return store.Store{Secrets: c.Client.CoreV1().Secrets(c.ID.Namespace)}.EndApproval(ctx, c.ID, cause, hash)
+	return c.store().EndApproval(ctx, c.ID, cause, hash)
+}
+
+// cancelWaits keeps later applies from waiting for what a running apply waits for. Its runner cannot tell a cancel
+// from an eviction.
+func (c *canceller) cancelWaits(ctx context.Context, job *batchv1.Job) error {
+	run := store.RunOf(job)
+	if run.Op != naming.Apply || run.Outcome != history.Running {
+		return nil
+	}
+	return c.store().CancelWaits(ctx, c.ID)
+}
+
+func (c *canceller) store() store.Store {
+	return store.Store{Secrets: c.Client.CoreV1().Secrets(c.ID.Namespace)}
 }
 
 // stop deletes the Job's pods, which then end within their grace period. The Job stays, and so does its result.

@@ -1,0 +1,156 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// awaitCutOff waits until the cloud has finished the steps of approved applies that were cut off. It returns an
+// error unless the run may plan and go on.
+func (r *Recovery) awaitCutOff(ctx context.Context, run step.RunFunc) error {
+	steps, err := r.openSteps(ctx)
+	if err != nil || len(steps) == 0 {
+		return err
+	}
+	l := newLookout(r, steps, run)
+	if err := r.awaitClouds(ctx, l); err != nil {
+		return err
+	}
+	if err := r.reportDoubts(l.relevant); err != nil {
+		return err
+	}
+	return r.awaitRollouts(ctx, l.relevant)
+}
+
+// openSteps returns those that this run may have to wait for: the steps of the plan that it resumes, and for an apply
+// also the updates of earlier plans.
+func (r *Recovery) openSteps(ctx context.Context) ([]*openStep, error) {
+	if r.Op != naming.Apply && r.Op != naming.Destroy {
+		return nil, nil
+	}
+	all := map[string]*openStep{}
+	for at, update := range r.Resumption.CutOff() {
+		if r.Op == naming.Apply && update.Stage != approval.Failed && update.Wait != approval.GivenUp {
+			all[at] = &openStep{address: at, Step: resume.Step{Action: plan.Update, Stage: update.Stage}}
+		}
+	}
+	if r.Resumption.Resumes(r.ExpectPlan) {
+		own, err := r.Resumption.Unconfirmed(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for at, s := range own {
+			all[at] = &openStep{address: at, Step: s, resumed: true}
+		}
+	}
+	var steps []*openStep
+	for _, at := range slices.Sorted(maps.Keys(all)) {
+		if all[at].needsLook() && r.workloads[at] == nil {
+			steps = append(steps, all[at])
+		}
+	}
+	return steps, nil
+}
+
+// awaitClouds waits while a plan shows that an object is busy.
+func (r *Recovery) awaitClouds(ctx context.Context, l *lookout) error {
+	look := func() (importPlan, error) { return l.look(ctx) }
+	first, err := look()
+	if err != nil {
+		return err
+	}
+	var busy []string
+	for at, status := range first.statuses {
+		if status.Phase == provider.Busy {
+			busy = append(busy, at)
+		}
+	}
+	err = r.recordingWait(ctx, busy, func() error {
+		_, err := r.awaitReady(ctx, l.addresses, first, look)
+		return err
+	})
+	if errors.Is(err, errReadsFail) && len(busy) == 0 { // the run's own plan would have failed in the same way
+		return l.failure
+	}
+	return err
+}
+
+// recordingWait runs a wait for cut-off updates, and records how it ends. Once it has timed out or a person has
+// cancelled it, it holds up no new plan, which may be the only way to a fix.
+func (r *Recovery) recordingWait(ctx context.Context, addresses []string, wait func() error) error {
+	addresses = slices.DeleteFunc(addresses, func(at string) bool {
+		update, isCutOff := r.Resumption.CutOff()[at]
+		return !isCutOff || update.Wait == approval.GivenUp
+	})
+	if len(addresses) == 0 {
+		return wait()
+	}
+	if err := r.Resumption.NoteWait(ctx, addresses, approval.Awaited); err != nil {
+		return err
+	}
+	err := wait()
+	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, errRolloutFailed) || errors.Is(err, failure.ErrDeadline)
+	switch {
+	case err != nil && (timedOut || failure.ByCtrlC(r.Steps.Stop)):
+		if unrecorded := r.Resumption.NoteWait(ctx, addresses, approval.GivenUp); unrecorded != nil {
+			r.Steps.Console.Warn("the end of the wait could not be recorded, so the next apply may wait again", "error", unrecorded)
+			return err
+		}
+		return withAdvice(err, "the apply of a new plan does not wait for that again, and only warns")
+	case err != nil && r.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
+		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
+	}
+	return cmp.Or(err, r.Resumption.NoteWait(ctx, addresses, approval.NotAwaited))
+}
+
+func withAdvice(err error, advice string) error {
+	if f, ok := errors.AsType[*failure.Error](err); ok {
+		f.Err = fmt.Errorf("%w; %s", f.Err, advice)
+	}
+	return err
+}
+
+// reportDoubts names the updates that nothing shows to have succeeded, and stops for those that had to be waited for.
+func (r *Recovery) reportDoubts(steps []*openStep) error {
+	var doubtful, stopping []string
+	f := failure.New(result.ReasonRecovery, step.Recover, nil)
+	for _, s := range steps {
+		why, stops := s.doubt()
+		switch {
+		case stops:
+			stopping = append(stopping, s.address+" ("+why+")")
+			f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
+		case why != "":
+			doubtful = append(doubtful, s.address+" ("+why+")")
+		}
+	}
+	r.alert("UpdateUnconfirmed", "the updates of these were cut off, and nothing shows that they are ready, so check them", doubtful)
+	if len(stopping) == 0 {
+		return nil
+	}
+	f.Err = fmt.Errorf("no resource was changed, because an update was cut off, and nothing shows that it has succeeded: %s; "+
+		"check the object, plan again, and approve that plan", some(stopping))
+	return f
+}
+
+// alert warns of some resources in the log and in an event, if there are any.
+func (r *Recovery) alert(reason, text string, resources []string) {
+	if len(resources) > 0 {
+		r.Steps.Console.Warn(text, "resources", strings.Join(resources, ", "))
+		r.Steps.Console.Alert(reason, text+": "+some(resources))
+	}
+}

@@ -1,0 +1,45 @@
+package provider
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// readsValuesBack reports whether a refresh shows which values of an update have arrived, even the sensitive ones.
+func readsValuesBack(kind string) bool { return Of(kind) == &kubernetes || Of(kind) == &helm }
+
+// MaySaveUnsent reports whether an update of the resource at an address may end with an error, and leave a value in
+// the state that its object lacks and that no refresh corrects. Many providers save all the planned values with an error.
+func MaySaveUnsent(at string) bool {
+	return !readsValuesBack(address.Type(at)) && !journal.Entry{Address: at}.StateOnly()
+}
+
+// UpdateMayLast reports whether an update of a type without a [Wait] may go on after a refresh has shown its values.
+func UpdateMayLast(kind string) bool {
+	return kind == manifestType || (!readsValuesBack(kind) && !slices.Contains(withoutWait, kind))
+}
+
+// WaitArgument returns an argument such as wait_for_deployment by which a resource asks to wait, or "" if there is none.
+func WaitArgument(planned Attributes) string {
+	for _, path := range slices.Sorted(maps.Keys(planned)) {
+		if strings.HasPrefix(path, "wait_for_") && planned[path] == "true" {
+			return path
+		}
+	}
+	return ""
+}
+
+// IsPlainManifest reports whether a resource is a kubernetes_manifest that waits for nothing.
+func IsPlainManifest(kind string, planned Attributes) bool {
+	isWait := func(path string) bool { return strings.HasPrefix(path, "wait") }
+	return kind == manifestType && !slices.ContainsFunc(slices.Collect(maps.Keys(planned)), isWait)
+}
+
+// IsNotBeingDeleted reports whether a Kubernetes object shows that no delete of it has arrived.
+func IsNotBeingDeleted(kind string, o Attributes) bool {
+	return kind == manifestType && o["object.metadata.deletionTimestamp"] == ""
+}

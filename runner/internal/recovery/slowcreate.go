@@ -1,0 +1,92 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// statusOfCreate returns the status of an object that a plan has read. No run waits for a rollout that it may be
+// about to correct or to destroy.
+func (r *Recovery) statusOfCreate(log *provider.Log, c object.Change) provider.Status {
+	status := log.Awaited(c.Type, c.Before, c.After)
+	mayBeStuck := status.Phase == provider.Busy && provider.RollsOut(c.Type)
+	if mayBeStuck && (r.Op == naming.Destroy || r.worklist.hasOtherInputs(c.Address)) {
+		status.Phase = provider.Unread
+	}
+	return status
+}
+
+// hasOtherInputs reports whether the root or its variables have changed since the create at an address was cut off.
+func (w *worklist) hasOtherInputs(at string) bool {
+	if a := w.byAddress[at]; a != nil {
+		return !a.sameInputs
+	}
+	return slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.Address == at && !s.sameInputs })
+}
+
+// unreadable returns the IDs of the cut-off creates whose objects a plan has failed to read, by address. The provider's
+// read of an MSK cluster fails until the cluster is ready, but its log has the status.
+func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string {
+	ids := map[string]string{}
+	for _, a := range offers {
+		isOurs := a.receipt != nil || !a.inFlight()
+		if a.cutOff() && isOurs && !p.changes[a.Address].Imports {
+			ids[a.Address], _, _ = strings.Cut(a.offer.ImportID, "@") // without its region
+		}
+	}
+	for _, s := range w.stopped {
+		if w.undecidedStops()[s.Address] && p.hides(s) {
+			ids[s.Address] = s.storedID
+		}
+	}
+	return ids
+}
+
+// awaitUnreadable waits for those of these objects that are still being created.
+func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	unreadable := map[string]bool{}
+	for at := range r.worklist.unreadable(offers, p) {
+		unreadable[at] = true
+	}
+	return r.awaitReady(ctx, unreadable, p, again)
+}
+
+// awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
+// is taken back: a cloud may delete the object of a create that fails.
+func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
+	again := func() (importPlan, error) { return r.planImports(ctx, passed, run) }
+	began := map[string]time.Time{}
+	for _, a := range passed {
+		if a.cutOff() && !first.changes[a.Address].Alters("spec") { // the new values may be the fix for a stuck workload
+			began[a.Address] = cmp.Or(a.Began, time.Now())
+		}
+	}
+	last, err := r.awaitCreates(ctx, began, first, again)
+	if err == nil {
+		last, err = r.awaitReady(ctx, addresses(passed, (*attempt).cutOff), last, again)
+	}
+	for _, a := range passed {
+		now := last.changes[a.Address]
+		isAnother := now.Before.ID() != "" && !object.Same(a.kind(), first.changes[a.Address].Before, now.Before)
+		switch {
+		case err != nil || !now.Imports || (a.cutOff() && isAnother):
+			a.stage = offered // the next round judges it again
+			delete(r.workloads, a.Address)
+		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.Address]):
+			a.stage = doubtful
+			a.why = unconfirmedSuccessor + " and accept it, or delete it and reject it"
+			a.answer.Candidates = []search.Candidate{a.offer}
+		}
+		a.neverEnded = a.neverEnded || first.statuses[a.Address].NeverReady()
+	}
+	return last, err
+}

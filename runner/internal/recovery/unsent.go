@@ -1,0 +1,76 @@
+package recovery
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+const (
+	cutOffText = "an approved apply was cut off while it was updating these, so they may not be ready"
+	unsentText = "the updates of these were cancelled or have failed, so the state may have arguments that were never sent; " +
+		"no plan shows that for a value that the cloud does not return, such as a password, so change such a value again or set it by hand"
+)
+
+// nameCutOff warns a plan and an apply of the updates that approved applies have not finished.
+func (r *Recovery) nameCutOff() {
+	if r.Op != naming.Plan && r.Op != naming.Apply {
+		return
+	}
+	cutOff, unsent := r.unfinishedUpdates()
+	if !r.resumesApply() { // which finds out more
+		r.alert("UpdateUnconfirmed", cutOffText, cutOff)
+	}
+	r.alert("ArgumentsUnsent", unsentText, unsent)
+}
+
+// Notes returns the same for the start of a plan's diff, because a reviewer may never see the log.
+func (r *Recovery) Notes() (notes string) {
+	add := func(text string, resources []string) {
+		if len(resources) > 0 {
+			notes += "Note: " + text + ": " + r.Steps.Console.Safe(strings.Join(resources, ", ")) + "\n\n"
+		}
+	}
+	cutOff, unsent := r.unfinishedUpdates()
+	add(cutOffText, cutOff)
+	add(unsentText, unsent)
+	return notes
+}
+
+// unfinishedUpdates returns the addresses of the updates that were cut off, and of those that may have saved more
+// than they have sent.
+func (r *Recovery) unfinishedUpdates() (cutOff, unsent []string) {
+	updates := r.Resumption.CutOff()
+	for _, at := range slices.Sorted(maps.Keys(updates)) {
+		stage := updates[at].Stage
+		if stage != approval.Failed && !(journal.Entry{Address: at}).StateOnly() {
+			cutOff = append(cutOff, at)
+		}
+		if stage != approval.Begun && provider.MaySaveUnsent(at) {
+			unsent = append(unsent, at)
+		}
+	}
+	return cutOff, unsent
+}
+
+// WarnOfFailedUpdates names the updates of a command that have ended with an error. Only an approved apply leaves
+// a record of them for the next run.
+func (r *Recovery) WarnOfFailedUpdates(out step.Outcome) {
+	if out.Output == nil {
+		return
+	}
+	var unsent []string
+	for _, c := range out.Output.Changes {
+		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !r.Steps.HasKilled(c.Address) {
+			unsent = append(unsent, c.Address)
+		}
+	}
+	r.alert("ArgumentsUnsent", unsentText, unsent)
+}
