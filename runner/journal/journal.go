@@ -4,7 +4,7 @@
 //
 // A controller that calls Reconcile of package launch does not need this package, because the launcher uses it.
 //
-// Updates and deletes have no entries, since the next refresh finds out how far they got.
+// Updates and deletes have no entries. An approved apply keeps them with its progress.
 //
 // Start with a [Handle] on a [Store].
 package journal

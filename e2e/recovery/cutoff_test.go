@@ -1,0 +1,195 @@
+//go:build matrix
+
+package recovery
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const mayNotBeReady = "was cut off while it was updating these"
+
+// killApproved kills an approved apply once a change has reached the cluster, and the run has recorded its start.
+func (s *site) killApproved(t *testing.T, at string, hasArrived func() bool, approved ...string) {
+	t.Helper()
+	l := s.Start(t, "apply", approved...)
+	l.AwaitLong(t, "the change of "+at+" waits", func() bool {
+		if !hasArrived() {
+			return false
+		}
+		record, err := approval.Decode[approval.Ledger](s.kube.Read(t, approval.SecretName(s.kube.Suffix)).Data[approval.DataKey])
+		return err == nil && record.Last.Progress.Resources[at] != approval.Steps{}
+	})
+	l.KillPod(t)
+	s.kube.Release(t, s.kube.Holder(t))
+}
+
+// cutOffRollout returns a site whose Deployment never becomes ready with its second image, and whose approved apply
+// was killed before it got to the dependent.
+func cutOffRollout(t *testing.T, more string) *site {
+	t.Parallel()
+	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare(more))
+	s.allowStatus(t)
+	s.rollOut(t, s.Start(t, "apply"), "one", 1)
+	s.Write(t, "after.tf", dependent(deployment))
+	s.Write(t, "terraform.tfvars.json", `{"image": "bad"}`)
+	s.killApproved(t, deployment.address(), func() bool { return s.metaOf(t, deployment, "one").Generation == 2 }, s.approve(t)...)
+	return s
+}
+
+func TestNewPlanWaitsForACutOffRolloutUntilAPersonCancels(t *testing.T) {
+	s := cutOffRollout(t, "")
+	flags := []string{"--plan-key-file", s.PlanKey(t)}
+	planned := s.Must(t, 0, "plan", flags...)
+	if !strings.Contains(planned.Stderr, mayNotBeReady) || !strings.Contains(planned.Stderr, deployment.address()) {
+		t.Errorf("the plan does not name the update\n%s", planned)
+	}
+	approved := append(flags, "--expect-plan", planned.Result.Plan.Hash)
+	for _, stop := range []struct {
+		signal syscall.Signal
+		says   string
+	}{{syscall.SIGTERM, "waits again"}, {syscall.SIGINT, "only warns"}} {
+		l := s.Start(t, "apply", approved...)
+		awaitLog(t, l, waiting)
+		l.Signal(t, stop.signal)
+		harness.CheckText(t, l.Finish(t).LastLine(), []string{deployment.address(), stop.says})
+		s.wantNoDependent(t)
+	}
+	if o := s.Must(t, 0, "apply", approved...); !strings.Contains(o.Stderr, mayNotBeReady) {
+		t.Errorf("the apply does not warn\n%s", o)
+	}
+	s.wantConverged(t, 1)
+	if o := s.Must(t, 0, "plan", flags...); strings.Contains(o.Stderr, mayNotBeReady) {
+		t.Errorf("the update is still named\n%s", o)
+	}
+}
+
+func TestNewPlanWaitsForACutOffRolloutUntilItsTimeout(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it ends as a cancel does")
+	}
+	s := cutOffRollout(t, `timeouts { update = "20s" }`)
+	approved := s.approve(t)
+	harness.CheckText(t, s.Must(t, result.ExitFailed, "apply", approved...).LastLine(), []string{"its timeout has passed", "only warns"})
+	s.wantNoDependent(t)
+	s.Must(t, 0, "apply", approved...)
+	s.wantConverged(t, 1)
+}
+
+func TestCutOffRolloutHoldsUpNoFix(t *testing.T) {
+	s := cutOffRollout(t, "")
+	s.rollOut(t, s.Start(t, "apply", s.approve(t, "--var", "image=good")...), "one", 3)
+	s.wantConverged(t, 1)
+}
+
+// failStatusReads makes the cluster answer 503 to so many reads of a status. It returns the number that is left.
+func (s *site) failStatusReads(t *testing.T) *atomic.Int32 {
+	var left atomic.Int32
+	forward := s.kube.Server.Forward(t)
+	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/customresourcedefinitions") && left.Add(-1) >= 0 {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	namespace := s.kube.Object.Namespace
+	access := s.kube.Server.Kubeconfig(t, namespace, []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}})
+	s.Write(t, "site_override.tf", fmt.Sprintf(`provider "kubernetes" { config_path = %q }`, kubetest.Redirect(t, access, proxy.URL, proxy.Certificate())))
+	return &left
+}
+
+func TestFailedReadsOfAStatusTaintNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the rule has a unit test")
+	}
+	t.Parallel()
+	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare("")+dependent(deployment))
+	s.allowStatus(t)
+	failures := s.failStatusReads(t)
+	approved := s.approve(t)
+	s.startWaiting(t, 1, approved...).KillPod(t)
+	first := s.metaOf(t, deployment, "one").UID
+
+	failures.Store(1)
+	l := s.Start(t, "apply", s.nextJob(t, approved...)...)
+	awaitLog(t, l, "its rollout has not begun")
+	failures.Store(1000)
+	s.setStatus(t, deployment, "one", podsReady)
+	if o := l.Finish(t); o.Code != result.ExitRetry || strings.Contains(o.Stderr, "needs the rights") {
+		t.Fatalf("want exit code 3, and no word of rights\n%s", o)
+	}
+	s.wantNoDependent(t)
+
+	failures.Store(0)
+	s.Must(t, 0, "apply", approved...)
+	s.wantConverged(t, 1)
+	if s.metaOf(t, deployment, "one").UID != first {
+		t.Error("the Deployment was replaced")
+	}
+}
+
+const heldManifest = `
+resource "kubernetes_manifest" "held" {
+  manifest = { apiVersion = "v1", kind = "ConfigMap", metadata = { name = "held", namespace = local.namespace } }
+}`
+
+func TestResumedRunWaitsForASlowDelete(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, tools.EitherRuntime(t)[0], heldManifest)
+	s.allowStatus(t)
+	s.Must(t, 0, "apply")
+	api := s.kube.Server.Clientset().CoreV1().ConfigMaps(s.kube.Object.Namespace)
+	setFinalizers := func(list string) {
+		t.Helper()
+		if _, err := api.Patch(t.Context(), "held", types.MergePatchType, []byte(`{"metadata": {"finalizers": `+list+`}}`), metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	setFinalizers(`["example.test/slow"]`)
+	s.Write(t, "main.tf", "")
+	approved := s.approve(t)
+	s.killApproved(t, "kubernetes_manifest.held", func() bool {
+		held, err := api.Get(t.Context(), "held", metav1.GetOptions{})
+		return err == nil && held.DeletionTimestamp != nil
+	}, approved...)
+
+	l := s.Start(t, "apply", approved...)
+	awaitLog(t, l, "its delete has not ended")
+	l.Signal(t, syscall.SIGTERM)
+	l.Finish(t)
+
+	// A newer object with its name is not being deleted.
+	setFinalizers("null")
+	if _, err := api.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "held"}}, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	o := s.Must(t, result.ExitPerson, "apply", approved...)
+	harness.CheckText(t, o.LastLine(), []string{"the same command works once it has gone"})
+	if strings.Contains(o.Stderr, waiting) || len(s.world(t)) != 1 {
+		t.Errorf("want that the run refuses at once, and leaves the newer object\n%s", o)
+	}
+
+	if err := api.Delete(t.Context(), "held", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.Must(t, 0, "apply", approved...)
+	s.wantConverged(t, 0)
+}

@@ -1,0 +1,115 @@
+package recovery
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
+	"github.com/captf/captf-runner/runner/internal/recovery/graph"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+func TestDoubtAboutACutOffUpdate(t *testing.T) {
+	const (
+		silent = iota
+		warns
+		stops
+	)
+	asksToWait := attributes{"wait_for_it": "true"}
+	for name, tt := range map[string]struct {
+		kind                    string
+		o                       attributes
+		planned, unseen, byPlan bool // still in the plan; not seen to begin; the run has a new plan
+		want                    int
+	}{
+		"in no table":           {kind: "other_thing", want: warns},
+		"asks to wait":          {kind: "other_thing", o: asksToWait, want: stops},
+		"asks not to wait":      {kind: "other_thing", o: attributes{"wait_for_it": "false"}, want: warns},
+		"still planned":         {kind: "other_thing", o: asksToWait, planned: true},
+		"not seen to begin":     {kind: "other_thing", o: asksToWait, unseen: true},
+		"a new plan":            {kind: "other_thing", o: asksToWait, byPlan: true},
+		"ready":                 {kind: "aws_instance", o: attributes{"instance_state": "running"}},
+		"left stopped":          {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, want: warns},
+		"stopped, and planned":  {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, planned: true, want: warns},
+		"no status was read":    {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, want: stops},
+		"has no wait":           {kind: "aws_ssm_parameter"},
+		"a Secret":              {kind: "kubernetes_secret_v1", o: attributes{"wait_for_service_account_token": "true"}},
+		"a workload":            {kind: "kubernetes_deployment", o: attributes{"wait_for_rollout": "true"}},
+		"a manifest":            {kind: "kubernetes_manifest"},
+		"a manifest that waits": {kind: "kubernetes_manifest", o: attributes{"wait.0.rollout": "true"}, want: warns},
+		"only in the state":     {kind: "terraform_data"},
+	} {
+		s := &openStep{address: tt.kind + ".a", resumed: !tt.byPlan, Step: resume.Step{Action: plan.Update, Stage: approval.Begun}}
+		if tt.unseen {
+			s.Stage = approval.Waiting
+		}
+		o := attributes{"id": "a"}
+		maps.Copy(o, tt.o)
+		s.change = object.Change{Before: o, After: o, Actions: tfjson.Actions{tfjson.ActionNoop}}
+		if tt.planned {
+			s.change.Actions = tfjson.Actions{tfjson.ActionUpdate}
+		}
+		s.status = s.statusOfUpdate(provider.NewStatusLog())
+		why, mustStop := s.doubt()
+		got := silent
+		if s.needsLook() && why != "" {
+			got = map[bool]int{false: warns, true: stops}[mustStop]
+		}
+		if got != tt.want {
+			t.Errorf("%s: %q, stops %t", name, why, mustStop)
+		}
+	}
+}
+
+func TestWhichNewPlanACutOffUpdateHoldsUp(t *testing.T) {
+	g, _ := graph.Read(strings.NewReader(`
+"[root] t.config (expand)" [label = "", shape = "box"]
+"[root] t.app (expand)" [label = "", shape = "box"]
+"[root] t.app (expand)" -> "[root] t.config (expand)"
+"[root] t.route (expand)" -> "[root] local.name (expand)"
+"[root] local.name (expand)" -> "[root] t.app (expand)"`))
+	for changed, want := range map[string]bool{
+		"t.route[0]":          true,
+		"t.route t.other":     true,
+		"t.route t.app[1]":    true,
+		"t.other":             false,
+		"t.route t.app[0]":    false,
+		"t.route t.config[0]": false,
+	} {
+		if got := (&openStep{address: "t.app[0]"}).holdsUp(strings.Fields(changed), g); got != want {
+			t.Errorf("%s: %t", changed, got)
+		}
+	}
+}
+
+func TestWhichDeleteMayBeGoingOn(t *testing.T) {
+	deleted := func(o attributes) object.Change {
+		return object.Change{Before: o, Actions: tfjson.Actions{tfjson.ActionDelete}}
+	}
+	named := attributes{"id": "a"}
+	for name, tt := range map[string]struct {
+		kind   string
+		change object.Change
+		want   bool
+	}{
+		"still there":       {"other_pool", deleted(named), true},
+		"deposed":           {"other_pool", object.Change{Before: attributes{"id": "b"}, Deposed: named}, true},
+		"gone":              {"other_pool", object.Change{}, false},
+		"its successor":     {"other_pool", object.Change{Before: named, Actions: tfjson.Actions{tfjson.ActionNoop}}, false},
+		"has an identity":   {"aws_vpc", deleted(named), false},
+		"is being deleted":  {"aws_eks_cluster", deleted(attributes{"status": "DELETING"}), true},
+		"is ready":          {"aws_eks_cluster", deleted(attributes{"status": "ACTIVE"}), false},
+		"has a finalizer":   {"kubernetes_manifest", deleted(attributes{"object.metadata.deletionTimestamp": "now"}), true},
+		"has got no delete": {"kubernetes_manifest", deleted(attributes{"object.metadata.name": "a"}), false},
+	} {
+		if got := (&openStep{address: tt.kind + ".a", change: tt.change}).mayBeGoing(provider.NewStatusLog()); got != tt.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
