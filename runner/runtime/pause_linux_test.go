@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -65,5 +66,43 @@ func TestStopDoesNotWakeWhatSomebodyElseHasPaused(t *testing.T) {
 	stop.Request(context.Canceled)
 	if exit, err := p.Run(t.Context(), stop); err != nil || !exit.Killed {
 		t.Errorf("want that only SIGKILL ends it: %+v, %v", exit, err)
+	}
+}
+
+func TestOnlyTheNamedProviderOfTheRuntimeIsKilled(t *testing.T) {
+	sleep, err := exec.LookPath("sleep")
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := func(program string, group int, env ...string) *exec.Cmd {
+		cmd := &exec.Cmd{Path: sleep, Args: []string{program, "600"}, Env: env, SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pgid: group}}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		awaitText(t, procFile(cmd.Process.Pid, "environ"), env[0])
+		return cmd
+	}
+	const aws = "/providers/terraform-provider-aws_v6.46.0_x5"
+	leader := start("tofu", 0, "A=b")
+	group := leader.Process.Pid
+	all := map[string]*exec.Cmd{
+		"the provider":       start(aws, group, pluginCookie),
+		"its alias":          start("terraform-provider-aws", group, pluginCookie),
+		"another provider":   start("terraform-provider-awscc_v1", group, pluginCookie),
+		"a provider's child": start("aws", group, pluginCookie),
+		"no plugin":          start(aws, group, "A=b"),
+		"another runtime's":  start(aws, 0, pluginCookie),
+		"the runtime":        leader,
+	}
+	if killPlugins(group, "azurerm") || !killPlugins(group, "aws") {
+		t.Error("it reports the wrong provider as killed")
+	}
+	for name, cmd := range all {
+		_ = cmd.Process.Signal(syscall.SIGTERM) // after the kill, so it ends only the survivors
+		_ = cmd.Wait()
+		killed := exitOf(cmd.ProcessState, Exit{}).Signal == syscall.SIGKILL
+		if killed != (name == "the provider" || name == "its alias") {
+			t.Errorf("%s: %s", name, cmd.ProcessState)
+		}
 	}
 }
