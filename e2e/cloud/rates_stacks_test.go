@@ -94,22 +94,28 @@ func inSlowCluster(t *testing.T, inner *site) *slowSite {
 	s.Write(t, "chart/templates/all.yaml", `{apiVersion: v1, kind: ConfigMap, metadata: {name: cache}, data: {day: "{{.Values.day}}"}}`)
 	s.objects = func() []string { return n.objects(t) }
 	cluster := s.useCluster(t)
-	server := cluster.server
-	cluster.server = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	cluster.server = withSlowWrites(cluster.server, func(r *http.Request) {
+		s.writes.Add(1)
+		time.AfterFunc(rolloutTime, func() { n.finishWorkloads(r.URL.Path) })
+	})
+	return s
+}
+
+// withSlowWrites lets an API server carry out each write at once, calls written, and answers late.
+func withSlowWrites(server http.Handler, written func(*http.Request)) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet || r.URL.Query().Has("dryRun") {
 			server.ServeHTTP(w, r)
 			return
 		}
-		s.writes.Add(1)
 		answer := httptest.NewRecorder()
 		server.ServeHTTP(answer, r.WithContext(context.WithoutCancel(r.Context())))
-		time.AfterFunc(rolloutTime, func() { n.finishWorkloads(r.URL.Path) })
+		written(r)
 		time.Sleep(writeTime)
 		w.Header().Set("Content-Type", answer.Header().Get("Content-Type"))
 		w.WriteHeader(answer.Code)
 		_, _ = answer.Body.WriteTo(w) // the provider may be dead
 	})
-	return s
 }
 
 type namespace struct {

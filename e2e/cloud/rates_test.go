@@ -46,15 +46,22 @@ type trial struct {
 type rates struct {
 	want map[string]*[2]undisturbed // by stack and day
 
-	mu               sync.Mutex
-	random           *rand.Rand
-	again            [][]trial // those that need a site of their own
-	judged, finished map[syscall.Signal]int
+	board scoreboard
+
+	mu     sync.Mutex
+	random *rand.Rand
+	again  [][]trial // those that need a site of their own
 }
 
-// TestTortureRates evicts 40 approved applies and kills 40, each at a random moment, and repeats the command.
+// TestTortureRates evicts and kills approved applies, each at a random moment, and repeats the command.
 func TestTortureRates(t *testing.T) {
-	r := &rates{want: map[string]*[2]undisturbed{}, random: rand.New(rand.NewPCG(40, 40)), judged: map[syscall.Signal]int{}, finished: map[syscall.Signal]int{}}
+	t.Run("quick", quickRates)
+	t.Run("live", liveRates)
+}
+
+// quickRates evicts 40 applies whose steps are short, and kills 40.
+func quickRates(t *testing.T) {
+	r := &rates{want: map[string]*[2]undisturbed{}, random: rand.New(rand.NewPCG(40, 40))}
 	if !t.Run("undisturbed", r.measure) {
 		return
 	}
@@ -79,10 +86,11 @@ func TestTortureRates(t *testing.T) {
 			}
 		})
 	}
+	r.board.log(t)
 	for signal, share := range map[syscall.Signal]float64{syscall.SIGTERM: 1, syscall.SIGKILL: 0.75} {
-		t.Logf("%s: %d of %d finished with no person", signal, r.finished[signal], r.judged[signal])
-		if float64(r.finished[signal]) < share*float64(r.judged[signal]) {
-			t.Errorf("want at least %.0f %%", 100*share)
+		finished, trials := r.board.total(signal)
+		if float64(finished) < share*float64(trials) {
+			t.Errorf("%s: %d of %d finished with no person, want at least %.0f %%", signal, finished, trials, 100*share)
 		}
 	}
 }
@@ -178,13 +186,19 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 	s.writes.Store(0)
 	o := s.Run(t, "apply", s.nextJob(t, approved...)...)
 	t.Logf("%s, %s, %s, %s after %s: exit %d; %s", trial.stack, days[trial.day], trial.runtime, trial.signal, moment, o.Code, recovered(o))
+	end := endedInError
 	switch {
 	case o.Code == 0:
+		end = finishedAlone
 		s.wantEmptyPlan(t, days[trial.day])
 		if diff := cmp.Diff(want.objects, s.objects()); diff != "" {
 			t.Errorf("objects (-undisturbed +resumed):\n%s", diff)
 		}
+		if t.Failed() {
+			end = wrongUnsaid
+		}
 	case o.Code == result.ExitPerson && s.writes.Load() == 0:
+		end = stoppedToAsk
 		t.Logf("%s\nthe objects: %q", o.LastLine(), slices.Compact(s.objects()))
 	default:
 		t.Errorf("exit %d after %d writes", o.Code, s.writes.Load())
@@ -192,11 +206,6 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 	if t.Failed() || o.Code != 0 {
 		t.Logf("the first run:\n%s\nthe second run: %s", l.Stdout, o)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.judged[trial.signal]++
-	if o.Code == 0 {
-		r.finished[trial.signal]++
-	}
+	r.board.add(trial.stack, trial.signal, end, o)
 	return o.Code == 0
 }

@@ -138,6 +138,7 @@ func (s services) logsIn(t *testing.T, role, password string) bool {
 type vaultData struct {
 	Keys        []string
 	DisplayName string `json:"display_name"`
+	Policy      string
 	Data        map[string]string
 }
 

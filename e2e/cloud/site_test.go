@@ -67,6 +67,12 @@ func newState(t *testing.T, name, root string) *site {
 	t.Parallel()
 	slots <- struct{}{}
 	t.Cleanup(func() { <-slots })
+	return newFixture(t, name, root)
+}
+
+// newFixture is [newState] for a test that limits its sites itself.
+func newFixture(t *testing.T, name, root string) *site {
+	t.Helper()
 	f, k := harness.ClusterFixture(t, tools.Default(t, name).Runtime)
 	f.Mirror, f.Timeout = tools.Clouds(t), 15*time.Minute
 	if testing.Short() { // these providers spend a quarter of their start on collecting garbage

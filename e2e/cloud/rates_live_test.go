@@ -1,0 +1,284 @@
+//go:build matrix && torture
+
+package cloud
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const (
+	// notice is the time between SIGTERM and SIGKILL that GKE gives the pods of a spot node, whatever they ask for.
+	notice = 15 * time.Second
+	// spotStopTimeout is what a launcher gives a run on a spot node. It refuses a grace period as short as the notice.
+	spotStopTimeout = "60s"
+	// maxAskingEvictions is how many of the 40 evictions may need a person.
+	maxAskingEvictions = 2
+)
+
+// liveWorld is what a stack of testdata/rates manages, as seen without the runner.
+type liveWorld interface {
+	// slowDown ends the first day, on which every change is quick.
+	slowDown()
+	// values describes what the world has received, by resource. It leaves out what differs from one apply to the next.
+	values(t *testing.T) map[string]string
+	// writeCount returns the number of writes so far.
+	writeCount() int
+	// unready returns the resources that were not ready when a dependent was written.
+	unready() []string
+}
+
+// liveStack is a stack whose second day is interrupted.
+type liveStack struct {
+	name             string
+	evictions, kills int
+	// worlds starts what all sites share, and returns the function that gives a site its world.
+	worlds func(*testing.T) func(*testing.T, *site) liveWorld
+}
+
+// A command costs five times as much with the aws provider as with the others, so its stack has fewer trials.
+var liveStacks = []liveStack{
+	{"databases", 12, 4, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
+	{"release", 14, 8, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
+	{"credentials", 14, 8, shareServices},
+}
+
+// liveRates runs all trials at once, because they mostly sleep.
+func liveRates(t *testing.T) {
+	var board scoreboard
+	var stacks sync.WaitGroup
+	starting := make(chan struct{}, runtime.NumCPU())
+	for _, stack := range liveStacks {
+		stacks.Go(func() {
+			t.Run(stack.name, (&liveSeries{liveStack: stack, board: &board, starting: starting, measured: make(chan struct{})}).run)
+		})
+	}
+	stacks.Wait()
+	board.log(t)
+	if finished, trials := board.total(syscall.SIGTERM); trials-finished > maxAskingEvictions {
+		t.Errorf("%d of %d evictions need a person, want at most %d", trials-finished, trials, maxAskingEvictions)
+	}
+}
+
+// liveSeries has the trials of one stack.
+type liveSeries struct {
+	liveStack
+	board *scoreboard
+	// starting limits the runs that are planning, so that those which are being stopped get a processor.
+	starting chan struct{}
+	newWorld func(*testing.T, *site) liveWorld
+
+	measured chan struct{} // closed once the undisturbed apply has ended, or has failed
+	took     time.Duration
+	want     map[string]string // nil if it has failed
+}
+
+type liveSite struct {
+	*site
+	liveWorld
+}
+
+func (r *liveSeries) run(t *testing.T) {
+	r.newWorld = r.worlds(t)
+	var trials sync.WaitGroup
+	defer trials.Wait()
+	defer close(r.measured)
+	for signal, n := range map[syscall.Signal]int{syscall.SIGTERM: r.evictions, syscall.SIGKILL: r.kills} {
+		for i := range n {
+			trials.Go(func() {
+				t.Run(fmt.Sprintf("%s-%02d", signal, i), func(t *testing.T) { r.try(t, signal, i, n) })
+			})
+		}
+	}
+	r.measure(t)
+}
+
+// firstDay returns a new site after its first apply. inTurn runs a function once it may use a processor.
+func (r *liveSeries) firstDay(t *testing.T, runtime string, inTurn func(func())) liveSite {
+	root, err := os.ReadFile("testdata/rates/" + r.name + ".tf")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var s liveSite
+	var l *harness.Live
+	inTurn(func() {
+		s.site = newFixture(t, runtime, string(root))
+		s.giveWay(t)
+		s.liveWorld = r.newWorld(t, s.site)
+		l = s.begin(t, "--var", days[0])
+	})
+	wantExitCode(t, l, 0)
+	s.slowDown()
+	return s
+}
+
+func (r *liveSeries) inTurn(start func()) {
+	r.starting <- struct{}{}
+	defer func() { <-r.starting }()
+	start()
+}
+
+// measure runs the undisturbed apply, which all trials wait for.
+func (r *liveSeries) measure(t *testing.T) {
+	s := r.firstDay(t, "tofu", func(start func()) { start() })
+	l := s.begin(t, "--var", days[1])
+	began := time.Now()
+	l.AwaitLong(t, "the last change", func() bool { return isComplete(l) })
+	r.took = time.Since(began)
+	o := wantExitCode(t, l, 0)
+	values := s.values(t)
+	t.Logf("the undisturbed apply takes %s, and leaves %q", r.took.Round(time.Second), values)
+	if faults := s.faults(t, values); len(faults) > 0 {
+		t.Fatalf("the undisturbed apply is wrong: %q\n%s", faults, o)
+	}
+	r.want = values
+}
+
+// try interrupts an apply in the i-th of n equal parts of its time. If the apply has ended by then, it tries an earlier moment.
+func (r *liveSeries) try(t *testing.T, signal syscall.Signal, i, n int) {
+	random := rand.New(rand.NewPCG(uint64(signal), uint64(i)))
+	share := (float64(i) + random.Float64()) / float64(n)
+	for !r.interrupt(t, runtimes[i%2], signal, share) {
+		share *= 0.9
+	}
+}
+
+// interrupt runs one trial, and reports whether the signal has come in time.
+func (r *liveSeries) interrupt(t *testing.T, runtime string, signal syscall.Signal, share float64) (inTime bool) {
+	s := r.firstDay(t, runtime, r.inTurn)
+	var approved []string
+	r.inTurn(func() { approved = s.approve(t, "--var", days[1], "--stop-timeout", spotStopTimeout) })
+	<-r.measured
+	if r.want == nil {
+		t.Skip("the undisturbed apply has failed")
+	}
+	var l *harness.Live
+	r.inTurn(func() { l = s.begin(t, approved...) })
+	moment := time.Duration(share * float64(r.took)).Round(time.Millisecond)
+	time.Sleep(moment)
+	if isComplete(l) {
+		wantExitCode(t, l, 0)
+		return false
+	}
+	if signal == syscall.SIGTERM {
+		_ = l.Cmd.Process.Signal(signal) // it may have ended
+		select {
+		case <-l.Ended:
+		case <-time.After(notice):
+		}
+	}
+	l.KillPod(t)
+	time.Sleep(writeTime) // for the requests that are under way
+
+	writes := s.writeCount()
+	o := s.Run(t, "apply", s.nextJob(t, approved...)...)
+	if o.Code == result.ExitPerson && s.writeCount() > writes {
+		t.Errorf("the run has stopped for a person after %d writes", s.writeCount()-writes)
+	}
+	end := r.judge(t, s, o)
+	r.board.add(r.name, signal, end, o)
+	t.Logf("%s, %s after %s: %s\n%s", runtime, signal, moment, end, strings.Join(warningsOf(o), "\n"))
+	if t.Failed() || end != finishedAlone {
+		t.Logf("the first run:\n%s%s\nthe second run: %s", l.Stdout, l.Stderr, o)
+	}
+	return true
+}
+
+// judge fails the test if a run has exited with 0, and has named in no warning a resource that is wrong.
+func (r *liveSeries) judge(t *testing.T, s liveSite, o harness.Outcome) ending {
+	if o.Code == result.ExitPerson {
+		return stoppedToAsk
+	}
+	if o.Code != 0 {
+		return endedInError
+	}
+	faults := s.faults(t, r.want)
+	if len(faults) == 0 {
+		return finishedAlone
+	}
+	end := wrongButSaid
+	warnings := strings.Join(warningsOf(o), "\n")
+	for _, resource := range slices.Sorted(maps.Keys(faults)) {
+		t.Logf("%s: %s", resource, faults[resource])
+		if !strings.Contains(warnings, resource) {
+			t.Errorf("exit 0, and no warning names %s", resource)
+			end = wrongUnsaid
+		}
+	}
+	return end
+}
+
+// faults says what is wrong after an apply of the second day has exited with 0, by resource.
+func (s liveSite) faults(t *testing.T, want map[string]string) map[string]string {
+	faults := map[string]string{}
+	got := s.values(t)
+	for resource, value := range got {
+		if value != want[resource] || strings.Contains(value, doesNotLogIn) {
+			faults[resource] = fmt.Sprintf("it has %q, and after an undisturbed apply %q", value, want[resource])
+		}
+	}
+	for _, resource := range s.unready() {
+		faults[resource] = "a dependent was written before it was ready"
+	}
+	for _, c := range s.Must(t, 0, "plan", "--var", days[1], "--plan-key-file", s.PlanKey(t)).Result.Plan.Resources {
+		faults[address.WithoutKeys(c.Address)] = "the next plan is to " + c.Action + " it"
+	}
+	return faults
+}
+
+// doesNotLogIn marks a value that is wrong, even if the undisturbed apply has left it.
+const doesNotLogIn = "does not log in"
+
+func login(works bool) string {
+	if works {
+		return "logs in"
+	}
+	return doesNotLogIn
+}
+
+// liveLog has what every world keeps in the same way.
+type liveLog struct {
+	mu     sync.Mutex
+	slow   bool
+	writes int
+	early  []string
+}
+
+func (l *liveLog) slowDown() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.slow = true
+}
+
+func (l *liveLog) writeCount() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.writes
+}
+
+func (l *liveLog) unready() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.early)
+}
+
+// countWrite notes a write, and reports whether the second day has begun.
+func (l *liveLog) countWrite() (slow bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.writes++
+	return l.slow
+}
