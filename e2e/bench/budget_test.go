@@ -196,7 +196,7 @@ func TestStartIsCheap(t *testing.T) {
 	f.Runtime.Path = "/bin/false"
 	run := leastCPU(t, func() *exec.Cmd { return f.Command(t.Context(), "apply", harness.MoreFlags()(f)...) })
 	for _, runtime := range tools.Runtimes(t) {
-		version := leastCPU(t, func() *exec.Cmd { return exec.CommandContext(t.Context(), runtime.Path, "version") })
+		version := leastCPU(t, func() *exec.Cmd { return exec.CommandContext(t.Context(), tools.Bin(t, runtime.Name), "version") })
 		t.Logf("captf-runner %s, %s version %s", run, runtime.Name, version)
 		if run > version {
 			t.Errorf("captf-runner needs %s of CPU to start two children, more than the %s of `%s version`", run, version, runtime.Name)

@@ -75,8 +75,8 @@ func newFixture(t *testing.T, name, root string) *site {
 	t.Helper()
 	f, k := harness.ClusterFixture(t, tools.Default(t, name).Runtime)
 	f.Mirror, f.Timeout = tools.Clouds(t), 15*time.Minute
-	if testing.Short() { // these providers spend a quarter of their start on collecting garbage
-		f.Env = append(f.Env, "GOGC=300")
+	if testing.Short() { // with these providers, a command spends up to half of its time on collecting garbage
+		f.Env = append(f.Env, "GOGC=800", "GOMEMLIMIT=2GiB")
 	}
 	f.Write(t, "terraform.tfvars.json", "{}")
 	f.Write(t, "main.tf", root)

@@ -22,7 +22,7 @@ func TestIdentities(t *testing.T) {
 	p := person{unpack(t, "identities.tar.gz"), kubetest.Start(t)}
 	p.namespace(p.server, "killed")
 	p.namespace(p.server, "launched")
-	p.env = append(p.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Bin(t, "tofu"), "CAPTF_PROVIDERS="+tools.Providers(t))
+	p.env = append(p.env, "PATH=/usr/bin:/bin", "CAPTF_BIN="+tools.Quick(t, tools.Bin(t, "tofu")), "CAPTF_PROVIDERS="+tools.Providers(t))
 	p.keepOnly(string(read(t, p.path("job"))), p.create(p.server, "launched").Jobs)
 	hash := string(read(t, p.path("hash")))
 

@@ -161,6 +161,7 @@ output "names" { value = data.probe_env.seen.names }
 // looks for anything that a variable has redirected.
 func TestHostileEnvironment(t *testing.T) {
 	harness.OnEachBackend(t, func(t *testing.T, f *harness.Fixture) {
+		f.Runtime.Path = tools.Bin(t, f.Runtime.Name) // tools.Quick sets one of the variables
 		tr := newTrap(t)
 		f.Write(t, "main.tf", envModule)
 		f.Env = append(f.Env, tr.environ()...)

@@ -59,7 +59,7 @@ func newTrial(t *testing.T, c cell, servers servers) *trial {
 	tr := &trial{
 		cell: c, does: faultNamed(c.fault), t: t, dir: dir, config: in("config"), files: in("files"), gates: in("gates"), disk: in("disk"),
 		started: make(chan struct{}), ledger: in("ledger"), rescue: in("rescue"), result: in("result.json"),
-		binary: tools.Build(t, "./cmd/captf-runner"), runtime: tools.Bin(t, c.runtime),
+		binary: tools.Build(t, "./cmd/captf-runner"), runtime: tools.Quick(t, tools.Bin(t, c.runtime)),
 	}
 	for _, dir := range []string{tr.config, tr.files, tr.gates, tr.disk, tr.rescue} {
 		if err := os.Mkdir(dir, 0o700); err != nil {

@@ -60,7 +60,7 @@ func complete() content {
 // real returns an image with a real runtime.
 func real(t *testing.T, of tools.Runtime) content {
 	t.Helper()
-	binary, err := os.ReadFile(of.Path)
+	binary, err := os.ReadFile(tools.Bin(t, of.Name))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,8 @@ func Releases(tb testing.TB) []Release {
 		if err != nil {
 			tb.Fatalf(".tools/runtimes/%s is not NAME-VERSION: %v", entry.Name(), err)
 		}
-		releases = append(releases, Release{Runtime{Name: name, Path: built(tb, "runtimes", entry.Name(), name)}, v})
+		path := Quick(tb, built(tb, "runtimes", entry.Name(), name))
+		releases = append(releases, Release{Runtime{Name: name, Path: path}, v})
 	}
 	return releases
 }
@@ -57,5 +58,5 @@ func Default(tb testing.TB, name string) Release {
 	if err := errors.Join(err, json.Unmarshal(out, &answer)); err != nil {
 		tb.Fatalf("%s version: %v", name, err)
 	}
-	return Release{Runtime{Name: name, Path: path}, answer.Version}
+	return Release{Runtime{Name: name, Path: Quick(tb, path)}, answer.Version}
 }

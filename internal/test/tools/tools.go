@@ -18,15 +18,15 @@ const module = "github.com/captf/captf-runner"
 // Runtime is a tofu or terraform executable.
 type Runtime struct {
 	Name string // "tofu" or "terraform"
-	Path string // an absolute path
+	Path string // an absolute path; with -short that of a script, see [Quick]
 }
 
 // Runtimes returns both runtimes, OpenTofu first.
 func Runtimes(tb testing.TB) []Runtime {
 	tb.Helper()
 	return []Runtime{
-		{Name: "tofu", Path: Bin(tb, "tofu")},
-		{Name: "terraform", Path: Bin(tb, "terraform")},
+		{Name: "tofu", Path: Quick(tb, Bin(tb, "tofu"))},
+		{Name: "terraform", Path: Quick(tb, Bin(tb, "terraform"))},
 	}
 }
 
@@ -35,7 +35,7 @@ func AnyRuntime(tb testing.TB) Runtime {
 	tb.Helper()
 	for _, name := range []string{filepath.Join(Root(tb), ".tools", "bin", "tofu"), "tofu", "terraform"} {
 		if path, err := exec.LookPath(name); err == nil {
-			return Runtime{Name: filepath.Base(name), Path: path}
+			return Runtime{Name: filepath.Base(name), Path: Quick(tb, path)}
 		}
 	}
 	tb.Fatal("neither tofu nor terraform is installed; run make tools")
