@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# apidiff.sh fails if a public package has changed in a way that breaks a program written for a release.
+# apidiff.sh fails if a public package has changed in a way that breaks a program written for a release. It compares
+# with the newest release, which has passed the same check against the older ones. With FULL=1, it compares with each.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
@@ -11,6 +12,7 @@ releases=(
 	3f5b0a33c14dc59487a817f3d669b474e660e7c6
 	5941a4e84b8088030409d0591613e3e8770de8cb
 )
+[ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
 module=$(go list -m)
 apidiff=$(go -C scripts/apidiff tool -n apidiff)

@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/env.sh
+export GOGC=${GOGC:-300} GOMEMLIMIT=${GOMEMLIMIT:-4GiB} # the checkers trade memory for processor time
 unformatted=$(gofmt -l cmd runner e2e scripts internal examples)
 if [ -n "$unformatted" ]; then
 	printf 'lint: run gofmt -w on:\n%s\n' "$unformatted" >&2
