@@ -4,7 +4,7 @@
 # CONTRIBUTING.md. It ends with the time that each package took. It leaves vet to `make lint`.
 #
 #   EXCEPT   packages of a tagged tier to leave out, such as "./e2e/cloud ./e2e/lock"
-#   FULL=1   run the tests without -short
+#   FULL=1   run the tests without -short, and also those in full-only.txt
 #   JOBS     how many packages of a tagged tier run at once (default: 2); most start an API server
 #   RACE=1   use the race detector, which needs a C compiler (default: only with FULL=1)
 set -euo pipefail
@@ -56,13 +56,14 @@ longest_first() {
 }
 
 test_package() { # DIR
-	local names race=$RACE
+	local names skip race=$RACE
+	skip=$(scripts/full-only.sh "${1#"$PWD"/}")
 	names=$(dir=$1 awk -F '/[^/]*:' '$1 == ENVIRON["dir"] { print $2 }' "$tests" | paste -sd '|')
 	# Those in e2e test a binary that is built separately, where the race detector does not look. Those of images only
 	# compress whole runtimes, which it makes many times slower.
 	[[ $1 != "$PWD"/e2e/* && $1 != "$PWD"/runner/image ]] || race=0
 	CGO_ENABLED=$race "$timed" "$times" ".${1#"$PWD"}" \
-		go test -vet=off -race="$race" -short="$SHORT" -tags "$tier" -count=1 -timeout 40m -run "^($names)\$" "$1"
+		go test -vet=off -race="$race" -short="$SHORT" -tags "$tier" -count=1 -timeout 40m -run "^($names)\$" -skip "$skip" "$1"
 }
 
 dirs=$(folders <"$tests" | longest_first)

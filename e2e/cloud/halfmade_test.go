@@ -18,9 +18,6 @@ import (
 )
 
 func TestStoppedRestoreEndsWithTheConfiguredPassword(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the provider waits for minutes")
-	}
 	s := newSite(t, "tofu", provider+`
 resource "aws_db_instance" "copy" {
   identifier          = "copy"
@@ -106,9 +103,6 @@ func (s *standIn) kafka(w http.ResponseWriter, r *http.Request, _ document) {
 }
 
 func TestRecoveryWaitsForAClusterThatCannotBeReadYet(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it makes many plans with the aws provider")
-	}
 	withEitherSignal(t, syscall.SIGKILL, func(t *testing.T, signal syscall.Signal) {
 		s := newSite(t, "tofu", provider+`
 resource "aws_msk_cluster" "shop" {

@@ -30,9 +30,6 @@ func hasCreated(r journal.Run, at string) bool {
 
 // The route table of the second VPC is finished, but not saved.
 func TestKillInsideANewVPCAndBucketAsksNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it makes many plans with the aws provider")
-	}
 	s := newSite(t, "terraform", provider+`
 locals { tags = { Name = "held" } }
 resource "aws_vpc" "a" {

@@ -44,7 +44,8 @@ type fault struct {
 func TestFaults(t *testing.T) {
 	for _, alone := range []bool{true, false} { // those that affect all Jobs run before the others start
 		for _, f := range faults() {
-			if f.alone != alone || f.long && !torture {
+			leftOut := f.long && !torture || f.alone && testing.Short()
+			if f.alone != alone || leftOut {
 				continue
 			}
 			t.Run(f.name, func(t *testing.T) {

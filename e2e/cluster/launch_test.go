@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/internal/test/transcript"
 	"github.com/captf/captf-runner/runner/launch/cli"
 	"github.com/captf/captf-runner/runner/naming"
@@ -127,7 +128,7 @@ func (l *launcher) must(t *testing.T, code int, op string, more ...string) *laun
 // captf launch must work for an object's whole life, from the first plan to the destroy.
 func TestLaunchLife(t *testing.T) {
 	t.Parallel()
-	for _, runtime := range runtimes {
+	for _, runtime := range tools.Sample(t, runtimes) {
 		t.Run(runtime, func(t *testing.T) {
 			t.Parallel()
 			l := newLauncher(t, runtime)

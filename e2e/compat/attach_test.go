@@ -32,9 +32,6 @@ func buildCaptf(t *testing.T, release string) string {
 
 // A release must not go on with a setting that it does not know, because its Job would lack that.
 func TestReleasedAttachGoesOnWithTodaysJob(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds a release; TestUnfinished compares the fields that it reads")
-	}
 	released := buildCaptf(t, "3f5b0a3")
 	for flags, goesOn := range map[string]bool{"--retries 1": true, "--retries 1 --spot": false} {
 		t.Run(flags, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -139,7 +140,7 @@ func TestDamageDuringTheWait(t *testing.T) {
 // deletes one.
 func TestKilledRestore(t *testing.T) {
 	t.Parallel()
-	for n, write := range []string{"lock", "copy 0", "copy 2", "update 0", "create 1", "delete 2", "release"} {
+	for n, write := range tools.Thin([]string{"lock", "copy 0", "copy 2", "update 0", "create 1", "delete 2", "release"}) {
 		t.Run(write, func(t *testing.T) {
 			t.Parallel()
 			s := applied(t, terraform, small)

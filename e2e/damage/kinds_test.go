@@ -63,7 +63,7 @@ func TestDamage(t *testing.T) {
 		{"a middle chunk missing", terraform110, large, without(1), "apply", "-part-1 is missing"},
 		{"the last chunk missing", terraform, large, without(2), "apply", "-part-2 is missing"},
 	}
-	for _, tt := range tests {
+	for _, tt := range tools.Thin(tests) {
 		t.Run(tt.name+"/"+tt.runtime, func(t *testing.T) {
 			t.Parallel()
 			s := applied(t, tt.runtime, tt.size)

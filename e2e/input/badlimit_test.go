@@ -5,9 +5,11 @@ package input
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,12 +24,13 @@ import (
 // run could not save is in the working directory, and must stay there until it is pushed.
 func TestFewOpenFiles(t *testing.T) {
 	t.Parallel()
-	for name, newBackend := range map[string]func(*testing.T, *harness.Fixture) harness.Backend{
+	backends := map[string]func(*testing.T, *harness.Fixture) harness.Backend{
 		"local": harness.NewLocal, "http": harness.NewHTTP, "statesrv": harness.NewStatesrv, "kubernetes": harness.Backends["kubernetes"],
-	} {
+	}
+	for _, name := range tools.Sample(t, slices.Sorted(maps.Keys(backends))) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := harness.New(t, tools.Runtimes(t)[0], newBackend)
+			f := harness.New(t, tools.Runtimes(t)[0], backends[name])
 			serial := leaveUnsaved(t, f)
 			for limit := 8; ; limit++ {
 				o := limited(t, f, limit, "apply")

@@ -86,9 +86,6 @@ func TestArchive(t *testing.T) {
 
 // TestGoInstall takes this module from git, and the others from this machine's module cache.
 func TestGoInstall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it unpacks every dependency, and compiles this module once more")
-	}
 	clone, commit := freshClone(t)
 	sh(t, clone, "go mod download")
 	dir := t.TempDir()

@@ -59,9 +59,6 @@ func typeCheck(t *testing.T, platform, pattern string) {
 
 // TestPortableRunner runs the process handling of macOS, on Linux.
 func TestPortableRunner(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds two commands once more; the unit tests of package runtime use the same tag")
-	}
 	bin := t.TempDir()
 	sh(t, tools.Root(t), `go build -tags portable -o "$1" ./cmd/captf-runner ./cmd/statesrv`, bin)
 	wantWorking(t, bin)

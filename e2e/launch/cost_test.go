@@ -13,9 +13,6 @@ import (
 
 // It logs the figures of docs/stored.md. Sizes are those of protobuf, in which etcd stores objects.
 func TestWhatAStackCosts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes 30 runs")
-	}
 	s := newSite(t, tools.AnyRuntime(t), `
 variable "round" {}
 resource "terraform_data" "a" {

@@ -75,14 +75,16 @@ type pipeline struct {
 
 func eachService(t *testing.T, test func(*pipeline, service)) {
 	t.Parallel()
-	t.Run("github", func(t *testing.T) {
-		p := newPipeline(t)
-		test(p, newGitHub(p))
-	})
-	t.Run("gitlab", func(t *testing.T) {
-		p := newPipeline(t)
-		test(p, newGitLab(p))
-	})
+	services := map[string]func(*pipeline) service{
+		"github": func(p *pipeline) service { return newGitHub(p) },
+		"gitlab": func(p *pipeline) service { return newGitLab(p) },
+	}
+	for _, name := range tools.Sample(t, []string{"github", "gitlab"}) {
+		t.Run(name, func(t *testing.T) {
+			p := newPipeline(t)
+			test(p, services[name](p))
+		})
+	}
 }
 
 func newPipeline(t *testing.T) *pipeline {

@@ -24,7 +24,7 @@ resource "random_password" "p" { length = 20 }
 const afterBoth = "kubernetes_config_map_v1.named, kubernetes_config_map_v1.picked, random_password.p"
 
 func TestNextApplyConverges(t *testing.T) {
-	for _, release := range tools.Releases(t) {
+	for _, release := range tools.CurrentReleases(t) {
 		t.Run(release.String(), func(t *testing.T) {
 			s := newSite(t, release.Runtime, both)
 			s.killAt(t, afterBoth)

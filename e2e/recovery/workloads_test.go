@@ -324,9 +324,6 @@ func TestStuckDeploymentHoldsUpNeitherAFixNorADestroy(t *testing.T) {
 }
 
 func TestDeploymentThatIsDeletedDuringTheWaitIsAQuestion(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a rare case")
-	}
 	t.Parallel()
 	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare("")+dependent(deployment))
 	s.allowStatus(t)
@@ -343,9 +340,6 @@ func TestDeploymentThatIsDeletedDuringTheWaitIsAQuestion(t *testing.T) {
 }
 
 func TestResumedApplyWaitsAfterARecoveryThatCouldNot(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a rare case")
-	}
 	t.Parallel()
 	s := newWorkloadSite(t, tools.Default(t, "terraform").Runtime, deployment.declare("")+dependent(deployment))
 	approved := s.approve(t)

@@ -27,7 +27,7 @@ const (
 )
 
 func TestDriftSavesWhatChangedOutside(t *testing.T) {
-	eachRelease(t, `
+	eachRelease(t, tools.CurrentReleases(t), `
 resource "local_file" "made" {
   filename = "made"
   content  = "x"
@@ -56,7 +56,7 @@ output "read" { value = upper(data.local_file.read.content) }
 }
 
 func TestDriftKeepsAnApproval(t *testing.T) {
-	eachRelease(t, `resource "terraform_data" "a" {}`, func(t *testing.T, f *harness.Fixture) {
+	eachRelease(t, tools.CurrentReleases(t), `resource "terraform_data" "a" {}`, func(t *testing.T, f *harness.Fixture) {
 		f.Must(t, 0, "apply")
 		before := f.Backend.State(t)
 		f.Write(t, "main.tf", "resource \"terraform_data\" \"b\" {}\nmoved {\n  from = terraform_data.a\n  to = terraform_data.b\n}\noutput \"new\" { value = 1 }")
@@ -69,7 +69,7 @@ func TestDriftKeepsAnApproval(t *testing.T) {
 }
 
 func TestDriftOfAProtectedResource(t *testing.T) {
-	eachRelease(t, `
+	eachRelease(t, tools.CurrentReleases(t), `
 variable "generation" { default = 1 }
 resource "terraform_data" "a" {
   triggers_replace = var.generation

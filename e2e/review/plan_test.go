@@ -29,8 +29,8 @@ func with(t *testing.T, f *harness.Fixture, root string) *harness.Fixture {
 	return f
 }
 
-func eachRelease(t *testing.T, root string, test func(*testing.T, *harness.Fixture)) {
-	for _, release := range tools.Releases(t) {
+func eachRelease(t *testing.T, releases []tools.Release, root string, test func(*testing.T, *harness.Fixture)) {
+	for _, release := range releases {
 		t.Run(release.String(), func(t *testing.T) { test(t, with(t, harness.New(t, release.Runtime, harness.NewLocal), root)) })
 	}
 }
@@ -59,7 +59,7 @@ resource "terraform_data" "vm" {
 `
 
 func TestLocalDiff(t *testing.T) {
-	eachRelease(t, sized, func(t *testing.T, f *harness.Fixture) {
+	eachRelease(t, tools.Releases(t), sized, func(t *testing.T, f *harness.Fixture) {
 		f.Must(t, 0, "apply")
 		change := []string{"--var", "size=large", "--var", "generation=two"}
 		planned := f.Must(t, 0, "plan", change...)
@@ -90,7 +90,7 @@ func TestPlanThatIsNeverStable(t *testing.T) {
 
 // A plan is read from text, an apply from JSON. They have to report the same.
 func TestErrorsOfAReadablePlan(t *testing.T) {
-	eachRelease(t, "", func(t *testing.T, f *harness.Fixture) {
+	eachRelease(t, tools.Releases(t), "", func(t *testing.T, f *harness.Fixture) {
 		for _, root := range []string{
 			`resource "terraform_data" "a" { input = var.misspelt }`,
 			"locals { a = { b = \"private-value\" } }\noutput \"a\" { value = local.a.b + 1 }",

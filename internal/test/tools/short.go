@@ -2,6 +2,7 @@ package tools
 
 import (
 	"hash/crc32"
+	"iter"
 	"slices"
 	"testing"
 )
@@ -14,6 +15,18 @@ func Sample[T any](tb testing.TB, choices []T) []T {
 	}
 	i := crc32.ChecksumIEEE([]byte(tb.Name())) % uint32(len(choices))
 	return choices[i : i+1]
+}
+
+// Thin returns the rows of a table whose rows are much alike: all of them, or every third with -short.
+func Thin[T any](rows []T) iter.Seq2[int, T] {
+	return func(yield func(int, T) bool) {
+		for i, row := range rows {
+			runs := i%3 == 0 || !testing.Short()
+			if runs && !yield(i, row) {
+				return
+			}
+		}
+	}
 }
 
 // EitherRuntime is [Runtimes] for a test that does not depend on the runtime. With -short, it returns only one.
