@@ -49,11 +49,11 @@ type liveStack struct {
 	worlds func(*testing.T) func(*testing.T, *site) liveWorld
 }
 
-// A command costs five times as much with the aws provider as with the others, so its stack has fewer trials.
+// A trial costs four times as much with the aws provider as with the others, so its stack has fewer trials.
 var liveStacks = []liveStack{
-	{"databases", 12, 4, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
-	{"release", 14, 8, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
-	{"credentials", 14, 8, shareServices},
+	{"databases", 8, 3, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
+	{"release", 16, 8, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
+	{"credentials", 16, 9, shareServices},
 }
 
 // liveRates runs all trials at once, because they mostly sleep.
