@@ -159,6 +159,9 @@ func TestLargePlan(t *testing.T) {
 exec "$REAL" "$@"
 `
 	harness.OnEachBackend(t, func(t *testing.T, f *harness.Fixture) {
+		if f.OnServer() && testing.Short() {
+			t.Skip("it takes many seconds, and the local backend has the same steps")
+		}
 		f.Variables(t, map[string]string{"content": strconv.Quote(hex.EncodeToString(content)), "second": "false"})
 		f.Stub(t, measure)
 		o := f.Must(t, 0, "plan", "--plan-key-file", f.PlanKey(t))
