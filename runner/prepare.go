@@ -145,8 +145,8 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 		return err
 	}
 	if s.request.StartsProviders() && o.Op != naming.Fetch {
-		applies := o.Op == naming.Apply || (o.Op == naming.Plan && !o.Scope.Destroy)
-		if err := cmp.Or(s.root.CheckPassed(), s.root.CheckTerragrunt(applies)); err != nil {
+		s.terragrunt = o.terragruntUse()
+		if err := cmp.Or(s.root.CheckPassed(), s.root.CheckTerragrunt(s.terragrunt)); err != nil {
 			return err
 		}
 	}

@@ -44,6 +44,7 @@ type setup struct {
 	backend     backend.Backend
 	own         *ownbackend.Run // nil unless the root keeps its own backend
 	providers   providercache.Shared
+	terragrunt  input.TerragruntUse
 	staleLock   string
 	rescueDir   string
 	recorder    recorder.Recorder

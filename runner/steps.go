@@ -60,6 +60,7 @@ func (s *setup) operate(ctx context.Context) error {
 		s.root.InspectModules,
 		s.operation.SettleModules,
 		s.checkCluster,
+		s.checkTerragruntState,
 		s.operation.Recover,
 		s.runCommands, // the operation itself
 	)

@@ -1,4 +1,4 @@
-// Package terragrunt finds the variables that a root would lose because no run reads its terragrunt.hcl.
+// Package terragrunt finds the variables and settings that a root would lose because no run reads its terragrunt.hcl.
 package terragrunt
 
 import (
@@ -18,7 +18,7 @@ import (
 )
 
 const moveIn = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
-	"and add the files that Terragrunt generates"
+	"add the files that Terragrunt generates, and remove Terragrunt's own file"
 
 // Check returns a warning if dir has a configuration of Terragrunt, which no run reads. unset names the
 // declared variables that get no value. It returns an error if that configuration sets one of them, because its
@@ -40,11 +40,15 @@ func Check(dir string, unset []string) (warning string, err error) {
 		return warning, nil
 	}
 	unset = slices.Sorted(slices.Values(unset))
-	inputs, err := readInputs(dir, name)
+	body, err := parse(dir, name)
 	if err != nil {
 		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveIn)
 	}
-	inputs.addIncluded(dir)
+	inputs := inputsOf(body)
+	included, _ := includedBy(dir, body) // CheckSettings objects to the others
+	for _, other := range included {
+		inputs.names = append(inputs.names, inputsOf(other).names...)
+	}
 	lost := slices.DeleteFunc(slices.Clone(unset), func(variable string) bool { return !slices.Contains(inputs.names, variable) })
 	if len(lost) > 0 {
 		return "", fmt.Errorf("%s, and nothing but its inputs sets %s: %s", warning, strings.Join(lost, ", "), moveIn)
@@ -58,7 +62,7 @@ func Check(dir string, unset []string) (warning string, err error) {
 // configFile returns "" if dir has none.
 func configFile(dir string) string {
 	for _, name := range []string{"terragrunt.hcl", "terragrunt.hcl.json"} {
-		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+		if exists(filepath.Join(dir, name)) {
 			return name
 		}
 	}
@@ -69,11 +73,10 @@ func configFile(dir string) string {
 type inputSet struct {
 	names      []string
 	incomplete bool
-	includes   []hcl.Expression          // their paths
 	locals     map[string]hcl.Expression // those that have not been followed yet
 }
 
-func readInputs(dir, name string) (*inputSet, error) {
+func parse(dir, name string) (hcl.Body, error) {
 	src, err := hclfile.Read(filepath.Join(dir, name))
 	if err != nil {
 		return nil, err
@@ -89,6 +92,10 @@ func readInputs(dir, name string) (*inputSet, error) {
 	if diags.HasErrors() {
 		return nil, hclfile.SyntaxError(name, diags)
 	}
+	return body, nil
+}
+
+func inputsOf(body hcl.Body) *inputSet {
 	attributes, _ := body.JustAttributes() // it objects to the blocks, and still returns the attributes
 	in := &inputSet{locals: map[string]hcl.Expression{}, incomplete: attributes["include"] != nil}
 	if native, ok := body.(*hclsyntax.Body); ok {
@@ -97,7 +104,7 @@ func readInputs(dir, name string) (*inputSet, error) {
 	if attributes["inputs"] != nil {
 		in.add(attributes["inputs"].Expr)
 	}
-	return in, nil
+	return in
 }
 
 func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
@@ -105,9 +112,6 @@ func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 		switch block.Type {
 		case "include":
 			in.incomplete = true // a Job does not have the folders above its root
-			if path := block.Body.Attributes["path"]; path != nil {
-				in.includes = append(in.includes, path.Expr)
-			}
 		case "locals":
 			for name, a := range block.Body.Attributes {
 				in.locals[name] = a.Expr
@@ -116,16 +120,29 @@ func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 	}
 }
 
-// addIncluded adds the inputs of those included files that can be found and read. Terragrunt lets them include no others.
-func (in *inputSet) addIncluded(dir string) {
-	for _, path := range in.includes {
-		for _, file := range includeCandidates(dir, path) {
-			if included, err := readInputs(filepath.Split(file)); err == nil {
-				in.names = append(in.names, included.names...)
-				break
-			}
+// includedBy returns those included files that can be found and read, and whether these are all. Terragrunt lets
+// them include no others.
+func includedBy(dir string, body hcl.Body) (included []hcl.Body, all bool) {
+	includes := sections(body, "include")
+	for _, include := range includes {
+		if include["path"] == nil {
+			continue
+		}
+		files := includeCandidates(dir, include["path"])
+		nearest := slices.IndexFunc(files, exists)
+		if nearest < 0 {
+			continue
+		}
+		if other, err := parse(filepath.Split(files[nearest])); err == nil {
+			included = append(included, other)
 		}
 	}
+	return included, len(included) == len(includes)
+}
+
+func exists(file string) bool {
+	_, err := os.Lstat(file)
+	return err == nil
 }
 
 // includeCandidates returns the files that a relative path or a call of find_in_parent_folders may mean, the nearest first.

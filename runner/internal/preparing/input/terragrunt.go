@@ -8,9 +8,19 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// CheckTerragrunt warns of a terragrunt.hcl. If the run plans or applies the root, a variable that only that file sets
-// is an error. Call it after [Root.Runtime], and before init.
-func (r *Root) CheckTerragrunt(applies bool) error {
+// TerragruntUse says what a run does with a root, as far as a terragrunt.hcl beside it matters.
+type TerragruntUse struct {
+	Applies bool // it plans or applies the root
+	// Stored is true if a launcher has stored the root. The launcher has checked the settings, with the files that
+	// they include, and nobody can remove a file from the root of an earlier apply.
+	Stored bool
+}
+
+func (u TerragruntUse) refusesSettings() bool { return u.Applies && !u.Stored }
+
+// CheckTerragrunt warns of a terragrunt.hcl, or refuses a run that would lose what it sets. Call it after
+// [Root.Runtime], and before init.
+func (r *Root) CheckTerragrunt(use TerragruntUse) error {
 	passed := passenv.Select(r.Environ, r.PassEnv, r.backend)
 	given := r.values.Names()
 	var unset []string
@@ -21,13 +31,39 @@ func (r *Root) CheckTerragrunt(applies bool) error {
 		}
 	}
 	warning, err := terragrunt.Check(r.dir.Root, unset)
-	switch {
-	case err != nil && applies:
-		return failure.Usagef("%w", err)
-	case err != nil:
-		r.console.Warn(err.Error())
-	case warning != "":
+	if err != nil {
+		return r.refuseOrWarn(use.Applies, err)
+	}
+	if err := terragrunt.CheckSettings(r.dir.Root, unset); err != nil {
+		return r.refuseOrWarn(use.refusesSettings(), err)
+	}
+	if warning != "" {
 		r.console.Warn(warning)
 	}
+	return nil
+}
+
+// CheckTerragruntState refuses to start from an empty state if only Terragrunt knows the root's backend. It calls
+// hasResources only in that rare case.
+func (r *Root) CheckTerragruntState(use TerragruntUse, hasResources func() (bool, error)) error {
+	if !use.refusesSettings() || r.Module.Backend != nil {
+		return nil
+	}
+	refusal := terragrunt.CheckRemoteState(r.dir.Root)
+	if refusal == nil {
+		return nil
+	}
+	has, err := hasResources()
+	if has || err != nil {
+		return err
+	}
+	return failure.Usagef("%w", refusal)
+}
+
+func (r *Root) refuseOrWarn(refuses bool, err error) error {
+	if refuses {
+		return failure.Usagef("%w", err)
+	}
+	r.console.Warn(err.Error())
 	return nil
 }

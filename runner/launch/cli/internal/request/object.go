@@ -60,7 +60,7 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 		err = o.check(in)
 	}
 	if err == nil && in.folder != nil {
-		err = in.folder.addTo(&in, applied, now != nil && now.Resources > 0)
+		err = in.folder.addTo(&in, applied, now)
 	}
 	err = cmp.Or(err, checkDestination(o.desired, in))
 	if err != nil {

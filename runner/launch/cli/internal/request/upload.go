@@ -17,6 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/root"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // upload is the folder of -f. The files that the root reads may depend on its variables, so it is packed again
@@ -33,12 +34,14 @@ type upload struct {
 	transient bool   // it has something that no record may keep
 }
 
-// addTo makes the folder the root of in. last may be nil.
-func (u *upload) addTo(in *inputs, last *launch.Record, hasResources bool) error {
+// addTo makes the folder the root of in. last and now may be nil.
+func (u *upload) addTo(in *inputs, last *launch.Record, now *state.Summary) error {
 	if err := u.pack(*in); err != nil {
 		return err
 	}
-	if err := u.checkTerragrunt(*in); err != nil {
+	hasResources := now != nil && now.Resources > 0
+	isUnreadable := now == nil && last != nil // as an encrypted state is
+	if err := u.checkTerragrunt(*in, hasResources || isUnreadable); err != nil {
 		return err
 	}
 	in.root = u.packed.Files

@@ -1,0 +1,146 @@
+package terragrunt
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
+)
+
+// CheckSettings returns an error if Terragrunt would run another module than dir, or may give one of the unset
+// variables a value that [Check] cannot see.
+func CheckSettings(dir string, unset []string) error {
+	s := readSettings(dir)
+	variables := strings.Join(slices.Sorted(slices.Values(unset)), ", ")
+	switch {
+	case s.source != nil && !isSameFolder(dir, s.source):
+		return s.refuse("its terraform block names a source, which may be another module than this folder")
+	case len(unset) > 0 && s.extraArguments:
+		return s.refuse("its extra_arguments may set " + variables)
+	case len(unset) > 0 && s.unreadInclude:
+		return s.refuse("it includes a file that cannot be found or read, and that may set " + variables)
+	}
+	return nil
+}
+
+// CheckRemoteState returns an error if Terragrunt would give dir a backend. It matters for a root that declares
+// none, while the run's state has no resources: they are probably in that backend.
+func CheckRemoteState(dir string) error {
+	s := readSettings(dir)
+	if !s.remoteState {
+		return nil
+	}
+	return s.refuse("this run's state has no resources, so everything in its remote_state would be created again: " +
+		"declare that backend in a .tf file, or bring the state in with captf state push")
+}
+
+// settings has what a configuration and its included files say besides their inputs.
+type settings struct {
+	file           string
+	source         hcl.Expression // nil if there is none
+	extraArguments bool
+	remoteState    bool
+	unreadInclude  bool
+}
+
+// readSettings finds none in a file that cannot be parsed, which is for [Check] to report.
+func readSettings(dir string) settings {
+	s := settings{file: configFile(dir)}
+	if s.file == "" {
+		return s
+	}
+	own, err := parse(dir, s.file)
+	if err != nil {
+		return s
+	}
+	included, all := includedBy(dir, own)
+	s.unreadInclude = !all
+	for _, body := range append(included, own) { // the last source counts
+		s.remoteState = s.remoteState || len(sections(body, "remote_state")) > 0
+		for _, terraform := range sections(body, "terraform") {
+			_, hasArguments := terraform["extra_arguments"]
+			s.extraArguments = s.extraArguments || hasArguments
+			if terraform["source"] != nil {
+				s.source = terraform["source"]
+			}
+		}
+	}
+	return s
+}
+
+func (s settings) refuse(why string) error {
+	return fmt.Errorf("%s is not read, and %s; %s", s.file, why, moveIn)
+}
+
+// section has the attributes of a block by name. A nested block is there too, with a nil expression.
+type section map[string]hcl.Expression
+
+// sections returns the blocks of one type. JSON writes a block as an attribute, and Terragrunt allows that for
+// remote_state in its own syntax too.
+func sections(body hcl.Body, name string) (found []section) {
+	attributes, _ := body.JustAttributes() // it objects to the blocks, and still returns the attributes
+	if attributes[name] != nil {
+		found = objectsIn(attributes[name].Expr)
+	}
+	native, isNative := body.(*hclsyntax.Body)
+	if !isNative {
+		return found
+	}
+	for _, block := range native.Blocks {
+		if block.Type != name {
+			continue
+		}
+		s := section{}
+		for _, nested := range block.Body.Blocks {
+			s[nested.Type] = nil
+		}
+		for key, a := range block.Body.Attributes {
+			s[key] = a.Expr
+		}
+		found = append(found, s)
+	}
+	return found
+}
+
+// objectsIn reads an object, or a list of objects. Any other expression gives an empty section.
+func objectsIn(expr hcl.Expression) (found []section) {
+	objects, diags := hcl.ExprList(expr)
+	if diags.HasErrors() {
+		objects = []hcl.Expression{expr}
+	}
+	for _, object := range objects {
+		s := section{}
+		pairs, _ := hcl.ExprMap(object)
+		for _, pair := range pairs {
+			s[constantText(pair.Key)] = pair.Value
+		}
+		found = append(found, s)
+	}
+	return found
+}
+
+// isSameFolder reports whether a source is known to name dir itself, as "." and "..//prod" may.
+func isSameFolder(dir string, source hcl.Expression) bool {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return false
+	}
+	ownDir := function.New(&function.Spec{
+		Type: function.StaticReturnType(cty.String),
+		Impl: func([]cty.Value, cty.Type) (cty.Value, error) { return cty.StringVal(dir), nil },
+	})
+	v, diags := source.Value(&hcl.EvalContext{Functions: map[string]function.Function{"get_terragrunt_dir": ownDir}})
+	if diags.HasErrors() || v.Type() != cty.String || v.IsNull() || !v.IsKnown() {
+		return false
+	}
+	path := v.AsString()
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	return filepath.Clean(path) == dir
+}
