@@ -20,9 +20,10 @@ type Approval struct {
 }
 
 // needsPlan reports whether the run saves a plan, and applies that only once it is approved.
-func (a Approval) needsPlan() bool {
-	return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 || a.KeepDiff
-}
+func (a Approval) needsPlan() bool { return a.judgesPlan() || a.KeepDiff }
+
+// judgesPlan reports whether the plan's content decides if it is applied.
+func (a Approval) judgesPlan() bool { return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 }
 
 var errOtherPlan = errors.New("the plan is not the approved one, so nothing was changed")
 

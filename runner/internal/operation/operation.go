@@ -101,6 +101,9 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 		switch {
 		case c.Name == step.Show:
 			o.approved, err = o.review(ctx, done[step.Plan])
+			if o.losesOnlyDiff(err) {
+				return o.applyWithoutDiff(ctx, err)
+			}
 		case c.Name == step.Apply:
 			err = o.apply(ctx, c)
 		case c.Name != step.StatePush || !o.noPush:

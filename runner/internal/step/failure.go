@@ -18,8 +18,12 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Failed returns the failure of a command that did not go through [Runner.Run].
+// Failed prints the text of a command that did not go through [Runner.Run], and returns its failure. output must
+// not have the document that the command prints, such as a plan.
 func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) *failure.Error {
+	if text := strings.TrimSpace(output.Text()); text != "" {
+		r.Console.Print(text)
+	}
 	if r.Stop.Cause() != nil {
 		return failure.Interrupted(r.Stop, name, "the step was interrupted")
 	}
@@ -43,7 +47,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
 	f.Tail, f.Resources = r.tail(class, out), failedResources(out)
-	if out.RefusedOwnRefresh() {
+	if out.RefusedOwnRefresh() || hasOtherSchema(out) {
 		f.Tail = hint + "\n" + f.Tail
 	}
 	if signal := o.Exit.SignalName(); signal != "" {
@@ -145,6 +149,11 @@ var advice = map[runtime.Failure]string{
 
 var staleDigest = lazyregexp.New(`state\s+data\s+in\s+S3\s+does\s+not\s+have\s+the\s+expected\s+content`)
 
+var otherSchema = lazyregexp.New(`(?s)error\s+marshaling\s+prior\s+state:.*(schema\s+version\s+\d+\s+for|unsupported\s+attribute)`)
+
+// hasOtherSchema reports whether show has met a resource that the plan has not upgraded, because a target left it out.
+func hasOtherSchema(out *runtime.Output) bool { return otherSchema().MatchString(out.Text()) }
+
 func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	printed := o.Output.Text() + "\n" + o.Output.Tail()
 	onSetup := incurable.Advice(printed)
@@ -158,6 +167,9 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 			"once no run is under way, delete the item whose LockID is BUCKET/KEY-md5 from that table, and run again"
 	case o.Output.RefusedOwnRefresh():
 		return RefreshBug(o.Output)
+	case hasOtherSchema(o.Output):
+		return "the state has a resource in the schema of another version of its provider: " +
+			"run the operation refresh with this root and without --target, and then try again"
 	case class == runtime.FailureDisk:
 		return "the disk of the working directory is full: " + r.Hints.DiskFull
 	case class == runtime.FailureConfig && onSetup != "":

@@ -19,7 +19,7 @@ type Reading struct {
 	MayFail bool          // what it has printed counts whatever its exit code
 }
 
-// Read runs such a command, and gives its standard output to read while it runs. Nothing of it is shown.
+// Read runs such a command, and gives its standard output to read while it runs. That output is never shown.
 func (r *Runner) Read(ctx context.Context, c Reading, read func(io.Reader) error) error {
 	return r.Do(c.Name, func() error {
 		if c.Limit > 0 {

@@ -117,7 +117,7 @@ func (s *sink) show(output *runtime.Output) {
 	if text := strings.TrimSuffix(output.Text(), "\n"); s.hold && text != "" {
 		s.console.Print(text)
 	}
-	if s.quiet && len(output.Errors) > 0 {
+	if s.quiet && output.Tail() != "" {
 		s.console.Print(output.Tail())
 	}
 }

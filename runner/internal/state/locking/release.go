@@ -3,7 +3,6 @@ package locking
 import (
 	"context"
 	"os"
-	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -115,9 +114,7 @@ func (t *Tracker) runForceUnlock(ctx context.Context) (lock.Unlock, error) {
 	if unlock, known := afterCommand(t.compare(ctx, timeout.BeforeStep, t.stale), exit.Code, text); known {
 		return unlock, nil
 	}
-	output := runtime.TextOutput(text)
-	t.steps.Console.Print(strings.TrimSpace(output.Text()))
-	return lock.Unlock{}, t.steps.Failed(step.ForceUnlock, exit, output)
+	return lock.Unlock{}, t.steps.Failed(step.ForceUnlock, exit, runtime.TextOutput(text))
 }
 
 // unlocked notes what became of the stale lock.

@@ -86,7 +86,8 @@ func (e Ending) why() string {
 	o := e.Run.Outcome
 	if r := o.Result; r != nil && r.Error != nil && r.Error.Tail == o.Message {
 		text := e.TakeFinalLine()
-		if text != "" {
+		isInLog := r.Error.Step != "show-json" // an older runner does not print the errors of that step
+		if text != "" && isInLog {
 			_, advice, ofStep := strings.Cut(text, " ("+o.Reason+"): ")
 			if ofStep { // what precedes names the state and the exit code
 				return advice
