@@ -29,7 +29,7 @@ var arrows = map[string][]string{
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/requirement", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
-	"kube":    {"internal/kube/viaproxy"},
+	"kube":    {"internal/kube/viaproxy", "internal/text/incurable", "internal/text/lazyregexp"},
 	"explain": {"internal/state/address", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/plural", "internal/text/table", "naming", "redact", "result", "state"},
 }
 

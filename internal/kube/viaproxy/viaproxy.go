@@ -4,13 +4,16 @@ package viaproxy
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"slices"
 	"sync/atomic"
+
+	"github.com/captf/captf-runner/internal/text/incurable"
 )
 
 // Error is the error of a request that has not got through its proxy.
@@ -32,7 +35,7 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Refused reports whether a rule of the proxy forbids the request, so that waiting cannot help.
 func (e *Error) Refused() bool {
-	return slices.Contains([]string{"Forbidden", "Method Not Allowed", "Proxy Authentication Required"}, e.cause.Error())
+	return incurable.IsProxyRefusal(e.cause.Error())
 }
 
 // Explain returns a wrapper for rest.Config.Wrap. configured is rest.Config.Proxy, which may be nil.
@@ -62,8 +65,15 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	resp, err := t.next.RoundTrip(req.WithContext(httptrace.WithClientTrace(req.Context(), trace)))
-	if err == nil || connected.Load() || errors.Is(err, context.Canceled) {
+	if err == nil || connected.Load() || errors.Is(err, context.Canceled) || isServerUntrusted(err) {
 		return resp, err
 	}
 	return nil, &Error{proxy: proxy.Host, server: req.URL.Hostname(), fromEnv: t.fromEnv, cause: err}
+}
+
+// isServerUntrusted reports whether err is about the certificate at the far end of the tunnel, and not the proxy's own.
+func isServerUntrusted(err error) bool {
+	op, isOp := errors.AsType[*net.OpError](err)
+	atProxy := isOp && op.Op == "proxyconnect"
+	return !atProxy && errors.As(err, new(*tls.CertificateVerificationError))
 }

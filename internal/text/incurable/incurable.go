@@ -8,6 +8,15 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
+// proxyRefusal matches the text of a status with which a proxy refuses a tunnel. Go reports only that text, without
+// the code, and proxies choose their own: Tinyproxy says "Filtered". Go's own errors start with a small letter.
+const proxyRefusal = `(Forbidden|Filtered|Blocked|Denied|[A-Z]\w* ?(\w+ )?(?i:forbidden|filtered|blocked|denied|violation|not allowed|authentication ?required))\b`
+
+var startsWithProxyRefusal = lazyregexp.New(`^` + proxyRefusal)
+
+// IsProxyRefusal reports whether the error of a tunnel says that a rule of the proxy forbids it.
+func IsProxyRefusal(text string) bool { return startsWithProxyRefusal().MatchString(text) }
+
 var failures = []struct {
 	match  func() *regexp.Regexp
 	advice string
@@ -16,7 +25,7 @@ var failures = []struct {
 		"a server's certificate is from a CA that the run does not trust: name that CA's certificate with SSL_CERT_FILE, and for git with GIT_SSL_CAINFO"},
 	{lazyregexp.New(`x509: |server gave HTTP response to HTTPS client`),
 		"a server has no valid certificate for its address: correct the address or the certificate"},
-	{lazyregexp.New(`"https://[^"]*": (Forbidden|Method Not Allowed|Proxy Authentication Required)|CONNECT tunnel failed, response 40[357]`),
+	{lazyregexp.New(`"https://[^"]*": ` + proxyRefusal + `|CONNECT tunnel failed, response 40[357]`),
 		"a proxy has refused a request: allow that server in the proxy, or add it to NO_PROXY"},
 	{lazyregexp.New(`(?i)discovery document: 40[13]\b`),
 		"a registry has refused the request: give its token with --cli-config, or with --pass-env 'TF_TOKEN_*'"},
