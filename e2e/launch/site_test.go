@@ -56,6 +56,8 @@ type site struct {
 	screen   *transcript.Transcript
 	ran      []batchv1.Job
 	log      string // of the last pod
+	// leavesLocks is for a run that exits by itself with its lock Lease held, as it may with an own backend.
+	leavesLocks bool
 }
 
 func newSite(t *testing.T, runtime tools.Runtime, module string) *site {
@@ -165,7 +167,7 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	s.check(err)
 	end := jobtest.End{Message: string(result), Code: int32(cmd.ProcessState.ExitCode())}
 	status := cmd.ProcessState.Sys().(syscall.WaitStatus)
-	if status.Signaled() {
+	if status.Signaled() || s.leavesLocks {
 		s.leaveLockTo(job.Name)
 	}
 	if status.Signaled() && s.losesPods {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/text/incurable"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/result"
@@ -15,6 +16,13 @@ var transient = lazyregexp.New(`Internal error occurred|an error on the server .
 	`server was unable to return a response|[Tt]oo many requests|Timeout: request did not complete|could not be completed at this time|` +
 	`etcdserver: (request timed out|leader changed|no leader)|i/o timeout|TLS handshake timeout|Client\.Timeout|context deadline exceeded|` +
 	`(HTTP error|StatusCode): (5\d\d|429)\b`)
+
+// restarting matches what backends say while their server restarts. After a 5xx, the http backend names no cause;
+// a cause that it does name has to be transient by itself.
+var restarting = lazyregexp.New(`giving up after \d+ attempt\(s\)($|[^:])|connection refused|connection reset|: (unexpected )?EOF\b`)
+
+// aboutState matches the errors of saving a state or releasing its lock. Anything can have its connection refused.
+var aboutState = lazyregexp.New(`(?i)failed to (save|upload) state|error saving state|error releasing the state lock|/secrets\S*tfstate`)
 
 // lasting matches the causes that the next save would meet too, even if they come as a 500.
 var lasting = lazyregexp.New(`is forbidden|exceeded quota|space exceeded|too large|larger than max|Operation cannot be fulfilled`)
@@ -46,5 +54,7 @@ func OnlySaveFailed(o step.Outcome) bool {
 func isTransient(d runtime.Diagnostic) bool {
 	text := strings.Join(strings.Fields(d.Text()), " ")
 	ofBackend := d.Address == "" && d.File == ""
-	return ofBackend && transient().MatchString(text) && !lasting().MatchString(text) && !result.TooLarge(text)
+	mayPass := transient().MatchString(text) || (restarting().MatchString(text) && aboutState().MatchString(text))
+	isFinal := lasting().MatchString(text) || result.TooLarge(text) || incurable.Advice(text) != ""
+	return ofBackend && mayPass && !isFinal
 }

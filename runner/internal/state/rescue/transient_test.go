@@ -13,11 +13,16 @@ func TestOnlySaveFailed(t *testing.T) {
 	also := func(text string) func(*step.Outcome) {
 		return func(o *step.Outcome) { o.Output.Errors = append(o.Output.Errors, runtime.Diagnostic{Summary: text}) }
 	}
+	const gaveUp = `Failed to upload state: POST https://h/s giving up after 3 attempt(s): Post "https://h/s": `
 	for name, tt := range map[string]struct {
 		change func(*step.Outcome)
 		want   bool
 	}{
 		"429":                   {also("the server has received too many requests and has asked us to try again later"), true},
+		"refused connection":    {also(gaveUp + "dial tcp 127.0.0.1:1: connect: connection refused"), true},
+		"not about the state":   {also("dial tcp 127.0.0.1:1: connect: connection refused"), false},
+		"unknown CA":            {also(gaveUp + "x509: certificate signed by unknown authority"), false},
+		"refusing proxy":        {also(gaveUp + "Filtered"), false},
 		"conflict":              {also(`Operation cannot be fulfilled on secrets "s": the object has been modified`), false},
 		"missing right":         {also(`secrets "s" is forbidden: User "u" cannot update resource`), false},
 		"too large":             {also("Internal error occurred: etcdserver: request is too large"), false},
