@@ -4,6 +4,7 @@ package cli
 
 import (
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -25,7 +26,8 @@ func (t *terminal) setQuota(name corev1.ResourceName, hard, used string) {
 }
 
 // isStoppedOnceRefused reports the API server's refusal of the active Job's pod, as the Job controller does.
-func (t *terminal) isStoppedOnceRefused() bool {
+// The event's time is this far from now.
+func (t *terminal) isStoppedOnceRefused(after time.Duration) bool {
 	t.Helper()
 	job := t.jobNamed(t.job())
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: job.Name}, Spec: job.Spec.Template.Spec}
@@ -34,7 +36,14 @@ func (t *terminal) isStoppedOnceRefused() bool {
 		_, refusal = t.client.CoreV1().Pods(t.namespace).Create(t.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		return refusal != nil
 	})
-	t.warn(job.Name, "FailedCreate", "Error creating: "+refusal.Error())
+	at := metav1.NewTime(time.Now().Add(after))
+	_, err := t.client.CoreV1().Events(t.namespace).Create(t.Context(), &corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{GenerateName: "e-"},
+		InvolvedObject: corev1.ObjectReference{Kind: "Job", Name: job.Name, UID: job.UID, Namespace: t.namespace},
+		Type:           corev1.EventTypeWarning, Reason: "FailedCreate", Message: "Error creating: " + refusal.Error(),
+		FirstTimestamp: at, LastTimestamp: at,
+	}, metav1.CreateOptions{})
+	t.ok(err)
 	t.passes(job.Name)
 	return *t.jobNamed(job.Name).Spec.ActiveDeadlineSeconds == 0
 }
@@ -56,7 +65,14 @@ func TestJobIsStoppedIfWaitingCannotGetItAPod(t *testing.T) {
 			term := setUp(t)
 			restrict(term)
 			ended := term.begin(term.args("apply", "--memory", "2Gi")...)
-			if !term.isStoppedOnceRefused() {
+			var wait time.Duration
+			if message == "raise the quota" {
+				wait = 2 * time.Minute
+				if term.isStoppedOnceRefused(-time.Hour) || term.isStoppedOnceRefused(0) {
+					t.Fatalf("the Job was stopped before the quota had refused it for a minute of this launch:\n%s", term.err)
+				}
+			}
+			if !term.isStoppedOnceRefused(wait) {
 				t.Fatalf("the Job was not stopped:\n%s", term.err)
 			}
 			term.ok(term.kubelet.Expire(t.Context(), term.job()))
@@ -75,7 +91,7 @@ func TestFullQuotaIsWaitedFor(t *testing.T) {
 	term := setUp(t)
 	term.setQuota("requests.memory", "1Gi", "1Gi")
 	ended := term.begin(term.args("apply")...)
-	if term.isStoppedOnceRefused() {
+	if term.isStoppedOnceRefused(0) || term.isStoppedOnceRefused(time.Hour) {
 		t.Errorf("the Job was stopped:\n%s", term.err)
 	}
 	term.ok(term.kubelet.Expire(t.Context(), term.job()))

@@ -42,6 +42,7 @@ type follower struct {
 	object   launch.Object // of the passes: first the request's, and then each successor
 	launcher *launch.Launcher
 	log      *podLog
+	started  time.Time
 
 	keyboard *bufio.Reader
 	typed    chan string // gets the line that is being read, if any
@@ -70,6 +71,7 @@ func Run(ctx context.Context, e Env, r *request.Request) error {
 		launcher: &launch.Launcher{Clients: launch.NewClients(r.Client, id.Namespace), WaitForForeignLock: r.WaitForLock},
 		log:      &podLog{pods: r.Client.CoreV1().Pods(id.Namespace), out: e.Screen.Err},
 		keyboard: bufio.NewReader(e.In),
+		started:  time.Now(),
 	}
 	if r.DryRun {
 		return f.preview(ctx)
@@ -249,12 +251,13 @@ func (f *follower) follow(ctx context.Context, run launch.Run, message string) {
 		f.Screen.Once("%s", message)
 	}
 	var warnings []string
-	for _, e := range f.warnings(ctx, run) {
+	events := f.warnings(ctx, run)
+	for _, e := range events {
 		line := fmt.Sprintf("%s: %s: %s", e.InvolvedObject.Name, e.Reason, e.Message)
 		f.Screen.Once("%s", line)
 		warnings = append(warnings, line)
-		f.stopIfForbidden(ctx, run, e)
 	}
+	f.stopIfForbidden(ctx, run, events)
 	if f.includes(run) {
 		f.noteStartProblem(run, warnings)
 	}

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -16,15 +18,14 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// stopIfForbidden ends a Job whose event shows that it can never get a pod. The Job stays, and is booked like any
+// stopIfForbidden ends a Job whose events show that it can never get a pod. The Job stays, and is booked like any
 // other. It may be a detached one that this command waits for, but a controller stops its own Jobs.
-func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, e corev1.Event) {
-	isAboutPod := e.Reason == "FailedCreate" && e.InvolvedObject.UID == run.UID
-	if !isAboutPod || len(run.Pods) > 0 || run.Owner.UID != "" {
+func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, events []corev1.Event) {
+	if len(run.Pods) > 0 || run.Owner.UID != "" {
 		return
 	}
-	remedy := remedyFor(e.Message)
-	if remedy == "" {
+	refusal := lastingRefusal(events, run.UID, f.started)
+	if refusal == "" {
 		return
 	}
 	jobs := f.request.Client.BatchV1().Jobs(f.id.Namespace)
@@ -36,13 +37,42 @@ func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, e corev1
 	if gotPod || job.Annotations[jobmark.PodForbidden] != "" {
 		return
 	}
-	why, _ := json.Marshal("the namespace does not admit the pod: " + remedy + ": " + e.Message) // cannot fail for a string
+	why, _ := json.Marshal("the namespace does not admit the pod: " + remedyFor(refusal) + ": " + refusal) // cannot fail for a string
 	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:%s}},"spec":{"activeDeadlineSeconds":0}}`,
 		job.ResourceVersion, jobmark.PodForbidden, why)
 	_, err = jobs.Patch(ctx, run.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 	if err != nil && !Transient(err) {
 		f.Screen.Once("job %s can get no pod, and could not be stopped: %v", run.Name, err)
 	}
+}
+
+// quotaPatience is how long a quota has to refuse a pod. A tenant's quota may be lowered for a while, as Capsule
+// does, or may have been raised since the last event.
+const quotaPatience = time.Minute
+
+// lastingRefusal returns the message of an event which shows that waiting gets a Job no pod, or else "". The
+// refusals of a quota count only from the start of the launch.
+func lastingRefusal(events []corev1.Event, job types.UID, started time.Time) string {
+	var byQuota []corev1.Event
+	for _, e := range events {
+		switch {
+		case e.Reason != "FailedCreate" || e.InvolvedObject.UID != job:
+		case exceedsWholeQuota(e.Message):
+			byQuota = append(byQuota, e)
+		case remedyFor(e.Message) != "":
+			return e.Message
+		}
+	}
+	if len(byQuota) == 0 {
+		return ""
+	}
+	oldest := slices.MinFunc(byQuota, func(a, b corev1.Event) int { return a.FirstTimestamp.Compare(b.FirstTimestamp.Time) })
+	newest := slices.MaxFunc(byQuota, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
+	repeated := min(newest.LastTimestamp.Sub(oldest.FirstTimestamp.Time), newest.LastTimestamp.Sub(started))
+	if repeated < quotaPatience {
+		return ""
+	}
+	return newest.Message
 }
 
 // The API server's admission gives no other sign of its reason than these texts.
