@@ -62,6 +62,7 @@ type pipeline struct {
 	origin string // the directory of the repository
 	files  string // the objects of the provider probe
 	stacks string
+	secret string // what the CI service gives for EXAMPLE_SECRET
 	// cancelAt, if set, makes a script die once it has printed this text. No pod runs meanwhile.
 	cancelAt string
 
@@ -90,6 +91,7 @@ func eachService(t *testing.T, test func(*pipeline, service)) {
 func newPipeline(t *testing.T) *pipeline {
 	p := &pipeline{site: newSite(t, tools.Runtimes(t)[0], ""), repos: gittest.New(t), stacks: "prod", comments: []string{"<!-- captf prod -->"}}
 	p.files = p.withFiles()
+	p.secret = exampleSecret
 	p.repos.Commit("infra", nil)
 	p.origin = p.repos.Git("infra", "rev-parse", "--show-toplevel")
 	home := t.TempDir()

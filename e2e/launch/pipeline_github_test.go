@@ -44,7 +44,7 @@ type gitHubStep struct {
 
 func newGitHub(p *pipeline) *gitHub {
 	g := &gitHub{pipeline: p, values: map[string]string{
-		"vars.CAPTF_IMAGE": "stock", "vars.CAPTF_HAS_REVIEWERS": "true", "secrets.EXAMPLE_SECRET": exampleSecret, "inputs.hash": "",
+		"vars.CAPTF_IMAGE": "stock", "vars.CAPTF_HAS_REVIEWERS": "true", "inputs.hash": "",
 		"github.server_url": "https://github.example", "github.repository": "team/infra", "github.token": "token",
 		"github.event.number": "7", "github.run_attempt": "1",
 	}}
@@ -79,6 +79,7 @@ func (g *gitHub) start(event string, code int) map[string]applyJob {
 func (g *gitHub) runJob(name, event, commit string, want int) string {
 	g.Helper()
 	g.runs++
+	g.values["secrets.EXAMPLE_SECRET"] = g.secret
 	g.values["github.run_id"] = strconv.Itoa(g.runs)
 	temp := g.TempDir()
 	predefined := map[string]string{

@@ -106,6 +106,16 @@ func TestPipelineServesEachStack(t *testing.T) {
 	})
 }
 
+func TestPipelineFailsWithoutItsSecret(t *testing.T) {
+	eachService(t, func(p *pipeline, ci service) {
+		p.secret = ""
+		p.commit(pullRequestBranch, map[string]string{"envs/prod/main.tf": p.fileRoot("prod", "var.example_secret")})
+		ci.start(pullRequest, 1)
+		p.wantOutput("TF_VAR_example_secret is empty")
+		p.wantComments("The plan of prod has failed")
+	})
+}
+
 func TestPipelineRecoversWithoutThePullRequestsRoot(t *testing.T) {
 	eachService(t, func(p *pipeline, ci service) {
 		p.write("main.tf", firstFile+`resource "probe_file" "second" { path = "${probe_file.first.id}-second" }`)

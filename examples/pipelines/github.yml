@@ -39,6 +39,9 @@ jobs:
           captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
           plan() {
             echo "The plan of $stack has failed. See the log of the check." >"$RUNNER_TEMP/$stack.md"
+            for name in "${!TF_VAR_@}"; do
+              [ -n "${!name}" ] || { echo "$name is empty: its secret is not set, or this run gets no secrets, like a pull request of Dependabot."; return 1; }
+            done
             # Without -f, this uses the root of the unfinished apply. A pull request's root must never write the state.
             captf launch recover "$stack" --note "$NOTE" || return
             hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$NOTE") || return

@@ -42,6 +42,8 @@ plan:
     - |
       captf() { command captf "$@" ${namespace:+-n "$namespace"}; }
       plan() {
+        empty=$(awk 'BEGIN { for (name in ENVIRON) if (name ~ /^TF_VAR_/ && ENVIRON[name] == "") print name }') || return
+        [ -z "$empty" ] || { echo "$empty is empty: its CI/CD variable is not set, or is protected and this branch is not."; return 1; }
         # Without -f, this uses the root of the unfinished apply. A merge request's root must never write the state.
         captf launch recover "$stack" --note "$CI_JOB_URL" || return
         hash=$(captf launch plan "$stack" -f "envs/$stack" --image "$IMAGE" --note "$CI_JOB_URL") || return
