@@ -38,6 +38,7 @@ func TestDoubtAboutACutOffUpdate(t *testing.T) {
 		"left stopped":          {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, want: warns},
 		"stopped, and planned":  {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, planned: true, want: warns},
 		"no status was read":    {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, want: stops},
+		"the same, a new plan":  {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true},
 		"has no wait":           {kind: "aws_ssm_parameter"},
 		"a Secret":              {kind: "kubernetes_secret_v1", o: attributes{"wait_for_service_account_token": "true"}},
 		"a workload":            {kind: "kubernetes_deployment", o: attributes{"wait_for_rollout": "true"}},
