@@ -209,9 +209,6 @@ func TestHelmUpgradeFinishesAfterTwoEvictions(t *testing.T) {
 }
 
 func TestHelmLockIsKeptInDoubt(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the tests of package helm have the same decisions")
-	}
 	s := newHelmSite(t, "tofu", false, "pre-upgrade", "post-upgrade", "other-chart", "other-version", "rolled-back", "late", "ours")
 	s.evict(t, 2)
 	o := s.Must(t, 0, "plan", s.nextJob(t, "--var", "day=2", "--plan-key-file", s.PlanKey(t))...)
@@ -231,9 +228,6 @@ func TestHelmLockIsKeptInDoubt(t *testing.T) {
 }
 
 func TestHelmLockNeedsTheRightsOfTheJob(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a rare case")
-	}
 	s := newHelmSite(t, "terraform", true, "shop")
 	grant := func(verbs ...string) {
 		api := s.kube.Server.Clientset().RbacV1()

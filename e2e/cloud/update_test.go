@@ -64,9 +64,6 @@ func TestLiveStackOnAWS(t *testing.T) {
 
 // Without the log the run can read no status. That is all that it knows of a type in no table.
 func TestUpdateWithoutAStatusThatAskedToWait(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the rule has a unit test")
-	}
 	s := newSite(t, "terraform", provider+liveAWSRoot)
 	cloud := &busyAWS{}
 	defer s.cloud.Intercept(cloud.decide)()

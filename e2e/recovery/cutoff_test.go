@@ -81,9 +81,6 @@ func TestNewPlanWaitsForACutOffRolloutUntilAPersonCancels(t *testing.T) {
 }
 
 func TestNewPlanWaitsForACutOffRolloutUntilItsTimeout(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it ends as a cancel does")
-	}
 	s := cutOffRollout(t, `timeouts { update = "20s" }`)
 	approved := s.approve(t)
 	harness.CheckText(t, s.Must(t, result.ExitFailed, "apply", approved...).LastLine(), []string{"its timeout has passed", "only warns"})
@@ -117,9 +114,6 @@ func (s *site) failStatusReads(t *testing.T) *atomic.Int32 {
 }
 
 func TestFailedReadsOfAStatusTaintNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the rule has a unit test")
-	}
 	t.Parallel()
 	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare("")+dependent(deployment))
 	s.allowStatus(t)

@@ -45,9 +45,6 @@ resource "kubernetes_pod_v1" "a" {
 }`
 
 func TestArgumentsThatAnImportDoesNotReadAreNotTakenForAFix(t *testing.T) {
-	if testing.Short() {
-		t.Skip("TestResumedApplyWaitsForEachKindOfWorkload has the commonest case")
-	}
 	t.Parallel()
 	root := unreadArguments + statefulSet.declare("depends_on = [kubernetes_secret_v1.a, kubernetes_pod_v1.a]") + dependent(statefulSet)
 	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], root)
