@@ -116,6 +116,7 @@ func (r *liveSeries) firstDay(t *testing.T, runtime string, inTurn func(func()))
 	var l *harness.Live
 	inTurn(func() {
 		s.site = newFixture(t, runtime, string(root))
+		s.Timeout = time.Hour // it shares the processors with all other trials
 		s.giveWay(t)
 		s.liveWorld = r.newWorld(t, s.site)
 		l = s.begin(t, "--var", days[0])
