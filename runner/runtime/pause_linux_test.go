@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"syscall"
 	"testing"
 	"time"
@@ -82,27 +83,29 @@ func TestOnlyTheNamedProviderOfTheRuntimeIsKilled(t *testing.T) {
 		awaitText(t, procFile(cmd.Process.Pid, "environ"), env[0])
 		return cmd
 	}
-	const aws = "/providers/terraform-provider-aws_v6.46.0_x5"
+	// With a real provider's name, a fault in the code would kill other people's processes.
+	name := "madeup" + strconv.Itoa(os.Getpid())
+	program := "/providers/terraform-provider-" + name + "_v6.46.0_x5"
 	leader := start("tofu", 0, "A=b")
 	group := leader.Process.Pid
 	all := map[string]*exec.Cmd{
-		"the provider":       start(aws, group, pluginCookie),
-		"its alias":          start("terraform-provider-aws", group, pluginCookie),
-		"another provider":   start("terraform-provider-awscc_v1", group, pluginCookie),
-		"a provider's child": start("aws", group, pluginCookie),
-		"no plugin":          start(aws, group, "A=b"),
-		"another runtime's":  start(aws, 0, pluginCookie),
+		"the provider":       start(program, group, pluginCookie),
+		"its alias":          start("terraform-provider-"+name, group, pluginCookie),
+		"another provider":   start("terraform-provider-"+name+"cc_v1", group, pluginCookie),
+		"a provider's child": start(name, group, pluginCookie),
+		"no plugin":          start(program, group, "A=b"),
+		"another runtime's":  start(program, 0, pluginCookie),
 		"the runtime":        leader,
 	}
-	if killPlugins(group, "azurerm") || !killPlugins(group, "aws") {
+	if killPlugins(group, name+"x") || !killPlugins(group, name) {
 		t.Error("it reports the wrong provider as killed")
 	}
-	for name, cmd := range all {
+	for role, cmd := range all {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // after the kill, so it ends only the survivors
 		_ = cmd.Wait()
 		killed := exitOf(cmd.ProcessState, Exit{}).Signal == syscall.SIGKILL
-		if killed != (name == "the provider" || name == "its alias") {
-			t.Errorf("%s: %s", name, cmd.ProcessState)
+		if killed != (role == "the provider" || role == "its alias") {
+			t.Errorf("%s: %s", role, cmd.ProcessState)
 		}
 	}
 }
