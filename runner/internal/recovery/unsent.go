@@ -16,7 +16,7 @@ import (
 const (
 	cutOffText = "an approved apply was cut off while it was updating these, so they may not be ready"
 	unsentText = "the updates of these were cancelled or have failed, so the state may have arguments that were never sent; " +
-		"no plan shows that for a value that the cloud does not return, such as a password, so change such a value again or set it by hand"
+		"if the next plan lacks the change of a value that the cloud does not return, such as a password, change that value again or set it by hand"
 )
 
 // nameCutOff warns a plan and an apply of the updates that approved applies have not finished.
@@ -68,7 +68,7 @@ func (r *Recovery) WarnOfFailedUpdates(out step.Outcome) {
 	}
 	var unsent []string
 	for _, c := range out.Output.Changes {
-		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !r.Steps.HasKilled(c.Address) {
+		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !r.Steps.KilledDuring(c.Address) {
 			unsent = append(unsent, c.Address)
 		}
 	}

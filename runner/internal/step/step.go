@@ -86,7 +86,7 @@ type Runner struct {
 	started   bool // some command could be started
 	versioned bool // the version of the runtime is recorded
 
-	killed []string // the providers that a stop has killed
+	killedDuring []string // see [Runner.KilledDuring]
 }
 
 // Observer knows about the lock while a command runs.

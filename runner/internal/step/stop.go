@@ -20,14 +20,9 @@ func (r *Runner) CutOff(e runtime.Event) bool {
 	return mayBeUnfinished || r.Cancelled(e)
 }
 
-// LostProvider reports whether an event that has just come says that a change has failed because the stop has killed
-// its provider. The runtime has then kept the old values.
-func (r *Runner) LostProvider(e runtime.Event) bool {
-	return e.Fails() && r.HasKilled(e.Hook.Resource.Addr)
-}
-
-// HasKilled reports whether the stop has killed the provider of a resource.
-func (r *Runner) HasKilled(at string) bool { return slices.Contains(r.killed, providerAt(at)) }
+// KilledDuring reports whether the stop has killed the provider of a resource while that was updating it. The runtime
+// then reports a failure, and keeps the old values.
+func (r *Runner) KilledDuring(at string) bool { return slices.Contains(r.killedDuring, at) }
 
 // endPause kills the providers that would cancel an update. Such a provider saves all the planned values, also those
 // that it has not sent, and no later plan shows that a password is missing.
@@ -37,9 +32,14 @@ func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider s
 		receipts = c.Receipts()
 	}
 	for _, name := range providersToKill(sofar.Changes, receipts) {
-		if kill(name) {
-			r.killed = append(r.killed, name)
-			r.Console.Info("killed a provider during an update, so that the state keeps the old values; the runtime reports that as a crash", "provider", name)
+		if !kill(name) {
+			continue
+		}
+		r.Console.Info("killed a provider during an update, so that the state keeps the old values; the runtime reports that as a crash", "provider", name)
+		for _, change := range sofar.Changes {
+			if !change.Ended && change.Action == plan.Update && providerAt(change.Address) == name {
+				r.killedDuring = append(r.killedDuring, change.Address)
+			}
 		}
 	}
 }
@@ -62,22 +62,22 @@ func providersToKill(changes []runtime.Started, receipts []journal.Receipt) (nam
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return spared[name] })
 }
 
-// allHaveReceipts reports whether each create of a type has a receipt. A receipt does not name its resource, so there
-// has to be one for each change that may have got one.
+// allHaveReceipts reports whether each create of a type has a receipt. A receipt does not name its resource, and may fit
+// several types, so there has to be one for each change that may have got one.
 func allHaveReceipts(kind string, changes []runtime.Started, receipts []journal.Receipt) bool {
-	lacking := 0
+	fitting := slices.DeleteFunc(slices.Clone(receipts), func(r journal.Receipt) bool {
+		return len(r.Identifiers) == 0 || !provider.Receipt(r).IsOf(kind, nil)
+	})
+	needed := 0
 	for _, c := range changes {
-		mayHaveOne := c.Action == plan.Create || (c.Action == plan.Update && provider.UpdatesLookLikeCreates(kind))
-		if mayHaveOne && address.Type(c.Address) == kind {
-			lacking++
+		other := address.Type(c.Address)
+		getsOne := c.Action == plan.Create || (c.Action == plan.Update && provider.UpdatesLookLikeCreates(other))
+		mayOwnOne := slices.ContainsFunc(fitting, func(r journal.Receipt) bool { return provider.Receipt(r).IsOf(other, nil) })
+		if getsOne && (other == kind || mayOwnOne) {
+			needed++
 		}
 	}
-	for _, r := range receipts {
-		if len(r.Identifiers) > 0 && provider.Receipt(r).IsOf(kind, nil) {
-			lacking--
-		}
-	}
-	return lacking <= 0
+	return len(fitting) >= needed
 }
 
 func providerAt(at string) string { return provider.Of(address.Type(at)).Name() }

@@ -18,6 +18,7 @@ func TestWhichProvidersAStopKills(t *testing.T) {
 		"a create that has ended":     {"update:aws_vpc created:aws_eip", "", "aws"},
 		"another provider's create":   {"update:aws_vpc create:azurerm_subnet create:time_sleep", "", "aws"},
 		"an earlier create's receipt": {"update:aws_vpc created:aws_eip create:aws_eip", "aws_eip", ""},
+		"another type's receipt":      {"update:azurerm_subnet created:azurerm_mssql_server create:azurerm_mysql_server", "servers", ""},
 		"an update's receipt":         {"update:aws_s3_object create:aws_s3_object", "aws_s3_object", ""},
 	} {
 		var changes []runtime.Started
@@ -28,7 +29,7 @@ func TestWhichProvidersAStopKills(t *testing.T) {
 		}
 		var receipts []journal.Receipt
 		for kind := range strings.FieldsSeq(tt.receipts) {
-			receipts = append(receipts, journal.Receipt{Provider: "aws", Type: kind, Identifiers: map[string]string{"id": "1"}})
+			receipts = append(receipts, journal.Receipt{Provider: providerAt(changes[len(changes)-1].Address), Type: kind, Identifiers: map[string]string{"id": "1"}})
 		}
 		if got := strings.Join(providersToKill(changes, receipts), " "); got != tt.want {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)

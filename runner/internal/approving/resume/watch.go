@@ -65,7 +65,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1), revisions: t.Revisions}
 	maps.Copy(w.steps, t.record.Last.Progress.Resources)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
-		keepsOldValues := t.Steps.LostProvider(e) && e.Hook.Action == plan.Update // as after a kill
+		keepsOldValues := e.Fails() && t.Steps.KilledDuring(e.Hook.Resource.Addr) // as after a kill
 		if (e.ChangesResource() || e.Provisions()) && !keepsOldValues {
 			w.see(e, t.Steps.CutOff(e))
 		}
