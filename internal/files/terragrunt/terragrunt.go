@@ -18,7 +18,7 @@ import (
 )
 
 const moveIn = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
-	"add the files that Terragrunt generates, and remove Terragrunt's own file"
+	"pass on what any extra_arguments set, add the files that Terragrunt generates, and remove Terragrunt's own file"
 
 // Check returns a warning if dir has a configuration of Terragrunt, which no run reads. unset names the
 // declared variables that get no value. It returns an error if that configuration sets one of them, because its
