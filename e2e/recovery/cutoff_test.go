@@ -145,7 +145,17 @@ resource "kubernetes_manifest" "held" {
   manifest = { apiVersion = "v1", kind = "ConfigMap", metadata = { name = "held", namespace = local.namespace } }
 }`
 
-func TestResumedRunWaitsForASlowDelete(t *testing.T) {
+func TestResumedApplyWaitsForASlowDelete(t *testing.T) {
+	slowDelete(t, "", "the same command works once it has gone")
+}
+
+func TestResumedApplyWaitsForTheSlowDeleteOfAForcedReplacement(t *testing.T) {
+	slowDelete(t, heldManifest, "its replacement may have ended", "--replace", "kubernetes_manifest.held")
+}
+
+// slowDelete cuts off a delete that a finalizer holds up. The plan has this root and these flags, and refusal is
+// what a run says of a newer object.
+func slowDelete(t *testing.T, root, refusal string, flags ...string) {
 	t.Parallel()
 	s := newSite(t, tools.EitherRuntime(t)[0], heldManifest)
 	s.allowStatus(t)
@@ -158,8 +168,8 @@ func TestResumedRunWaitsForASlowDelete(t *testing.T) {
 		}
 	}
 	setFinalizers(`["example.test/slow"]`)
-	s.Write(t, "main.tf", "")
-	approved := s.approve(t)
+	s.Write(t, "main.tf", root)
+	approved := s.approve(t, flags...)
 	s.killApproved(t, "kubernetes_manifest.held", func() bool {
 		held, err := api.Get(t.Context(), "held", metav1.GetOptions{})
 		return err == nil && held.DeletionTimestamp != nil
@@ -176,7 +186,7 @@ func TestResumedRunWaitsForASlowDelete(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := s.Must(t, result.ExitPerson, "apply", approved...)
-	harness.CheckText(t, o.LastLine(), []string{"the same command works once it has gone"})
+	harness.CheckText(t, o.LastLine(), []string{refusal})
 	if strings.Contains(o.Stderr, waiting) || len(s.world(t)) != 1 {
 		t.Errorf("want that the run refuses at once, and leaves the newer object\n%s", o)
 	}
@@ -185,5 +195,7 @@ func TestResumedRunWaitsForASlowDelete(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Must(t, 0, "apply", approved...)
-	s.wantConverged(t, 0)
+	if world := s.world(t); len(world) != strings.Count(root, "resource ") {
+		t.Errorf("want only the objects of the root: %v", world)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
@@ -30,7 +31,7 @@ func (r *Recovery) awaitCutOff(ctx context.Context, run step.RunFunc) error {
 	if err := r.awaitClouds(ctx, l); err != nil {
 		return err
 	}
-	if err := r.reportDoubts(l.relevant); err != nil {
+	if err := r.reportDoubts(ctx, l.relevant); err != nil {
 		return err
 	}
 	return r.awaitRollouts(ctx, l.relevant)
@@ -42,13 +43,17 @@ func (r *Recovery) openSteps(ctx context.Context) ([]*openStep, error) {
 	if r.Op != naming.Apply && r.Op != naming.Destroy {
 		return nil, nil
 	}
+	resumes := r.Resumption.Resumes(r.ExpectPlan)
+	if !resumes && r.Resumption.WhyUsed(r.ExpectPlan) != "" { // the run is going to be refused
+		return nil, nil
+	}
 	all := map[string]*openStep{}
 	for at, update := range r.Resumption.CutOff() {
 		if r.Op == naming.Apply && update.Stage != approval.Failed && update.Wait != approval.GivenUp {
 			all[at] = &openStep{address: at, Step: resume.Step{Action: plan.Update, Stage: update.Stage}}
 		}
 	}
-	if r.Resumption.Resumes(r.ExpectPlan) {
+	if resumes {
 		own, err := r.Resumption.Unconfirmed(ctx)
 		if err != nil {
 			return nil, err
@@ -73,29 +78,32 @@ func (r *Recovery) awaitClouds(ctx context.Context, l *lookout) error {
 	if err != nil {
 		return err
 	}
-	var busy []string
+	var open []string
 	for at, status := range first.statuses {
-		if status.Phase == provider.Busy {
-			busy = append(busy, at)
+		if status.Phase == provider.Busy || status.Phase == provider.Unanswered {
+			open = append(open, at)
 		}
 	}
-	err = r.recordingWait(ctx, busy, func() error {
-		_, err := r.awaitReady(ctx, l.addresses, first, look)
+	waiting := newWait(l.addresses, time.Now().Add(cloudWait))
+	err = r.recordingWait(ctx, open, func() error {
+		_, err := r.await(ctx, waiting, first, look)
 		return err
 	})
-	if errors.Is(err, errReadsFail) && len(busy) == 0 { // the run's own plan would have failed in the same way
-		return l.failure
+	hasNeverWorked := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0
+	switch {
+	case !hasNeverWorked:
+		return err
+	case r.Steps.Args.SkipRefresh && !r.Resumption.Resumes(r.ExpectPlan): // the flag may be there because of that failure
+		r.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were cut off")
+		l.relevant = nil
+		return nil
 	}
-	return err
+	return l.failure // the run's own plan would fail in the same way
 }
 
-// recordingWait runs a wait for cut-off updates, and records how it ends. Once it has timed out or a person has
-// cancelled it, it holds up no new plan, which may be the only way to a fix.
+// recordingWait runs a wait for cut-off updates, and records how it ends.
 func (r *Recovery) recordingWait(ctx context.Context, addresses []string, wait func() error) error {
-	addresses = slices.DeleteFunc(addresses, func(at string) bool {
-		update, isCutOff := r.Resumption.CutOff()[at]
-		return !isCutOff || update.Wait == approval.GivenUp
-	})
+	addresses = r.stillAwaited(addresses)
 	if len(addresses) == 0 {
 		return wait()
 	}
@@ -106,15 +114,32 @@ func (r *Recovery) recordingWait(ctx context.Context, addresses []string, wait f
 	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, errRolloutFailed) || errors.Is(err, failure.ErrDeadline)
 	switch {
 	case err != nil && (timedOut || failure.ByCtrlC(r.Steps.Stop)):
-		if unrecorded := r.Resumption.NoteWait(ctx, addresses, approval.GivenUp); unrecorded != nil {
-			r.Steps.Console.Warn("the end of the wait could not be recorded, so the next apply may wait again", "error", unrecorded)
-			return err
-		}
-		return withAdvice(err, "the apply of a new plan does not wait for that again, and only warns")
+		return r.giveUpWait(ctx, addresses, err)
 	case err != nil && r.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
 		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
 	}
 	return cmp.Or(err, r.Resumption.NoteWait(ctx, addresses, approval.NotAwaited))
+}
+
+// stillAwaited returns those of the addresses whose cut-off updates may hold up a new plan.
+func (r *Recovery) stillAwaited(addresses []string) []string {
+	return slices.DeleteFunc(slices.Clone(addresses), func(at string) bool {
+		update, isCutOff := r.Resumption.CutOff()[at]
+		return !isCutOff || update.Wait == approval.GivenUp
+	})
+}
+
+// giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It
+// adds that to the error with which the wait has ended.
+func (r *Recovery) giveUpWait(ctx context.Context, addresses []string, err error) error {
+	if unrecorded := r.Resumption.NoteWait(ctx, addresses, approval.GivenUp); unrecorded != nil {
+		r.Steps.Console.Warn("the end of the wait could not be recorded, so the next apply may wait again", "error", unrecorded)
+		return err
+	}
+	if r.resumesApply() {
+		return withAdvice(err, "the apply of a new plan does not wait for that, and only warns")
+	}
+	return withAdvice(err, "from now on any apply, even this command, only warns of that and changes its dependents")
 }
 
 func withAdvice(err error, advice string) error {
@@ -125,26 +150,27 @@ func withAdvice(err error, advice string) error {
 }
 
 // reportDoubts names the updates that nothing shows to have succeeded, and stops for those that had to be waited for.
-func (r *Recovery) reportDoubts(steps []*openStep) error {
-	var doubtful, stopping []string
+func (r *Recovery) reportDoubts(ctx context.Context, steps []*openStep) error {
+	var doubtful, stopping, addresses []string
 	f := failure.New(result.ReasonRecovery, step.Recover, nil)
 	for _, s := range steps {
 		why, stops := s.doubt()
 		switch {
 		case stops:
+			addresses = append(addresses, s.address)
 			stopping = append(stopping, s.address+" ("+why+")")
 			f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
 		case why != "":
 			doubtful = append(doubtful, s.address+" ("+why+")")
 		}
 	}
-	r.alert("UpdateUnconfirmed", "the updates of these were cut off, and nothing shows that they are ready, so check them", doubtful)
+	r.alert("UpdateUnconfirmed", "an earlier run has not finished the updates of these, and nothing shows that they are ready, so check them", doubtful)
 	if len(stopping) == 0 {
 		return nil
 	}
-	f.Err = fmt.Errorf("no resource was changed, because an update was cut off, and nothing shows that it has succeeded: %s; "+
+	f.Err = fmt.Errorf("no resource was changed, because nothing shows that an update of an earlier run has succeeded: %s; "+
 		"check the object, plan again, and approve that plan", some(stopping))
-	return f
+	return r.giveUpWait(ctx, addresses, f)
 }
 
 // alert warns of some resources in the log and in an event, if there are any.

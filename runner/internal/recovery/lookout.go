@@ -82,8 +82,13 @@ func (l *lookout) look(ctx context.Context) (p importPlan, err error) {
 }
 
 func (l *lookout) planArgs(a runtime.Args) []string {
-	if l.Resumption.Resumes(l.ExpectPlan) { // some replacements may have been made
-		a.Replace = nil
+	if l.Resumption.Resumes(l.ExpectPlan) {
+		a.Replace = nil // some replacements may have been made
+		for _, s := range l.steps {
+			if s.BeforeCreate {
+				a.Replace = append(a.Replace, s.address)
+			}
+		}
 	}
 	a.PlanDestroy = l.Op == naming.Destroy
 	a.SkipRefresh = false
@@ -107,11 +112,10 @@ func (l *lookout) matters(ctx context.Context, s *openStep, planned []runtime.Ch
 		return s.resumed, nil
 	}
 	if l.graph == nil {
-		g, err := l.Graph(ctx)
-		if err != nil {
+		if err := l.readGraph(ctx); err != nil {
 			return false, err
 		}
-		l.graph = &g
+		l.graph = &l.worklist.graph
 	}
 	return s.holdsUp(changed, *l.graph), nil
 }

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/address"
@@ -76,21 +77,18 @@ func (s *openStep) holdsUp(changed []string, dependencies graph.Graph) bool {
 }
 
 // doubt says why an update may not have succeeded although the wait is over, or nothing. stops is true if the
-// resource has asked to wait, and no later step would.
+// resource has asked to wait, and no later step would. A new plan stops only if the cloud reports a failure.
 func (s *openStep) doubt() (why string, stops bool) {
 	_, isWorkload := provider.WaitOf(s.kind())
 	wasSeenToBegin := s.Action == plan.Update && s.Stage != approval.Waiting
 	if !wasSeenToBegin || isWorkload || s.status.Phase == provider.Ready {
 		return "", false
 	}
-	hasLeftPlan := s.change.Actions.NoOp()
-	if !hasLeftPlan || !s.resumed || provider.IsPlainManifest(s.kind(), s.change.After) {
+	needsEvidence := s.change.Actions.NoOp() && !provider.IsPlainManifest(s.kind(), s.change.After)
+	if !needsEvidence || (!s.resumed && s.status.Phase != provider.Failed) {
 		return s.status.Text, false
 	}
-	why = s.status.Text
-	if why == "" {
-		why = "the plan no longer shows its update, and no status says that the update has ended"
-	}
+	why = cmp.Or(s.status.Text, "the plan no longer shows its update, and no status says that the update has ended")
 	argument := provider.WaitArgument(s.change.After)
 	if argument == "" {
 		return why, false

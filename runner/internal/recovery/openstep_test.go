@@ -25,26 +25,28 @@ func TestDoubtAboutACutOffUpdate(t *testing.T) {
 	for name, tt := range map[string]struct {
 		kind                    string
 		o                       attributes
+		failed                  bool // says the cloud
 		planned, unseen, byPlan bool // still in the plan; not seen to begin; the run has a new plan
 		want                    int
 	}{
-		"in no table":           {kind: "other_thing", want: warns},
-		"asks to wait":          {kind: "other_thing", o: asksToWait, want: stops},
-		"asks not to wait":      {kind: "other_thing", o: attributes{"wait_for_it": "false"}, want: warns},
-		"still planned":         {kind: "other_thing", o: asksToWait, planned: true},
-		"not seen to begin":     {kind: "other_thing", o: asksToWait, unseen: true},
-		"a new plan":            {kind: "other_thing", o: asksToWait, byPlan: true},
-		"ready":                 {kind: "aws_instance", o: attributes{"instance_state": "running"}},
-		"left stopped":          {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, want: warns},
-		"stopped, and planned":  {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, planned: true, want: warns},
-		"no status was read":    {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, want: stops},
-		"the same, a new plan":  {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true},
-		"has no wait":           {kind: "aws_ssm_parameter"},
-		"a Secret":              {kind: "kubernetes_secret_v1", o: attributes{"wait_for_service_account_token": "true"}},
-		"a workload":            {kind: "kubernetes_deployment", o: attributes{"wait_for_rollout": "true"}},
-		"a manifest":            {kind: "kubernetes_manifest"},
-		"a manifest that waits": {kind: "kubernetes_manifest", o: attributes{"wait.0.rollout": "true"}, want: warns},
-		"only in the state":     {kind: "terraform_data"},
+		"in no table":            {kind: "other_thing", want: warns},
+		"asks to wait":           {kind: "other_thing", o: asksToWait, want: stops},
+		"asks not to wait":       {kind: "other_thing", o: attributes{"wait_for_it": "false"}, want: warns},
+		"still planned":          {kind: "other_thing", o: asksToWait, planned: true},
+		"not seen to begin":      {kind: "other_thing", o: asksToWait, unseen: true},
+		"a new plan":             {kind: "other_thing", o: asksToWait, byPlan: true},
+		"ready":                  {kind: "aws_instance", o: attributes{"instance_state": "running"}},
+		"left stopped":           {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, want: warns},
+		"stopped, and planned":   {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, planned: true, want: warns},
+		"no status was read":     {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, want: stops},
+		"the same, a new plan":   {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true},
+		"failed, and a new plan": {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true, failed: true, want: stops},
+		"has no wait":            {kind: "aws_ssm_parameter"},
+		"a Secret":               {kind: "kubernetes_secret_v1", o: attributes{"wait_for_service_account_token": "true"}},
+		"a workload":             {kind: "kubernetes_deployment", o: attributes{"wait_for_rollout": "true"}},
+		"a manifest":             {kind: "kubernetes_manifest"},
+		"a manifest that waits":  {kind: "kubernetes_manifest", o: attributes{"wait.0.rollout": "true"}, want: warns},
+		"only in the state":      {kind: "terraform_data"},
 	} {
 		s := &openStep{address: tt.kind + ".a", resumed: !tt.byPlan, Step: resume.Step{Action: plan.Update, Stage: approval.Begun}}
 		if tt.unseen {
@@ -57,6 +59,9 @@ func TestDoubtAboutACutOffUpdate(t *testing.T) {
 			s.change.Actions = tfjson.Actions{tfjson.ActionUpdate}
 		}
 		s.status = s.statusOfUpdate(provider.NewStatusLog())
+		if tt.failed {
+			s.status = provider.Status{Phase: provider.Failed}
+		}
 		why, mustStop := s.doubt()
 		got := silent
 		if s.needsLook() && why != "" {

@@ -34,11 +34,14 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 		switch {
 		case secret == "":
 		case a.WithoutSecret || r.Op == naming.Destroy:
-			r.Steps.Console.Warn("this resource is imported without its secret, so whatever refers to that attribute gets null", "resource", a.Address, "attribute", secret)
+			r.Steps.Console.Warn("this resource is imported without its secret, so any later apply passes on null in place of that attribute", "resource", a.Address, "attribute", secret)
 		default:
 			a.stage = secretless
 			a.LostSecret = secret
 			a.why = "an import cannot read its " + secret + ", so an apply would pass on null in place of that secret"
+			if _, shown := creates.changes[a.Address]; !shown {
+				a.why = "the plan that would show whether an import loses its " + secret + " has failed, so run the command again before you delete anything"
+			}
 		}
 	}
 	return nil

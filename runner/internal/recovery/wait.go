@@ -114,7 +114,7 @@ func (r *Recovery) await(ctx context.Context, w *wait, p importPlan, again func(
 		names := strings.Join(open, ", ")
 		if w.isNews(names, time.Now()) {
 			const text = "waiting for objects that are not ready yet"
-			r.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it, or delete it if it is new")
+			r.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it in its cloud, or delete it if the earlier run was creating it")
 			r.Steps.Console.Notify("Progress", text+": "+some(open))
 		}
 		if !timeout.Pause(ctx, r.Steps.Stop, pauses.NextBackOff()) {

@@ -92,7 +92,10 @@ func (r *Recovery) awaitWorkloads(ctx context.Context, workloads []*workload) er
 	waiting := newWait(all, time.Time{})
 	_, err = r.await(ctx, waiting, first, look)
 	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
-	if err != nil && (!mayNeverBeReadable || r.resumesApply()) {
+	if mayNeverBeReadable && r.resumesApply() {
+		return withAdvice(err, "if that does not help, check the object, run the operation recover and approve a new plan")
+	}
+	if err != nil && !mayNeverBeReadable {
 		return err
 	}
 	return r.reportUnread(workloads)

@@ -12,6 +12,8 @@ import (
 type Step struct {
 	Action string         // [plan.Create], [plan.Update] or [plan.Delete]
 	Stage  approval.Stage // [approval.Waiting] for one that may have begun unseen
+	// BeforeCreate is true for the delete with which a replacement begins.
+	BeforeCreate bool
 }
 
 // Unconfirmed returns the steps that the cloud may still be working on, by address. It leaves out a delete that may
@@ -27,7 +29,7 @@ func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]Step, error) {
 	for at, steps := range progress.Resources {
 		deleteWasCutOff := steps.Delete == approval.Begun || steps.Delete == approval.Stopped
 		if deleteWasCutOff && changes[at].Old.Identity == "" {
-			open[at] = Step{plan.Delete, steps.Delete}
+			open[at] = Step{Action: plan.Delete, Stage: steps.Delete, BeforeCreate: changes[at].Actions.DestroyBeforeCreate()}
 		}
 	}
 	for at, approved := range changes {
@@ -36,9 +38,9 @@ func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]Step, error) {
 		createWasCutOff := steps.Create == approval.Stopped || (steps.Recovered && steps.Create != approval.Ended)
 		switch {
 		case approved.Actions.Update() && updateMayHaveBegun && steps.Update != approval.Ended:
-			open[at] = Step{plan.Update, steps.Update}
+			open[at] = Step{Action: plan.Update, Stage: steps.Update}
 		case createWasCutOff:
-			open[at] = Step{plan.Create, steps.Create}
+			open[at] = Step{Action: plan.Create, Stage: steps.Create}
 		}
 	}
 	return open, nil
