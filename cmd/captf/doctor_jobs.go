@@ -52,7 +52,7 @@ func (cl *cluster) detailsOf(ctx context.Context, run history.Run) (doctor.Detai
 	if err != nil {
 		return d, fmt.Errorf("get job %s: %w", run.Job, err)
 	}
-	d.Command = relaunch.Decode(job.Annotations[jobmark.Command])
+	d.Command = relaunch.Decode(job.Annotations[jobmark.Command], launchFlags)
 	secret, err := cl.secretOf(ctx, job, handover.SecretName(job.Name))
 	if err != nil {
 		return d, err

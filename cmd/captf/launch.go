@@ -7,10 +7,12 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/launch/cli"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // newLaunchCommand handles signals itself, because they may also stop the Job.
@@ -33,4 +35,14 @@ func (a *app) newLaunchCommand() *cobra.Command {
 		c.SetContext(context.WithoutCancel(c.Context()))
 	}
 	return c
+}
+
+// launchFlags is a relaunch.FlagsOf. The command that it asks has no parent, and so none of the program's flags.
+func launchFlags(op naming.Op) *pflag.FlagSet {
+	for _, c := range cli.New(cli.Env{}).Commands() {
+		if c.Name() == string(op) {
+			return c.Flags()
+		}
+	}
+	return &pflag.FlagSet{}
 }

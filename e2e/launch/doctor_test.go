@@ -157,11 +157,16 @@ func TestLaunchsAdviceCanBePasted(t *testing.T) {
 		p.shell = append(p.shell, "TF_VAR_token=hidden-1")
 		s.takeNextPod(syscall.SIGTERM, exists(world, "reached"))
 		said := p.wantSaid("captf launch apply prod --image stock --note \"ann's fix\" --on-unknown stop --checkpoint=false --guard-deletes "+
-			"--target terraform_data.script --var n=2 --var token=hidden-1 -f "+s.dir, 3, "--on-unknown stop", "--checkpoint=false")
+			"--target terraform_data.script --var n=2 --auto-approve -f "+s.dir, 3, "--on-unknown stop", "--checkpoint=false")
 		_, next, _ := strings.Cut(said, "and then run ")
-		if strings.Contains(said, "hidden-1") {
-			s.Error("the secret is shown")
+		if strings.Contains(said, "hidden-1") || strings.Contains(next, "n=2") || strings.Contains(next, "--auto-approve") {
+			s.Errorf("the advice has a value, or does not ask: %s", next)
 		}
+		p.shell = append(p.shell[:len(p.shell)-1], "TF_VAR_n=2")
+		if _, code := p.paste(next); code == 0 || len(s.ran) != 1 {
+			s.Fatal("the command has run without the variable that the launch had taken from its shell")
+		}
+		p.shell = append(p.shell, "TF_VAR_token=hidden-1")
 		p.wantSaid(next, 4, "this plan was not applied") // the guard has come along, and the script's resource is tainted
 		p.wantSaid(strings.Replace(next, " --guard-deletes", "", 1), 0)
 		s.wantResources(2)

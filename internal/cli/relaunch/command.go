@@ -6,7 +6,6 @@
 package relaunch
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -41,21 +40,6 @@ type Flag struct {
 	NotForPlan bool `json:"notForPlan,omitempty"`
 }
 
-// Encode returns the value of the Job's annotation jobmark.Command.
-func (c Command) Encode() string {
-	text, _ := json.Marshal(c) // cannot fail for these types
-	return string(text)
-}
-
-// Decode is the inverse of [Command.Encode]. It returns nil if there is no readable command.
-func Decode(annotation string) *Command {
-	var c Command
-	if json.Unmarshal([]byte(annotation), &c) != nil || c.Op == "" {
-		return nil
-	}
-	return &c
-}
-
 // Value returns the value of a flag, or "" if the command lacks the flag.
 func (c Command) Value(name string) string {
 	for _, f := range c.Flags {
@@ -71,6 +55,9 @@ func (c Command) Without(names ...string) Command {
 	c.Flags = slices.DeleteFunc(slices.Clone(c.Flags), func(f Flag) bool { return slices.Contains(names, f.Name) })
 	return c
 }
+
+// Attended returns the command for a person, who has to see the plan and to be asked.
+func (c Command) Attended() Command { return c.Without("auto-approve", "detach", "dry-run") }
 
 func (c Command) with(f Flag) Command {
 	c = c.Without(f.Name)

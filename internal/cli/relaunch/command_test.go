@@ -14,7 +14,7 @@ func TestCommandKeepsScopeAndGuards(t *testing.T) {
 	old := launch.Run{Job: naming.Job{Op: naming.Apply}, Approval: `{"GuardDeletes":true,"ExpectPlan":"p3:1"}`, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
 	destroy := Command{Op: naming.Destroy, Flags: []Flag{{Name: "deadline", Value: "10m"}}}.Approving("p3:1")
 	for want, c := range map[string]Command{
-		"apply prod --image IMAGE -f ROOT --target 'a.b[0]' --guard-deletes --approve p3:1 OTHER_FLAGS": Of(old, Decode("damaged")),
+		"apply prod --image IMAGE -f ROOT --target 'a.b[0]' --guard-deletes --approve p3:1 OTHER_FLAGS": Of(old, Decode("damaged", nil)),
 		"plan prod --deadline 10m --destroy":                       destroy.Plan(),
 		"destroy prod --approve p3:1 --deadline 20m0s":             destroy.After(launch.Outcome{Reason: "deadline"}),
 		"destroy prod --deadline 10m --approve p3:1":               destroy.After(launch.Outcome{Reason: "deadline", Untouched: true}),
@@ -32,7 +32,7 @@ func TestShellReadsEachTextAsItWasGiven(t *testing.T) {
 	for range 30 {
 		text := pieces[random.IntN(len(pieces))] + pieces[random.IntN(len(pieces))]
 		c := Command{Op: naming.Exec, Exec: []string{text}, Flags: []Flag{{Name: "note", Value: text}, {Name: "var", Value: text, Withheld: true}}}
-		cmd := exec.Command("sh", "-c", Decode(c.Encode()).Line("printf '%s|'", "prod"))
+		cmd := exec.Command("sh", "-c", c.Line("printf '%s|'", "prod"))
 		cmd.Env = []string{"TF_VAR_" + strings.Map(inShellName, text) + "=a b"}
 		got, err := cmd.Output()
 		if want := strings.ReplaceAll("launch|exec|prod|--note|T|--var|T=a b|--|T|", "T", text); err != nil || string(got) != want {

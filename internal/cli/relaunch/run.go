@@ -13,7 +13,7 @@ import (
 func Of(run launch.Run, recorded *Command) Command {
 	var approval launch.Approval
 	_ = json.Unmarshal([]byte(run.Approval), &approval) // it is empty for most runs
-	if recorded != nil {
+	if recorded != nil && recorded.Op == run.Op {
 		return recorded.Approving(approval.ExpectPlan)
 	}
 	c := Command{Op: run.Op}

@@ -118,7 +118,7 @@ func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, c
 
 // nextCommand never turns an approved run into one without an approval.
 func (f *follower) nextCommand(run launch.Run, refusal successor.Refusal) string {
-	command := relaunch.Of(run, f.request.Command).Approving(refusal.Approved)
+	command := relaunch.Of(run, f.request.Command()).Approving(refusal.Approved)
 	if run.Outcome != nil {
 		command = command.After(*run.Outcome)
 	}

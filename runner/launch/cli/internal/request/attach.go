@@ -58,7 +58,7 @@ func (a *Attach) Request(ctx context.Context, e Env, name string) (*Request, err
 	if err != nil {
 		return nil, err
 	}
-	r := &Request{Client: stack.Client, JSON: a.output == outputJSON, Command: relaunch.Decode(job.Annotations[jobmark.Command])}
+	r := &Request{Client: stack.Client, JSON: a.output == outputJSON, command: relaunch.Decode(job.Annotations[jobmark.Command], FlagsOf)}
 	r.Follow(id, job)
 	return r, nil
 }
@@ -76,6 +76,7 @@ func newest(jobs []*batchv1.Job) *batchv1.Job {
 // Follow makes r the request to follow an existing Job of a stack.
 func (r *Request) Follow(id naming.Object, job *batchv1.Job) {
 	r.Job = job.Name
+	r.command = r.Command()
 	r.Object = &Object{id: id} // it takes nothing from the last apply, so it can start no Job
 	parsed, _ := naming.ParseJob(id, job.Name)
 	if parsed.Op == naming.Destroy && len(job.OwnerReferences) == 0 {

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,8 +12,6 @@ import (
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/redact"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // keptText makes a flag that only calls a function keep its text, as the other flags do.
@@ -40,10 +37,17 @@ func (o *Options) noteOwnFlags() {
 	})
 }
 
-// commandLine returns the command as it was given, with the value of a --var only if mayShow allows that.
-func (o *Options) commandLine(mayShow func(name, value string) bool) relaunch.Command {
-	var ofPlan pflag.FlagSet
-	NewOptions(naming.Plan).AddFlags(&ofPlan)
+// FlagsOf is a [relaunch.FlagsOf].
+func FlagsOf(op naming.Op) *pflag.FlagSet {
+	var flags pflag.FlagSet
+	NewOptions(op).AddFlags(&flags)
+	return &flags
+}
+
+// commandLine returns the command for a person who repeats the launch. It has no value of a variable, because
+// only the runner sees which ones are secret.
+func (o *Options) commandLine() relaunch.Command {
+	ofPlan := FlagsOf(naming.Plan)
 	c := relaunch.Command{Op: o.op, Exec: o.command}
 	for _, f := range o.ownFlags {
 		if !f.Changed || f.Name == "var" || f.Name == "var-file" { // those follow in their order
@@ -58,18 +62,15 @@ func (o *Options) commandLine(mayShow func(name, value string) bool) relaunch.Co
 		}
 	}
 	for _, v := range o.variables {
-		name, value, _ := strings.Cut(v.arg, "=")
-		switch {
-		case v.isFile:
+		if v.isFile {
 			c.Flags = append(c.Flags, relaunch.Flag{Name: "var-file", Value: v.arg})
-		case mayShow(name, value):
-			c.Flags = append(c.Flags, relaunch.Flag{Name: "var", Value: v.arg})
-		default:
-			flag := withheld(name)
-			ofShell, isSet := os.LookupEnv(passenv.VariablePrefix + name)
-			flag.OverridesShell = isSet && ofShell != value
-			c.Flags = append(c.Flags, flag)
+			continue
 		}
+		name, value, _ := strings.Cut(v.arg, "=")
+		flag := withheld(name)
+		ofShell, isSet := os.LookupEnv(passenv.VariablePrefix + name)
+		flag.OverridesShell = isSet && ofShell != value
+		c.Flags = append(c.Flags, flag)
 	}
 	for i, f := range c.Flags {
 		isPipe := strings.HasPrefix(f.Value, "/dev/") || strings.HasPrefix(f.Value, "/proc/")
@@ -77,7 +78,7 @@ func (o *Options) commandLine(mayShow func(name, value string) bool) relaunch.Co
 			c.Flags[i].Value = "FILE"
 		}
 	}
-	return c
+	return c.Attended()
 }
 
 func withheld(variable string) relaunch.Flag {
@@ -91,36 +92,10 @@ func namesFile(f relaunch.Flag) bool {
 	return f.Value != "" && slices.Contains([]string{"file", "include", "var-file", "job-patch", "cli-config", "plan-json"}, f.Name)
 }
 
-// minSecret is the length of the shortest value that the runner hides.
-const minSecret = 4
-
-// plainWord matches values such as eu-west-1 and 10.0.0.0/16. An object, a URL or a random text may be a secret that
-// only a provider's schema hides.
-var plainWord = regexp.MustCompile(`^[a-z0-9_./-]{0,19}$`)
-
-// mayShow reports whether advice may print the value of a --var. In doubt it may not: only the runner sees
-// whether a called module declares the value sensitive.
-func (in inputs) mayShow(name, value string) bool {
-	if in.folder == nil {
-		return false
-	}
-	v, declared := in.folder.module.Variables[name]
-	switch {
-	case !declared, v.Sensitive, redact.SecretVariable(name) && !v.NotSensitive:
-		return false
-	case len(value) < minSecret, value == "true", value == "false":
-		return true
-	case !plainWord.MatchString(value):
-		return false
-	}
-	outline, err := root.ReadOutline(in.folder.options.dir)
-	return err == nil && len(outline.Calls) == 0
-}
-
-// recordedCommand returns the command for whoever reads the Job, who has another shell and another clone. It has no
-// value of a variable, and its paths start at the top of the repository. It asks, and waits for the Job.
+// recordedCommand returns the command for whoever reads the Job, who has another shell and another clone. Its paths
+// start at the top of the repository.
 func (o *Options) recordedCommand() relaunch.Command {
-	c := o.commandLine(func(string, string) bool { return false }).Without("auto-approve", "detach", "dry-run", "note", "output")
+	c := o.commandLine().Without("note", "output")
 	cwd, _ := filepath.Abs(".") // if that fails, no relative path could be read either
 	here := locationOf(cwd)
 	for i, f := range c.Flags {
@@ -131,9 +106,10 @@ func (o *Options) recordedCommand() relaunch.Command {
 	return c
 }
 
-// withShellVariables adds a --var for each variable that the run has taken from the shell.
-func (in inputs) withShellVariables(c relaunch.Command) relaunch.Command {
-	for _, name := range in.shell.taken {
+// withShellVariables adds a --var for each variable that the run has taken from the shell. Another shell may lack
+// it, and the run would then apply the default.
+func withShellVariables(c relaunch.Command, taken []string) relaunch.Command {
+	for _, name := range taken {
 		c.Flags = append(slices.Clip(c.Flags), withheld(name))
 	}
 	return c

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -33,22 +34,13 @@ func TestAdviceHasNoSecret(t *testing.T) {
 	in, _, err = in.withShell(nil)
 	check(err)
 
-	own := o.commandLine(in.mayShow).Line("captf", "s")
-	if want := `captf launch apply s --auto-approve -f . --var env=live --var pin="${TF_VAR_pin?}"`; own != want {
+	own := withShellVariables(o.commandLine(), in.shell.taken).Line("captf", "s")
+	if want := `captf launch apply s -f . --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; own != want {
 		t.Errorf("the launch advises %s, want %s", own, want)
 	}
-	recorded := in.withShellVariables(o.recordedCommand()).Line("captf", "s")
+	recorded := withShellVariables(o.recordedCommand(), in.shell.taken).Line("captf", "s")
 	if want := `captf launch apply s -f prod --var env="${TF_VAR_env?}" --var pin="${TF_VAR_pin?}" --var zone="${TF_VAR_zone?}"`; recorded != want {
 		t.Errorf("the Job records %s, want %s", recorded, want)
-	}
-	for _, value := range []string{`{password="a"}`, "https://hooks.example/t0/b1", "me:pw@db", "Xk3vQ9zL", "0123456789abcdef0123456789abcdef"} {
-		if in.mayShow("env", value) {
-			t.Errorf("%s is shown", value)
-		}
-	}
-	check(os.WriteFile("call.tf", []byte(`module "m" { source = "./m" }`), 0o600))
-	if in.mayShow("env", "live") {
-		t.Error("a value is shown that the module may declare sensitive")
 	}
 }
 
@@ -56,8 +48,24 @@ func TestAdviceDoesNotTakeTheValueThatAFlagHasOverridden(t *testing.T) {
 	t.Setenv("TF_VAR_env", "stage")
 	t.Setenv("TF_VAR_zone", "a")
 	o := &Options{op: naming.Apply, variables: []variable{{arg: "env=live"}, {arg: "zone=a"}}}
-	got := o.commandLine(inputs{}.mayShow).Line("captf", "s")
+	got := o.commandLine().Line("captf", "s")
 	if want := `captf launch apply s --var env="${VALUE_OF_env?}" --var zone="${TF_VAR_zone?}"`; got != want {
 		t.Errorf("the launch advises %s, want %s", got, want)
+	}
+}
+
+func TestAnnotationGivesOnlyTheFlagsOfItsOperation(t *testing.T) {
+	for flags, want := range map[string]string{
+		`{"name":"server","value":"https://127.0.0.1:1"},{"name":"image","value":"m"}`: "--image m OTHER_FLAGS",
+		`{"name":"backup","value":"b"}`:                                                   "OTHER_FLAGS",
+		`{"name":"var","value":"db_pw=hunter2024"}`:                                       `--var db_pw="${TF_VAR_db_pw?}"`,
+		`{"name":"spot","value":"--server=x"}`:                                            "--spot=--server=x",
+		`{"name":"image","value":"true","switch":true}`:                                   "--image true",
+		`{"name":"auto-approve","value":"true","switch":true},{"name":"cpu","value":"1"}`: "--cpu 1",
+	} {
+		got := relaunch.Decode(`{"op":"apply","exec":["x"],"flags":[`+flags+`]}`, FlagsOf).Line("captf", "s")
+		if got != "captf launch apply s "+want {
+			t.Errorf("%s gives %s, want %s", flags, got, want)
+		}
 	}
 }

@@ -36,9 +36,10 @@ type Object struct {
 	check   func(inputs) error // judges the inputs once they have their defaults; nil for attach
 
 	// Complete sets these.
-	before   *state.Summary
-	hasImage bool
-	omitted  []string
+	before    *state.Summary
+	hasImage  bool
+	omitted   []string
+	fromShell []string // the variables that have got their values from the shell
 }
 
 func (o *Object) Identity() naming.Object           { return o.id }
@@ -69,7 +70,8 @@ func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Templ
 	if in.folder != nil {
 		o.origin.checkout = in.folder.checkout
 	}
-	o.origin.command = in.withShellVariables(o.command).Encode()
+	o.origin.command = withShellVariables(o.command, in.shell.taken).Encode()
+	o.fromShell = in.shell.taken
 	if applied != nil {
 		o.omitted = in.omittedFlags(applied.Access)
 	}

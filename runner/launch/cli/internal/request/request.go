@@ -30,8 +30,6 @@ type Request struct {
 	Object *Object
 	// Job names the existing Job to follow. It is empty if the command creates one.
 	Job string
-	// Command is the command line of the launch. It is nil for an existing Job that does not record it.
-	Command *relaunch.Command
 	// Retries is how many successors a new Job may have.
 	Retries int
 
@@ -42,7 +40,16 @@ type Request struct {
 	FailOnDrift bool
 	PlanJSON    string // the file of --plan-json
 
+	command          *relaunch.Command
 	requiresApproval bool
+}
+
+// Command returns the command line that repeats the launch. It is nil for an existing Job that does not record it.
+func (r *Request) Command() *relaunch.Command {
+	if r.command == nil || r.Object == nil {
+		return r.command
+	}
+	return new(withShellVariables(*r.command, r.Object.fromShell))
 }
 
 // Request returns the request for the operation on the object that arg names.
@@ -67,7 +74,7 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	r := &Request{
 		Client: client, Object: object, WaitForLock: o.waitForLock, DryRun: o.dryRun, Detach: o.detach,
 		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries,
-		Command: new(o.commandLine(object.given.mayShow)),
+		command: new(o.commandLine()),
 	}
 	if err := r.takeRequirement(ctx, e, o); err != nil {
 		return nil, err
