@@ -75,7 +75,8 @@ var nameless = printed(`(?s)dial tcp.*` + unreachable)
 // those of a backend.
 var aboutRegistry = printed(`Failed to (query available provider packages|resolve provider packages|install provider|download module)|failed to request discovery document|module registry`)
 
-const unreachable = `(connection refused|connection reset|no such host|i/o timeout|TLS handshake timeout|network is unreachable|no route to host|Client\.Timeout|context deadline exceeded|giving up after \d+ attempt|EOF|Service Unavailable|` + apiServerTrouble + `)`
+// unreachable has only phrases, because a few letters also occur by chance in the ID of a request.
+const unreachable = `(connection refused|connection reset|no such host|i/o timeout|TLS handshake timeout|network is unreachable|no route to host|Client\.Timeout|context deadline exceeded|giving up after \d+ attempt|(:|unexpected) EOF\b|Service Unavailable|` + apiServerTrouble + `)`
 
 const apiServerTrouble = `etcdserver: |the server is currently unable|server was unable to return a response|` +
 	`an error on the server .* has prevented the request from|server has received too many requests|Too many requests, please try again|` +

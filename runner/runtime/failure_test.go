@@ -46,6 +46,8 @@ Error message: leases.coordination.k8s.io "lock-tfstate-default-x" is forbidden:
 		{"unlock after somebody wrote the Lease", failed, "Error: Error releasing the state lock\n\nError message: Operation cannot be fulfilled on leases.coordination.k8s.io \"x\": the object has been modified", FailureBackend},
 		{"unlock refused by a state server", failed, "Error: Error releasing the state lock\n\nError message: Unexpected HTTP response code 409", FailureLockLost},
 		{"lock not answered", failed, "Error: Error acquiring the state lock\n\nError message: Get \"https://10.0.0.1/x\": dial tcp 10.0.0.1:443: connect: connection refused", FailureBackend},
+		{"lock on S3, with EOF in the IDs", failed, "Error: Error acquiring the state lock\n\nError message: operation error S3: PutObject, https response error StatusCode: 412, RequestID: EOFSQ0GKTP2CEOFU, HostID: xRc+EOF/Q=", FailureLocked},
+		{"lock cut off", failed, "Error: Error acquiring the state lock\n\nError message: Put \"https://10.0.0.1/x\":\nEOF", FailureBackend},
 		{"two first runs", failed, "Error: Error loading state\n\nleases.coordination.k8s.io \"lock-tfstate-default-x\" already\nexists", FailureLocked},
 		{"a provider's lock", failed, `{"@level":"info","@message":"x: Creating...","type":"apply_start","hook":{"resource":{"addr":"a.b"},"action":"create"}}
 {"@level":"error","@message":"Error: x","type":"diagnostic","diagnostic":{"severity":"error","summary":"creating: the state is already locked","detail":"","address":"a.b"}}`, FailureProvider},
