@@ -23,7 +23,7 @@ import (
 // addFiles adds the configuration files of the modules, the mentioned files in their folders, and what their
 // strings name with ../. With everything, it adds all that is in their folders, and in those around them that they name.
 func (r Run) addFiles(inputs map[string]string, tree root.Tree, mentioned mentions, everything bool) error {
-	w := walker{Run: r, inputs: inputs, mentioned: mentioned, everything: everything, seen: map[string]bool{}}
+	w := walker{Run: r, inputs: inputs, mentioned: mentioned, everything: everything, seen: map[visit]bool{}}
 	var err error
 	w.work, err = filepath.EvalSymlinks(r.Dir.Path)
 	if err != nil {
@@ -43,11 +43,17 @@ type walker struct {
 	inputs     map[string]string
 	mentioned  mentions
 	everything bool
-	seen       map[string]bool
+	seen       map[visit]bool
 
 	// These paths have no links.
 	work, root, module string
 	call               string // of the module
+}
+
+// visit is a walk through a folder. One that follows links has seen all that one without them would.
+type visit struct {
+	dir    string
+	follow bool
 }
 
 func (w *walker) addModule(call, dir string) (err error) {
@@ -75,19 +81,23 @@ func (w *walker) addModule(call, dir string) (err error) {
 	return nil
 }
 
-// addNamed follows no link to a folder from a folder around the root: in a mirror, those lead to the whole machine.
+// addNamed adds what a path with ../ in a module names. In a folder that contains the module, it follows no link to
+// another folder: the run's copy of such a folder consists of links, and those lead to the whole machine.
 func (w *walker) addNamed(pattern root.Pattern) error {
-	if subpath.Contains(pattern.Dir, filepath.Join(w.work, ".terraform", "modules")) { // it has the runner's own files
+	hasRunnersFiles := subpath.Contains(pattern.Dir, filepath.Join(w.work, ".terraform", "modules"))
+	if hasRunnersFiles {
 		return nil
 	}
 	base := w.module
-	if subpath.Contains(filepath.Join(w.work, filepath.Base(w.Dir.Tree())), pattern.Dir) {
+	inRootsTree := subpath.Contains(filepath.Join(w.work, filepath.Base(w.Dir.Tree())), pattern.Dir)
+	if inRootsTree {
 		base = w.root
 	}
-	follow := !subpath.Contains(pattern.Dir, w.root) && !subpath.Contains(pattern.Dir, w.module)
-	if !follow && !w.everything {
+	surroundsModule := subpath.Contains(pattern.Dir, w.root) || subpath.Contains(pattern.Dir, w.module)
+	if surroundsModule && !w.everything {
 		return nil
 	}
+	follow := !surroundsModule
 	matches := []string{"."}
 	if pattern.Glob != "" {
 		matches, _ = fs.Glob(os.DirFS(pattern.Dir), pattern.Glob) // a malformed pattern names nothing
@@ -119,35 +129,69 @@ func (w *walker) name(base, path string) string {
 // toolFolders differ from run to run.
 var toolFolders = []string{".git", ".terraform", ".captf"}
 
+// add adds a file or a folder. It enters a link to a folder only if follow is true.
 func (w *walker) add(path, name string, follow bool) error {
 	info, err := os.Stat(path)
-	_, errLink := os.Readlink(path)
-	switch base := filepath.Base(path); {
-	case errors.Is(err, fs.ErrPermission), workdir.Absent(err), err != nil && errLink == nil:
+	_, errReadlink := os.Readlink(path)
+	isLink := errReadlink == nil
+	isBrokenLink := isLink && err != nil
+	if errors.Is(err, fs.ErrPermission) || workdir.Absent(err) || isBrokenLink {
 		return nil // no command can read it either
-	case err != nil:
+	}
+	if err != nil {
 		return err
-	case slices.Contains(toolFolders, base), workdir.IsGenerated(base), filepath.Dir(path) == w.root && w.Root.GivesValues(base):
-		return nil
-	case info.IsDir() && (w.everything || w.mentioned.folder(base)) && (follow || errLink != nil):
-		return w.whole().addFolder(path, name, follow)
-	case !info.Mode().IsRegular():
+	}
+	if w.leavesOut(path) {
 		return nil
 	}
-	content, err := w.content(path, info)
+	if info.IsDir() {
+		isWanted := w.everything || w.mentioned.folder(filepath.Base(path))
+		mayEnter := follow || !isLink
+		if isWanted && mayEnter {
+			return w.whole().addFolder(path, name, follow)
+		}
+		return nil
+	}
+	if !info.Mode().IsRegular() || !w.covers(path, info) {
+		return nil
+	}
+	content, err := digest(path, info)
 	if content != "" {
 		w.inputs["file "+strings.Replace(strings.TrimPrefix(name, "./"), "/./", "/", 1)] = content
 	}
 	return err
 }
 
+// leavesOut reports whether a path belongs to a tool or to the runner, or only gives values to variables, which the plan has already.
+func (w *walker) leavesOut(path string) bool {
+	base := filepath.Base(path)
+	givesValues := filepath.Dir(path) == w.root && w.Root.GivesValues(base)
+	return slices.Contains(toolFolders, base) || workdir.IsGenerated(base) || givesValues
+}
+
+// covers reports whether a change to a file ends an approval.
+func (w *walker) covers(path string, info fs.FileInfo) bool {
+	name := filepath.Base(path)
+	if root.IsConfig(name) || name == root.LockFile {
+		return true
+	}
+	writtenByPlan := info.ModTime().After(w.Started) && !info.ModTime().After(time.Now()) // such as an archive_file
+	if writtenByPlan {
+		return false
+	}
+	return w.everything || w.mentioned.file(name)
+}
+
 func (w *walker) addFolder(path, name string, follow bool) error {
 	dir, err := filepath.EvalSymlinks(path)
-	key := fmt.Sprint(follow, dir)
-	if err != nil || w.seen[key] || w.seen[fmt.Sprint(true, dir)] || dir == w.work {
+	if err != nil {
 		return err
 	}
-	w.seen[key] = true
+	isDone := w.seen[visit{dir, follow}] || w.seen[visit{dir, true}]
+	if isDone || dir == w.work {
+		return nil
+	}
+	w.seen[visit{dir, follow}] = true
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrPermission) {
 		return err
@@ -170,14 +214,9 @@ var (
 // maxText is the size in bytes up to which a file is searched for an approval.
 const maxText = 1 << 20
 
-// content returns a digest of a file, or "" if the file does not count.
-func (w *walker) content(path string, info fs.FileInfo) (string, error) {
+// digest returns a digest of what counts in a file, or "" if nothing does.
+func digest(path string, info fs.FileInfo) (string, error) {
 	name := filepath.Base(path)
-	config, lock := root.IsConfig(name), name == root.LockFile
-	byPlan := info.ModTime().After(w.Started) && !info.ModTime().After(time.Now()) // such as an archive_file
-	if !config && !lock && (byPlan || !w.everything && !w.mentioned.file(name)) {
-		return "", nil
-	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
 		return "", nil
@@ -186,14 +225,14 @@ func (w *walker) content(path string, info fs.FileInfo) (string, error) {
 		return "", err
 	}
 	defer file.Close()
-	hash := sha256.New()
-	if config || info.Size() > maxText {
+	if root.IsConfig(name) || info.Size() > maxText {
+		hash := sha256.New()
 		_, err := io.Copy(hash, file)
 		return fmt.Sprintf("%x", hash.Sum(nil)), err
 	}
 	text, err := io.ReadAll(file)
 	switch {
-	case lock:
+	case name == root.LockFile:
 		text = bytes.Join(versionLine().FindAll(text, -1), nil)
 	case bytes.Contains(text, []byte("approvedPlan")), bytes.Contains(text, []byte("p2:")), bytes.Contains(text, []byte("p3:")):
 		text = approvalLine().ReplaceAll(text, nil)

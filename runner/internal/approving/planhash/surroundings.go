@@ -13,7 +13,7 @@ import (
 func (w *walker) addSurroundings(modules root.Tree) error {
 	tree := filepath.Join(w.work, filepath.Base(w.Dir.Tree()))
 	ownsTree := w.Root.Origin == w.Dir.Root
-	w.seen = map[string]bool{} // a folder that was searched for mentioned files may now count whole
+	w.seen = map[visit]bool{} // a folder that was searched for mentioned files may now count whole
 	top := w.root
 	for _, dir := range modules {
 		dir, err := filepath.EvalSymlinks(dir)

@@ -42,8 +42,8 @@ func blamed(d *tfjson.Diagnostic) string {
 	return generatedName().FindString(where)
 }
 
-// maxTries limits the commands of one way. A runtime reports all invalid blocks at once, and a second
-// command shows all that hang.
+// maxTries is how often one command of a search is run. The first try finds all invalid blocks, the second finds
+// all that hang, and the third has only good ones.
 const maxTries = 3
 
 // despiteCulprits runs a command for the blocks in asked, by their names. One block that is invalid or hangs

@@ -146,23 +146,43 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 	return in, notes, nil
 }
 
+// nameIt ends the refusals of a run whose root would be a guess.
+const nameIt = ": name the root with -f, --root or --module"
+
 // checkRoot returns an error if the command line names no root, and the default would be a guess.
 func (in inputs) checkRoot(record *launch.Record, last inputs, d launch.Desired) error {
-	const nameIt = ": name the root with -f, --root or --module"
-	destroys := d.Op == naming.Destroy || (d.Scope != nil && d.Scope.Destroy)
-	switch {
-	case in.namesRoot():
-	case !d.Maintains() && (last.Module != "" || (!last.calls() && in.Image == "")):
+	if in.namesRoot() {
+		return nil
+	}
+	if d.Maintains() {
+		return in.checkRecordedRoot(record, last, d)
+	}
+	hadOwnModule := last.Module != ""
+	hadOwnRoot := !last.calls()
+	if hadOwnModule || (hadOwnRoot && in.Image == "") {
 		return cmdline.Usagef("the last apply had a root or module of its own, which a plan or an apply does not take over" + nameIt)
-	case !d.Maintains():
-	case in.namesOutputs() && !last.calls():
+	}
+	return nil
+}
+
+// checkRecordedRoot returns an error if the root of the last apply does not suit a run that would take it over.
+func (in inputs) checkRecordedRoot(record *launch.Record, last inputs, d launch.Desired) error {
+	if in.namesOutputs() && !last.calls() {
 		return errOwnOutputs
-	case gitsource.Is(last.Root) && !gitsource.Pinned(last.Root):
+	}
+	commitIsUnknown := gitsource.Is(last.Root) && !gitsource.Pinned(last.Root)
+	if commitIsUnknown {
 		return cmdline.Usagef("the commit of %s is not known"+nameIt, applyOf(record))
-	case in.namesModuleImage(last):
-	case record.Killed && (destroys || d.Op == naming.Recover):
+	}
+	if in.namesModuleImage(last) {
+		return nil
+	}
+	destroys := d.Op == naming.Destroy || (d.Scope != nil && d.Scope.Destroy)
+	needsEveryResource := destroys || d.Op == naming.Recover
+	if record.Killed && needsEveryResource {
 		return cmdline.Usagef("an apply was killed or has failed, and its root is not recorded: repeat its --image and variables, and name its root with -f, --root or --module")
-	case record.Diverged && destroys:
+	}
+	if record.Diverged && destroys {
 		return cmdline.Usagef("an apply with --target had another root than the recorded one, which may not protect all of its resources" + nameIt)
 	}
 	return nil
