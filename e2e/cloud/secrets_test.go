@@ -37,7 +37,7 @@ func (s *site) gateAfter(t *testing.T, resources string) {
 
 func wantAsked(t *testing.T, o harness.Outcome, at, attribute string) {
 	t.Helper()
-	if !slices.Equal(asked(o), []string{at}) || !strings.Contains(o.LastLine(), "an import cannot read its "+attribute+",") {
+	if !slices.Equal(asked(o), []string{at}) || !strings.Contains(o.LastLine(), " its "+attribute+",") {
 		t.Fatalf("want one question, about the %s of %s\n%s", attribute, at, o)
 	}
 }
@@ -170,6 +170,21 @@ func TestTokenWithoutItsSecretStaysOutOfTheState(t *testing.T) {
 			s.wantDead(t)
 			if old := s.accessors(t, s.name+"-1"); len(old) > 0 {
 				t.Errorf("the old token is left: %v", old)
+			}
+		},
+		"a destroy imports it, and is not approved": func(t *testing.T, s *serviceSite) {
+			isHeld, release := s.hold(t, "/secret/data/")
+			s.killWhen(t, "the token is stored", func(journal.Run) bool { return isHeld() }, "--checkpoint=false")
+			release()
+			key := []string{"--plan-key-file", s.PlanKey(t)}
+			s.Must(t, result.ExitPerson, "destroy", s.nextJob(t, append(key, "--expect-plan", "p3:"+strings.Repeat("0", 64))...)...)
+			s.WantState(t, "vault_token.ci")
+			wantAsked(t, s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...), "vault_token.ci", "client_token")
+
+			hash := s.Must(t, 0, "plan", append(key, "--destroy")...).Result.Plan.Hash
+			s.Must(t, 0, "destroy", append(key, "--expect-plan", hash)...)
+			if left := s.accessors(t, s.name+"-1"); len(left) > 0 || s.kube.Journal(t).Pending() {
+				t.Errorf("the destroy has left %v, and the journal %+v", left, s.kube.Journal(t))
 			}
 		},
 		"a person imports it, and a destroy takes it": func(t *testing.T, s *serviceSite) {

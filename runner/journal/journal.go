@@ -107,6 +107,9 @@ type Entry struct {
 	// the object. WithoutSecret is true if a person has given an ImportID since, and so has accepted the loss.
 	LostSecret    string `json:"lostSecret,omitempty"`
 	WithoutSecret bool   `json:"withoutSecret,omitempty"`
+	// DestroyOnly is true once the state has the object without its LostSecret, which a destroy does not need. No
+	// other run changes resources while the state has that object.
+	DestroyOnly bool `json:"destroyOnly,omitempty"`
 }
 
 // Status is how far a creation got.
@@ -206,6 +209,7 @@ func (j *Journal) SetImportID(address, id string) bool {
 			e := &r.Entries[i]
 			e.Status, e.ImportID, e.Unseen, e.Search = Created, id, false, false
 			e.WithoutSecret = e.LostSecret != ""
+			e.DestroyOnly = false
 			return true
 		}
 	}

@@ -73,6 +73,7 @@ func (o *Operation) Recover(ctx context.Context) error {
 	}
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
 	o.Recovery.Op = o.Op
+	o.Recovery.Destroys = o.Destroys()
 	o.Recovery.ExpectPlan = o.Approval.ExpectPlan
 	return o.Recovery.Recover(ctx, imports, o.run)
 }

@@ -14,7 +14,7 @@ type acceptedImports struct {
 	settings     map[string]map[string]json.RawMessage
 	tainted      map[string]bool   // only a new create can finish them
 	replaced     map[string]string // the argument for which an apply will replace the object, if any
-	renamed      []*attempt        // the journal lacks the ID of their objects, or that they are undeletable
+	renamed      []*attempt        // the journal lacks the ID of their objects, or what is wrong with them
 }
 
 // accept notes that these attempts have their objects.
@@ -41,7 +41,7 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 		if a.inFlight() {
 			a.made[a.Address] = id
 		}
-		if id != "" && (id != a.ID || a.Undeletable != "") {
+		if id != "" && (id != a.ID || a.Undeletable != "" || a.DestroyOnly) {
 			a.ID = id
 			in.renamed = append(in.renamed, a)
 		}
@@ -63,6 +63,7 @@ func (in acceptedImports) recordIDs(j *journal.Journal) {
 					e.Search = false
 					e.Unseen = false
 					e.Undeletable = a.Undeletable
+					e.LostSecret = a.LostSecret
 					if a.inFlight() {
 						e.Began = a.earliest() // a start time marks the create as cut off
 					}

@@ -62,6 +62,8 @@ type Recovery struct {
 	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
 	Op         naming.Op
 	ExpectPlan string
+	// Destroys is true for a destroy, and for the plan of one.
+	Destroys bool
 
 	command  string          // with which a person edits the journal
 	done     result.Recovery // without the resources
@@ -70,6 +72,8 @@ type Recovery struct {
 	refusals []string  // what the runtime said about imports that failed
 	findings []finding // as last reported
 	due      bool      // [result.Recovery.Due]
+
+	hasDestroyOnly bool // the journal keeps an entry that is [journal.Entry.DestroyOnly]
 
 	workloads map[string]*workload // that this run has waited for, by address
 }
@@ -137,6 +141,8 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	}
 	findings := func(j journal.Journal) []finding { return r.worklist.outcomes(triage(j, state)) }
 	found := findings(j)
+	r.hasDestroyOnly = slices.ContainsFunc(found, func(f finding) bool { return f.DestroyOnly })
+	found = r.inTheWay(found)
 	stuck := stuck(found, r.StopOnUnknown)
 	changesNow := changes && len(stuck) == 0
 	r.report(found, changesNow)
@@ -173,8 +179,11 @@ func (r *Recovery) Unknown() (entries []journal.Entry) {
 // Converged ends the search for what is still unknown, once an apply or destroy has succeeded. Until
 // then each run looks again, since whatever made it fail may have made the search fail too.
 func (r *Recovery) Converged(ctx context.Context) {
-	anyUnsettled := slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() })
-	if len(r.Steps.Args.Targets) > 0 || !anyUnsettled {
+	if len(r.Steps.Args.Targets) > 0 {
+		return
+	}
+	r.forgetDestroyed(ctx)
+	if !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() }) {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run looks once more

@@ -11,7 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // withholdSecretless keeps out of the state the objects whose secret only the answer to their create had, such as
@@ -33,8 +35,11 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 		secret := lostSecret(imports.changes[a.Address], creates)
 		switch {
 		case secret == "":
-		case a.WithoutSecret || r.Op == naming.Destroy:
+		case a.WithoutSecret:
 			r.Steps.Console.Warn("this resource is imported without its secret, so any later apply passes on null in place of that attribute", "resource", a.Address, "attribute", secret)
+		case r.Destroys:
+			a.LostSecret = secret
+			a.DestroyOnly = true
 		default:
 			a.stage = secretless
 			a.LostSecret = secret
@@ -45,6 +50,21 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 		}
 	}
 	return nil
+}
+
+// inTheWay leaves out the objects that only an apply has to stop for, if the run destroys or plans to.
+func (r *Recovery) inTheWay(found []finding) []finding {
+	return slices.DeleteFunc(found, func(f finding) bool { return r.Destroys && f.DestroyOnly && f.fate == result.FatePending })
+}
+
+// forgetDestroyed ends the questions about lost secrets once a destroy has taken their objects.
+func (r *Recovery) forgetDestroyed(ctx context.Context) {
+	if r.Op != naming.Destroy || !r.hasDestroyOnly {
+		return
+	}
+	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run sees that they are gone
+		j.Dismiss(func(e journal.Entry) bool { return e.DestroyOnly })
+	})
 }
 
 // mayLoseSecret spares most recoveries another plan. The plan of an import lacks a reference whose null changes no

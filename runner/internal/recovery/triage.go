@@ -19,7 +19,7 @@ type finding struct {
 	fate       result.Fate
 	obstacle   string      // why a pending object, or any of the candidates, must not be imported
 	candidates []candidate // the objects that may be the unknown one
-	withheld   string      // the import ID of an object that is kept out of the state because of its lost secret
+	withheld   string      // the import ID of an object about whose lost secret a person has to decide
 	occupied   bool        // the state has an object at the address that has to give way
 	tainted    bool        // this run has imported it so that an apply replaces it
 	unfinished bool        // this run has imported it although its create had not ended
@@ -77,6 +77,16 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 	savedAtStop := e.Status == journal.Started && e.Stopped && saved(e, state) && unfinished
 	replacesLater := state.Has(e.Address, "") && !saved(e, state) && !e.DeletesFirst
 	f.hasPredecessor = replacesLater || state.HasDeposed(e.Address)
+	if e.LostSecret != "" && !e.WithoutSecret && saved(e, state) {
+		f.fate = result.FatePending
+		f.DestroyOnly = true
+		f.obstacle = "the state has it without its " + e.LostSecret + ", which is enough for a destroy, but an apply would pass on null in place of that secret"
+		f.withheld = cmp.Or(e.ImportID, e.ID, "ID")
+		return f
+	}
+	if e.DestroyOnly { // it has been destroyed
+		return f
+	}
 	if e.Undeletable != "" && saved(e, state) {
 		if state.Tainted(e.Address) {
 			f.fate = result.FatePending
@@ -214,7 +224,7 @@ func stuck(found []finding, stopOnUnknown bool) []finding {
 
 // abandoned returns the finding if nothing is to be imported any more.
 func (f finding) abandoned() finding {
-	if f.fate == result.FatePending {
+	if f.fate == result.FatePending && !f.DestroyOnly {
 		f.fate = result.FateUnknown
 	}
 	f.Search = false
@@ -227,6 +237,8 @@ func (f finding) remains(changes bool) journal.Status {
 	switch {
 	case f.fate == result.FateUnknown:
 		return journal.Unknown
+	case f.DestroyOnly:
+		return journal.Created
 	case f.fate == result.FateImported, f.fate == result.FateFound, changes:
 		return ""
 	}

@@ -34,6 +34,10 @@ func TestJudge(t *testing.T) {
 		"planned":                    {entry: entry{Address: "vm.free", Status: journal.Planned}, fate: result.FateNotBegun},
 		"planned during a batch":     {journal.Run{Busy: true}, entry{Address: "vm.free", Status: journal.Planned}, unknown, false},
 		"a password":                 {entry: entry{Address: `module.a["b.c"].random_password.p`, Status: created, ID: "none"}, fate: result.FateRemade},
+		"saved without its secret":   {entry: entry{Address: "vm.used", Status: created, ID: "old", LostSecret: "key"}, fate: pending, blocked: true},
+		"accepted without a secret":  {entry: entry{Address: "vm.used", Status: created, ID: "old", LostSecret: "key", WithoutSecret: true}},
+		"not yet saved by a destroy": {entry: entry{Address: "vm.free", Status: created, ID: "new", LostSecret: "key"}, fate: pending},
+		"taken by that destroy":      {entry: entry{Address: "vm.free", Status: created, ID: "new", LostSecret: "key", DestroyOnly: true}},
 		"only named like one":        {entry: entry{Address: "module.random_a.vm.random_b", Status: created, ID: "new"}, fate: pending},
 	} {
 		if got := judge(tt.run, tt.entry, state); got.fate != tt.fate || (got.obstacle != "") != tt.blocked {

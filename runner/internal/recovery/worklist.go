@@ -216,6 +216,10 @@ func (w *worklist) outcome(f finding, accepted *receipt) finding {
 	f.tainted = a.tainted
 	f.unfinished = a.unfinished
 	f.Searched = false
+	if a.stage == inState && a.DestroyOnly {
+		f.LostSecret = a.LostSecret
+		f.DestroyOnly = true
+	}
 	setting := w.lostSetting(a)
 	ambiguity, choices := w.ambiguity(a)
 	switch {
