@@ -20,6 +20,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/text/fold"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -113,4 +114,20 @@ func TestARunNeedsNoRightToSaveItsLog(t *testing.T) {
 			s.Errorf("the pod's log is\n%s", s.log)
 		}
 	})
+}
+
+// wantFolded checks what a terminal shows of the log of an apply that was stopped.
+func wantFolded(t *testing.T, log string) {
+	t.Helper()
+	var folding fold.Log
+	var shown []string
+	for line := range strings.SplitSeq(log, "\n") {
+		shown = append(shown, folding.Line(line)...)
+	}
+	screen := strings.Join(append(shown, folding.End()...), "\n")
+	for text, want := range map[string]int{"Initializing": 0, "- Install": 0, "data loss": 0, "Error": 0, "successfully initialized": 1, "asked to stop": 1} {
+		if !strings.Contains(log, text) || strings.Count(screen, text) != want {
+			t.Errorf("want %q in the log, and %d times on the screen:\n%s\nof the log\n%s", text, want, screen, log)
+		}
+	}
 }

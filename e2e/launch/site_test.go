@@ -55,7 +55,8 @@ type site struct {
 	keyboard io.Reader
 	screen   *transcript.Transcript
 	ran      []batchv1.Job
-	log      string // of the last pod
+	log      string   // of the last pod
+	logs     []string // of all pods
 	// leavesLocks is for a run that exits by itself with its lock Lease held, as it may with an own backend.
 	leavesLocks bool
 }
@@ -176,7 +177,9 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	if status.Signaled() {
 		end.Code = 128 + int32(status.Signal())
 	}
-	if s.log = log.String(); end.Code != 0 {
+	s.log = log.String()
+	s.logs = append(s.logs, s.log)
+	if end.Code != 0 {
 		end.Condition = batchv1.JobReasonPodFailurePolicy
 		end.Disrupted = s.disrupted
 		end.NoPod = s.disrupted

@@ -64,6 +64,7 @@ func TestYesCoversTheSuccessor(t *testing.T) {
 		s.takeNextPod(syscall.SIGTERM, exists(world, "reached"))
 		s.launch(0, "apply --image stock -f DIR", "was evicted", "retry 1 of 3", "has left of the approved plan", "finished the approved plan: 3 to create")
 		s.wantResources(3)
+		wantFolded(s.T, s.logs[0])
 		log, _ := os.ReadFile(filepath.Join(world, "log"))
 		successor := s.ran[1].Spec.Template.Spec.Containers[0].String()
 		if string(log) != "ran\n" || !strings.Contains(successor, "--expect-plan=p3:") {

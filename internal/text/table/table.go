@@ -158,7 +158,10 @@ func Stamp(t time.Time) string {
 }
 
 // Colourful reports whether w is a terminal whose user has not turned colours off.
-func Colourful(w io.Writer) bool {
+func Colourful(w io.Writer) bool { return Terminal(w) && os.Getenv("NO_COLOR") == "" }
+
+// Terminal reports whether w is a terminal.
+func Terminal(w io.Writer) bool {
 	file, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd())) && os.Getenv("NO_COLOR") == ""
+	return ok && term.IsTerminal(int(file.Fd()))
 }

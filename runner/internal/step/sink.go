@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/captf/captf-runner/internal/text/fold"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -17,6 +18,7 @@ const lockThreshold = 400 * time.Millisecond
 // lock.
 type sink struct {
 	console  *console.Console
+	stop     *runtime.Stop
 	progress *progress
 	opening  func()                  // the step is about to wait for its lock or its state
 	locked   func()                  // the step holds the lock; called once
@@ -66,9 +68,14 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	if e.ChangesResource() {
 		s.begun(sofar.Changes)
 	}
-	if text := e.Text(); text != "" && !s.quiet {
+	if text := e.Text(); text != "" && !s.quiet && !s.folds(text) {
 		s.console.Print(text)
 	}
+}
+
+// folds reports whether a message would only tell a person at a terminal of a stop that the runner has announced.
+func (s *sink) folds(message string) bool {
+	return s.console.Terminal && s.stop.Cause() != nil && fold.OfStop(message)
 }
 
 // EndingPause is called at the end of a stop's pause, while the providers are still paused.
@@ -101,7 +108,7 @@ func (s *sink) Text(line string) {
 		s.opened()
 	}
 	misleads := s.noOwnLockFile && commitLockFile().MatchString(line)
-	if !s.hold && !s.quiet && !misleads {
+	if !s.hold && !s.quiet && !misleads && !s.folds(line) {
 		s.console.Print(line)
 	}
 }

@@ -187,7 +187,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	var background sync.WaitGroup
 	running, ended := context.WithCancel(context.WithoutCancel(ctx))
 	out = &sink{
-		console: r.Console, progress: &progress{planned: len(c.Planned)},
+		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
 		quiet: c.Quiet, watch: c.Watch,
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/attachment"
 	"github.com/captf/captf-runner/internal/stored/wholediff"
+	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/display"
 	"github.com/captf/captf-runner/runner/naming"
@@ -136,6 +137,10 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 	}
 	hidesErrors := run.Outcome.Verdict == launch.Failed // they are at the end of the log
 	if f.asked == run.Name || name == "" || hidesErrors {
+		return
+	}
+	finishedApproved := run.Outcome.Verdict == launch.Succeeded && run.Op != naming.Plan && r.Plan != nil && r.Plan.RestOf != ""
+	if finishedApproved && table.Terminal(f.Screen.Err) { // it is only the rest of a plan
 		return
 	}
 	var kept review.Review

@@ -69,7 +69,7 @@ func Run(ctx context.Context, e Env, r *request.Request) error {
 	f := &follower{
 		Env: e, request: r, id: id, job: r.Job, object: successor.First{Completer: r.Object, Retries: r.Retries},
 		launcher: &launch.Launcher{Clients: launch.NewClients(r.Client, id.Namespace), WaitForForeignLock: r.WaitForLock},
-		log:      &podLog{pods: r.Client.CoreV1().Pods(id.Namespace), out: e.Screen.Err},
+		log:      newPodLog(r.Client.CoreV1().Pods(id.Namespace), e.Screen.Err),
 		keyboard: bufio.NewReader(e.In),
 		started:  time.Now(),
 	}

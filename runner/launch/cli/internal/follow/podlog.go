@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/captf/captf-runner/internal/text/fold"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 )
@@ -21,6 +22,8 @@ import (
 type podLog struct {
 	pods typedcorev1.PodInterface
 	out  io.Writer
+	// folded is nil unless out is a terminal.
+	folded *fold.Log
 
 	pod   string
 	lines int // number of lines shown
@@ -29,6 +32,14 @@ type podLog struct {
 	ended     chan struct{}
 	cancel    context.CancelFunc
 	mu        sync.Mutex
+}
+
+func newPodLog(pods typedcorev1.PodInterface, out io.Writer) *podLog {
+	l := &podLog{pods: pods, out: out}
+	if table.Terminal(out) {
+		l.folded = &fold.Log{}
+	}
+	return l
 }
 
 // follow shows the log of the run's newest pod in the background, and reports whether it has shown
@@ -49,8 +60,7 @@ func (l *podLog) open(ctx context.Context, pod string) {
 	}
 	if l.pod != pod {
 		l.stop()
-		l.pod = pod
-		l.lines = 0
+		l.turnTo(pod)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	stream, err := l.get(ctx, pod, true)
@@ -66,6 +76,22 @@ func (l *podLog) open(ctx context.Context, pod string) {
 		defer cancel()
 		l.copy(stream)
 	}()
+}
+
+func (l *podLog) turnTo(pod string) {
+	l.unfold()
+	l.pod = pod
+	l.lines = 0
+}
+
+// unfold shows the lines that are held back, once the log of a pod has ended.
+func (l *podLog) unfold() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.folded != nil {
+		l.print(l.folded.End()...)
+		l.folded = &fold.Log{}
+	}
 }
 
 func (l *podLog) running() bool {
@@ -108,13 +134,24 @@ func (l *podLog) show(n int, line string) {
 	}
 	l.lines = n
 	line = strings.TrimSuffix(line, "\n")
-	if strings.HasPrefix(line, finalLinePrefix) {
-		line, l.finalLine = l.finalLine, line
-		if line == "" {
-			return
-		}
+	if l.folded == nil {
+		l.print(line)
+		return
 	}
-	fmt.Fprintln(l.out, table.Printable(line))
+	l.print(l.folded.Line(line)...)
+}
+
+// print keeps the runner's last line back.
+func (l *podLog) print(lines ...string) {
+	for _, line := range lines {
+		if strings.HasPrefix(line, finalLinePrefix) {
+			line, l.finalLine = l.finalLine, line
+			if line == "" {
+				continue
+			}
+		}
+		fmt.Fprintln(l.out, table.Printable(line))
+	}
 }
 
 const finalLinePrefix = "captf-runner: "
@@ -131,6 +168,7 @@ func (l *podLog) takeFinalLine() (text string) {
 // close stops, and shows the last word unless that was taken.
 func (l *podLog) close() {
 	l.stop()
+	l.unfold()
 	text := l.takeFinalLine()
 	if text != "" {
 		fmt.Fprintln(l.out, table.Printable(finalLinePrefix+text))
@@ -152,6 +190,7 @@ const disruptedDrainTime = 5 * time.Second
 
 // drain shows the rest of the log of a run that has ended, if its pod still exists.
 func (l *podLog) drain(ctx context.Context, run launch.Run) {
+	defer l.unfold()
 	limit := drainTime
 	if run.Outcome != nil && run.Outcome.Reason == launch.ReasonDisruption {
 		limit = disruptedDrainTime
@@ -170,8 +209,7 @@ func (l *podLog) drain(ctx context.Context, run launch.Run) {
 		return
 	}
 	if l.pod != run.Outcome.Pod {
-		l.pod = run.Outcome.Pod
-		l.lines = 0
+		l.turnTo(run.Outcome.Pod)
 	}
 	stream, err := l.get(ctx, l.pod, false)
 	if err == nil {

@@ -1,0 +1,113 @@
+// Package fold shortens the output of a run for a person at a terminal. It leaves out only text that it knows word for
+// word: the routine of an init that succeeds, and what the runtime says about a stop that the runner has asked for.
+package fold
+
+import (
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+var (
+	initBegins   = lazyregexp.New(`^Initializing (the backend|modules|provider plugins)\b`)
+	initSucceeds = lazyregexp.New(`^\w+ has been successfully initialized!$`)
+	initRoutine  = lazyregexp.New(`^(Successfully configured the backend "|use this backend unless the backend configuration changes\.$|` +
+		`Downloading \S+ .*for \S+\.\.\.$|- \S+ in \S+$|- \S+ is built in to \w+$|` +
+		`- (Finding|Installing|Installed|Reusing previous version of|Using) |` +
+		`(Partner and community p|P)roviders are signed by their developers\.$|If you'd like to know more about provider signing|https://\S+/signing/?$)`)
+
+	stopRoutine = lazyregexp.New(`^(Interrupt received\.|Please wait for \w+ to exit or data loss may occur\.|Gracefully shutting down\.\.\.|Stopping operation\.\.\.|` +
+		`\S.*: (\w+ errored after \w+|\(\S+\) Provisioning errored))$`)
+	// cancelledChange needs a resource, because a save of the state can be cancelled too.
+	cancelledChange = lazyregexp.New(`^Error: (execution halted|.*\bcontext canceled` + ofResource + `|` +
+		`.*` + ofResource + `\n\n.*(\bcontext canceled|: signal: killed\. Output:| request was cancelled\.))$`)
+	killedProvider = lazyregexp.New(`^Error: Plugin did not respond` + ofResource + `\n\n.*$`)
+
+	runnersLine = lazyregexp.New(`^((time=\S+ )?level=|captf-runner: )`)
+	runEnds     = lazyregexp.New(`level=INFO msg="the run ends with an error" state=("[^"]*"|\S+)$`)
+)
+
+const ofResource = `\n  (on .*, )?with .*`
+
+// OfStop reports whether a message of the runtime only confirms a stop. A message may have several lines.
+func OfStop(message string) bool {
+	message = strings.TrimSpace(message)
+	if strings.HasPrefix(message, "Error: ") {
+		return cancelledChange().MatchString(message)
+	}
+	for line := range strings.SplitSeq(message, "\n") {
+		if !stopRoutine().MatchString(line) {
+			return false
+		}
+	}
+	return true
+}
+
+// Log folds the log of one pod. The runner's warning that it was asked to stop is the line that stands for the stop.
+type Log struct {
+	init    []string // the lines of an init that has not ended, which explain an error
+	failure []string // the lines of an error after the stop, which may not be complete
+	stopped bool
+	killed  bool // the runner has killed a provider
+	showing bool // the last line with text was shown
+}
+
+// Line takes the next line, and returns the lines to show now.
+func (l *Log) Line(line string) (shown []string) {
+	isError := strings.HasPrefix(line, "Error")
+	beginsMessage := isError || strings.HasPrefix(line, "Warning") || runnersLine().MatchString(line)
+	if l.failure != nil && !beginsMessage {
+		l.failure = append(l.failure, line)
+		return nil
+	}
+	shown = l.endError()
+	l.noteStop(line)
+	switch {
+	case line == "" && !l.showing:
+	case line == "":
+		return append(shown, line)
+	case initBegins().MatchString(line), l.init != nil && initRoutine().MatchString(line):
+		l.init = append(l.init, line)
+	case initSucceeds().MatchString(line):
+		l.init = nil
+		shown = append(shown, line)
+	case l.stopped && isError:
+		l.failure = []string{line}
+	case l.stopped && (OfStop(line) || runEnds().MatchString(line)):
+	default:
+		if isError {
+			shown = append(shown, l.endInit()...)
+		}
+		l.showing = true
+		return append(shown, line)
+	}
+	l.showing = false
+	return shown
+}
+
+// End returns the lines that are still held back.
+func (l *Log) End() []string { return append(l.endInit(), l.endError()...) }
+
+func (l *Log) noteStop(line string) {
+	if runnersLine().MatchString(line) {
+		l.stopped = l.stopped || strings.Contains(line, `level=WARN msg="asked to stop`)
+		l.killed = l.killed || strings.Contains(line, `msg="killed a provider during an update`)
+	}
+}
+
+func (l *Log) endInit() []string {
+	held := l.init
+	l.init = nil
+	return held
+}
+
+func (l *Log) endError() []string {
+	held := l.failure
+	l.failure = nil
+	text := strings.TrimSpace(strings.Join(held, "\n"))
+	byOurKill := l.killed && killedProvider().MatchString(text)
+	if byOurKill || OfStop(text) {
+		return nil
+	}
+	return held
+}
