@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/replay"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -20,9 +22,9 @@ import (
 func (a *app) newDebugCommand() *cobra.Command {
 	flags := &objectFlags{}
 	c := &cobra.Command{
-		Use: "debug STACK", Short: "Print the docker command that repeats the last run as a plan",
-		Long: `Write the root and settings of the stack's last run to a private folder in TMPDIR, and print the docker command
-that repeats it as a plan on the real state. The folder holds the Job's credentials: remove it afterwards.
+		Use: "debug STACK|JOB", Short: "Print the docker command that repeats a run as a plan",
+		Long: `Write the root and settings of a Job, or of the stack's last one, to a private folder in TMPDIR, and print the docker
+command that repeats it as a plan on the real state. The folder holds the Job's credentials: remove it afterwards.
 A launch with -f, --var, --var-file or --cli-config needs --keep-root to be debugged after a success.`,
 		Args: flags.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error { return a.debug(c.Context(), flags, args) },
@@ -32,11 +34,7 @@ A launch with -f, --var, --var-file or --cli-config needs --keep-root to be debu
 }
 
 func (a *app) debug(ctx context.Context, flags *objectFlags, args []string) error {
-	cl, o, err := a.object(ctx, flags, args)
-	if err != nil {
-		return err
-	}
-	job, err := cl.lastJob(ctx, o)
+	cl, job, err := a.jobToDebug(ctx, flags, args)
 	if err != nil {
 		return err
 	}
@@ -65,6 +63,30 @@ func (a *app) debug(ctx context.Context, flags *objectFlags, args []string) erro
 	}
 	_, err = fmt.Fprintln(a.streams.Out, r.Command(dir))
 	return err
+}
+
+// jobName matches the names that launchers give to Jobs.
+var jobName = lazyregexp.New(`^captf-[a-z0-9.-]+-a[0-9]+-[0-9a-f]{6}$`)
+
+// jobToDebug returns the Job that the arguments name, or the last one of the stack that they name.
+func (a *app) jobToDebug(ctx context.Context, flags *objectFlags, args []string) (*cluster, *batchv1.Job, error) {
+	if len(args) == 0 || !jobName().MatchString(args[0]) {
+		cl, o, err := a.object(ctx, flags, args)
+		if err != nil {
+			return nil, nil, err
+		}
+		job, err := cl.lastJob(ctx, o)
+		return cl, job, err
+	}
+	cl, err := a.connect()
+	if err != nil {
+		return nil, nil, err
+	}
+	job, err := cl.Jobs.Get(ctx, args[0], metav1.GetOptions{})
+	if absent.Is(err) {
+		err = fmt.Errorf("namespace %s has no job %s, and a root is not kept for longer than its Job: launch a plan with the same inputs and --keep-root, and debug that", cl.namespace, args[0])
+	}
+	return cl, job, err
 }
 
 func (cl *cluster) lastJob(ctx context.Context, o naming.Object) (*batchv1.Job, error) {

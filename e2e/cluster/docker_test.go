@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
@@ -70,6 +72,7 @@ func TestDocker(t *testing.T) {
 		t.Run(runtime+"/kubeconfig", func(t *testing.T) { dockerKubeconfig(t, runtime, example) })
 		t.Run(runtime+"/debug", func(t *testing.T) { dockerDebug(t, runtime) })
 	}
+	t.Run("debug with a provider", dockerDebugProvider)
 	build("localhost/captf-example-bare-opentofu:dev", "images/examples/bare")
 	for _, name := range []string{"captf-terraform", "captf-terraform-bare"} {
 		docker(t, "create", "--name", name, "localhost/"+name+":dev")
@@ -161,13 +164,11 @@ resource "terraform_data" "fails" {
 	kubectl(t, "-n", l.object.Namespace, "create", "secret", "generic", "cloud", "--from-literal=TF_VAR_env=hunter22")
 	l.must(t, 1, "apply", "--var", "flag=it's", "--env-from-secret", "cloud", "--pass-env", "TF_VAR_*")
 	captf := func(args ...string) string {
-		cmd := exec.Command(tools.Build(t, "./cmd/captf"), append(args, "tc/demo", "-n", l.object.Namespace)...)
-		cmd.Env, cmd.Stderr = []string{"KUBECONFIG=" + kubeconfig(t), "TMPDIR=" + temp}, t.Output()
-		out, err := cmd.Output()
+		out, err := l.captf(t, temp, append(args, "tc/demo")...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return string(out)
+		return out
 	}
 	before, line := captf("state", "pull"), captf("debug")
 	if open := withDocker(t, "find", temp, "-mindepth", "1", "-perm", "/077"); open != "" || strings.Contains(line, "hunter22") {
@@ -189,5 +190,50 @@ resource "terraform_data" "fails" {
 	l.must(t, 0, "plan", "--var", "flag=", "--var", "env=")
 	if left := kubectl(t, "-n", l.object.Namespace, "get", "secrets", "-o", "name", "-l", launch.LabelConfig); left != "" {
 		t.Errorf("the root outlived the next run: %s", left)
+	}
+}
+
+// captf runs that command in the launcher's namespace, with temp as its TMPDIR. An error has what it has complained of.
+func (l *launcher) captf(t *testing.T, temp string, args ...string) (string, error) {
+	var complaint strings.Builder
+	cmd := exec.Command(tools.Build(t, "./cmd/captf"), append(args, "-n", l.object.Namespace)...)
+	cmd.Env = []string{"KUBECONFIG=" + kubeconfig(t), "TMPDIR=" + temp}
+	cmd.Stderr = &complaint
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("%w: %s", err, &complaint)
+	}
+	return string(out), err
+}
+
+// dockerDebugProvider repeats the plan of a root that reads its own cluster, by the name of the Job.
+func dockerDebugProvider(t *testing.T) {
+	const root = `
+variable "namespace" {}
+data "kubernetes_secret_v1" "mirror" {
+  metadata {
+    namespace = var.namespace
+    name      = "mirror"
+  }
+}
+output "uid" { value = data.kubernetes_secret_v1.mirror.metadata[0].uid }`
+	l := newLauncher(t, "opentofu")
+	namespace := l.object.Namespace
+	l.root = filetest.Tree(t, map[string]string{"main.tf": root})
+	l.must(t, 0, "plan", append(l.withProviders(t, "kubernetes"), "--keep-root")...)
+	job := kubectl(t, "-n", namespace, "get", "jobs", "-o", "jsonpath={.items[0].metadata.name}")
+	line, err := l.captf(t, t.TempDir(), "debug", job)
+	if err != nil {
+		t.Fatal(err)
+	}
+	uid := kubectl(t, "-n", namespace, "get", "secret", "mirror", "-o", "jsonpath={.metadata.uid}")
+	if out := withDocker(t, "env", "PATH=/usr/bin:/bin", "sh", "-c", line); !strings.Contains(out, uid) {
+		t.Errorf("the plan lacks the UID %s:\n%s\n%s", uid, line, out)
+	}
+	for _, gone := range []string{"secret/" + job + "-config", "job/" + job} {
+		kubectl(t, "-n", namespace, "delete", gone)
+		if _, err := l.captf(t, t.TempDir(), "debug", job); err == nil || !strings.Contains(err.Error(), "--keep-root") {
+			t.Errorf("without %s: %v", gone, err)
+		}
 	}
 }

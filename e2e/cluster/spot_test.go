@@ -79,18 +79,23 @@ spec:
       volumes: [{name: mirror, secret: {secretName: mirror}}]
 `
 
+// withProviders returns the flags for the stock image, a mirror of these real providers, and the variable namespace.
+func (l *launcher) withProviders(t *testing.T, names ...string) []string {
+	url, ca := serveToPods(t, realProviders(t, names...))
+	kubectl(t, "-n", l.object.Namespace, "create", "secret", "generic", "mirror", "--from-literal=ca="+ca)
+	files := filetest.Tree(t, map[string]string{"cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch})
+	return []string{
+		"--image", "localhost/captf-opentofu:dev", "--var", "namespace=" + l.object.Namespace,
+		"--cli-config", filepath.Join(files, "cli.tfrc"), "--job-patch", filepath.Join(files, "patch.yaml"),
+	}
+}
+
 // The test takes the cluster's only node away, so it does not run in parallel.
 func TestApprovedApplyOutlivesAnEvictionAndALostNode(t *testing.T) {
 	l := newLauncher(t, "opentofu")
 	namespace := l.object.Namespace
-	url, ca := serveToPods(t, realProviders(t, "kubernetes", "time"))
-	kubectl(t, "-n", namespace, "create", "secret", "generic", "mirror", "--from-literal=ca="+ca)
 	l.root = filetest.Tree(t, map[string]string{"main.tf": spotRoot, "pair/main.tf": spotPair})
-	files := filetest.Tree(t, map[string]string{"cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch})
-	flags := []string{
-		"--image", "localhost/captf-opentofu:dev", "--var", "namespace=" + namespace,
-		"--cli-config", filepath.Join(files, "cli.tfrc"), "--job-patch", filepath.Join(files, "patch.yaml"),
-	}
+	flags := l.withProviders(t, "kubernetes", "time")
 	hash := strings.TrimSpace(l.must(t, 0, "plan", flags...).out.String())
 	if t.Failed() {
 		return

@@ -59,6 +59,9 @@ func (r *Replay) Command(dir string) string {
 	}
 	// Only a terminal gets the values of a plan.
 	options := []string{"--tty", "--network=host", "--env-file", filepath.Join(dir, envFile), "-v", filepath.Join(dir, accessDir) + ":" + accessPath + ":ro"}
+	if r.service != nil {
+		options = append(options, "-v", filepath.Join(dir, accountDir)+":"+accountPath+":ro")
+	}
 	return strings.Join(append(commands, r.dockerRun(dir, r.runner(), options, args)), " && ")
 }
 

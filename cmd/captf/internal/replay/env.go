@@ -19,6 +19,7 @@ import (
 // gatherEnv resolves the runner's environment as a kubelet does.
 func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 	env := map[string]string{}
+	maps.Copy(env, r.service)
 	load := func(prefix string, s source) {
 		if err == nil {
 			err = r.read(ctx, s, func(name string, value []byte) { env[prefix+name] = string(value) })

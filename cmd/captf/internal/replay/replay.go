@@ -11,27 +11,26 @@ import (
 	"path"
 	"slices"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typedv1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 // ErrNoRoot means that the Secret with the Job's root is gone.
-var ErrNoRoot = errors.New("its root was deleted, with the state or because it may hold credentials: launch a plan with the same inputs and --keep-root, and debug that")
+var ErrNoRoot = errors.New("its root is no longer kept, because it may hold credentials or was deleted with the state: launch a plan with the same inputs and --keep-root, and debug that")
 
 // Names in the folder, beside one for each volume. A volume's name has no dot.
 const (
 	envFile    = "job.env"
 	accessDir  = "access.d" // mounted at accessPath
 	accessPath = "/captf/access"
+
+	accountDir  = "account.d" // mounted at accountPath
+	accountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
 )
 
 // Replay is what the pod of a Job was given.
@@ -47,6 +46,7 @@ type Replay struct {
 	files   map[string][]byte // by their path in the folder
 	volumes map[string]bool   // those that have a folder
 	public  map[string]string // the variables whose values anyone can read in the Job
+	service map[string]string // the variables by which a pod finds the API server, or nil if the replay has none
 }
 
 // Gather reads what a Job refers to. cluster says how this machine reaches the API server.
@@ -63,39 +63,17 @@ func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Conf
 			return nil, fmt.Errorf("volume %s: %w", mount.Name, err)
 		}
 	}
-	if err := r.gatherEnv(ctx); err != nil {
-		return nil, fmt.Errorf("environment: %w", err)
-	}
 	if err := r.gatherAccess(ctx, rest.CopyConfig(cluster)); err != nil {
 		return nil, fmt.Errorf("access to the state: %w", err)
+	}
+	if err := r.gatherEnv(ctx); err != nil {
+		return nil, fmt.Errorf("environment: %w", err)
 	}
 	return r, nil
 }
 
 func (r *Replay) pod() *corev1.PodSpec      { return &r.job.Spec.Template.Spec }
 func (r *Replay) runner() *corev1.Container { return &r.pod().Containers[0] }
-
-// gatherAccess makes a kubeconfig for the Job's ServiceAccount. The user's own would give the module
-// more rights than it had, and may need a login program that is not in the image.
-func (r *Replay) gatherAccess(ctx context.Context, cluster *rest.Config) error {
-	if err := rest.LoadTLSFiles(cluster); err != nil {
-		return err
-	}
-	forAnHour := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(3600))}}
-	token, err := r.api.ServiceAccounts(r.job.Namespace).CreateToken(ctx, cmp.Or(r.pod().ServiceAccountName, "default"), forAnHour, metav1.CreateOptions{})
-	if err != nil {
-		return err
-	}
-	config := clientcmdapi.NewConfig()
-	config.Clusters["job"] = &clientcmdapi.Cluster{
-		Server: cluster.Host, TLSServerName: cluster.ServerName, CertificateAuthorityData: cluster.CAData, InsecureSkipTLSVerify: cluster.Insecure,
-	}
-	config.AuthInfos["job"] = &clientcmdapi.AuthInfo{Token: token.Status.Token}
-	config.Contexts["job"] = &clientcmdapi.Context{Cluster: "job", AuthInfo: "job", Namespace: r.job.Namespace}
-	config.CurrentContext = "job"
-	r.files[accessDir+"/kubeconfig"], err = clientcmd.Write(*config)
-	return err
-}
 
 // Write writes the files into dir, for this user alone.
 func (r *Replay) Write(dir string) error {
