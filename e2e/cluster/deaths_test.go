@@ -44,11 +44,16 @@ func deaths() []fault {
 		},
 		{
 			// The Job controller deletes the pod, but the result must still be known.
-			name: "activeDeadlineSeconds", variables: slower, locks: free,
-			template: deadline(30 * time.Second),
-			ends:     interrupted,
+			name: "activeDeadlineSeconds", variables: slower, hit: expire, ends: interrupted, locks: free,
 		},
 	}
+}
+
+// expire moves the Job's deadline into the past. A short deadline from the start would also count the wait for the
+// scheduler, which does not see a new claim for up to half a minute after a restart of the API server.
+func expire(t *testing.T, s *subject, job *batchv1.Job) {
+	s.awaitSecond(t)
+	kubectl(t, "-n", job.Namespace, "patch", "job", job.Name, "-p", `{"spec":{"activeDeadlineSeconds":1}}`)
 }
 
 func deadline(after time.Duration) func(*launch.Template) {

@@ -16,9 +16,12 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
 )
 
 const filesWorkspace = `
@@ -166,15 +169,24 @@ func (w workspace) holds(want map[string]string) {
 	}
 }
 
+// restsAtSlowFile reports whether a Secret is a journal that has all that happened before the slow create.
+func restsAtSlowFile(s corev1.Secret) bool {
+	j, _ := journal.Decode(s.Data[journal.DataKey]) // any other Secret has no runs
+	return slices.ContainsFunc(j.Runs, func(r journal.Run) bool {
+		return slices.ContainsFunc(r.Entries, func(e journal.Entry) bool {
+			return strings.HasSuffix(e.Address, ".slow[0]") && harness.RestsAt(j, e.Address)
+		})
+	})
+}
+
 // killAfter kills the running Job's container once it has made a file.
 func (w workspace) killAfter(file string) {
 	poll(w.t, "file "+file, func(context.Context) (bool, error) { return w.made(file), nil })
 	name := w.kubectl("get", "jobs", "-o", "jsonpath={.items[?(@.status.active==1)].metadata.name}")
-	poll(w.t, "the slow file to begin", func(context.Context) (bool, error) {
-		time.Sleep(time.Second)
-		return strings.Contains(w.kubectl("logs", "job/"+name), "slow[0]: Creating"), nil
+	poll(w.t, "the journal to have the slow file", func(ctx context.Context) (bool, error) {
+		list, err := w.client.CoreV1().Secrets(w.object.Namespace).List(ctx, metav1.ListOptions{})
+		return err == nil && slices.ContainsFunc(list.Items, restsAtSlowFile), err
 	})
-	time.Sleep(time.Second) // the journal may be 250 ms behind
 	pid, err := strconv.Atoi(filepath.Base(runnerProcess(w.t, &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: w.object.Namespace}})))
 	if err == nil {
 		err = syscall.Kill(pid, syscall.SIGKILL)

@@ -30,8 +30,7 @@ func TestRandomSignals(t *testing.T) {
 	if whole {
 		runs = 100
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := newSeed(t)
 	servers := servers{statesrv: startStatesrv(t)}
 	for i := range runs {
 		random := rand.New(rand.NewPCG(seed, uint64(i)))

@@ -22,8 +22,7 @@ func TestRandomKills(t *testing.T) {
 	if whole {
 		runs = 200
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := newSeed(t)
 	servers := servers{statesrv: startStatesrv(t)}
 	for i := range runs {
 		random := rand.New(rand.NewPCG(seed, uint64(i)))
