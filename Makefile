@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture lint generate bench demo tools image release publish vulncheck e2e clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates lint generate bench demo tools image release publish vulncheck e2e clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -70,6 +70,10 @@ full: ## before a release: all that CI runs, without -short and with the race de
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)
 	scripts/tools/conda.sh providers aws clouds services
 	scripts/torture.sh
+
+rates: tools ## interrupt approved applies at random moments, and count those that finish (about an hour)
+	scripts/tools/conda.sh providers aws clouds services
+	. scripts/env.sh && go test -tags matrix,torture -count=1 -v -timeout 3h -run TestTortureRates ./e2e/cloud
 
 lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, and the API against the releases
 	scripts/lint.sh

@@ -5,7 +5,12 @@ on:
 permissions: {}
 concurrency: publish-${{ github.ref }}
 jobs:
+  test:
+    permissions: {contents: read}
+    uses: ./.github/workflows/test.yml
+
   publish:
+    needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     permissions: {contents: write, packages: write}

@@ -3,6 +3,7 @@ name: test
 on:
   pull_request:
   push: {branches: [main]}
+  workflow_call: # before a release is published
 permissions: {contents: read}
 concurrency:
   group: test-${{ github.ref }}
@@ -23,10 +24,14 @@ jobs:
         with: {go-version: "1.26", check-latest: true}
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/captf-runner/tools
+          key: tools-${{ matrix.tier }}-${{ hashFiles('scripts/tools/**') }}
       - if: matrix.tier != 'privileged'
         run: make "$TIER"
       - if: matrix.tier == 'privileged'
-        run: sudo env "PATH=$PATH" make privileged
+        run: sudo env "PATH=$PATH" "CAPTF_TOOLS_CACHE=$HOME/.cache/captf-runner/tools" make privileged
 
   # This tier needs Debian's Chromium, containerd and Docker, so it runs as root in a container. The cluster makes its own
   # namespaces and cgroups there, and --init reaps the processes that the tests kill.
@@ -40,4 +45,8 @@ jobs:
       - run: git config --system safe.directory "$GITHUB_WORKSPACE" # it belongs to the runner's user
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/captf-runner/tools
+          key: tools-e2e-${{ hashFiles('scripts/tools/**') }}
       - run: make e2e

@@ -15,7 +15,27 @@ jobs:
       - run: git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v3
         with: {init-shell: none}
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/captf-runner/tools
+          key: tools-full-${{ hashFiles('scripts/tools/**') }}
       - run: make full
+
+  rates:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", check-latest: true}
+      - uses: mamba-org/setup-micromamba@v3
+        with: {init-shell: none}
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/captf-runner/tools
+          key: tools-rates-${{ hashFiles('scripts/tools/**') }}
+      - run: make rates
 
   vulncheck:
     runs-on: ubuntu-24.04
