@@ -17,7 +17,10 @@
 //  9. [Deletion] is its choice of what becomes of the resources when the object is deleted.
 //  10. [ConditionReady] is the condition to look for in the status that Reconcile returns.
 //
-// examples/controller uses no others, and docs/controller.md is the guide. A controller of many objects
+// The Jobs run as the ServiceAccount [DefaultServiceAccount], unless the Template names another. The launcher does
+// not create it: apply deploy/rbac.yaml in each namespace.
+//
+// examples/controller uses no other names, and docs/controller.md is the guide. A controller of many objects
 // calls [Launcher.Watch] first, so that it need not list their Jobs and Secrets each time.
 //
 // # The other names

@@ -1,0 +1,51 @@
+//go:build integration
+
+package lock
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// The README and the runner's page show the same command, which this test pastes into a shell.
+func TestCommandOfTheReadme(t *testing.T) {
+	t.Parallel()
+	read := func(path ...string) string {
+		text, err := os.ReadFile(filepath.Join(path...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	_, rest, _ := strings.Cut(read(tools.Root(t), "README.md"), "## The Job's command")
+	command := strings.Split(rest, "```")[1]
+	if !strings.Contains(read(tools.Root(t), "docs", "runner.md"), command) {
+		t.Errorf("docs/runner.md lacks%s", command)
+	}
+
+	tofu := tools.Default(t, "tofu").Runtime
+	f, k := harness.ClusterFixture(t, tofu)
+	k.Hold(t, harness.StaleID, "runner@gone")
+	here := strings.NewReplacer(
+		"captf-runner run", tools.Build(t, "./cmd/captf-runner")+" run", "--bin tofu", "--bin "+tofu.Path, "examples/", tools.Root(t)+"/examples/",
+		"suffix=demo", "suffix="+k.Suffix, "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
+	shell := exec.CommandContext(t.Context(), "sh", "-c", here.Replace(command))
+	shell.Dir = f.Dir
+	shell.Env = []string{"LOCK_ID=" + harness.StaleID, "PATH=" + os.Getenv("PATH")}
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	written := read(f.Dir, "result.json")
+	for _, shown := range []string{`"version":1`, `"op":"apply"`, `"error":null`, `"changes":{"add":1`, `"forceUnlock":{`, `"outcome":"` + string(result.OutcomeReleased)} {
+		if !strings.Contains(written, shown) {
+			t.Errorf("the result lacks %s: %s", shown, written)
+		}
+	}
+}
