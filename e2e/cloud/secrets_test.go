@@ -173,12 +173,11 @@ func TestTokenWithoutItsSecretStaysOutOfTheState(t *testing.T) {
 			}
 		},
 		"a destroy imports it, and is not approved": func(t *testing.T, s *serviceSite) {
-			isHeld, release := s.hold(t, "/secret/data/")
-			s.killWhen(t, "the token is stored", func(journal.Run) bool { return isHeld() }, "--checkpoint=false")
-			release()
+			s.gateAfter(t, "vault_kv_secret_v2.ci")
+			s.killUnsaved(t)
 			key := []string{"--plan-key-file", s.PlanKey(t)}
 			s.Must(t, result.ExitPerson, "destroy", s.nextJob(t, append(key, "--expect-plan", "p3:"+strings.Repeat("0", 64))...)...)
-			s.WantState(t, "vault_token.ci")
+			s.WantState(t, "vault_kv_secret_v2.ci", "vault_token.ci")
 			wantAsked(t, s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...), "vault_token.ci", "client_token")
 
 			hash := s.Must(t, 0, "plan", append(key, "--destroy")...).Result.Plan.Hash
