@@ -31,6 +31,7 @@ var examples = map[string][]string{
 	"state backups": {"state backups prod"},
 	"state diff":    {"state diff prod@12 prod", "state diff prod terraform.tfstate"},
 	"state explain": {"state explain prod", "state explain errored.tfstate"},
+	"state forget":  {"state forget prod", "state forget --suffix SUFFIX --yes"},
 	"state ls":      {"state ls", "state ls -A"},
 	"state pull":    {"state pull prod", "state pull prod@12"},
 	"state push":    {"state push prod terraform.tfstate"},

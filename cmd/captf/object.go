@@ -12,6 +12,9 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -77,6 +80,28 @@ func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*clust
 	}
 	o.Cluster = f.cluster
 	return cl, o, err
+}
+
+// storedState is like object, but also accepts the suffix of a state that was restored from another namespace. It
+// returns the suffix of the state, which is then not that of the object.
+func (a *app) storedState(ctx context.Context, f *objectFlags, args []string) (*cluster, naming.Object, string, error) {
+	cl, o, err := a.object(ctx, f, args)
+	found, isMisplaced := errors.AsType[inventory.Misplaced](err)
+	if !isMisplaced || found.Labelled.Validate() != nil {
+		return cl, o, naming.Suffix(o), err
+	}
+	o = found.Labelled
+	o.Cluster = cmp.Or(f.cluster, o.Cluster)
+	// A name that is too long for a label is whole only in the history.
+	runs, err := cl.Secrets.Get(ctx, history.SecretName(found.Suffix), metav1.GetOptions{})
+	if absent.Is(err) {
+		return cl, o, found.Suffix, nil
+	}
+	if err != nil {
+		return nil, o, "", err
+	}
+	o.Name = cmp.Or(store.OwnerOf(runs.ObjectMeta).Name, o.Name)
+	return cl, o, found.Suffix, nil
 }
 
 // suffix is like object for a command that needs only the state, which may have no owner.

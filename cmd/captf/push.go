@@ -7,12 +7,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/cmd/captf/internal/push"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -72,7 +75,8 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 	if err := o.Validate(); err != nil {
 		return cmdline.Usage(err)
 	}
-	done, err := push.Request{Clients: cl.Clients, Object: o, File: file, Force: flags.force, Captf: cl.captf}.Do(ctx)
+	stack := byhand.Stack{Clients: cl.Clients, Object: o, Suffix: naming.Suffix(o), Captf: cl.captf}
+	done, err := push.Request{Stack: stack, File: file, Force: flags.force}.Do(ctx)
 	if len(done.Kept) > 0 {
 		fmt.Fprintln(a.streams.ErrOut, "the previous state is kept in", strings.Join(done.Kept, ", "))
 	}
@@ -86,8 +90,32 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 		fmt.Fprintf(a.streams.ErrOut, "warning: job %s could not save its state, so no apply starts; if the pushed state has its changes: %s delete job -n %s %s\n",
 			job, cl.kubectl, o.Namespace, job)
 	}
+	for _, twin := range done.Twins {
+		for _, line := range cl.describeTwin(twin) {
+			fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
+		}
+	}
 	_, err = fmt.Fprintln(a.streams.Out, table.Printable(pushed(cl.name(o), file, done.Written)))
 	return err
+}
+
+// describeTwin warns of another state with the same resources, and says what has become of its journal.
+func (cl *cluster) describeTwin(twin push.Twin) []string {
+	name := inventory.Name(twin.Object)
+	target := name
+	if naming.Suffix(twin.Object) != twin.Suffix {
+		name = "the suffix " + twin.Suffix
+		target = "--suffix " + twin.Suffix
+	}
+	lines := []string{fmt.Sprintf("warning: the state of %s has the same lineage, so a destroy of one may take the resources of the other; "+
+		"if the stack has moved, check it with a plan, and then run `%s state forget %s -n %s`", name, cl.captf, target, cl.namespace)}
+	switch {
+	case twin.GivesJournal:
+		lines = append(lines, fmt.Sprintf("the journal of %s has come along, and the next apply or destroy recovers from it", name))
+	case twin.HasJournal:
+		lines = append(lines, fmt.Sprintf("warning: the journal of %s has not come along, because that state has serial %d: an apply here may create its objects again", name, twin.Serial))
+	}
+	return lines
 }
 
 func pushed(object string, f push.File, written bool) string {

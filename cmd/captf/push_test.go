@@ -14,13 +14,11 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
-	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -147,13 +145,7 @@ func TestPushRefuses(t *testing.T) {
 		"StateMislabelled": func(t *testing.T, c *statetest.Cluster) {
 			c.Change(t, 0, func(s *corev1.Secret) { s.Labels[naming.LabelCluster] = "other" })
 		},
-		"has left a journal": func(t *testing.T, c *statetest.Cluster) {
-			left := journal.Journal{Version: journal.Version, Runs: []journal.Run{{ID: "r", Entries: []journal.Entry{{Address: "a.b", Status: journal.Created, ID: "i"}}}}}
-			secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret(c.Suffix)}, Data: map[string][]byte{journal.DataKey: journal.Encode(left)}}
-			if _, err := c.Secrets.Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
-				t.Fatal(err)
-			}
-		},
+		"has left a journal": putOpenJournal,
 	} {
 		t.Run(says, func(t *testing.T) {
 			t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/alias"
 	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
@@ -112,17 +113,19 @@ func (a *app) openObject(ctx context.Context, flags *sourceFlags, args []string)
 		object, name, _ = strings.Cut(args[0], "@")
 		args = []string{object}
 	}
-	cl, o, err := a.object(ctx, &which, args)
+	cl, o, suffix, err := a.storedState(ctx, &which, args)
 	if err != nil {
 		return nil, err
 	}
+	view := alias.New(o, suffix)
+	cl.Secrets = view.Secrets(cl.Secrets)
 	source, err := cl.source(ctx, o, name)
 	if err != nil {
-		return nil, err
+		return nil, view.Error(err)
 	}
 	doc, err := source.OpenUnlimited() // those who parse it have a limit of their own
 	if err != nil {
-		return nil, cl.withNames(ctx, o, cl.lost(ctx, o, err))
+		return nil, view.Error(cl.withNames(ctx, o, cl.lost(ctx, o, err)))
 	}
 	return io.NopCloser(doc), nil
 }

@@ -185,7 +185,11 @@ func (v statusView) row(name string, now time.Time) []string {
 	default:
 		drift = "none " + v.Check.age(now) + " ago"
 	}
-	return []string{name, v.Last.operation(), v.Last.outcome(), v.Last.age(now), v.Last.Who, drift, string(v.WaitsFor)}
+	outcome := v.Last.outcome()
+	if !v.Destroyed.IsZero() && v.Last.Op != naming.Destroy { // as after state forget
+		outcome += "; the state is gone"
+	}
+	return []string{name, v.Last.operation(), outcome, v.Last.age(now), v.Last.Who, drift, string(v.WaitsFor)}
 }
 
 func (v *runView) age(now time.Time) string {

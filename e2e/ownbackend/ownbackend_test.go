@@ -122,7 +122,7 @@ func TestOwnBackendIsNotLeft(t *testing.T) {
 
 	block, _ := os.ReadFile(filepath.Join(s.Config, "backend.tf"))
 	s.Write(t, "backend.tf", strings.ReplaceAll(string(block), "/states/prod", "/states/test"))
-	s.launch(t, result.ExitUsage, "apply", "name another state", s.stateSecret())
+	s.launch(t, result.ExitUsage, "apply", "name another state", "captf state forget --suffix "+s.kube.Suffix)
 	s.declare(t, "")
 	s.launch(t, result.ExitUsage, "destroy", elsewhere)
 

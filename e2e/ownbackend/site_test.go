@@ -183,8 +183,6 @@ func (s *site) kill(t *testing.T) {
 	s.end(t, job, 3, jobtest.End{NoPod: true, Code: 137})
 }
 
-func (s *site) stateSecret() string { return naming.StateSecret(s.kube.Suffix, 0) }
-
 func wantText(t *testing.T, text string, parts []string) {
 	t.Helper()
 	for _, part := range parts {

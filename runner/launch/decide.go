@@ -18,7 +18,7 @@ const noLockVersion = "none"
 // decide returns what a pass has to do. It is a pure function. The first rule that applies wins:
 // book finished Jobs, leave a running Job alone, and then everything that prevents a new one.
 func decide(o Observed) Decision {
-	matched := firstMatch(o, recordFinishedJobs, followActiveJob, nothingToStart, refuseRestoreElsewhere, cleanUpAfterDestroy, refuseUntilFixed, waitForBackoffOrLock)
+	matched := firstMatch(o, recordFinishedJobs, followActiveJob, nothingToStart, refuseMisplaced, refuseRestoreElsewhere, cleanUpAfterDestroy, refuseUntilFixed, waitForBackoffOrLock)
 	if matched != nil {
 		return *matched
 	}

@@ -143,6 +143,8 @@ func (o Observed) destroysLostState() bool {
 // sets are the copies, newest first, and owner is the object's UID.
 func (o Observed) restoreFirst(sets []backup.Set, owner types.UID) Desired {
 	d := o.Desired
+	// The resources of a forgotten state may belong to another stack by now.
+	sets = slices.DeleteFunc(slices.Clone(sets), func(s backup.Set) bool { return s.Forgotten })
 	if !o.destroysLostState() || len(sets) == 0 {
 		return d
 	}

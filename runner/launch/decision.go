@@ -84,6 +84,7 @@ const (
 	reasonNameTaken    = "NameTaken"
 	reasonNoTakeOver   = "CannotTakeOver"
 	reasonRootUnknown  = "RootUnknown"
+	reasonMisplaced    = "MisplacedState"
 	reasonReaders      = "WaitingForReaders"
 )
 

@@ -100,15 +100,21 @@ func (p *pass) inUse(ctx context.Context, id naming.Object) (*corev1.Secret, err
 	if base == nil || set.Unfilled() {
 		return nil, nil
 	}
-	sum, unread := set.Read(false)
-	isUnreadable := unread != nil && !errors.Is(unread, state.NotFound)
-	hasResources := sum != nil && sum.Resources > 0
-	if isUnreadable || hasResources {
-		return base, nil
-	}
-	killed, err := p.Clients.Journal(suffix).Read(ctx)
-	if err != nil || !killed.Pending() {
+	used, err := p.Clients.standsForResources(ctx, set.Source(false))
+	if !used {
 		return nil, err
 	}
 	return base, nil
+}
+
+// standsForResources reports whether a state has resources, cannot be read, or has a journal that may name some.
+func (c Clients) standsForResources(ctx context.Context, source state.Source) (bool, error) {
+	sum, unread := source.Read()
+	isUnreadable := unread != nil && !errors.Is(unread, state.NotFound)
+	hasResources := sum != nil && sum.Resources > 0
+	if isUnreadable || hasResources {
+		return true, nil
+	}
+	killed, err := c.Journal(source.Suffix).Read(ctx)
+	return killed.Pending(), err
 }

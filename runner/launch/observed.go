@@ -37,6 +37,8 @@ type Observed struct {
 
 	// recovered is true if the recovery that a [Completer] desires needs no Job.
 	recovered bool
+	// misplaced is the object's state under another suffix, if it has none under its own.
+	misplaced *misplacedState
 }
 
 // StateView is what is known about the state.
@@ -263,7 +265,7 @@ func (o Observed) usesApplied() bool {
 // nothingToRecover reports whether a recovery would neither change nor refuse anything. The journal has to be read.
 func (o Observed) nothingToRecover() bool {
 	mayStop := o.State.journalUnreadable || (o.State.Journaled && o.Template.StopOnUnknown)
-	return !o.State.Recovering && !mayStop && o.stateVerdict().Trusted() && o.unsaved() == nil
+	return !o.State.Recovering && !mayStop && o.stateVerdict().Trusted() && o.unsaved() == nil && o.misplaced == nil
 }
 
 // attempt returns the attempt number for the next Job of the desired operation.

@@ -143,7 +143,7 @@ func (p *pass) gatherAndDecide(ctx context.Context) (Decision, error) {
 	}
 	p.report.State = p.seen.State.Summary
 	p.report.Condition = p.seen.readable()
-	d = nothingToStart(p.seen)
+	d = firstMatch(p.seen, nothingToStart, refuseMisplaced)
 	if d != nil {
 		return p.nextStep.refine(*d), nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/runner/event"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/state"
@@ -57,7 +58,7 @@ func markEmpty(ctx context.Context, backups backup.Store, empty *chunks.Set) err
 
 // deleteRoots deletes the roots of the applies, and the config Secrets that no pod will read any more.
 func (o Observed) deleteRoots(ctx context.Context, roots rootstore.Store) error {
-	undeleted := roots.Delete(ctx, rootstore.Applied, rootstore.Unfinished, rootstore.Targeted)
+	undeleted := roots.Delete(ctx, rootslot.All()...)
 	all, err := roots.ListConfig(ctx)
 	if err == nil {
 		err = roots.TakeBack(ctx, o.leftBehind(all)...)

@@ -91,6 +91,9 @@ func (p *pass) assess(ctx context.Context) (err error) {
 		}
 	}
 	p.metrics().StateRead(p.id, p.seen.State.Summary, p.seen.State.readErr())
+	if err := p.gatherMisplaced(ctx); err != nil {
+		return err
+	}
 	if p.completer != nil && p.seen.Desired.Op == naming.Recover && p.seen.Desired.UseApplied {
 		err := p.gatherJournal(ctx)
 		p.seen.recovered = p.seen.nothingToRecover()

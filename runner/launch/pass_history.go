@@ -93,13 +93,7 @@ func (p *pass) expireJobs(ctx context.Context, o naming.Object) error {
 // recordDestroyed starts the time after which the history expires.
 func (p *pass) recordDestroyed(ctx context.Context) {
 	p.optionally(ctx, "the history could not be set to expire", func(ctx context.Context) error {
-		return p.histories().Change(ctx, p.id, func(h history.History) history.History {
-			h = h.With(p.knownRuns()...)
-			if h.Destroyed.IsZero() {
-				h.Destroyed = p.now().UTC().Truncate(time.Second)
-			}
-			return h
-		})
+		return p.histories().End(ctx, p.id, p.now(), p.knownRuns()...)
 	})
 }
 

@@ -60,7 +60,7 @@ func TestRequestsToCreateAJob(t *testing.T) {
 	}
 }
 
-// Without a state, two more lists show whether there is a copy of a lost one.
+// Without a state, three more lists show whether it is lost or misplaced.
 func TestRequestsOfTheFirstApply(t *testing.T) {
 	f := setUp(t)
 	m, client := newMortal(t, 1<<20, false)
@@ -69,6 +69,7 @@ func TestRequestsOfTheFirstApply(t *testing.T) {
 	want := []string{
 		"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate",
 		"GET secrets", "GET secrets", // backups and rescue sets
+		"GET secrets", // a state under another suffix
 		"POST whoami", "GET limitranges",
 		"GET leases cluster", "POST leases", "GET leases cluster", "GET jobs", "POST secrets", "POST jobs", "PATCH secrets m",
 	}

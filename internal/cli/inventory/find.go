@@ -92,7 +92,7 @@ func (n Namespace) bySuffix(all []*Entry, t Target) (naming.Object, error) {
 	}
 	o := all[i].Object
 	if !all[i].Exact() {
-		return naming.Object{}, fmt.Errorf("suffix %s: its labels name %s, which is not its owner: write KIND/NAME", t.Suffix, Name(o))
+		return naming.Object{}, Misplaced{Suffix: t.Suffix, Labelled: o}
 	}
 	o.Cluster = ""
 	return o, nil

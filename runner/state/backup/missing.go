@@ -12,12 +12,13 @@ import (
 // CheckMissing decides whether an object without a state has lost it. It judges by the newest copy,
 // for the case that no Job is left to tell. A destroy leaves a copy without resources, so if the
 // newest copy has resources, cannot be read, or is encrypted and not marked as empty, the state is
-// lost: the error has the reason [state.Lost].
+// lost: the error has the reason [state.Lost]. Forgotten copies do not count.
 //
 // CheckMissing returns nil if the object may start with an empty state. Any other error is that of
 // the API server.
 func (s Store) CheckMissing(ctx context.Context, object naming.Object) error {
 	sets, err := s.List(ctx, object)
+	sets = withoutForgotten(sets)
 	if err != nil || len(sets) == 0 {
 		return err
 	}

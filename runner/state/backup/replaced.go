@@ -41,7 +41,7 @@ func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage 
 	if err != nil {
 		return fmt.Errorf("list backups of %s: list secrets: %w", object, err)
 	}
-	backups := sets(suffix, secrets)
+	backups := withoutForgotten(sets(suffix, secrets))
 	if !slices.ContainsFunc(backups, func(b Set) bool { return b.Lineage != lineage }) {
 		return nil
 	}

@@ -22,6 +22,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -65,6 +66,9 @@ type Set struct {
 	// Empty is true if the state is encrypted but known to have no resources, see
 	// [Store.MarkEmpty].
 	Empty bool
+	// Forgotten is true if the state was given up with captf state forget. The set can still be restored, but
+	// it does not show that a state is lost or replaced.
+	Forgotten bool
 	// Size is the total size of the existing Secrets in bytes of compressed state.
 	Size int64
 
@@ -142,6 +146,10 @@ func sets(suffix string, secrets []corev1.Secret) []Set {
 	return all
 }
 
+func withoutForgotten(all []Set) []Set {
+	return slices.DeleteFunc(all, func(s Set) bool { return s.Forgotten })
+}
+
 func (s Set) same(other Set) bool {
 	return s.Digest == other.Digest && s.Parts == other.Parts && s.Lineage == other.Lineage
 }
@@ -170,6 +178,7 @@ func parse(suffix string, secret *corev1.Secret) (p piece, ok bool) {
 	}
 	a := secret.Annotations
 	s.Empty, s.Cluster = a[naming.AnnotationEmpty] == "true", secret.Labels[naming.LabelCluster]
+	s.Forgotten = a[forgotten.Annotation] == "true"
 	s.Name, _ = naming.CutPart(secret.Name)
 	s.Lineage, s.Digest = a[naming.AnnotationLineage], a[naming.AnnotationDigest]
 	s.supersededBy, s.InputsHash = a[naming.AnnotationSupersededBy], a[state.AnnotationInputsHash]

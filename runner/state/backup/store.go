@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/internal/page"
@@ -84,8 +85,13 @@ func (s Store) MarkEmpty(ctx context.Context, set Set) error {
 }
 
 // Renew dates a backup to now. Call it when the state has returned to that backup's content: the newest
-// one is taken for what a lost state had.
+// one is taken for what a lost state had. A forgotten backup counts again.
 func (s Store) Renew(ctx context.Context, set Set) error {
+	if set.Forgotten {
+		if err := s.annotate(ctx, set, forgotten.Annotation, "false"); err != nil {
+			return err
+		}
+	}
 	return s.annotate(ctx, set, naming.AnnotationBackedUpAt, s.now().UTC().Format(time.RFC3339Nano))
 }
 

@@ -119,6 +119,7 @@ func (s Store) store(ctx context.Context, c *copied) (made bool, err error) {
 		made = made || there == nil
 		if known, ok := parse(c.suffix, there); ok && part == 0 {
 			c.set.Time, c.set.InputsHash, c.set.Owners = known.set.Time, known.set.InputsHash, known.set.Owners
+			c.set.Forgotten = known.set.Forgotten
 		}
 	}
 	return made, nil

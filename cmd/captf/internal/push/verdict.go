@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
@@ -19,6 +20,7 @@ type present struct {
 	runs    []launch.Run
 	journal journal.Journal
 	set     *chunks.Set
+	twins   []Twin
 }
 
 // holds reports whether the Secrets have exactly this state already.
@@ -33,16 +35,10 @@ func (p present) holds(f File) bool {
 
 // refusal returns why the push must not go ahead, or nil. It is a pure function.
 func (r Request) refusal(p present) error {
-	for _, run := range p.runs {
-		switch {
-		case !run.Finished:
-			return fmt.Errorf("job %s is running: wait for it to end", run.Name)
-		case !run.Booked && !run.ByCAPTF: // booking would take the pushed state for the Job's work
-			return fmt.Errorf("job %s has ended, but its outcome is not recorded yet: wait for its controller, or run: %s launch attach %s -n %s",
-				run.Name, r.Captf, run.Name, r.Object.Namespace)
-		}
+	if err := r.CheckJobs(p.runs); err != nil {
+		return err
 	}
-	if p.journal.Pending() {
+	if p.ownJournal().Pending() {
 		return fmt.Errorf("a killed run has left a journal, and the next apply would add what it names to the pushed state: "+
 			"let an apply recover it first, or look at it with %s state recover and delete the Secret %s", r.Captf, naming.JournalSecret(naming.Suffix(r.Object)))
 	}
@@ -54,18 +50,14 @@ func (r Request) overwriting(p present) error {
 	if p.set.Unclaimed() {
 		return nil
 	}
-	for _, secret := range p.set.Found {
-		if _, chunk := naming.StatePart(naming.Suffix(r.Object), secret.Name); !chunk {
-			return fmt.Errorf("secret %s has the labels of the state, but is not one of its chunks: %s doctor says what to do", secret.Name, r.Captf)
-		}
-	}
-	if err := p.set.CheckLabels(); err != nil {
-		return fmt.Errorf("%w; %s doctor says what to do", err, r.Captf)
+	if err := r.CheckSecrets(p.set); err != nil {
+		return err
 	}
 	const force = "--force replaces it, and keeps a copy"
 	switch sum, err := p.set.Read(false); {
 	case errors.Is(err, state.Elsewhere):
-		return fmt.Errorf("%w: push it there with the runtime, or here under another name", err)
+		return fmt.Errorf("%w: push it there with the runtime; or, to move the stack into Secrets, check that the file is a complete copy of that state, "+
+			"and only then run `%s state forget %s -n %s` and push again", err, r.Captf, inventory.Name(r.Object), r.Object.Namespace)
 	case r.Force, errors.Is(err, state.NotFound), p.set.Unfilled(), p.holds(r.File):
 		return nil
 	case err != nil:

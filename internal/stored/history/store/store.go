@@ -105,6 +105,17 @@ func (s Store) Change(ctx context.Context, o naming.Object, change func(history.
 	}
 }
 
+// End adds these runs to the history, and records that the state was deleted. [Store.Expire] counts from then.
+func (s Store) End(ctx context.Context, o naming.Object, now time.Time, runs ...history.Run) error {
+	return s.Change(ctx, o, func(h history.History) history.History {
+		h = h.With(runs...)
+		if h.Destroyed.IsZero() {
+			h.Destroyed = now.UTC().Truncate(time.Second)
+		}
+		return h
+	})
+}
+
 // write replaces exactly the Secret that was read, or creates one if that is nil.
 func (s Store) write(ctx context.Context, o naming.Object, h history.History, old *corev1.Secret) error {
 	meta, data, err := h.Encode(o)

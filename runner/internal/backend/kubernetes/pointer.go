@@ -47,20 +47,25 @@ func (b *Backend) Place(ctx context.Context) (p Place, err error) {
 // CheckOwn returns an error unless the state may be in its root's own backend, at this location.
 // That is empty if it is not known yet.
 func (b *Backend) CheckOwn(p Place, kind, location string) error {
-	name := naming.StateSecret(b.suffix, 0)
 	if p.Inhabited {
-		return failure.Usagef("root declares backend %q, but this object has its state in %s: everything would be created again; "+
-			"remove the backend block, or move the state with captf state pull and launch the root under another name", kind, b.where(name))
+		return failure.Usagef("root declares backend %q, but this object has its state in Secrets: everything would be created again; "+
+			"remove the backend block, or copy the state into that backend, as with `%s | tofu state push -`, check that a plan there shows no changes, and only then run `%s`",
+			kind, b.stateCommand("pull"), b.stateCommand("forget"))
 	}
 	if !p.pointer || location == "" {
 		return nil
 	}
 	if before := p.secret.Annotations[naming.AnnotationLocation]; before != "" && before != location {
 		return failure.Usagef("the settings of backend %q name another state than in this object's earlier runs: everything could be created again; "+
-			"launch the root under another name, or if you have moved the state: %s",
-			kind, shell.Join("kubectl", "annotate", "secret", "-n", b.Namespace(), name, naming.AnnotationLocation+"-"))
+			"launch the root under another name, or copy the state to the new place, check that a plan there shows no changes, and only then run `%s`",
+			kind, b.stateCommand("forget"))
 	}
 	return nil
+}
+
+// stateCommand returns a command of captf state. A runner knows its stack only by the suffix.
+func (b *Backend) stateCommand(verb string) string {
+	return shell.Join("captf", "state", verb, "--suffix", b.suffix, "-n", b.Namespace())
 }
 
 // Point puts a [state.Pointer] in the place of the state, over the version that was read.
@@ -103,7 +108,9 @@ func (b *Backend) KeepOutputs(ctx context.Context, outputs []byte) error {
 func (b *Backend) checkPointer(ctx context.Context) error {
 	data, _ := b.chunk(ctx, naming.StateSecret(b.suffix, 0)) // if it cannot be read, the damage is reported
 	if err := state.CheckPointer(data); err != nil {
-		return failure.Usagef("%w, but this root would keep it in Secrets and create everything again: launch the root that declares that backend", err)
+		return failure.Usagef("%w, but this root would keep it in Secrets and create everything again: launch the root that declares that backend, "+
+			"or copy the state into a file with the runtime's state pull, check the file, and only then run `%s` and bring the file in with captf state push",
+			err, b.stateCommand("forget"))
 	}
 	return nil
 }

@@ -8,19 +8,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/kube/parts"
+	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 // Slot says which of an object's applies a [Copy] is of.
-type Slot string
+type Slot = rootslot.Slot
 
+// The slots.
 const (
-	// Applied is the last apply that succeeded.
-	Applied Slot = "applied"
-	// Unfinished is the last apply without targets that has begun to change resources since, and did not succeed.
-	Unfinished Slot = "unfinished"
-	// Targeted is an apply with targets that came after both.
-	Targeted Slot = "targeted"
+	Applied    = rootslot.Applied
+	Unfinished = rootslot.Unfinished
+	Targeted   = rootslot.Targeted
 )
 
 // Copy is the root of an apply, kept beyond its Job. Its Secrets have no owner: a foreground
@@ -34,13 +34,7 @@ type Copy struct {
 }
 
 // Name returns the name of the first Secret of a copy.
-func (s Store) Name(slot Slot) string {
-	suffix := naming.Suffix(s.Object)
-	if slot == Applied {
-		return naming.AppliedSecret(suffix)
-	}
-	return "captf-" + string(slot) + "-" + suffix
-}
+func (s Store) Name(slot Slot) string { return slot.Secret(naming.Suffix(s.Object)) }
 
 // Read returns the copy, or nil if there is none.
 func (s Store) Read(ctx context.Context, slot Slot) (*Copy, error) {
@@ -79,7 +73,7 @@ func (s Store) Write(ctx context.Context, slot Slot, c Copy) error {
 	if err != nil {
 		return err
 	}
-	parts, err := Split(c.Files)
+	split, err := Split(c.Files)
 	if err != nil {
 		return err
 	}
@@ -87,18 +81,18 @@ func (s Store) Write(ctx context.Context, slot Slot, c Copy) error {
 		Name: s.Name(slot), Labels: marks,
 		Annotations: map[string]string{annotationRecord: c.Record, annotationOrigin: c.Origin},
 	}
-	for _, part := range parts.secrets(first) {
+	for _, part := range split.secrets(first) {
 		if _, err := s.put(ctx, part); err != nil {
 			return err
 		}
 	}
-	return s.dropParts(ctx, s.Name(slot), len(parts))
+	return parts.Drop(ctx, s.Secrets, s.Name(slot), len(split))
 }
 
 // Delete deletes the copies that exist in these slots.
 func (s Store) Delete(ctx context.Context, slots ...Slot) error {
 	for _, slot := range slots {
-		if err := s.dropParts(ctx, s.Name(slot), 0); err != nil {
+		if err := parts.Drop(ctx, s.Secrets, s.Name(slot), 0); err != nil {
 			return fmt.Errorf("delete secret %s: %w", s.Name(slot), err)
 		}
 	}

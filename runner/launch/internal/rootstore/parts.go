@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -75,21 +74,4 @@ func (s Store) joinParts(ctx context.Context, first *corev1.Secret) (map[string]
 		maps.Copy(files, part.Data)
 	}
 	return files, nil
-}
-
-// dropParts deletes the parts from this index on. It starts with the last, so that it finds the rest
-// again after an error.
-func (s Store) dropParts(ctx context.Context, first string, from int) error {
-	name := naming.Part(first, from)
-	_, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
-	if err == nil {
-		err = s.dropParts(ctx, first, from+1)
-	}
-	if err == nil {
-		err = s.Secrets.Delete(ctx, name, metav1.DeleteOptions{})
-	}
-	if absent.Is(err) {
-		return nil
-	}
-	return err
 }

@@ -103,7 +103,9 @@ func (f *follower) refusal(d launch.Decision) error {
 			return err
 		}
 	}
-	err := fmt.Errorf("%s: %s", d.Reason, strings.TrimPrefix(d.Message, d.Reason+": "))
+	// A command in the message must go to the cluster that this one has chosen.
+	message := strings.ReplaceAll(d.Message, "captf state ", f.Screen.Captf()+" state ")
+	err := fmt.Errorf("%s: %s", d.Reason, strings.TrimPrefix(message, d.Reason+": "))
 	if !strings.HasPrefix(d.Reason, "State") {
 		return err
 	}

@@ -31,6 +31,7 @@ func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster 
 		return id, cmdline.Usage(err)
 	case err != nil:
 		return id, err
+	case isNew && mayStart && in.HasMisplaced(ctx, id): // the launcher says whether that state counts
 	case isNew && mayStart:
 		if ownBackend {
 			e.Say("%s is new here; if its root has a backend of its own, the Job uses the state in there", arg)

@@ -1,0 +1,125 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
+	"github.com/captf/captf-runner/cmd/captf/internal/forget"
+	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/internal/text/table"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+type forgetFlags struct {
+	objectFlags
+	yes bool
+}
+
+func (a *app) newStateForgetCommand() *cobra.Command {
+	flags := &forgetFlags{}
+	c := &cobra.Command{
+		Use: "forget STACK", Short: "Give up the state of a stack, and leave its resources as they are",
+		Long: `Give up the state of a stack after you have copied it to another stack or backend. This backs up the state, and then
+deletes it with the stack's Jobs and recorded roots. It touches no resource, and no state in a root's own backend.
+Afterwards the name is new, so another apply would create everything again.`,
+		Args: flags.args, ValidArgsFunction: a.completeObject,
+		RunE: func(c *cobra.Command, args []string) error { return a.forget(c.Context(), flags, args) },
+	}
+	flags.flags(c)
+	c.Flags().BoolVar(&flags.yes, "yes", false, "do not ask")
+	return c
+}
+
+func (a *app) forget(ctx context.Context, flags *forgetFlags, args []string) error {
+	cl, o, suffix, err := a.storedState(ctx, &flags.objectFlags, args)
+	if err != nil {
+		return err
+	}
+	r := forget.Request{Stack: byhand.Stack{Clients: cl.Clients, Object: o, Suffix: suffix, Captf: cl.captf}, Kubectl: cl.kubectl}
+	name := cl.name(o)
+	r.Target = shell.Join(name, "-n", o.Namespace)
+	if r.Misplaced() {
+		name = "the suffix " + suffix
+		r.Target = shell.Join("--suffix", suffix, "-n", o.Namespace)
+	} else {
+		r.Object.Cluster, err = cl.inventory().ClusterOfNextJob(ctx, o)
+		if err != nil {
+			return err
+		}
+	}
+	present, err := r.Look(ctx)
+	switch {
+	case err != nil:
+		return fmt.Errorf("forget the state of %s: %w", name, err)
+	case present.Nothing() && len(present.Copies) == 0:
+		return cl.withNames(ctx, o, fmt.Errorf("%w: namespace %s has nothing of %s", state.NotFound, o.Namespace, inventory.Name(o)))
+	case present.Nothing():
+		_, err := fmt.Fprintln(a.streams.Out, table.Printable("the state of "+name+" is forgotten already"))
+		return err
+	}
+	for _, line := range describeForgetting(name, present) {
+		fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
+	}
+	if err := a.consentToForget(ctx, flags, r); err != nil {
+		return err
+	}
+	kept, err := r.Do(ctx, present)
+	if len(kept) > 0 {
+		fmt.Fprintln(a.streams.ErrOut, "a copy of the state is kept in", strings.Join(kept, ", "))
+	}
+	if err != nil {
+		return fmt.Errorf("forget the state of %s: %w", name, err)
+	}
+	_, err = fmt.Fprintln(a.streams.Out, table.Printable("the state of "+name+" is forgotten, and no resource was touched"))
+	return err
+}
+
+func (a *app) consentToForget(ctx context.Context, flags *forgetFlags, r forget.Request) error {
+	if flags.yes {
+		return nil
+	}
+	if !cmdline.Keyboard(a.streams.In) {
+		command := r.Captf + " state forget " + r.Target
+		if flags.cluster != "" {
+			command += " --cluster-name " + shell.Quote(flags.cluster)
+		}
+		return fmt.Errorf("nothing was forgotten, because there is no terminal to ask on: to consent, run `%s --yes`", command)
+	}
+	if !a.confirms(ctx, "Forget this state? Only yes is accepted: ") {
+		return errors.New("nothing was forgotten")
+	}
+	return nil
+}
+
+// describeForgetting says what a person is about to give up.
+func describeForgetting(name string, p forget.Present) []string {
+	const again = "Forgetting it touches no resource, but another apply without this state would create everything again."
+	var lines []string
+	sum, err := p.State.Read(false)
+	switch {
+	case err == nil:
+		lines = append(lines, fmt.Sprintf("The state of %s has %d %s, serial %d and lineage %s.", name, sum.Resources, plural.Of("resource", sum.Resources), sum.Serial, sum.Lineage))
+	case errors.Is(err, state.Encrypted):
+		lines = append(lines, fmt.Sprintf("The state of %s is encrypted, and has serial %d and lineage %s.", name, sum.Serial, sum.Lineage))
+	case errors.Is(err, state.Elsewhere):
+		lines = append(lines, fmt.Sprintf("The state of %s is in its root's own backend, and stays there.", name))
+	case errors.Is(err, state.NotFound):
+		lines = append(lines, fmt.Sprintf("The state of %s is gone, and only its backups or records are left.", name))
+	default:
+		lines = append(lines, fmt.Sprintf("The state of %s cannot be read (%s), and may have resources.", name, state.ReasonOf(err)))
+	}
+	if !p.Journal.Copied {
+		for _, entry := range viewJournal(p.Journal.Journal) {
+			lines = append(lines, fmt.Sprintf("Its journal goes too, which says that an object of %s may exist outside the state.", entry.Address))
+		}
+	}
+	return append(lines, again)
+}

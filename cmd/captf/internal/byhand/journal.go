@@ -1,0 +1,57 @@
+package byhand
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// annotationCopied is on a journal that has gone along with its state to another stack. Its value is the digest of
+// the journal at that time, so a later entry or answer does not count as copied.
+const annotationCopied = "captf.io/copied-digest"
+
+// Journal is the journal of a state, as it was read.
+type Journal struct {
+	journal.Journal
+	// Copied is true if a push has taken exactly this journal to another stack.
+	Copied bool
+
+	secret, digest string
+}
+
+// ReadJournal returns the journal under a suffix, which is empty if there is none.
+func ReadJournal(ctx context.Context, secrets launch.Secrets, suffix string) (Journal, error) {
+	name := naming.JournalSecret(suffix)
+	secret, err := secrets.Get(ctx, name, metav1.GetOptions{})
+	if absent.Is(err) {
+		return Journal{}, nil
+	}
+	if err != nil {
+		return Journal{}, fmt.Errorf("secret %s: %w", name, err)
+	}
+	data := secret.Data[journal.DataKey]
+	content, err := journal.Decode(data)
+	if err != nil {
+		return Journal{}, fmt.Errorf("secret %s: %w", name, err)
+	}
+	digest := fmt.Sprintf("%x", sha256.Sum256(data))
+	return Journal{Journal: content, Copied: secret.Annotations[annotationCopied] == digest, secret: name, digest: digest}, nil
+}
+
+// MarkCopied records that the journal, as it was read, is with another stack now.
+func (j Journal) MarkCopied(ctx context.Context, secrets launch.Secrets) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, annotationCopied, j.digest)
+	_, err := secrets.Patch(ctx, j.secret, types.MergePatchType, patch, metav1.PatchOptions{})
+	if err != nil && !absent.Is(err) {
+		return fmt.Errorf("mark secret %s as copied: %w", j.secret, err)
+	}
+	return nil
+}

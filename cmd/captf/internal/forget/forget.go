@@ -1,0 +1,145 @@
+// Package forget gives up the state of a stack without touching a resource, so that the stack's name is new again.
+//
+// [Request.Look] gathers, verdict.go decides, and [Request.Do] acts.
+package forget
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/lease"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/backup"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+// operation is that of the lock.
+const operation = "state forget"
+
+// Request asks to forget a state.
+type Request struct {
+	byhand.Stack
+	Target  string // names the state and its namespace in the commands in advice
+	Kubectl string // how kubectl's commands in advice begin
+}
+
+// Present is what a stack has.
+type Present struct {
+	State   *chunks.Set
+	Journal byhand.Journal
+	Copies  []backup.Set
+
+	lock   lock.Finding
+	runs   []launch.Run           // none for a misplaced state, which no Job uses
+	leases []coordinationv1.Lease // all of the namespace
+	// live and dead are the Jobs that hold the stack's run leases.
+	live, dead []string
+}
+
+// Look returns what the stack has, and an error unless that may be forgotten. It changes nothing.
+func (r Request) Look(ctx context.Context) (Present, error) {
+	p, err := r.gather(ctx)
+	if err == nil {
+		err = r.refusal(p)
+	}
+	return p, r.View().Error(err)
+}
+
+func (r Request) gather(ctx context.Context) (p Present, err error) {
+	p.lock, err = r.CheckLock(ctx)
+	if err != nil {
+		return p, err
+	}
+	if !r.Misplaced() {
+		p.runs, err = r.Clients.Look(ctx, r.Object)
+		if err != nil {
+			return p, err
+		}
+	}
+	if err := r.gatherLeases(ctx, &p); err != nil {
+		return p, err
+	}
+	p.Journal, err = byhand.ReadJournal(ctx, r.Clients.Secrets, r.Suffix)
+	if err != nil {
+		return p, err
+	}
+	p.Copies, err = r.Copies().List(ctx, r.Object)
+	if err != nil {
+		return p, err
+	}
+	p.State, err = r.Chunks().Gather(ctx, r.Object)
+	return p, err
+}
+
+func (r Request) gatherLeases(ctx context.Context, p *Present) error {
+	list, err := r.Clients.Leases.List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list leases: %w", err)
+	}
+	p.leases = list.Items
+	for _, held := range list.Items {
+		record := lease.FromLease(&held)
+		if record.Job == "" || !r.usesLease(held.Name) {
+			continue
+		}
+		job, err := r.Clients.Holder(ctx, record.Job)
+		if err != nil {
+			return err
+		}
+		if lease.Judge(record, job, time.Now()) == lease.Live {
+			p.live = append(p.live, record.Job)
+		} else {
+			p.dead = append(p.dead, record.Job)
+		}
+	}
+	return nil
+}
+
+// leaseOwner returns the object whose leases go with the state. The lease of a cluster has no suffix, so it belongs to
+// the stack that runs here, and not to a misplaced state.
+func (r Request) leaseOwner() naming.Object {
+	o := r.Object
+	if r.Misplaced() {
+		o.Cluster = ""
+	}
+	return o
+}
+
+func (r Request) usesLease(name string) bool {
+	for _, own := range naming.Leases(r.leaseOwner()) {
+		if r.View().Stored(own) == name {
+			return true
+		}
+	}
+	return false
+}
+
+// Do forgets the state that Look has shown, under its lock. It returns the Secrets of the state's copy, also with an
+// error. It can be repeated.
+func (r Request) Do(ctx context.Context, shown Present) (kept []string, err error) {
+	err = r.Locked(ctx, operation, shown.lock.Lock.ID(), func(ctx context.Context, lockID string) error {
+		p, err := r.Look(ctx)
+		if err != nil {
+			return err
+		}
+		if p.State.Version() != shown.State.Version() {
+			return errChanged
+		}
+		kept, err = r.Keep(ctx, p.State)
+		if err != nil {
+			return fmt.Errorf("nothing was removed, because the state has no sound backup: %w", err)
+		}
+		if err := r.remove(ctx, p, lockID); err != nil {
+			return fmt.Errorf("%w; a part may be removed already, so repeat the command", err)
+		}
+		return nil
+	})
+	return kept, r.View().Error(err)
+}

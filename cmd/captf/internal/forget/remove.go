@@ -1,0 +1,148 @@
+package forget
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/kube/parts"
+	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/ownoutputs"
+	"github.com/captf/captf-runner/internal/stored/rootslot"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/backup"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+// remove deletes the state after all that depends on it, and marks the copies last. So wherever it is cut off, a
+// launcher finds either the state, or copies by which that is lost, and does not start with an empty one.
+func (r Request) remove(ctx context.Context, p Present, lockID string) error {
+	copies, err := r.Copies().List(ctx, r.Object) // now with the new backup
+	if err != nil {
+		return err
+	}
+	if err := r.endApprovals(ctx, p.runs); err != nil {
+		return err
+	}
+	jobs, err := r.endHistory(ctx, p.runs)
+	if err != nil {
+		return err
+	}
+	if err := r.deleteRecords(ctx); err != nil {
+		return err
+	}
+	for _, job := range jobs {
+		if err := r.deleteJob(ctx, job); err != nil {
+			return err
+		}
+	}
+	// This deletes the lock too.
+	err = r.Chunks().Delete(ctx, chunks.Deletion{Object: r.leaseOwner(), Jobs: p.dead, StaleLock: lockID, AlthoughResources: true})
+	if err != nil {
+		return err
+	}
+	if err := parts.Drop(ctx, r.Clients.Secrets, naming.JournalSecret(r.Suffix), 0); err != nil {
+		return fmt.Errorf("delete the journal: %w", err)
+	}
+	return r.markCopies(ctx, copies)
+}
+
+func (r Request) histories() store.Store { return store.Store{Secrets: r.Secrets()} }
+
+// endApprovals ends the approval of an unfinished apply, and those of the plans that may wait for theirs.
+func (r Request) endApprovals(ctx context.Context, runs []launch.Run) error {
+	hashes := []string{""}
+	for _, run := range runs {
+		if run.Op != naming.Plan || run.Outcome == nil || run.Outcome.Result == nil {
+			continue
+		}
+		plan := run.Outcome.Result.Plan
+		if plan != nil && !plan.Empty() {
+			hashes = append(hashes, plan.Hash)
+		}
+	}
+	for _, hash := range hashes {
+		if err := r.histories().EndApproval(ctx, r.Object, "captf state forget", hash); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endHistory adds the runs whose Jobs are about to go, and lets the history expire as after a destroy. It returns those Jobs.
+func (r Request) endHistory(ctx context.Context, runs []launch.Run) (jobs []*batchv1.Job, err error) {
+	var known []history.Run
+	for _, run := range runs {
+		job, err := r.Clients.Jobs.Get(ctx, run.Name, metav1.GetOptions{})
+		if err != nil {
+			return nil, fmt.Errorf("get job %s: %w", run.Name, err)
+		}
+		jobs = append(jobs, job)
+		if !run.ByCAPTF {
+			known = append(known, store.RunOf(job))
+		}
+	}
+	return jobs, r.histories().End(ctx, r.Object, time.Now(), known...)
+}
+
+// deleteRecords deletes the recorded roots, and the copies that runs keep of the state and its outputs.
+func (r Request) deleteRecords(ctx context.Context) error {
+	names := []string{naming.PreRunSecret(r.Suffix, 0), ownoutputs.SecretName(r.Suffix)}
+	for _, slot := range rootslot.All() {
+		names = append(names, slot.Secret(r.Suffix))
+	}
+	for _, name := range names {
+		if err := parts.Drop(ctx, r.Clients.Secrets, name, 0); err != nil {
+			return fmt.Errorf("delete secret %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// deleteJob deletes a Job, since an apply without a later destroy would stand for a lost state. Its config Secrets go
+// first: they may hold credentials, and after a restore of the cluster they may have no owner.
+func (r Request) deleteJob(ctx context.Context, job *batchv1.Job) error {
+	configs, err := r.Clients.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set{launch.LabelConfig: job.Name}.String()})
+	if err != nil {
+		return fmt.Errorf("list the config secrets of job %s: %w", job.Name, err)
+	}
+	for _, config := range configs.Items {
+		err := r.Clients.Secrets.Delete(ctx, config.Name, metav1.DeleteOptions{})
+		if err != nil && !absent.Is(err) {
+			return fmt.Errorf("delete secret %s: %w", config.Name, err)
+		}
+	}
+	err = r.Clients.Jobs.Delete(ctx, job.Name, metav1.DeleteOptions{
+		Preconditions: &metav1.Preconditions{UID: &job.UID}, PropagationPolicy: new(metav1.DeletePropagationBackground),
+	})
+	if err != nil && !absent.Is(err) {
+		return fmt.Errorf("delete job %s: %w", job.Name, err)
+	}
+	return nil
+}
+
+// markCopies marks the newest copy last, because that one says whether a missing state is lost.
+func (r Request) markCopies(ctx context.Context, copies []backup.Set) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true"}}}`, forgotten.Annotation)
+	for _, set := range slices.Backward(copies) {
+		if set.Forgotten {
+			continue
+		}
+		first := set.Secrets()[0] // of those that exist
+		_, err := r.Secrets().Patch(ctx, first, types.MergePatchType, patch, metav1.PatchOptions{})
+		if err != nil && !absent.Is(err) {
+			return fmt.Errorf("mark secret %s as forgotten: %w", first, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package forget
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/backup"
+)
+
+var errChanged = errors.New("nothing was removed, because the state has changed since it was shown: check that its copy is still complete")
+
+// Nothing reports whether there is nothing to forget.
+func (p Present) Nothing() bool {
+	counts := func(set backup.Set) bool { return !set.Forgotten }
+	hasLock := p.lock.Lock.ResourceVersion != ""
+	return p.State.Version() == "" && !hasLock && len(p.runs)+len(p.Journal.Runs) == 0 && !slices.ContainsFunc(p.Copies, counts)
+}
+
+// refusal returns why the state must stay, or nil. It is a pure function.
+func (r Request) refusal(p Present) error {
+	return cmp.Or(r.checkOwner(p), r.CheckJobs(p.runs), checkRunLeases(p), r.checkHolder(p.lock), r.checkRecovery(p), r.CheckSecrets(p.State))
+}
+
+func (r Request) checkOwner(p Present) error {
+	owner := r.controller(p)
+	if owner == "" {
+		return nil
+	}
+	return fmt.Errorf("%s owns the stack, and its controller still needs the state: delete it in a way that keeps its resources, "+
+		"as with the deletion policy Keep, and then repeat this command", owner)
+}
+
+// controller names the object that a controller runs the stack for, or is empty. No controller uses a misplaced state.
+func (r Request) controller(p Present) string {
+	if r.Misplaced() {
+		return ""
+	}
+	for _, secret := range p.State.Found {
+		if len(secret.OwnerReferences) > 0 {
+			return secret.OwnerReferences[0].Kind + " " + secret.OwnerReferences[0].Name
+		}
+	}
+	// An object does not own a state that is to outlive it. But it owns its Jobs, and a Lease for as long as it exists.
+	for _, run := range p.runs {
+		if run.Owner.UID != "" {
+			return run.Owner.Kind + " " + run.Owner.Name
+		}
+	}
+	for _, lease := range p.leases {
+		for _, ref := range lease.OwnerReferences {
+			if naming.KindOf(ref.APIVersion, ref.Kind) == r.Object.Kind && ref.Name == r.Object.Name {
+				return ref.Kind + " " + ref.Name
+			}
+		}
+	}
+	return ""
+}
+
+func checkRunLeases(p Present) error {
+	if len(p.live) > 0 {
+		return fmt.Errorf("job %s is running or about to start: wait for it to end", p.live[0])
+	}
+	return nil
+}
+
+// checkHolder returns an error unless the lock is free or may be taken over. That of another forget may: a killed one
+// leaves it behind, and one that is alive has the same aim, and deletes no state whose lock it has lost.
+func (r Request) checkHolder(held lock.Finding) error {
+	info := held.Lock.Info
+	switch {
+	case held.Verdict == lock.Free, info.Operation == operation:
+		return nil
+	case held.Verdict != lock.Stale && r.Misplaced():
+		return fmt.Errorf("the lock is held, and its holder may be alive: %s; if it is not, run `%s delete lease %s -n %s`",
+			info, r.Kubectl, held.Lock.Name, r.Object.Namespace)
+	case held.Verdict != lock.Stale:
+		return fmt.Errorf("the lock is held, and its holder may be alive: %s; `%s lock show %s` says what to do", info, r.Captf, r.Target)
+	case info.Operation == naming.OperationProxy && !r.Misplaced():
+		return errors.New("a killed run may have left a lock in the root's own backend, which only the stack's next Job releases: launch a plan first")
+	}
+	return nil
+}
+
+func (r Request) checkRecovery(p Present) error {
+	if p.Journal.Pending() && !p.Journal.Copied {
+		return fmt.Errorf("a killed run has left a journal, which may name objects that the state lacks: let an apply recover them, "+
+			"or push the present state to another stack of this namespace, which takes the journal along; `%s state recover %s` shows the journal", r.Captf, r.Target)
+	}
+	unsaved := byhand.Unsaved(p.runs)
+	if len(unsaved) > 0 {
+		return fmt.Errorf("job %s could not save its state, so the stored one may lack resources: `%s doctor %s` says what to do", unsaved[0], r.Captf, r.Target)
+	}
+	return nil
+}

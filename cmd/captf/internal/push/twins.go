@@ -1,0 +1,136 @@
+package push
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
+	"github.com/captf/captf-runner/internal/kube/upsert"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Twin is another state of the namespace with the lineage of the pushed one. Both probably have the same resources.
+type Twin struct {
+	Suffix string
+	Object naming.Object // according to its labels
+	Serial uint64
+	// HasJournal is true if killed runs have left a journal there. GivesJournal is true if that goes along with the
+	// pushed state. It does so only at the same serial, because an edited state may be meant for other resources.
+	HasJournal, GivesJournal bool
+
+	journal byhand.Journal
+}
+
+// twinsPerPage is how many Secrets, of up to 1 MiB each, are in memory at once.
+const twinsPerPage = 32
+
+func (r Request) findTwins(ctx context.Context) (twins []Twin, err error) {
+	opts := metav1.ListOptions{LabelSelector: naming.LabelState + "=true," + naming.LabelManaged + "=true", Limit: twinsPerPage}
+	for {
+		page, err := r.Clients.Secrets.List(ctx, opts)
+		if err != nil {
+			return nil, fmt.Errorf("look for other states of this lineage: %w", err)
+		}
+		for _, secret := range page.Items {
+			twin, isTwin := r.twinOf(secret)
+			if !isTwin {
+				continue
+			}
+			twin.journal, err = byhand.ReadJournal(ctx, r.Clients.Secrets, twin.Suffix)
+			if err != nil {
+				return nil, fmt.Errorf("a state of the same lineage has a journal, which has to go along: %w", err)
+			}
+			twin.HasJournal = len(twin.journal.Runs) > 0
+			twin.GivesJournal = twin.HasJournal && twin.Serial == r.File.Serial
+			twins = append(twins, twin)
+		}
+		if page.Continue == "" {
+			return twins, nil
+		}
+		opts.Continue = page.Continue
+	}
+}
+
+// twinOf reads only the start of a state, which is in its first Secret.
+func (r Request) twinOf(secret corev1.Secret) (Twin, bool) {
+	suffix := secret.Labels[naming.LabelStateSuffix]
+	if suffix == r.Suffix || secret.Name != naming.StateSecret(suffix, 0) {
+		return Twin{}, false
+	}
+	plain, err := gzip.NewReader(bytes.NewReader(secret.Data[state.DataKey]))
+	if err != nil {
+		return Twin{}, false // a pointer, or a damaged state
+	}
+	header := tfstate.ReadHeader(plain)
+	return Twin{Suffix: suffix, Object: store.OwnerOf(secret.ObjectMeta), Serial: header.Serial}, header.Lineage == r.File.Lineage
+}
+
+// ownJournal returns the stack's journal without the runs that an earlier attempt at this push has copied.
+func (p present) ownJournal() journal.Journal {
+	own := slices.Clone(p.journal.Runs)
+	for _, twin := range p.twins {
+		own = slices.DeleteFunc(own, func(run journal.Run) bool {
+			return twin.GivesJournal && slices.ContainsFunc(twin.journal.Runs, func(given journal.Run) bool { return given.ID == run.ID })
+		})
+	}
+	return journal.Journal{Runs: own}
+}
+
+// copyJournals adds the journals that go along with the state to the stack's own. A push that changes nothing does not
+// copy one again, since a person may have answered it here.
+func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool) error {
+	merged := journal.Journal{Runs: slices.Clone(p.journal.Runs)}
+	changed := false
+	for _, twin := range p.twins {
+		if !twin.GivesJournal || (twin.journal.Copied && !stateChanges) {
+			continue
+		}
+		changed = true
+		for _, run := range twin.journal.Runs {
+			// The copy for mending a torn state stays under the old suffix. The pushed state is whole.
+			run.Copy = journal.Copy{}
+			run.Torn = false
+			merged.Put(run)
+		}
+	}
+	data := journal.Encode(merged)
+	if !changed || data == nil {
+		return nil
+	}
+	labels, err := naming.Labels(r.Object)
+	if err != nil {
+		return err
+	}
+	labels[naming.LabelJournal] = r.Suffix
+	secret := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret(r.Suffix), Labels: labels},
+		Data:       map[string][]byte{journal.DataKey: data},
+	}
+	if _, err := upsert.Put(ctx, r.Clients.Secrets, secret); err != nil {
+		return fmt.Errorf("write secret %s: %w", secret.Name, err)
+	}
+	return nil
+}
+
+// markJournals allows the twins to be forgotten although their recoveries are open.
+func (r Request) markJournals(ctx context.Context, twins []Twin) error {
+	for _, twin := range twins {
+		if !twin.GivesJournal {
+			continue
+		}
+		if err := twin.journal.MarkCopied(ctx, r.Clients.Secrets); err != nil {
+			return fmt.Errorf("%w: push the state again", err)
+		}
+	}
+	return nil
+}
