@@ -162,13 +162,16 @@ func TestRenameLeavesTheOldNameNothingToDestroy(t *testing.T) {
 	})
 }
 
-func TestMoveToAnOwnBackendAndBack(t *testing.T) {
+func TestMoveBetweenBackends(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		world := s.newWorld(loggedRoot)
 		s.launch(0, "apply --image stock -f DIR")
 		server := httptest.NewServer(statesrv.NewHandler(statesrv.NewStates(memory.New(), statesrv.Rules{}), statesrv.HandlerOptions{}))
 		defer server.Close()
-		s.write("backend.tf", fmt.Sprintf("terraform {\n  backend \"http\" { address = %q }\n}", server.URL+"/states/prod"))
+		keepIn := func(name string) {
+			s.write("backend.tf", fmt.Sprintf("terraform {\n  backend \"http\" { address = %q }\n}", server.URL+"/states/"+name))
+		}
+		keepIn("first")
 
 		p := s.newPerson()
 		bin := s.TempDir()
@@ -178,6 +181,12 @@ func TestMoveToAnOwnBackendAndBack(t *testing.T) {
 		advice := s.commandsIn(s.screen.String(), 2)
 		p.wantSaid(inRoot+"tofu init && "+advice[0]+" && tofu plan -detailed-exitcode", 0)
 		p.consent(advice[1])
+		s.launch(0, "apply --image stock -f DIR", "no changes")
+
+		keepIn("prod")
+		s.launch(result.ExitUsage, "apply -f DIR", "copy the state to the new place", advice[1])
+		p.wantSaid(inRoot+"tofu init -migrate-state -force-copy && tofu plan -detailed-exitcode", 0)
+		p.wantSaid(advice[1]+" --yes", 0)
 		s.launch(0, "apply --image stock -f DIR", "no changes")
 
 		file := filepath.Join(bin, "prod.tfstate")
