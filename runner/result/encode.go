@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"unicode/utf8"
 )
 
 // MaxSize is the maximum size of an encoded result in bytes. The kubelet truncates a longer
@@ -67,6 +68,9 @@ func normal(r *Result) *Result {
 	}
 	if c.Error = clone(c.Error); c.Error != nil {
 		c.Error.Tail = Tail(c.Error.Tail)
+		if !json.Valid(c.Error.Cause) || !utf8.Valid(c.Error.Cause) {
+			c.Error.Cause = nil
+		}
 		c.Error.Resources = slices.Clone(c.Error.Resources)
 		for i := range c.Error.Resources {
 			c.Error.Resources[i].Summary = Plain(c.Error.Resources[i].Summary)

@@ -13,6 +13,8 @@
 // A result never contains outputs or other values of the state.
 package result
 
+import "encoding/json"
+
 // Version is the schema version that this package reads and writes.
 const Version = 1
 
@@ -228,6 +230,8 @@ type Error struct {
 	// Tail is the text of the diagnostics in order, see [Tail].
 	Tail      string          `json:"tail"`
 	Resources []ErrorResource `json:"resources,omitempty"`
+	// Cause has the facts from which the captf command works out the next step. Other programs should not read it.
+	Cause json.RawMessage `json:"cause,omitempty"`
 }
 
 // ErrorResource is a resource that failed, with the reason in one line.

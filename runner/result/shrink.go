@@ -11,7 +11,7 @@ const tailBite = 64
 func bites() []func(*Result) bool {
 	return []func(*Result) bool{
 		halveRecovered, dropChanges, dropProvidersOfFailure, halveErrorResources, cutTail, halvePlanResources, halveDriftResources,
-		dropMiddleSteps, halveEnv, dropProviders, halveUnsaved,
+		dropMiddleSteps, halveEnv, dropProviders, dropCause, halveUnsaved,
 	}
 }
 
@@ -35,6 +35,14 @@ func dropProviders(r *Result) bool {
 
 // dropProvidersOfFailure makes room for the error. Without the versions, later runs pin none.
 func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProviders(r) }
+
+func dropCause(r *Result) bool {
+	if r.Error == nil || r.Error.Cause == nil {
+		return false
+	}
+	r.Error.Cause = nil
+	return true
+}
 
 func halveErrorResources(r *Result) bool { return r.Error != nil && halve(&r.Error.Resources) }
 

@@ -169,7 +169,10 @@ func TestSummarize(t *testing.T) {
 func TestDigestGivesTheSameSummary(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	kinds := []Run{applied, planned, drifted, unsaved, guarded, declined, cutOff, cutOffA, appliedA, appliedB, {Op: naming.Fetch, Outcome: succeeded}}
-	for range 200 {
+	for _, op := range []naming.Op{naming.Apply, naming.Destroy, naming.Recover, naming.Exec} {
+		kinds = append(kinds, Run{Op: op, Outcome: interrupted}, Run{Op: op, Outcome: succeeded}, Run{Op: op, Outcome: failed, Reason: string(result.ReasonRecovery)})
+	}
+	for range 1000 {
 		var runs []Run
 		for range 1 + random.IntN(8) {
 			runs = append(runs, kinds[random.IntN(len(kinds))])

@@ -11,6 +11,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -30,6 +31,7 @@ const (
 const (
 	succeeded    = "Succeeded"
 	failed       = "Failed"
+	interrupted  = "Interrupted"
 	blocked      = "Blocked"
 	planChanged  = "PlanChanged"
 	stateUnsaved = "StateUnsaved"
@@ -68,6 +70,10 @@ type Run struct {
 	Journaled bool `json:"journaled,omitempty"`
 	// Unfinished is true for an apply that has begun to change resources, and did not succeed.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Untouched is true if the run never held the state's lock.
+	Untouched bool `json:"untouched,omitempty"`
+	// Cause is nil unless the runner has said which objects have stopped it.
+	Cause *cause.Stop `json:"cause,omitempty"`
 	// Recovered counts the objects of earlier runs that this run has imported.
 	Recovered int `json:"recovered,omitempty"`
 	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
@@ -158,7 +164,7 @@ func FromJob(job metav1.ObjectMeta, end End) Run {
 // Outcome has the fields of launch.Outcome that a run keeps.
 type Outcome struct {
 	Verdict, Reason, Message string
-	Unfinished               bool
+	Unfinished, Untouched    bool
 }
 
 // SetOutcome records how the run ended. res may be nil.
@@ -167,12 +173,16 @@ func (r *Run) SetOutcome(o Outcome, res *result.Result) {
 	r.Reason = result.Cut(o.Reason, MaxText)
 	r.Message = result.Cut(o.Message, MaxText)
 	r.Unfinished = o.Unfinished
+	r.Untouched = o.Untouched
 	if res == nil {
 		return
 	}
 	r.Commit = cmp.Or(result.Cut(res.Commit, MaxText), r.Commit)
 	r.Journaled = Journaled(res, o.Message)
 	r.Changes = res.Changes
+	if res.Error != nil {
+		r.Cause = cause.Decode(res.Error.Cause)
+	}
 	if res.Recovery != nil {
 		r.Recovered = res.Recovery.Imported + res.Recovery.Found
 	}

@@ -14,6 +14,7 @@ const (
 	Answer   Wait = "answer"   // a Job has shown its plan, and waits
 	Apply    Wait = "apply"    // an apply is unfinished, and nothing else has to come first
 	Approval Wait = "approval" // a plan has changes, or a guard has stopped a run
+	Destroy  Wait = "destroy"  // a destroy is unfinished, and nothing else has to come first
 	Plan     Wait = "plan"     // an apply is unfinished, and it was cancelled or its approval has ended
 	Recovery Wait = "recovery" // a run has stopped at what a killed one has left
 	Restore  Wait = "restore"  // a run could not save its state
@@ -25,7 +26,8 @@ type Summary struct {
 	Last *Run
 	// Check is the last drift check that succeeded. It is nil if the resources were changed since.
 	Check *Run
-	// Waits is empty if no person is needed. It is never [Answer] or [Plan], which only other Secrets show.
+	// Waits is empty if no person is needed. It is never [Answer], which only another Secret shows.
+	// With an Incident, package next has the last word.
 	Waits Wait
 	// Cause is the run that Waits is about, or nil.
 	Cause *Run
@@ -33,6 +35,8 @@ type Summary struct {
 	Unfinished *Run
 	// Applied is the last successful apply without targets. It is nil if all was destroyed since.
 	Applied *Run
+	// Incident is nil unless an apply or a destroy has stopped, and nothing has made up for it.
+	Incident *Incident
 }
 
 // Summarize is the one rule for how a state stands. runs has all that are known, and jobs those whose Jobs
@@ -52,6 +56,9 @@ func Summarize(runs, jobs []Run) Summary {
 		s.Unfinished = open[0]
 	}
 	s.Waits, s.Cause = waits(jobs, newest(runs, decidesChange), s.Unfinished)
+	if s.Waits != Restore {
+		s.Incident = incidentOf(runs, s.Unfinished)
+	}
 	return s
 }
 
@@ -108,6 +115,9 @@ func unfinished(runs []Run) (open []*Run) {
 // same summary as all runs do, also together with any further runs.
 func decisive(runs []Run) (few []Run) {
 	wanted := append(unfinished(runs), newest(runs, anyRun), newest(runs, decidesDrift), newest(runs, isComplete), newest(runs, decidesChange))
+	for _, matches := range decidesIncident {
+		wanted = append(wanted, newest(runs, matches))
+	}
 	for i := range runs {
 		if slices.Contains(wanted, &runs[i]) {
 			few = append(few, runs[i])

@@ -114,7 +114,7 @@ func (r *Results) Settle(ctx context.Context, s *Server) {
 		log = log.With("and more, in the list", unnamed, "list", before.Planned)
 	}
 	if len(left) > 0 || unnamed > 0 {
-		log.Warn("an earlier run began to change resources that may be in no saved state: find them, and import or delete them",
+		log.Warn("an earlier run began to change resources that may be in no saved state: import or delete what it has created",
 			"resources", report.ListUnsaved(left))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/internal/approving/remainder"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
@@ -30,7 +31,7 @@ type verdict struct {
 	// hash and p2 are for the result. An approved plan has the hash that approves it.
 	hash, p2 string
 	// differences says why the plan is not the rest of the approved one, if that was begun.
-	differences []string
+	differences []remainder.Difference
 }
 
 func (o *Operation) hasher() planhash.Run {

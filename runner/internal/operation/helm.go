@@ -10,6 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/runner/internal/approving/remainder"
 	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -30,21 +32,28 @@ func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 		}
 	}
 	if len(o.helmLocks) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
-		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + o.helmAdvice(ctx, o.helmLocks))
+		advice, _ := o.helmAdvice(ctx, o.helmLocks)
+		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + advice)
 	}
 }
 
 // checkHelmLocks says which locks a resumed apply must not release.
-func (o *Operation) checkHelmLocks(ctx context.Context) (objections []string, err error) {
+func (o *Operation) checkHelmLocks(ctx context.Context) (objections []remainder.Difference, err error) {
 	for i := range o.helmLocks {
 		u := &o.helmLocks[i]
 		if err := o.readHelmRelease(ctx, u); err != nil {
 			return nil, o.helmFailure(*u, err)
 		}
-		why := u.WhyKeepLock(o.Resumption.StepsOf(u.Address))
-		if why != "" {
-			objections = append(objections, u.Address+": "+why)
+		steps := o.Resumption.StepsOf(u.Address)
+		why := u.WhyKeepLock(steps)
+		if why == "" {
+			continue
 		}
+		objection := remainder.Difference{Text: u.Address + ": " + why}
+		if u.Release.WasBegunBy(steps) { // the approval does not cover undoing a colleague's revision
+			objection.Cause = u.Cause()
+		}
+		objections = append(objections, objection)
 	}
 	return objections, nil
 }
@@ -76,19 +85,22 @@ func (o *Operation) helmFailure(u helm.Upgrade, err error) error {
 	case o.Steps.Stop.Cause() != nil:
 		return failure.Interrupted(o.Steps.Stop, step.Recover, "the step was interrupted")
 	case apierrors.IsForbidden(err):
-		return failure.New(result.ReasonRecovery, step.Recover,
+		f := failure.New(result.ReasonRecovery, step.Recover,
 			fmt.Errorf("the runner may not update the Secret of a Helm release, so nothing more was changed: %s; then repeat this command", u.Advice()))
+		f.Cause.Objects = []cause.Object{u.Cause()}
+		return f
 	}
 	return failure.Request(step.Recover, fmt.Errorf("the pending revision of %s could not be marked as failed: %w", u.Address, err))
 }
 
-func (o *Operation) helmAdvice(ctx context.Context, locked []helm.Upgrade) string {
+func (o *Operation) helmAdvice(ctx context.Context, locked []helm.Upgrade) (text string, causes []cause.Object) {
 	var advice []string
 	for _, u := range locked {
 		_ = o.readHelmRelease(ctx, &u) // without the Secrets, the advice has `helm history`
 		advice = append(advice, u.Advice())
+		causes = append(causes, u.Cause())
 	}
-	return strings.Join(advice, "; ")
+	return strings.Join(advice, "; "), causes
 }
 
 // adviseRollback adds the way out to the failure of an apply that has met a locked release.
@@ -106,7 +118,10 @@ func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
 	releases, _ := object.ReadState(state.Bytes, func(at string) bool { return slices.Contains(pending, at) })
 	for _, stored := range releases {
 		u := helm.Upgrade{Address: stored.Address, Release: provider.HelmReleaseOf(stored.Attributes)}
-		advice := o.helmAdvice(ctx, []helm.Upgrade{u}) + "; then apply again"
+		advice, causes := o.helmAdvice(ctx, []helm.Upgrade{u})
+		advice += "; then apply again"
+		out.Failure.Cause.Objects = append(out.Failure.Cause.Objects, causes...)
+		out.Failure.Cause.NeedsPlan = o.Resumption.Applies() // a rollback changes the release that the reviewer saw
 		out.Failure.Err = fmt.Errorf("%w; %s", out.Failure.Err, advice)
 		out.Failure.Tail = advice + "\n" + out.Failure.Tail
 	}

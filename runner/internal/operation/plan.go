@@ -93,8 +93,12 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	if refusal == nil {
 		return nil
 	}
-	if refusal.Kind == result.KindPlanChanged {
-		refusal.Err = o.whyRefused(ctx, v, r)
+	switch {
+	case refusal.Kind != result.KindPlanChanged:
+	case len(v.differences) > 0:
+		refusal.Cause, refusal.Err = o.whyNotTheRest(ctx, v.differences)
+	default:
+		refusal.Err = o.whyRefused(ctx, r)
 	}
 	return refusal
 }

@@ -10,8 +10,10 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
+	"github.com/captf/captf-runner/runner/internal/approving/remainder"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/root"
@@ -23,18 +25,33 @@ const approveAnew = "review the new plan and approve it"
 const buildFirst = "If a module builds a package, such as a Lambda function's, build it before the launch instead: " +
 	`see "What a hash covers" in docs/plans.md`
 
-// whyRefused returns the error for a plan that the hash of --expect-plan does not approve.
-func (o *Operation) whyRefused(ctx context.Context, v verdict, now review.Review) error {
-	if len(v.differences) > maxNamed {
-		o.Steps.Console.Print("The approval does not cover these differences:\n  " + strings.Join(v.differences, "\n  "))
+// whyNotTheRest returns the cause and the error for a plan that is not what an earlier run has left of the approved one.
+func (o *Operation) whyNotTheRest(ctx context.Context, differences []remainder.Difference) (cause.Stop, error) {
+	texts := remainder.Texts(differences)
+	if len(texts) > maxNamed {
+		o.Steps.Console.Print("The approval does not cover these differences:\n  " + strings.Join(texts, "\n  "))
 	}
-	if len(v.differences) > 0 && len(o.helmLocks) > 0 { // no plan can be applied before that
-		return fmt.Errorf("a Helm release is locked, so nothing more was changed: %s; then repeat this command; the approval does not cover the plan: %s",
-			o.helmAdvice(ctx, o.helmLocks), firstOf(v.differences))
+	stop := remainder.CauseOf(differences)
+	if len(o.helmLocks) == 0 {
+		return stop, fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s",
+			firstOf(texts), o.nextAfterRefusedRest(stop, texts))
 	}
-	if len(v.differences) > 0 {
-		return fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s", firstOf(v.differences), o.nextAfterRefusedRest(v.differences))
+	// No plan can be applied while a release is locked, so all of those come first.
+	advice, locks := o.helmAdvice(ctx, o.helmLocks)
+	stop.Objects = slices.Concat(locks, slices.DeleteFunc(stop.Objects, isOfKind(cause.HelmPending)))
+	next := "repeat this command"
+	if stop.NeedsPlan {
+		next = "plan again, and approve that plan"
 	}
+	return stop, fmt.Errorf("a Helm release is locked, so nothing more was changed: %s; then %s; the approval does not cover the plan: %s", advice, next, firstOf(texts))
+}
+
+func isOfKind(kind cause.Kind) func(cause.Object) bool {
+	return func(o cause.Object) bool { return o.Kind == kind }
+}
+
+// whyRefused returns the error for any other plan that the hash of --expect-plan does not approve.
+func (o *Operation) whyRefused(ctx context.Context, now review.Review) error {
 	used := o.Resumption.WhyUsed(o.Approval.ExpectPlan)
 	if used != "" {
 		return fmt.Errorf("%s: nothing was changed; plan again, and approve the new plan", used)
@@ -44,9 +61,9 @@ func (o *Operation) whyRefused(ctx context.Context, v verdict, now review.Review
 }
 
 // nextAfterRefusedRest returns what a person has to do if the approval does not cover the plan of the rest.
-func (o *Operation) nextAfterRefusedRest(differences []string) string {
+func (o *Operation) nextAfterRefusedRest(stop cause.Stop, differences []string) string {
 	switch {
-	case len(o.Resumption.InDoubt(o.Recovery.Unknown())) > 0:
+	case slices.ContainsFunc(stop.Objects, isOfKind(cause.Question)):
 		return "look for what was being created, import or dismiss it with `" + o.Recovery.Command() + "`, and repeat this command"
 	case !o.replacesOthers() && slices.ContainsFunc(differences, isAboutPackage):
 		return approveAnew + ". " + buildFirst
@@ -134,14 +151,14 @@ func unstableSource(approved, now review.Review) string {
 	if len(sources) == 0 {
 		return ""
 	}
-	cause := "the cause may be " + firstOf(sources) + ", which has read something else"
+	why := "the cause may be " + firstOf(sources) + ", which has read something else"
 	if len(arguments) > 0 {
-		cause = "what differs is " + firstOf(arguments) + ", and " + cause
+		why = "what differs is " + firstOf(arguments) + ", and " + why
 	}
 	if slices.ContainsFunc(sources, runsProgram) {
-		cause += ". " + buildFirst
+		why += ". " + buildFirst
 	}
-	return cause + ". If a data source differs at each read, no hash can approve the plan: make it stable, put the argument into ignore_changes, " +
+	return why + ". If a data source differs at each read, no hash can approve the plan: make it stable, put the argument into ignore_changes, " +
 		"or apply on a terminal, which asks in the same Job. Otherwise " + approveAnew
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -153,6 +154,7 @@ func withAdvice(err error, advice string) error {
 func (r *Recovery) reportDoubts(ctx context.Context, steps []*openStep) error {
 	var doubtful, stopping, addresses []string
 	f := failure.New(result.ReasonRecovery, step.Recover, nil)
+	f.Cause.NeedsPlan = true
 	for _, s := range steps {
 		why, stops := s.doubt()
 		switch {
@@ -160,6 +162,7 @@ func (r *Recovery) reportDoubts(ctx context.Context, steps []*openStep) error {
 			addresses = append(addresses, s.address)
 			stopping = append(stopping, s.address+" ("+why+")")
 			f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
+			f.Cause.Objects = append(f.Cause.Objects, cause.Object{Kind: cause.Unconfirmed, Address: s.address})
 		case why != "":
 			doubtful = append(doubtful, s.address+" ("+why+")")
 		}

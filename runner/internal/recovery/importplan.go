@@ -87,6 +87,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	}
 	p.changes, err = r.readChanges(ctx, offers)
 	p.notFound = p.saidMissing(offers)
+	r.withoutImport = append(r.withoutImport, p.typesWithoutImport(offers)...)
 	p.statuses = map[string]provider.Status{}
 	for at, id := range r.worklist.unreadable(offers, p) {
 		p.statuses[at] = log.Status(address.Type(at), object.Attributes{"id": id})

@@ -75,6 +75,8 @@ type Recovery struct {
 
 	hasDestroyOnly bool // the journal keeps an entry that is [journal.Entry.DestroyOnly]
 
+	withoutImport []string // the types of which a provider has said that it cannot import them
+
 	workloads map[string]*workload // that this run has waited for, by address
 }
 

@@ -135,9 +135,13 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	stuck = begunFirst(stuck)
 	f := failure.New(result.ReasonRecovery, step.Recover, nil)
+	f.Cause.Objects = r.questions(stuck)
 	var answers []string
 	for _, s := range stuck {
 		why := cmp.Or(s.obstacle, "it may exist, and --on-unknown is stop")
+		if r.cannotImport(s) {
+			why = "its provider cannot import this type"
+		}
 		for i, c := range s.candidates {
 			separator := ", "
 			if i == 0 {
@@ -158,6 +162,9 @@ func (r *Recovery) blocked(stuck []finding) error {
 		created = "may have created"
 		next = "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
 	}
+	if r.cannotImport(stuck[0]) {
+		next = "--dismiss ADDRESS, " + dismissingCreates
+	}
 	if stuck[0].withheld != "" {
 		next = "--dismiss ADDRESS once you have deleted the object, so that an apply makes a new one, or --import ADDRESS=ID to accept it without its secret"
 	}
@@ -175,6 +182,9 @@ func (r *Recovery) blocked(stuck []finding) error {
 	return f
 }
 
+// dismissingCreates does not advise a delete: a second create of a grant or a label does no harm, and a delete would.
+const dismissingCreates = "which creates it again; if that would make a second object, delete the first"
+
 // answersFor returns the commands that accept each candidate, and the one that rejects them all.
 func (r *Recovery) answersFor(f finding) (lines []string) {
 	if f.withheld != "" {
@@ -182,6 +192,9 @@ func (r *Recovery) answersFor(f finding) (lines []string) {
 			"to get a new secret, delete the object, and then run: " + r.command + " --dismiss " + shell.Quote(f.Address),
 			"to accept the object without its " + f.LostSecret + ": " + r.command + " --import " + shell.Quote(f.Address+"="+f.withheld),
 		}
+	}
+	if r.cannotImport(f) {
+		return []string{"to dismiss it, " + dismissingCreates + ": " + r.command + " --dismiss " + shell.Quote(f.Address)}
 	}
 	var ids []string
 	if len(f.candidates) == 0 && f.fate == result.FateUnknown && f.obstacle != "" {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -129,19 +130,24 @@ func (r *Recovery) await(ctx context.Context, w *wait, p importPlan, again func(
 }
 
 // gaveUp returns the failure of a wait that may succeed when it is repeated, and shows the errors of its last look.
-func (r *Recovery) gaveUp(cause error, open []string, last importPlan) error {
+func (r *Recovery) gaveUp(why error, open []string, last importPlan) error {
 	var texts []string
+	var stop cause.Stop
 	for _, d := range last.errors {
 		texts = append(texts, d.Text())
 	}
 	for _, at := range slices.Sorted(maps.Keys(last.statuses)) {
-		if status := last.statuses[at]; status.Phase == provider.Unanswered && status.Text != "" {
+		status := last.statuses[at]
+		if status.Phase == provider.Unanswered && status.Text != "" {
 			texts = append(texts, status.Text)
+		}
+		if status.Phase == provider.Busy {
+			stop.Objects = append(stop.Objects, cause.Object{Kind: cause.Busy, Address: at})
 		}
 	}
 	for _, text := range texts {
 		r.Steps.Console.Print(text)
 	}
-	err := fmt.Errorf("no resource was changed, because %w: %s; try again later", cause, some(open))
-	return &failure.Error{Kind: result.KindInterrupted, Step: step.Recover, Err: err, Tail: strings.Join(append([]string{err.Error()}, texts...), "\n")}
+	err := fmt.Errorf("no resource was changed, because %w: %s; try again later", why, some(open))
+	return &failure.Error{Kind: result.KindInterrupted, Step: step.Recover, Err: err, Cause: stop, Tail: strings.Join(append([]string{err.Error()}, texts...), "\n")}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
@@ -194,6 +195,7 @@ func (r *Recovery) workloadFailure() error {
 	}
 	resumes := r.resumesApply()
 	f := failure.New(result.ReasonProvider, step.Recover, nil)
+	f.Cause.NeedsPlan = true
 	next := "correct the cause, plan again, and approve that plan"
 	var names []string
 	for _, w := range r.failedWorkloads() {
@@ -203,10 +205,13 @@ func (r *Recovery) workloadFailure() error {
 		}
 		names = append(names, w.Address+" ("+w.status.Text+")")
 		f.Resources = append(f.Resources, result.ErrorResource{Address: w.Address, Summary: w.status.Text})
+		kind := cause.Stuck
 		if wouldRunAgain && (!resumes || !w.timedOut) {
+			kind = cause.RanOnce
 			f.Reason = result.ReasonRecovery
 			next = "check what the " + w.wait.Kind + " has done: the apply of a new plan runs it again, unless you first run " + untaintCommand(w.Address)
 		}
+		f.Cause.Objects = append(f.Cause.Objects, cause.Object{Kind: kind, Address: w.Address})
 	}
 	if len(names) == 0 {
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
@@ -16,41 +17,44 @@ import (
 
 // Check says how a plan differs from what is left of the approved plan. If it returns nothing, the approval covers
 // the plan. It is a pure function.
-func (a Approved) Check(progress approval.Progress, now Plan) (differences []string) {
+func (a Approved) Check(progress approval.Progress, now Plan) (differences []Difference) {
 	if a.Untracked || now.untracked() {
-		return []string{"the plan invokes actions or defers changes, and it is not known which of them have ended"}
+		return Plain("the plan invokes actions or defers changes, and it is not known which of them have ended")
 	}
 	objects := now.objects()
-	var inFlight []string // a person has to look at these first
+	var inFlight []Difference // a person has to look at these first
 	for name, rc := range objects {
 		if now.InDoubt[rc.Address] {
-			inFlight = append(inFlight, name+": its create was cut off, and may have left an object")
+			question := cause.Object{Kind: cause.Question, Address: rc.Address}
+			inFlight = append(inFlight, Difference{name + ": its create was cut off, and may have left an object", question})
 			continue
 		}
 		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
 		c.now = withoutOwnStatus(rc, c.steps)
 		c.approved = a.changeOf(rc)
-		why := cmp.Or(c.checkSent(), c.check(), c.checkRead())
-		if why != "" {
-			differences = append(differences, name+": "+why)
+		d := c.difference()
+		if d.Text != "" {
+			d.Text = name + ": " + d.Text
+			differences = append(differences, d)
 		}
 	}
 	for name, c := range a.Changes {
 		shouldExist := creates(c.Actions) || c.Actions.Update()
 		if shouldExist && objects[name] == nil {
-			differences = append(differences, name+": "+noLongerPlanned(c.Actions))
+			differences = append(differences, Difference{Text: name + ": " + noLongerPlanned(c.Actions)})
 		}
 	}
 	for name, output := range now.OutputChanges {
 		changes := output != nil && !output.Actions.NoOp()
 		if changes && !key(now.Key).matches(a.Outputs[name], withoutEmpty(planned(output))) {
-			differences = append(differences, "output."+name+" has another value")
+			differences = append(differences, Difference{Text: "output." + name + " has another value"})
 		}
 	}
-	differences = append(differences, a.checkSources(now)...)
-	slices.Sort(differences)
-	slices.Sort(inFlight)
-	return slices.Concat(inFlight, planhash.Differences(a.Inputs, now.Inputs), differences)
+	differences = append(differences, Plain(a.checkSources(now)...)...)
+	byText := func(a, b Difference) int { return strings.Compare(a.Text, b.Text) }
+	slices.SortFunc(differences, byText)
+	slices.SortFunc(inFlight, byText)
+	return slices.Concat(inFlight, Plain(planhash.Differences(a.Inputs, now.Inputs)...), differences)
 }
 
 // changeOf returns the approved change of an object, or a zero one. An object that create_before_destroy has
@@ -81,6 +85,22 @@ func (c comparison) stateOnly() bool      { return journal.Entry{Address: c.now.
 func (c comparison) arguments() arguments { return c.plan.argumentsOf(c.now.Address) }
 
 const anotherObject = "it is not the object that the approved plan showed, or it has changed since"
+
+const mayBeDeleting = "its delete was started, and nothing shows that this is still the same object and not a newer one with its name " +
+	"(if it is still being deleted, the same command works once it has gone)"
+
+// difference returns a zero one if the approval covers what is planned for the object.
+func (c comparison) difference() Difference {
+	d := c.checkSent()
+	if d.Text != "" {
+		return d
+	}
+	d.Text = cmp.Or(c.check(), c.checkRead())
+	if d.Text == mayBeDeleting {
+		d.Cause = cause.Object{Kind: cause.Deleting, Address: c.now.Address}
+	}
+	return d
+}
 
 func (c comparison) check() string {
 	actions := c.now.Change.Actions
@@ -197,8 +217,7 @@ func (c comparison) checkOld() string {
 	// A delete that was started may have freed the name, and then an equal object is no evidence.
 	mayBeGone := c.steps.Delete != approval.Waiting && !c.stateOnly()
 	if mayBeGone && !c.hasOldIdentity() {
-		return "its delete was started, and nothing shows that this is still the same object and not a newer one with its name " +
-			"(if it is still being deleted, the same command works once it has gone)"
+		return mayBeDeleting
 	}
 	if !mayBeGone && !c.looksOld() {
 		return anotherObject

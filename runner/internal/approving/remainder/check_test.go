@@ -66,9 +66,9 @@ func stored(t *testing.T, p Plan) Approved {
 	return approved
 }
 
-func wantDifference(t *testing.T, name string, differences []string, want string) {
+func wantDifference(t *testing.T, name string, differences []Difference, want string) {
 	t.Helper()
-	got := strings.Join(differences, "; ")
+	got := strings.Join(Texts(differences), "; ")
 	if !strings.Contains(got, want) || (want == "" && got != "") {
 		t.Errorf("%s: got %q, want %q", name, got, want)
 	}

@@ -203,7 +203,7 @@ func TestTheRestIsAcceptedAndNothingElse(t *testing.T) {
 			progress.NoteMade("cloud_thing", x.made["created_at"].(string))
 		}
 		approved := stored(t, planOf(whole...))
-		differences := approved.Check(progress, planOf(slices.Concat(rest...)...))
+		differences := Texts(approved.Check(progress, planOf(slices.Concat(rest...)...)))
 		if len(differences) > 0 {
 			t.Fatalf("seed %d: the rest is refused: %q\n%+v", seed, differences, resources)
 		}
@@ -211,7 +211,7 @@ func TestTheRestIsAcceptedAndNothingElse(t *testing.T) {
 			for name, deviation := range x.deviations(r) {
 				other := slices.Clone(rest)
 				other[i] = deviation
-				differences := approved.Check(progress, planOf(slices.Concat(other...)...))
+				differences := Texts(approved.Check(progress, planOf(slices.Concat(other...)...)))
 				if len(differences) == 0 || !strings.HasPrefix(differences[0], x.address) {
 					t.Fatalf("seed %d: %s: the differences are %q\n%+v", seed, name, differences, x)
 				}

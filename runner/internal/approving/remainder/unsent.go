@@ -7,22 +7,26 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
 // checkSent refuses a plan that has lost the change of a secret to an update that was cancelled or has failed. A cloud
 // seldom returns a secret, so no refresh shows whether it has arrived.
-func (c comparison) checkSent() string {
+func (c comparison) checkSent() Difference {
 	hasErred := c.steps.Update == approval.Stopped || c.steps.Update == approval.Failed
 	if !hasErred || !provider.MaySaveUnsent(c.now.Address) {
-		return ""
+		return Difference{}
 	}
 	names := c.unplannedSecrets(c.approved.Edits, c.before(), c.after(), c.now.Change.AfterSensitive, c.arguments())
 	if len(names) == 0 {
-		return ""
+		return Difference{}
 	}
-	return "its update has not succeeded, and the state has a secret that may never have been sent " + listed(names) +
-		": give that argument another value, or set it by hand"
+	return Difference{
+		Text: "its update has not succeeded, and the state has a secret that may never have been sent " + listed(names) +
+			": give that argument another value, or set it by hand",
+		Cause: cause.Object{Kind: cause.Unsent, Address: c.now.Address, Attribute: strings.Join(names, ", ")},
+	}
 }
 
 // unplannedSecrets returns the names of the sensitive arguments that the approved update was to change, and that

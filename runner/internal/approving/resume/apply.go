@@ -88,18 +88,18 @@ func (t *Tracker) ToReplace(ctx context.Context, hash string, key []byte, pull f
 
 // Differences says how a plan differs from what is left of the unfinished apply's plan. unknown has the creates
 // that the recovery knows nothing about.
-func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.Plan, unknown []journal.Entry) ([]string, error) {
+func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.Plan, unknown []journal.Entry) ([]remainder.Difference, error) {
 	if err := t.loadPlan(ctx); err != nil {
 		return nil, err
 	}
 	progress := t.record.Last.Progress
 	switch {
 	case t.stored == nil:
-		return []string{"the approved plan is missing from " + t.Plan.String()}, nil
+		return remainder.Plain("the approved plan is missing from " + t.Plan.String()), nil
 	case t.stored.Approved.Sources == nil && t.stored.Footprint.DefersReads():
-		return []string{"the runner that began the apply has not recorded the arguments of the data sources that it reads"}, nil
+		return remainder.Plain("the runner that began the apply has not recorded the arguments of the data sources that it reads"), nil
 	case t.Steps.Args.SkipRefresh && !allSettled(progress):
-		return []string{"with --refresh=false no plan shows what has become of the changes that were interrupted"}, nil
+		return remainder.Plain("with --refresh=false no plan shows what has become of the changes that were interrupted"), nil
 	}
 	lasting, err := run.Lasting(p, t.stored.Footprint)
 	if err != nil {
@@ -107,11 +107,6 @@ func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.P
 	}
 	now := remainder.Plan{Plan: p, Lasting: lasting, Key: run.Key, InDoubt: cutOffSince(t.record.Last.Began, unknown)}
 	return slices.Concat(t.staleSecrets(p), t.stored.Approved.Check(progress, now)), nil
-}
-
-// InDoubt returns the addresses of the unfinished apply's creates that are among the unknown ones.
-func (t *Tracker) InDoubt(unknown []journal.Entry) []string {
-	return slices.Sorted(maps.Keys(cutOffSince(t.record.Last.Began, unknown)))
 }
 
 // errOvertaken is the failure of a run whose approval has changed since the run read the record.

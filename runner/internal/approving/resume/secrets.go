@@ -6,13 +6,15 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/runner/internal/approving/remainder"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/journal"
 )
 
 // staleSecrets describes the objects of the unfinished apply that a recovery has imported, and that keep a secret
 // which the plan makes again. The undisturbed apply would have left both with the same secret.
-func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []string) {
+func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []remainder.Difference) {
 	if !t.record.Last.Unfinished() {
 		return nil
 	}
@@ -35,7 +37,8 @@ func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []string) {
 	text, _ := json.Marshal(needed)
 	changes, _ := object.ReadChanges(bytes.NewReader(text), func(string) bool { return true })
 	for _, stale := range object.StaleSecrets(changes, imported) {
-		all = append(all, stale.String())
+		o := cause.Object{Kind: cause.StaleSecret, Address: stale.Holder, Attribute: stale.Argument, Source: stale.Source}
+		all = append(all, remainder.Difference{Text: stale.String(), Cause: o})
 	}
 	return all
 }
@@ -43,6 +46,6 @@ func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []string) {
 // WarnOfStaleSecrets tells those who make a new plan what the approval of the unfinished apply does not cover.
 func (t *Tracker) WarnOfStaleSecrets(p *tfjson.Plan) {
 	for _, stale := range t.staleSecrets(p) {
-		t.Steps.Console.Warn(stale)
+		t.Steps.Console.Warn(stale.Text)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -62,7 +63,7 @@ func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
 		return "it has got a newer revision since the plan"
 	case !u.hasPlannedChart():
 		return "nothing shows that its pending revision has the planned chart and version"
-	case slices.Contains(u.history.hooks, "pre-upgrade"), slices.Contains(u.history.hooks, "post-upgrade"):
+	case u.history.hasUpgradeHook():
 		return "its pending revision has a pre-upgrade or post-upgrade hook, which may be a migration that must not run twice"
 	}
 	return ""
@@ -77,6 +78,23 @@ func (u Upgrade) hasPlannedChart() bool {
 	isUnchanged := u.chart == u.oldChart && pending.Chart == u.history.deployed.Chart
 	hasVersion := strings.TrimPrefix(u.version, "v") == strings.TrimPrefix(pending.Version, "v")
 	return (isNamed || isUnchanged) && hasVersion
+}
+
+func (h *history) hasUpgradeHook() bool {
+	return slices.Contains(h.hooks, "pre-upgrade") || slices.Contains(h.hooks, "post-upgrade")
+}
+
+// Cause returns the facts of [Upgrade.Advice].
+func (u Upgrade) Cause() cause.Object {
+	r := cause.Release{Name: u.Release.Name, Namespace: u.Release.Namespace}
+	if u.IsLocked() {
+		r.Pending = u.Release.Revision
+	}
+	if u.history != nil {
+		r.Deployed = u.history.deployed.Revision
+		r.Hook = u.history.hasUpgradeHook()
+	}
+	return cause.Object{Kind: cause.HelmPending, Address: u.Address, Release: r}
 }
 
 // Advice tells a person how to release the lock. Each rollback has a number, because Helm would otherwise take the

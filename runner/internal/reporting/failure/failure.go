@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -23,6 +24,7 @@ type Error struct {
 	Err       error  // for the log: what happened to which object, and what to do
 	Tail      string // what the runtime reported; if empty, the text of Err
 	Resources []result.ErrorResource
+	Cause     cause.Stop
 }
 
 // New returns the failure of a step or, if step is empty, of what comes before the first.
@@ -51,9 +53,9 @@ func Layoutf(format string, args ...any) error {
 
 // Interrupted returns the failure of a run that was asked to stop.
 func Interrupted(stop *runtime.Stop, step, what string) *Error {
-	cause := cmp.Or(stop.Cause(), context.Canceled)
-	f := &Error{Kind: result.KindInterrupted, Step: step, Err: fmt.Errorf("%s: %w", what, cause)}
-	if errors.Is(cause, ErrDeadline) {
+	why := cmp.Or(stop.Cause(), context.Canceled)
+	f := &Error{Kind: result.KindInterrupted, Step: step, Err: fmt.Errorf("%s: %w", what, why)}
+	if errors.Is(why, ErrDeadline) {
 		f.Reason = result.ReasonDeadline
 	}
 	return f
@@ -67,8 +69,8 @@ type signalled interface {
 
 // ByCtrlC reports whether a SIGINT has stopped the run. No eviction sends that.
 func ByCtrlC(stop *runtime.Stop) bool {
-	cause, isSignal := errors.AsType[signalled](stop.Cause())
-	return isSignal && cause.Signal() == os.Interrupt
+	why, isSignal := errors.AsType[signalled](stop.Cause())
+	return isSignal && why.Signal() == os.Interrupt
 }
 
 // From converts any error to a failure.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -23,7 +24,7 @@ const unmasked = `
 // dispensable lists the fields that the smallest form of a result may lack without misleading its reader.
 const dispensable = `
 	Image.Ref Image.ProvidersMirror Runtime.Command Runtime.Version Steps RootDigest Providers
-	Error.Tail Error.Resources Changes
+	Error.Tail Error.Resources Error.Cause Changes
 	Plan.P2 Plan.RestOf Plan.Review Plan.JSON Plan.Resources Drift.Review Drift.Resources
 	FailedChecks Lock Unsaved.Resources Recovery.Resources Checkpoint Receipts Env`
 
@@ -54,6 +55,17 @@ func TestEveryFieldSurvivesShrinkingOrIsListed(t *testing.T) {
 	}
 }
 
+func TestCauseHasNoSecret(t *testing.T) {
+	o := cause.Object{
+		Kind: cause.Question, Address: `a.b["` + hidden + `"]`, Source: `a.c["` + hidden + `"]`,
+		Candidates: []string{hidden, "plain"}, Release: cause.Release{Name: hidden, Namespace: hidden},
+	}
+	text := newReport(result.Result{}).encodeCause(cause.Stop{Objects: []cause.Object{o}})
+	if strings.Contains(string(text), hidden) || !slices.Equal(cause.Decode(text).Objects[0].Candidates, []string{"plain"}) {
+		t.Errorf("the cause is %s", text)
+	}
+}
+
 func isEmpty(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -80,7 +92,7 @@ func fill(t *testing.T, v reflect.Value, text string) {
 		v.SetBool(true)
 	case reflect.Int, reflect.Int64:
 		v.SetInt(1)
-	case reflect.Uint64:
+	case reflect.Uint8, reflect.Uint64:
 		v.SetUint(1)
 	case reflect.Map:
 		v.Set(reflect.ValueOf(map[string]string{text: text}))

@@ -37,7 +37,7 @@ func (r *Report) End(err error, state, last string) error {
 // cutting it, because half a secret would not be recognised.
 func (r *Report) errorOf(f *failure.Error) *result.Error {
 	tail := result.Tail(r.console.Secrets.String(cmp.Or(f.Tail, f.Err.Error())))
-	return &result.Error{Kind: f.Kind, Reason: f.Reason, Step: f.Step, Tail: tail, Resources: f.Resources}
+	return &result.Error{Kind: f.Kind, Reason: f.Reason, Step: f.Step, Tail: tail, Resources: f.Resources, Cause: r.encodeCause(f.Cause)}
 }
 
 // Finish writes the final result after [Report.End], sends the last event, and returns the result.

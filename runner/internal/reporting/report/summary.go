@@ -28,7 +28,7 @@ func (r *Report) Summarise(w io.Writer, state string, stored *result.State) {
 		fmt.Fprintln(w, "of an earlier run:", d.Summary())
 	}
 	if u := r.cleaned().Unsaved; u != nil {
-		hint := "find them, and import or delete them"
+		hint := "find what was created, and import or delete it"
 		if foundByNext(u) || r.doc.Journal != "" {
 			hint = "the next run finds out how far they got"
 		} else if r.doc.Recovery != nil {

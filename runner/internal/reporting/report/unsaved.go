@@ -131,7 +131,7 @@ func journalText(where string) string {
 	if where == "" {
 		return ""
 	}
-	return "; the next apply or destroy recovers by itself, from the journal in " + where
+	return "; the next apply or destroy recovers what it can from the journal in " + where + ", and asks about the rest"
 }
 
 // foundByNext reports whether the next refresh finds all of these changes, because they only

@@ -1,0 +1,108 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Incident is a run that has stopped, with the later runs that matter for going on. Those may be nil.
+type Incident struct {
+	Run *Run
+	// Retry is the newest attempt to go on. It has stopped too, before it changed anything.
+	Retry *Run
+	// Plan is the newest plan, whatever its scope.
+	Plan *Run
+	// Exec is the newest exec, if that came after the last stop and has succeeded.
+	Exec *Run
+}
+
+// Latest returns the run that has stopped last.
+func (in Incident) Latest() *Run {
+	if in.Retry != nil {
+		return in.Retry
+	}
+	return in.Run
+}
+
+// Includes reports whether the Job with this UID is one of the incident's stops. in may be nil.
+func (in *Incident) Includes(uid string) bool {
+	return in != nil && (in.Run.UID == uid || in.Latest().UID == uid)
+}
+
+// decidesIncident has the kinds of runs of which [incidentOf] looks at the newest.
+var decidesIncident = []func(Run) bool{isAttempt, leftMark, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
+
+// incidentOf returns nil if there is none, or if a run is under way that may end it. unfinished is [Summary.Unfinished].
+func incidentOf(runs []Run, unfinished *Run) *Incident {
+	if change := newest(runs, decidesChange); change == nil || change.Outcome == Running {
+		return nil
+	}
+	isLater := func(a, b *Run) bool { return a != nil && indexOf(runs, a) > indexOf(runs, b) }
+	in := &Incident{Run: unfinished}
+	if mark := newest(runs, leftMark); mark != nil && mark.Op == naming.Destroy && mark.Outcome != succeeded {
+		in.Run = mark
+	}
+	latest := newest(runs, isAttempt)
+	recovery := newest(runs, hasOp(naming.Recover))
+	if isLater(recovery, latest) && recovery.Reason == string(result.ReasonRecovery) {
+		latest = recovery
+	}
+	switch {
+	case !isLater(latest, in.Run) || latest.Outcome == succeeded || latest.Reason == string(result.ReasonDeclined):
+	case in.Run != nil && latest.repeats(*in.Run):
+		in.Retry = latest
+	case latest == newest(runs, anyRun) && (latest.isCutOffUnasked() || latest.Cause != nil): // it has changed nothing
+		in.Run = latest
+	}
+	if in.Run == nil {
+		return nil
+	}
+	if plan := newest(runs, hasOp(naming.Plan)); isLater(plan, in.Run) && plan.Outcome == succeeded && plan.Plan != nil {
+		wasRecoveredSince := plan.Plan.Hash == "" && plan != newest(runs, decidesChange)
+		if !wasRecoveredSince {
+			in.Plan = plan
+		}
+	}
+	if exec := newest(runs, hasOp(naming.Exec)); isLater(exec, in.Latest()) && exec.Outcome == succeeded {
+		in.Exec = exec
+	}
+	return in
+}
+
+// indexOf returns -1 for nil.
+func indexOf(runs []Run, r *Run) int {
+	for i := range runs {
+		if &runs[i] == r {
+			return i
+		}
+	}
+	return -1
+}
+
+// CutOff reports whether the run was stopped or killed, and has not failed by itself.
+func (r Run) CutOff() bool {
+	return r.Outcome == interrupted || slices.Contains([]string{string(result.ReasonKilled), "oom-killed"}, r.Reason)
+}
+
+// isCutOffUnasked leaves out a cancel, after which nobody wants a run that has changed nothing to go on.
+func (r Run) isCutOffUnasked() bool { return r.CutOff() && r.Reason != jobmark.ReasonCancelled }
+
+// Refused reports whether a guard or an approval has stopped the run before its changes.
+func (r Run) Refused() bool { return r.Outcome == blocked || r.Outcome == planChanged }
+
+func (r Run) repeats(earlier Run) bool {
+	return r.Op == naming.Recover || (r.Op == earlier.Op && r.Targets == earlier.Targets)
+}
+
+func isAttempt(r Run) bool { return r.Op == naming.Apply || r.Op == naming.Destroy }
+
+// leftMark reports whether an apply or a destroy has succeeded, or may have changed resources.
+func leftMark(r Run) bool {
+	hasBegunDestroy := r.Op == naming.Destroy && (r.Changes != nil || (r.isCutOffUnasked() && !r.Untouched))
+	return isAttempt(r) && (r.Outcome == succeeded || r.Unfinished || hasBegunDestroy)
+}
+
+func hasOp(op naming.Op) func(Run) bool { return func(r Run) bool { return r.Op == op } }

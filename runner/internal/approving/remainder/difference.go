@@ -1,0 +1,42 @@
+package remainder
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+)
+
+// Difference is one way in which a plan is not what is left of the approved one.
+type Difference struct {
+	Text string
+	// Cause is zero if all that a person can do is to review the new plan.
+	Cause cause.Object
+}
+
+// Texts returns the differences for people.
+func Texts(differences []Difference) (texts []string) {
+	for _, d := range differences {
+		texts = append(texts, d.Text)
+	}
+	return texts
+}
+
+// Plain returns differences without a cause.
+func Plain(texts ...string) (differences []Difference) {
+	for _, text := range texts {
+		differences = append(differences, Difference{Text: text})
+	}
+	return differences
+}
+
+// CauseOf returns the cause of the stop for these differences.
+func CauseOf(differences []Difference) (s cause.Stop) {
+	passing := []cause.Kind{cause.Question, cause.Deleting, cause.HelmPending}
+	for _, d := range differences {
+		s.NeedsPlan = s.NeedsPlan || !slices.Contains(passing, d.Cause.Kind)
+		if d.Cause.Kind != "" {
+			s.Objects = append(s.Objects, d.Cause)
+		}
+	}
+	return s
+}

@@ -1,0 +1,22 @@
+package report
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+)
+
+// encodeCause returns [result.Error.Cause] without secrets. It leaves out a candidate that masking has spoilt, since
+// a person would import by that ID.
+func (r *Report) encodeCause(s cause.Stop) json.RawMessage {
+	secrets := r.console.Secrets
+	s.Objects = each(s.Objects, func(o *cause.Object) {
+		o.Address = secrets.Address(o.Address)
+		o.Source = secrets.Address(o.Source)
+		o.Release.Name = secrets.String(o.Release.Name)
+		o.Release.Namespace = secrets.String(o.Release.Namespace)
+		o.Candidates = slices.DeleteFunc(slices.Clone(o.Candidates), func(id string) bool { return secrets.String(id) != id })
+	})
+	return s.Encode()
+}
