@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
@@ -106,7 +107,7 @@ func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorV
 	}
 	for i := len(seen.Runs) - 1; i >= 0 && len(v.Jobs) < shownJobs; i-- {
 		job := viewJob(seen.Runs[i])
-		if seen.Details[job.Name].Record.Stopping() {
+		if seen.Stopping[job.Name] {
 			job.Reason = history.ReasonStopping
 		}
 		v.Jobs = append(v.Jobs, job)
@@ -118,7 +119,7 @@ func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorV
 // minute to fail.
 func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.Observed {
 	o, unknown := cl.withCluster(ctx, o)
-	seen := doctor.Observed{Object: o, Name: cl.name(o), Captf: cl.captf, Kubectl: cl.kubectl, NoLease: noLease(o), SilentErr: silent(unknown)}
+	seen := doctor.Observed{Object: o, Name: cl.name(o), Captf: cl.captf, Kubectl: cl.kubectl, NoLease: noLease(o), Now: a.now(), SilentErr: silent(unknown)}
 	if seen.SilentErr != nil {
 		return seen
 	}
@@ -151,6 +152,31 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	return seen
 }
 
+// observeJobs adds to seen.Runs what the doctor needs to say how to go on.
+func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen *doctor.Observed) error {
+	st, err := cl.standingOf(ctx, stack, seen.Runs)
+	if err != nil {
+		return err
+	}
+	seen.Summary = st.Summary
+	seen.Stopped, seen.Unread = st.stopped, st.unread
+	seen.Stopping = map[string]bool{}
+	for _, run := range stack.Jobs {
+		seen.Stopping[run.Job] = run.Stopping()
+	}
+	if last := seen.InterruptedAlone(); last != nil {
+		seen.Stopped, seen.Unread = cl.factsOf(ctx, stack, *next.Alone(*last), seen.Runs)
+	}
+	hasAskedForApprovals := st.stopped != nil && !st.stopped.Managed()
+	if hasAskedForApprovals {
+		return nil
+	}
+	if _, err := cl.readerOf(stack).Approvals(ctx); err != nil { // the next run would fail to read them too
+		seen.Unread = append(seen.Unread, err)
+	}
+	return nil
+}
+
 // doctorText prints one screen.
 func (a *app) doctorText(v doctorView) error {
 	out := bufio.NewWriter(a.streams.Out) // keeps the first error
@@ -159,13 +185,7 @@ func (a *app) doctorText(v doctorView) error {
 		fmt.Fprintf(out, ", cluster %s", v.shownCluster)
 	}
 	fmt.Fprintf(out, ", secret %s\n\n", naming.StateSecret(v.Suffix, 0))
-	width := table.Width(a.streams.Out)
-	for _, f := range v.Findings {
-		fmt.Fprintf(out, "%-4s %-7s %s\n", f.Level.Mark(), f.Area, table.Wrap(table.Printable(f.Text), 13, width))
-		if f.Next != "" {
-			fmt.Fprintf(out, "%12s -> %s\n", "", table.Printable(f.Next))
-		}
-	}
+	fmt.Fprint(out, doctor.Screen(v.Findings, table.Width(a.streams.Out)))
 	if len(v.Jobs) > 0 {
 		fmt.Fprintln(out)
 	}

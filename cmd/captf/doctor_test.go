@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -99,10 +101,26 @@ func TestResultWithoutPod(t *testing.T) {
 	c.Put(t, statetest.Gzip([]byte(document(7))))
 	job := putJob(t, c, naming.Apply, 1, batchv1.JobFailed)
 	putResult(t, c, job, &result.Result{Version: result.Version, Op: "apply", Error: &result.Error{Step: "apply", Kind: result.KindInterrupted, Tail: "told to stop"}})
-	p.run(t, "doctor", "tm/worker-0").want(t, 0, "Interrupted: told to stop;", "launch it again")
+	p.run(t, "doctor", "tm/worker-0").want(t, 1, "!!   job     The apply was interrupted", "told to stop", "Launch it again")
 	few := program{kubeconfig: kubetest.Shared(t).Kubeconfig(t, c.Object.Namespace,
 		rules("secrets get,list; leases get,list; jobs get,list; pods get,list"))}
-	few.run(t, "doctor", "tm/worker-0").want(t, 0, "(pod-lost)", "its result may be in a ConfigMap, which could not be read", job.Name+"-result")
+	few.run(t, "doctor", "tm/worker-0").want(t, 1, "lost its pod", "its result may be in a ConfigMap, which could not be read", job.Name+"-result")
+}
+
+func TestDoctorShowsTheJobsIfTheApprovalsCannotBeRead(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	p := operator(t, c)
+	c.Put(t, statetest.Gzip([]byte(document(7))))
+	damaged := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: approval.SecretName(c.Suffix)}, Data: map[string][]byte{approval.DataKey: []byte("{")}}
+	_, err := c.Secrets.Create(t.Context(), damaged, metav1.CreateOptions{})
+	check(t, err)
+	const unread = "!!   job     the approvals could not be read: secret captf-approvals-"
+	job := putJob(t, c, naming.Apply, 1, batchv1.JobComplete)
+	p.run(t, "doctor", "tm/worker-0").want(t, 1, unread, job.Name+": Succeeded")
+	putJob(t, c, naming.Destroy, 2, batchv1.JobFailed)
+	p.run(t, "doctor", "tm/worker-0").want(t, 1, unread, "The destroy lost its pod", "-> captf launch destroy")
+	p.run(t, "status").want(t, 0, "the approvals could not be read")
 }
 
 // A state that is too large for a Secret cannot be restored either.
@@ -155,7 +173,7 @@ func TestDoctorOfAKilledRun(t *testing.T) {
 	held := lock.FromLease(killed(t, c))
 	p := operator(t, c)
 	e := p.run(t, "doctor", "tm/worker-0")
-	e.want(t, 1, "!!   lock    Foreign", "-> make sure that the holder is dead, then: captf lock release tm/worker-0 -n "+c.Object.Namespace+" --foreign --id "+held.ID())
+	e.want(t, 1, "!!   lock    Foreign", "make sure that the holder is dead, then:\n             -> captf lock release tm/worker-0 -n "+c.Object.Namespace+" --foreign --id "+held.ID())
 	heldBy(t, c, "runner@"+ownPod(t, c))
 	p.run(t, "doctor", "tm/worker-0").want(t, 0, "note lock    Stale", "the next Job releases it", "-> captf lock release tm/worker-0")
 	p.argv0 = "/usr/local/bin/kubectl-captf"
@@ -197,7 +215,7 @@ func TestDoctorOfAStateThatCouldNotBeSaved(t *testing.T) {
 		},
 		{Area: "copies", Level: doctor.Note, Text: "no backup", Next: "captf state backup tm/worker-0 -n " + c.Object.Namespace},
 	}
-	if diff := cmp.Diff(want, v.Findings); diff != "" {
+	if diff := cmp.Diff(want, v.Findings, cmpopts.IgnoreFields(doctor.Finding{}, "Steps", "story")); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)
 	}
 	if len(v.Jobs) != 1 || v.Jobs[0].Verdict != launch.StateUnsaved || v.Healthy {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/text/table"
 )
@@ -20,6 +21,6 @@ func (a *app) answerResume(ctx context.Context, stack string) error {
 	if !found {
 		return cmdline.Usagef(unknown+": %s doctor %s -n %s says how the stack stands", cl.captf, cl.name(o), o.Namespace)
 	}
-	fmt.Fprintf(a.streams.ErrOut, "%s: %s\n%s\n  -> %s\n", a.name, unknown, table.Printable(f.Text), table.Printable(f.Next))
+	fmt.Fprintf(a.streams.ErrOut, "%s: %s\n%s", a.name, unknown, doctor.Screen([]doctor.Finding{f}, table.Width(a.streams.ErrOut)))
 	return cmdline.Exit{Code: cmdline.ExitUsage}
 }

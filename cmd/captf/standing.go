@@ -12,9 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
-	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -25,6 +24,9 @@ type standing struct {
 	destroyed time.Time
 	// problem says why the history cannot be read. The rest then goes by the Jobs alone.
 	problem string
+	// stopped has the facts of the incident, if there is one, and unread says which of them could not be read.
+	stopped *next.Facts
+	unread  []error
 }
 
 // standingOf takes the outcomes of unrecorded Jobs from judged.
@@ -47,31 +49,24 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 		st.destroyed = h.Destroyed
 		st.Summary = history.Summary{Last: st.Last}
 	}
-	if st.Waits != history.Apply {
+	if st.Incident == nil {
 		return st, nil
 	}
-	record, err := cl.approvals(ctx, s)
-	if err != nil {
-		st.problem = err.Error()
-	}
-	_, ended := st.Unfinished.ApprovalEnded(&record)
-	if ended || st.Unfinished.Reason == jobmark.ReasonCancelled {
-		st.Waits = history.Plan
+	st.stopped, st.unread = cl.factsOf(ctx, s, *st.Incident, judged)
+	if !st.stopped.Managed() {
+		st.Waits = st.stopped.Step(next.Words{}).Waits
 	}
 	return st, nil
 }
 
-// approvals returns the stack's record of approvals. It lists that one Secret, because status needs no right to get any.
-func (cl *cluster) approvals(ctx context.Context, s *inventory.Stack) (record approval.Ledger, err error) {
-	name := approval.SecretName(s.Suffix)
-	list, err := cl.client.CoreV1().Secrets(s.Object.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
-	if err == nil && len(list.Items) > 0 {
-		record, err = approval.Decode[approval.Ledger](list.Items[0].Data[approval.DataKey])
-	}
-	if err != nil {
-		return record, fmt.Errorf("secret %s: %w", name, err)
-	}
-	return record, nil
+func (cl *cluster) readerOf(s *inventory.Stack) next.Reader {
+	return next.Reader{Client: cl.client, Namespace: s.Object.Namespace, Suffix: s.Suffix, FlagsOf: launchFlags}
+}
+
+func (cl *cluster) factsOf(ctx context.Context, s *inventory.Stack, in history.Incident, judged []launch.Run) (*next.Facts, []error) {
+	facts, unread := cl.readerOf(s).Read(ctx, in)
+	facts.Judged = judged
+	return &facts, unread
 }
 
 // markStopping marks the running Jobs whose pods are being deleted, both in the stack and among runs. It marks
@@ -121,7 +116,6 @@ func takeOutcomes(runs []history.Run, judged []launch.Run) {
 		if i < 0 || r.Outcome == nil {
 			continue
 		}
-		o := r.Outcome
-		runs[i].SetOutcome(history.Outcome{Verdict: string(o.Verdict), Reason: o.Reason, Message: o.Message, Unfinished: o.Unfinished}, o.Result)
+		next.SetOutcome(&runs[i], *r.Outcome)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
@@ -69,7 +71,7 @@ func (a *app) newStatusCommand() *cobra.Command {
 }
 
 // status makes two lists, a third if a run may be waiting for an answer, and more for each stack
-// whose Job runs or has ended unwatched, or whose apply is unfinished.
+// whose Job runs or has ended unwatched, or whose apply or destroy has stopped.
 func (cl *cluster) status(ctx context.Context) ([]statusView, error) {
 	stacks, err := cl.inventory().Stacks(ctx)
 	if err != nil {
@@ -130,6 +132,11 @@ func viewStatus(s *inventory.Stack, st standing) statusView {
 	v := statusView{
 		object: s.Object, Namespace: s.Object.Namespace, Suffix: s.Suffix, Destroyed: st.destroyed, Problem: st.problem, WaitsFor: st.Waits,
 		Last: viewRun(st.Last), Check: viewRun(st.Check), Unfinished: viewRun(st.Unfinished), Applied: viewRun(st.Applied),
+	}
+	for _, err := range st.unread {
+		if !apierrors.IsForbidden(err) { // whoever may only list does without the journal
+			v.Problem = cmp.Or(v.Problem, err.Error())
+		}
 	}
 	if s.Exact() {
 		v.Object = inventory.Name(s.Object)

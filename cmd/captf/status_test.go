@@ -128,7 +128,7 @@ func TestStatusWithoutAHistory(t *testing.T) {
 	c.Put(t, statetest.Gzip([]byte(document(7))))
 	p.run(t, "status").matches(t, "tm/worker-0 - no run is recorded")
 	annotate(putJob(t, c, naming.Apply, 1, batchv1.JobFailed), launch.AnnotationOutcome, `{"verdict":"Failed","reason":"oom-killed","source":"conditions"}`)
-	p.run(t, "status").matches(t, `tm/worker-0 apply Failed \(oom-killed\) \S+ - - -`)
+	p.run(t, "status").matches(t, `tm/worker-0 apply Failed \(oom-killed\) \S+ - - apply`)
 
 	asking := putJob(t, c, naming.Apply, 2, "")
 	annotate(asking, launch.AnnotationApproval, `{"Await":600000000000}`)

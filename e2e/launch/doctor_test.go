@@ -3,6 +3,7 @@
 package launch
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 type person struct {
 	*site
 	shell []string
+	cwd   string // empty for a new folder with each command
 }
 
 func (s *site) newPerson() *person {
@@ -33,7 +35,7 @@ func (s *site) newPerson() *person {
 func (p *person) paste(line string) (said string, code int) {
 	cmd := exec.CommandContext(p.Context(), "sh", "-c", line)
 	cmd.Env = p.shell
-	cmd.Dir = p.TempDir()
+	cmd.Dir = cmp.Or(p.cwd, p.TempDir())
 	ended := make(chan []byte, 1)
 	go func() {
 		out, _ := cmd.CombinedOutput() // the exit code tells
@@ -101,12 +103,12 @@ func TestDoctorsAdviceFinishesTheApply(t *testing.T) {
 		waits, says string
 		slow        bool
 	}{
-		"deleted pod": {signal: syscall.SIGTERM, waits: "apply", says: "a provisioner of terraform_data.script"},
+		"deleted pod": {signal: syscall.SIGTERM, waits: "apply", says: "A provisioner of terraform_data.script"},
 		"lost node":   {signal: syscall.SIGKILL, evicted: true, waits: "apply", says: "may have been cut off"},
-		"cancel":      {signal: syscall.SIGTERM, meanwhile: "captf launch cancel prod", waits: "plan", says: "a cancel has ended its approval"},
-		"eviction":    {signal: syscall.SIGTERM, evicted: true, waits: "apply", says: "launch it again", slow: true},
-		"kill":        {signal: syscall.SIGKILL, waits: "apply", says: "launch it again", slow: true},
-		"state push": {signal: syscall.SIGTERM, waits: "plan", says: "has ended its approval", slow: true,
+		"cancel":      {signal: syscall.SIGTERM, meanwhile: "captf launch cancel prod", waits: "plan", says: "was ended by a cancel"},
+		"eviction":    {signal: syscall.SIGTERM, evicted: true, waits: "apply", says: "Launch it again", slow: true},
+		"kill":        {signal: syscall.SIGKILL, waits: "apply", says: "Launch it again", slow: true},
+		"state push": {signal: syscall.SIGTERM, waits: "plan", says: "Its approval was ended by", slow: true,
 			meanwhile: `captf launch attach prod; captf state pull prod | sed 's/"serial": */&9/' | captf state push prod - --force`},
 	} {
 		if tt.slow && testing.Short() {
@@ -126,7 +128,7 @@ func TestDoctorsAdviceFinishesTheApply(t *testing.T) {
 				p.wantSaid("captf status -o json", 0, `"waitsFor": "`+tt.waits+`"`)
 
 				text, next := p.advice()
-				p.wantSaid("captf resume prod", 2, text, next, tt.says, "from the folder "+s.dir)
+				p.wantSaid("captf resume prod", 2, next, tt.says, "The apply of "+s.dir)
 				if strings.Contains(text+next, hash) != (tt.waits == "apply") || strings.Contains(s.ran[1].String(), "hidden-1") {
 					s.Errorf("the advice must have the hash only while it approves, and the Job no value: %s", next)
 				}
@@ -158,7 +160,7 @@ func TestLaunchsAdviceCanBePasted(t *testing.T) {
 		s.takeNextPod(syscall.SIGTERM, exists(world, "reached"))
 		said := p.wantSaid("captf launch apply prod --image stock --note \"ann's fix\" --on-unknown stop --checkpoint=false --guard-deletes "+
 			"--target terraform_data.script --var n=2 --auto-approve -f "+s.dir, 3, "--on-unknown stop", "--checkpoint=false")
-		_, next, _ := strings.Cut(said, "and then run ")
+		_, next, _ := strings.Cut(said, "-> ")
 		if strings.Contains(said, "hidden-1") || strings.Contains(next, "n=2") || strings.Contains(next, "--auto-approve") {
 			s.Errorf("the advice has a value, or does not ask: %s", next)
 		}

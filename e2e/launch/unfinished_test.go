@@ -153,7 +153,7 @@ func TestRecoverNeedsOnlyTheStack(t *testing.T) {
 		s.launch(0, "plan "+inputs, "has no hash")
 		s.captf(person, 0, "status prod", " recovery ", "UNFINISHED")
 		s.captf(person, 0, "plan show prod", "hash -", "launch recover")
-		s.captf(person, 0, "doctor prod", "is unfinished", "has no hash", " launch recover ")
+		s.captf(person, 1, "doctor prod", "lost its pod", "gets no hash", " launch recover ")
 		s.launch(2, "recover", "token, which is ephemeral")
 		s.launch(2, "destroy", "token, which is ephemeral")
 		if record := s.unfinishedRecord(); !strings.Contains(record, files) || strings.Contains(record, "only-once") {

@@ -26,7 +26,7 @@ func TestPipelineRecoversBeforeItPlans(t *testing.T) {
 	if out := printed("launch recover"); strings.Contains(out, "p3:") {
 		t.Errorf("the first plan prints a hash:\n%s", out)
 	}
-	s.captf(t, 0, "doctor OBJECT", " launch recover ")
+	s.captf(t, 1, "doctor OBJECT", " launch recover ")
 	if o := s.launch(t, 0, "recover", "recovering what"); o.Result.Recovery.Imported != 1 || o.Result.Changes != nil {
 		t.Errorf("want one import, and no change\n%s", o)
 	}

@@ -86,6 +86,33 @@ func (c Command) Plan() Command {
 	return c
 }
 
+// Replacing returns the command with a --replace for each of these addresses.
+func (c Command) Replacing(addresses ...string) Command {
+	for _, at := range addresses {
+		f := Flag{Name: "replace", Value: at}
+		if !slices.Contains(c.Flags, f) {
+			c.Flags = append(slices.Clip(c.Flags), f)
+		}
+	}
+	return c
+}
+
+// CarryingOut turns the command of a plan into one with the operation of another, and with those of its flags that a
+// plan cannot have. Any other command stays as it is.
+func (c Command) CarryingOut(other Command) Command {
+	if c.Op != naming.Plan {
+		return c
+	}
+	c = c.Without("destroy", "plan-json")
+	c.Op = other.Op
+	for _, f := range other.Flags {
+		if f.NotForPlan {
+			c.Flags = append(c.Flags, f)
+		}
+	}
+	return c
+}
+
 // After returns the command without the limit that has ended its run, which the next run would reach too.
 func (c Command) After(o launch.Outcome) Command {
 	if o.Reason == launch.ReasonOOMKilled {

@@ -180,7 +180,7 @@ func TestNoSuccessorWhileTheOldPodMayRun(t *testing.T) {
 	ended := term.begin(term.args("apply", "--approve", someHash)...)
 	term.startPod(term.job())
 	term.code(ended, 3)
-	term.says(term.err, "may still be running", "--approve "+someHash)
+	term.says(term.err, "may still be running", "captf doctor ")
 	term.wantJobs(1)
 }
 

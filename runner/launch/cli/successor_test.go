@@ -161,7 +161,7 @@ func TestNoSuccessor(t *testing.T) {
 	}{
 		"reports no eviction":             {"apply", changed(func(e *jobtest.End) { e.Disrupted = false }), 3},
 		"has reached its deadline":        {"apply", jobtest.End{Code: 137, Disrupted: true, Condition: batchv1.JobReasonDeadlineExceeded}, 3},
-		"raise --memory":                  {"apply", jobtest.End{Code: 137, Disrupted: true, Reason: "OOMKilled", Condition: evicted.Condition}, 1},
+		"Raise --memory":                  {"apply", jobtest.End{Code: 137, Disrupted: true, Reason: "OOMKilled", Condition: evicted.Condition}, 1},
 		"the run has failed":              {"apply", failedInDrain, 1},
 		"exec is never repeated":          {"exec -- state list", evicted, 3},
 		"--retries 0":                     {"apply --retries 0", evicted, 3},
@@ -176,7 +176,7 @@ func TestNoSuccessor(t *testing.T) {
 			term.mounted()
 			term.end(tt.end)
 			term.code(ended, tt.code)
-			term.says(term.err, why, "run captf launch "+words[0])
+			term.says(term.err, why, "-> captf launch ")
 			term.wantJobs(1)
 		})
 	}

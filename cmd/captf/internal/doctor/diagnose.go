@@ -8,6 +8,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -43,6 +44,10 @@ type Finding struct {
 	Level Level  `json:"level"`
 	Text  string `json:"text"`
 	Next  string `json:"next,omitempty"`
+	// Steps has the commands one by one, if there is more to say than Next.
+	Steps []next.Part `json:"steps,omitempty"`
+
+	story []string // what Text says before the steps, in sentences
 }
 
 // Diagnose returns the findings in the order in which to deal with them.
@@ -93,7 +98,7 @@ func (s Observed) unseen(err error) Finding {
 		if d.Group != "" {
 			resource += "." + d.Group
 		}
-		f.Next = fmt.Sprintf("%s auth can-i --list -n %s, then ask for access to %s", s.Kubectl, s.Object.Namespace, resource)
+		return f.with(do("", s.Kubectl+" auth can-i --list -n "+s.Object.Namespace), do("then ask for access to "+resource))
 	}
 	return f
 }
@@ -145,8 +150,7 @@ func (s Observed) ofReading() []Finding {
 	v, message := s.State, state.Readable(s.State.Err).Message
 	if replaced, ok := errors.AsType[*backup.ReplacedError](v.Err); ok {
 		b := replaced.Backup
-		return []Finding{{Level: Problem, Text: message,
-			Next: "look first: " + s.compare(b.Name) + "; then: " + s.restore(b, "--lineage", shell.Quote(b.Lineage))}}
+		return []Finding{Finding{Level: Problem, Text: message}.with(s.compareAndRestore(b, "--lineage", shell.Quote(b.Lineage))...)}
 	}
 	switch verdict := s.verdict(); {
 	case v.Err == nil:
@@ -160,12 +164,12 @@ func (s Observed) ofReading() []Finding {
 	case verdict == trust.Elsewhere:
 		return []Finding{{Level: Fine, Text: message + "; only its Jobs see it, and it has no backups here"}}
 	case verdict == trust.Lost:
-		return []Finding{{Level: Problem, Text: "lost: a Job has applied, but the Secret is gone; the next apply would create everything again", Next: s.restoreNewest()}}
+		return []Finding{Finding{Level: Problem, Text: "lost: a Job has applied, but the Secret is gone; the next apply would create everything again"}.with(s.restoreNewest()...)}
 	case verdict == trust.Unwritten:
 		return []Finding{s.withoutState()}
 	case verdict == trust.Changing:
-		return []Finding{{Level: Note, Text: "cannot be read now, but the holder of the lock may be writing it: " + message,
-			Next: "once the holder is gone: " + s.command("doctor")}}
+		f := Finding{Level: Note, Text: "cannot be read now, but the holder of the lock may be writing it: " + message}
+		return []Finding{f.with(do("once the holder is gone:", s.command("doctor")))}
 	case verdict == trust.Torn:
 		return []Finding{{Level: Note, Text: "torn by a killed run; leave its lock alone, and the next Job mends it: " + message}}
 	case errors.Is(v.Err, state.TooLarge): // every backup is older, so a restore would forget resources
@@ -173,7 +177,7 @@ func (s Observed) ofReading() []Finding {
 	case v.Cure:
 		return []Finding{{Level: Problem, Text: message, Next: v.Next}}
 	}
-	return []Finding{{Level: Problem, Text: message, Next: s.restoreNewest()}}
+	return []Finding{Finding{Level: Problem, Text: message}.with(s.restoreNewest()...)}
 }
 
 // withoutState says why there is no state, where none is expected.
@@ -197,26 +201,34 @@ func (s Observed) gone() bool {
 
 // restore returns the command that restores a copy. The user fills in IMAGE and ROOT, which are
 // those of the object's other Jobs. A copy that the runtime may be unable to store is to be pulled.
-func (s Observed) restore(c backup.Set, flags ...string) string {
+func (s Observed) restore(c backup.Set, flags ...string) []next.Part {
 	restore := s.command("launch restore", "--image IMAGE -f ROOT --backup", c.Name, strings.Join(flags, " "))
-	shrink := "it is too large for a Secret, so make it smaller or store it elsewhere: " + s.pull(c.Name) + " > state.json"
+	const shrink = "it is too large for a Secret, so make it smaller or store it elsewhere:"
+	pull := s.pull(c.Name) + " > state.json"
 	switch {
 	case c.Size <= state.ChunkSize:
-		return restore
+		return []next.Part{do("", restore)}
 	case s.tooLarge():
-		return shrink
+		return []next.Part{do(shrink, pull)}
 	case s.seenChunked():
-		return restore
+		return []next.Part{do("", restore)}
 	}
-	return "only with Terraform 1.6 or later: " + restore + "; otherwise " + shrink
+	return []next.Part{do("only with Terraform 1.6 or later:", restore), do("otherwise "+shrink, pull)}
+}
+
+func (s Observed) compareAndRestore(c backup.Set, flags ...string) []next.Part {
+	restore := s.restore(c, flags...)
+	restore[0].Text = strings.TrimSpace("then: " + restore[0].Text)
+	return append([]next.Part{do("look first:", s.compare(c.Name))}, restore...)
 }
 
 // restoreNewest returns the command for a state that is missing or unreadable.
-func (s Observed) restoreNewest() string {
+func (s Observed) restoreNewest() []next.Part {
 	if best, ok := s.newest(); ok {
 		return s.restore(best)
 	}
-	return "there is no complete copy; list what exists: " + s.Kubectl + " get secret -n " + s.Object.Namespace + " -l tfstateSecretSuffix=" + naming.Suffix(s.Object)
+	list := s.Kubectl + " get secret -n " + s.Object.Namespace + " -l tfstateSecretSuffix=" + naming.Suffix(s.Object)
+	return []next.Part{do("there is no complete copy; list what exists:", list)}
 }
 
 // newest returns the newest complete copy. It does not go by serial, because a restore may set that
@@ -244,7 +256,7 @@ func (s Observed) ofLock() []Finding {
 	case lock.Alive:
 		return []Finding{{Level: Fine, Text: text, Next: fmt.Sprintf("%s logs -f -n %s %s", s.Kubectl, s.Object.Namespace, info.Host())}}
 	case lock.Stale:
-		if s.incident() != nil {
+		if s.hasIncident() {
 			return []Finding{{Level: Fine, Text: text + "; the next Job releases it"}}
 		}
 		if info.Operation == naming.OperationProxy {
@@ -252,7 +264,8 @@ func (s Observed) ofLock() []Finding {
 		}
 		return []Finding{{Level: Note, Text: text + "; the next Job releases it", Next: s.command("lock release")}}
 	}
-	return []Finding{{Level: Problem, Text: text, Next: "make sure that the holder is dead, then: " + s.command("lock release", "--foreign --id", shell.Quote(v.Lock.ID()))}}
+	release := s.command("lock release", "--foreign --id", shell.Quote(v.Lock.ID()))
+	return []Finding{Finding{Level: Problem, Text: text}.with(do("make sure that the holder is dead, then:", release))}
 }
 
 func (s Observed) ofLeases() []Finding {
@@ -288,7 +301,7 @@ func (s Observed) ofCopies() []Finding {
 		}
 	}
 	f := Finding{Level: Fine, Text: fmt.Sprintf("%d complete %s", complete, plural.Of("backup", complete))}
-	if complete == 0 && s.State.Summary != nil && s.incident() == nil {
+	if complete == 0 && s.State.Summary != nil && !s.hasIncident() {
 		f = Finding{Level: Note, Text: without, Next: s.command("state backup")}
 	}
 	return append(all, f)
@@ -302,14 +315,14 @@ func (s Observed) ofRescue(c backup.Set) Finding {
 		return Finding{Level: Note, Text: text + ", but the state is gone: if none of its resources exist any more, delete the set", Next: s.explain(c.Name)}
 	case !c.Complete():
 		return Finding{Level: Problem, Text: text + ", but is incomplete", Next: s.command("state rescue")}
-	case s.pushedNext(c) && c.Size <= state.ChunkSize && s.incident() != nil:
+	case s.pushedNext(c) && c.Size <= state.ChunkSize && s.hasIncident():
 		return Finding{Level: Fine, Text: text + ": the next Job pushes it"}
 	case s.pushedNext(c) && c.Size <= state.ChunkSize:
 		return Finding{Level: Note, Text: text + ": the next Job pushes it", Next: s.compare(c.Name)}
 	case errors.Is(s.State.Err, state.TooLarge):
 		return Finding{Level: Note, Text: text + ", and the state is too large to be compared with it", Next: s.explain(c.Name)}
 	case in == nil:
-		return Finding{Level: Problem, Text: text + ", and there is no readable state", Next: s.restore(c)}
+		return Finding{Level: Problem, Text: text + ", and there is no readable state"}.with(s.restore(c)...)
 	case in.Lineage != c.Lineage:
 		return Finding{Level: Note, Text: text + ", but another lineage than the state", Next: s.compare(c.Name)}
 	case in.Serial >= c.Serial:
@@ -318,7 +331,7 @@ func (s Observed) ofRescue(c backup.Set) Finding {
 		return Finding{Level: Problem, Text: fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run, and the newer state is too large for a Secret: "+
 			"make it smaller or store it elsewhere before running anything else", text, in.Serial), Next: s.pull(c.Name) + " > state.json"}
 	default:
-		return Finding{Level: Problem, Text: fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run; restore the set before running anything else", text, in.Serial),
-			Next: "look first: " + s.compare(c.Name) + "; then: " + s.restore(c)}
+		text = fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run; restore the set before running anything else", text, in.Serial)
+		return Finding{Level: Problem, Text: text}.with(s.compareAndRestore(c)...)
 	}
 }

@@ -6,35 +6,49 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Only a controller retries an interrupted Job. The pod is usually gone, so the advice must not
-// point to its log.
-func TestInterruptedJob(t *testing.T) {
-	s := Observed{Name: "tm/worker-0", Captf: "captf", Kubectl: "kubectl --context=c", Object: naming.Object{Kind: naming.Machine, Namespace: "n", Name: "worker-0"}}
-	const launchIt, attach, events = "captf launch apply tm/worker-0 -n n --image IMAGE -f ROOT", "captf launch attach -n n the-job", "kubectl --context=c get events -n n"
-	res := &result.Result{Version: result.Version, Op: "apply"}
+// A controller retries its own Job. The pod is usually gone, so the advice must not point to its log.
+func TestInterruptedJobOfAController(t *testing.T) {
+	s := Observed{Captf: "captf", Object: naming.Object{Namespace: "n"}}
+	outcome := &launch.Outcome{Verdict: launch.Interrupted, Result: &result.Result{}}
+	f := s.ended(launch.Run{Name: "the-job", Finished: true, Outcome: outcome, Owner: corev1.ObjectReference{UID: "uid-1"}})
+	if f.Level != Note || !strings.Contains(f.Text, "it will be retried") || f.Next != "captf launch attach -n n the-job" {
+		t.Errorf("got %+v", f)
+	}
+}
+
+func TestInterruptedJobOfAPerson(t *testing.T) {
+	const flags = " prod -n n --image IMAGE -f ROOT"
+	res := &result.Result{}
 	for name, tt := range map[string]struct {
-		op         naming.Op
-		owner      types.UID
-		outcome    launch.Outcome
-		text, next string
+		run   launch.Run
+		level Level
+		next  string
 	}{
-		"by hand":       {naming.Apply, "", launch.Outcome{Result: res}, "launch it again", launchIt + " OTHER_FLAGS"},
-		"by controller": {naming.Apply, "uid-1", launch.Outcome{Result: res}, "it will be retried", attach},
-		"not begun":     {naming.Apply, "", launch.Outcome{Untouched: true}, "it had not started: find out what stopped it, then launch it again", "look first: " + events},
-		"a restore":     {naming.Restore, "", launch.Outcome{Result: res}, "launch it again", "captf launch restore tm/worker-0 -n n --image IMAGE -f ROOT --backup NAME"},
+		"apply":   {launch.Run{Job: naming.Job{Op: naming.Apply}, Outcome: &launch.Outcome{Result: res}}, Problem, "captf launch apply" + flags + " OTHER_FLAGS"},
+		"drift":   {launch.Run{Job: naming.Job{Op: naming.Drift}, Outcome: &launch.Outcome{Result: res}}, Note, "captf launch drift prod -n n"},
+		"restore": {launch.Run{Job: naming.Job{Op: naming.Restore}, Outcome: &launch.Outcome{Result: res}}, Note, "captf launch restore" + flags + " --backup NAME OTHER_FLAGS"},
+		"not begun": {
+			launch.Run{Job: naming.Job{Op: naming.Apply}, Outcome: &launch.Outcome{Untouched: true}}, Problem,
+			"look first: kubectl get events -n n --sort-by=.lastTimestamp | grep the-job; then: captf launch apply" + flags + " OTHER_FLAGS",
+		},
+		"targeted": {
+			launch.Run{Job: naming.Job{Op: naming.Destroy}, Outcome: &launch.Outcome{Result: res}, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}, Problem,
+			"captf launch destroy" + flags + " --target 'a.b[0]' OTHER_FLAGS",
+		},
 	} {
-		tt.outcome.Verdict = launch.Interrupted
-		run := launch.Run{Name: "the-job", Job: naming.Job{Op: tt.op}, Finished: true, Outcome: &tt.outcome, Owner: corev1.ObjectReference{UID: tt.owner}}
-		if f := s.ended(run); !strings.Contains(f.Text, tt.text) || !strings.HasPrefix(f.Next, tt.next) {
-			t.Errorf("%s: %q, next %q; want %q, next %q", name, f.Text, f.Next, tt.text, tt.next)
+		tt.run.Name, tt.run.UID, tt.run.Outcome.Verdict = "the-job", "1", launch.Interrupted
+		s := Observed{Name: "prod", Captf: "captf", Kubectl: "kubectl", Object: naming.Object{Namespace: "n"}, Runs: []launch.Run{tt.run}}
+		s.Stopped = &next.Facts{Incident: *next.Alone(*s.InterruptedAlone()), Judged: s.Runs}
+		if f, _ := s.Incident(); f.Level != tt.level || f.Next != tt.next {
+			t.Errorf("%s: %s, next %q; want %s, next %q", name, f.Level, f.Next, tt.level, tt.next)
 		}
 	}
 }
@@ -59,22 +73,32 @@ func TestLostState(t *testing.T) {
 	}
 }
 
-func TestTargetedRunIsRepeatedAsSuch(t *testing.T) {
-	r := launch.Run{Job: naming.Job{Op: naming.Destroy}, Outcome: &launch.Outcome{}, Scope: &naming.Scope{Targets: []string{"a.b[0]"}}}
-	if f := (Observed{}).interrupted(r, launch.Outcome{}, ""); !strings.Contains(f.Next, "-f ROOT --target 'a.b[0]'") {
-		t.Errorf("the next command is %s", f.Next)
+func TestApplyWithoutItsJobGetsPlaceholders(t *testing.T) {
+	apply := history.Run{UID: "1", Job: "gone", Op: naming.Apply, Outcome: "Interrupted", Unfinished: true, Targeted: true, Approved: "p3:1", Who: "ann", Commit: "abc"}
+	s := Observed{Name: "prod", Captf: "captf", Object: naming.Object{Namespace: "n"}, Stopped: &next.Facts{Incident: history.Incident{Run: &apply}}}
+	f, _ := s.Incident()
+	if f.Next != "captf launch apply prod -n n --image IMAGE -f ROOT --target ADDRESS --approve p3:1 OTHER_FLAGS" || !strings.Contains(f.Text, "(ann, commit abc)") {
+		t.Errorf("got %+v", f)
+	}
+	s.Stopped.Judged = []launch.Run{{Owner: corev1.ObjectReference{UID: "uid-1"}}}
+	if f, found := s.Incident(); found {
+		t.Errorf("for a controller's stack, the advice is %+v", f)
 	}
 }
 
-func TestApplyWithoutItsJobGetsPlaceholders(t *testing.T) {
-	apply := history.Run{UID: "1", Job: "gone", Op: naming.Apply, Outcome: "Interrupted", Unfinished: true, Targeted: true, Approved: "p3:1", Who: "ann", Commit: "abc"}
-	s := Observed{Name: "prod", Captf: "captf", Object: naming.Object{Namespace: "n"}, Summary: history.Summarize([]history.Run{apply}, nil)}
-	f, _ := s.Incident()
-	if f.Next != "captf launch apply prod -n n --image IMAGE -f ROOT --target ADDRESS --approve p3:1 OTHER_FLAGS" || !strings.Contains(f.Text, "ann launched at commit abc") {
-		t.Errorf("got %+v", f)
+func TestScreenBeginsWithWhatNeedsAPerson(t *testing.T) {
+	findings := []Finding{
+		{Area: "state", Level: Fine, Text: "readable"},
+		Finding{Area: "lock", Level: Problem, Text: "held\x1b"}.with(do("look first:", "a"), do("then:", "b")),
 	}
-	s.Runs = []launch.Run{{Name: "retry"}}
-	if f, found := s.Incident(); found {
-		t.Errorf("while a Job runs, the advice is %+v", f)
+	const want = `!!   lock    held?
+             look first:
+             -> a
+             then:
+             -> b
+ok   state   readable
+`
+	if got := Screen(findings, 0); got != want || findings[1].Next != "look first: a; then: b" {
+		t.Errorf("next is %q, and the screen\n%s", findings[1].Next, got)
 	}
 }

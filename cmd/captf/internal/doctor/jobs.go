@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -19,9 +18,8 @@ func (s Observed) ofJobs() []Finding {
 		return append([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork()...)
 	}
 	var all []Finding
-	incident := s.incident()
 	for i, r := range s.Runs {
-		if incident.covers(r) {
+		if s.covers(r) {
 			continue
 		}
 		switch {
@@ -38,7 +36,7 @@ func (s Observed) ofJobs() []Finding {
 // running is the finding for an unfinished Job.
 func (s Observed) running(r launch.Run) Finding {
 	namespace := s.Object.Namespace
-	if s.Details[r.Name].Record.Stopping() {
+	if s.Stopping[r.Name] {
 		return Finding{Level: Note, Text: r.Name + " is stopping: its pod has been told to save the state and to end", Next: s.outcome(r)}
 	}
 	for _, p := range r.Pods {
@@ -97,7 +95,7 @@ func (s Observed) ended(r launch.Run) Finding {
 	case launch.Interrupted:
 		return s.interrupted(r, o, text)
 	}
-	return Finding{Level: Problem, Text: text, Next: s.afterFailure(r, o)}
+	return Finding{Level: Problem, Text: text}.with(s.afterFailure(r, o))
 }
 
 // stateUnsaved is the finding for a Job that could not save its state, after which nothing may run.
@@ -105,7 +103,7 @@ func (s Observed) stateUnsaved(r launch.Run, o launch.Outcome, text string) Find
 	f := Finding{Level: Problem, Text: text + "; restore its state before running anything else", Next: s.command("state rescue")}
 	switch res := o.Result; {
 	case o.Recoverable():
-		return Finding{Level: Note, Text: text + "; the next apply or destroy recovers by itself", Next: s.command("state recover")}
+		return Finding{Level: Note, Text: text + "; the next apply or destroy recovers what it can", Next: s.command("state recover")}
 	case o.StateTooLarge():
 		f.Text = text + "; the state is too large for a Secret, so a restore would fail too: make it smaller or store it elsewhere before running anything else"
 	case res == nil || res.State == nil:
@@ -130,42 +128,38 @@ func (s Observed) tooLarge() bool {
 }
 
 // interrupted is the finding for an interrupted Job. Its pod is usually gone, and the log with it.
-// A Job that a person launched is not retried automatically.
 func (s Observed) interrupted(r launch.Run, o launch.Outcome, text string) Finding {
 	switch {
 	case r.Owner.UID != "" && o.Result == nil && o.Untouched:
 		return Finding{Level: Note, Text: text + "; it had not started; it will be retried", Next: s.events(r)}
 	case r.Owner.UID != "":
 		return Finding{Level: Note, Text: text + "; it will be retried", Next: s.outcome(r)}
-	case o.Reason == jobmark.ReasonCancelled:
-		return Finding{Level: Note, Text: text}
 	}
-	details := s.Details[r.Name]
-	step := s.repeat(r, relaunch.Of(r, details.Command).Approving(details.Record.Approved).After(o))
-	return Finding{Level: Note, Text: text + "; " + step.text, Next: step.next()}
+	return Finding{Level: Note, Text: text}
 }
 
 func (s Observed) events(r launch.Run) string {
 	return fmt.Sprintf("%s get events -n %s --sort-by=.lastTimestamp | grep %s", s.Kubectl, s.Object.Namespace, r.Name)
 }
 
-// afterFailure returns the next command for the reason of a failure.
-func (s Observed) afterFailure(r launch.Run, o launch.Outcome) string {
+// afterFailure returns the next step for the reason of a failure.
+func (s Observed) afterFailure(r launch.Run, o launch.Outcome) next.Part {
+	describeJob := fmt.Sprintf("%s describe job -n %s %s", s.Kubectl, s.Object.Namespace, r.Name)
 	switch o.Reason {
 	case string(result.ReasonLocked):
-		return s.command("lock show")
+		return do("", s.command("lock show"))
 	case string(result.ReasonStateDamaged), string(result.ReasonStateTooLarge):
-		return s.command("state show")
+		return do("", s.command("state show"))
 	case string(result.ReasonRecovery):
-		return s.command("state recover")
+		return do("", s.command("state recover"))
 	case string(result.ReasonRBAC):
-		return s.Kubectl + " get rolebinding -n " + s.Object.Namespace + " -o wide"
+		return do("", s.Kubectl+" get rolebinding -n "+s.Object.Namespace+" -o wide")
 	case string(result.ReasonQuota):
-		return s.Kubectl + " describe quota -n " + s.Object.Namespace
+		return do("", s.Kubectl+" describe quota -n "+s.Object.Namespace)
 	case launch.ReasonEvicted:
-		return fmt.Sprintf("%s describe job -n %s %s, and raise the limit that the message names", s.Kubectl, s.Object.Namespace, r.Name)
+		return do("raise the limit that the message names:", describeJob)
 	case launch.ReasonOOMKilled:
-		return fmt.Sprintf("%s describe job -n %s %s, and raise the memory limit", s.Kubectl, s.Object.Namespace, r.Name)
+		return do("raise the memory limit:", describeJob)
 	}
-	return s.logs(r)
+	return do("", s.logs(r))
 }

@@ -4,26 +4,27 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
-	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// ofJournal covers what dead runs have left outside the state, unless the finding of an incident does.
+// ofJournal covers what dead runs have left outside the state, as far as the finding of an incident does not.
 func (s Observed) ofJournal() (all []Finding) {
-	if s.incident() != nil {
-		return nil
+	var asked []string
+	switch {
+	case s.hasIncident():
+		asked = s.step().Asks
+	case s.deadRuns().Pending():
+		all = append(all, Finding{Level: Note, Text: "a run did not save what it did: the next apply or destroy recovers what it can"})
 	}
-	dead := s.deadRuns()
-	if dead.Pending() {
-		all = append(all, Finding{Level: Note, Text: "a run did not save what it did: the next apply or destroy recovers it"})
-	}
-	if untracked := s.untracked(); untracked != "" {
-		all = append(all, Finding{Level: Problem, Text: untracked, Next: s.command("state recover")})
+	untracked := slices.DeleteFunc(s.untracked(), func(at string) bool { return slices.Contains(asked, at) })
+	if n := len(untracked); n > 0 {
+		text := fmt.Sprintf("%d %s may exist outside the state: %s", n, plural.Of("resource", n), next.Some(untracked))
+		all = append(all, Finding{Level: Problem, Text: text, Next: s.command("state recover")})
 	}
 	return all
 }
@@ -35,24 +36,17 @@ func (s Observed) deadRuns() journal.Journal {
 	})}
 }
 
-// untracked names the resources that a person has to look for, or is empty.
-func (s Observed) untracked() string {
-	var unknown []string
+// untracked returns the addresses of the resources that a person has to look for.
+func (s Observed) untracked() (addresses []string) {
 	for _, run := range s.deadRuns().Runs {
 		for _, e := range run.BegunFirst() {
-			if run.InDoubt(e) && !e.StateOnly() && (!run.Searchable(e) || e.Searched) { // a recovery may settle the others
-				unknown = append(unknown, e.Address)
+			if next.IsUntracked(run, e) {
+				addresses = append(addresses, e.Address)
 			}
 		}
 	}
-	if len(unknown) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d %s may exist outside the state: %s", len(unknown), plural.Of("resource", len(unknown)), result.Cut(strings.Join(unknown, ", "), maxNames))
+	return addresses
 }
-
-// maxNames is how many bytes of addresses a finding has.
-const maxNames = 400
 
 // pushedNext reports whether the next run pushes this rescue set by itself.
 func (s Observed) pushedNext(c backup.Set) bool {

@@ -3,12 +3,12 @@
 package doctor
 
 import (
+	"time"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/state/trust"
-	"github.com/captf/captf-runner/internal/stored/approval"
-	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
@@ -23,6 +23,7 @@ type Observed struct {
 	Object naming.Object
 	// Name, Captf and Kubectl are the object and the two programs as a person types them.
 	Name, Captf, Kubectl string
+	Now                  time.Time
 
 	SilentErr    error // the cluster does not answer or rejects the login: nothing else was read
 	NamespaceErr error // the namespace does not exist
@@ -40,20 +41,14 @@ type Observed struct {
 	LeasesErr  error
 	Runs       []launch.Run // oldest first
 	RunsErr    error
-	Summary    history.Summary    // the same as for captf status
-	Details    map[string]Details // by the name of the Job
-	Approvals  approval.Ledger
-	Copies     []backup.Set // newest first
+	Summary    history.Summary // the same as for captf status
+	Stopping   map[string]bool // by the name of a Job: its pod has been told to stop
+	Stopped    *next.Facts     // nil if there is no incident
+	Unread     []error         // says which of those facts could not be read
+	Copies     []backup.Set    // newest first
 	CopiesErr  error
 	Journal    journal.Journal
 	JournalErr error
-}
-
-// Details is what a [launch.Run] does not say about its Job.
-type Details struct {
-	Record  history.Run
-	Command *relaunch.Command // nil if the Job records none
-	Hazards *handover.Hazards // nil if the runner has left no handover
 }
 
 // State is what was read of the state.

@@ -1,9 +1,11 @@
 package doctor
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/launch"
@@ -18,11 +20,20 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(check), Text: fmt.Sprintf(
 			"%s found drift, which an apply would undo: %s", check.Job, plural.Changes(d.Create, d.Update, d.Replace, d.Delete))})
 	}
-	if f, found := s.Incident(); found {
-		return append(all, f)
+	for _, err := range s.Unread {
+		if !errors.Is(err, next.ErrJournal) { // that has its own area
+			all = append(all, Finding{Level: Problem, Text: err.Error()})
+		}
 	}
-	if s.Summary.Unfinished != nil {
-		all = append(all, s.unfinished(s.Summary.Unfinished))
+	f, found := s.Incident()
+	if found {
+		all = append(all, f)
+	}
+	if found && s.Summary.Incident != nil { // it stands for the rest
+		return all
+	}
+	if apply := s.Summary.Unfinished; apply != nil { // something else comes first
+		all = append(all, Finding{Level: Note, Text: apply.Job + " has begun to change resources, and is unfinished until an apply succeeds"})
 	}
 	cause := s.Summary.Cause
 	if cause == nil {
@@ -35,26 +46,12 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.command("plan show"), Text: fmt.Sprintf(
 			"the plan of %s waits for approval: %s; hash %s", cause.Job, cause.Plan.Summary(), cause.Plan.Hash)})
 	case s.Summary.Waits == history.Recovery && planned:
-		all = append(all, Finding{Level: Note, Next: s.command("launch recover"), Text: hashless(cause)})
+		all = append(all, Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Job + " has no hash, because it lacks what a killed run has created"})
 	case isLast: // that Job has a finding of its own
 	case s.Summary.Waits == history.Approval, s.Summary.Waits == history.Recovery:
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(cause), Text: fmt.Sprintf("%s has stopped, and waits for %s", cause.Job, s.Summary.Waits)})
 	}
 	return all
-}
-
-func hashless(plan *history.Run) string {
-	return "the plan of " + plan.Job + " has no hash, because it lacks what a killed run has created"
-}
-
-// unfinished is the finding for an unfinished apply that is no [incident], because something else comes first.
-func (s Observed) unfinished(apply *history.Run) Finding {
-	f := Finding{Level: Note, Text: apply.Job + " has begun to change resources, and is unfinished until an apply succeeds"}
-	_, ended := apply.ApprovalEnded(&s.Approvals)
-	if apply.Approved != "" && !ended {
-		f.Text += "; it was approved by " + apply.Approved
-	}
-	return f
 }
 
 // whatHappened returns the command that shows a run, whose Job may be gone.

@@ -143,15 +143,40 @@ func (s *Screen) printResult(e Ending, r *result.Result) {
 	} else if d != nil {
 		s.Say("of an earlier run: %s", d.Summary())
 	}
-	if u := r.Unsaved; u != nil && u.Count > 0 {
+	if r.Unsaved != nil {
+		s.printUnsaved(e, *r.Unsaved, r.Journal != "")
+	}
+}
+
+// printUnsaved lists the changes that the state may lack. Only a create can leave an object that no refresh finds.
+func (s *Screen) printUnsaved(e Ending, u result.Unsaved, journaled bool) {
+	var creates, others []result.UnsavedResource
+	for _, r := range u.Resources {
+		if r.Action == "update" || r.Action == "delete" {
+			others = append(others, r)
+		} else {
+			creates = append(creates, r)
+		}
+	}
+	list := func(resources []result.UnsavedResource) {
+		for _, r := range resources {
+			s.Say("  %s %s %s", r.Action, r.Address, r.ID)
+		}
+	}
+	if n := len(creates); n > 0 {
 		next := "find them, and import or delete them"
-		if r.Journal != "" {
-			next = fmt.Sprintf("the next apply or destroy recovers those that were finished; for the rest, first see %s state recover %s", s.Captf(), s.Target(e.Object))
+		if journaled {
+			next = fmt.Sprintf("the next apply or destroy recovers what it can, and %s state recover %s lists them", s.Captf(), s.Target(e.Object))
 		}
-		s.Say("%d %s may exist but be missing from the state: %s", u.Count, plural.Of("resource", u.Count), next)
-		for _, resource := range u.Resources {
-			s.Say("  %s %s %s", resource.Action, resource.Address, resource.ID)
-		}
+		s.Say("%d %s may exist but be missing from the state: %s", n, plural.Of("resource", n), next)
+		list(creates)
+	}
+	if n := len(others); n > 0 {
+		s.Say("%d %s to what the state has may be unfinished: the next plan shows what is left", n, plural.Of("change", n))
+		list(others)
+	}
+	if n := u.Count - len(u.Resources); n > 0 {
+		s.Say("the result has no room for %d more %s that the state may lack: %s doctor %s says what to do", n, plural.Of("change", n), s.Captf(), s.Target(e.Object))
 	}
 }
 
@@ -211,7 +236,7 @@ func (s *Screen) printState(e Ending, r *result.Result) {
 	case saved.Saved == result.SavedPushed, saved.Saved == result.SavedNormally:
 		s.Say("the state was saved after all, with the changes of this run")
 	case o.Recoverable():
-		s.Say("the state is not saved (%s) %s: the next launch recovers it", saved.Saved, saved.Where)
+		s.Say("the state is not saved (%s) %s: the next launch recovers what it can", saved.Saved, saved.Where)
 	case saved.Saved == result.SavedRescued && o.StateTooLarge():
 		s.Say("the state is in %s, but too large for its own Secret: %s doctor %s says what to do", saved.Where, s.Captf(), s.Target(e.Object))
 	case saved.Saved == result.SavedRescued:

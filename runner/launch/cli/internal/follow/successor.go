@@ -10,7 +10,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
@@ -37,6 +36,10 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	hadNoPod := run.Outcome.Reason == jobmark.ReasonPodForbidden                               // its message says how to go on
 	if hadNoPod {
 		f.startProblem = ""
+	}
+	isRefused := run.Outcome.Verdict == launch.PlanChanged || run.Outcome.Verdict == launch.Blocked
+	if isRefused && run.Owner.UID == "" {
+		return true, f.finishRefused(ctx, run)
 	}
 	if !unfinished || hasPlanError || hadNoPod || run.Owner.UID != "" { // a controller starts its own Jobs
 		return true, f.finish(ctx, run)
@@ -90,9 +93,7 @@ func (f *follower) refuseSuccessor(ctx context.Context, d launch.Decision) (done
 
 // dropSuccessor ends a command whose pending successor cannot be created.
 func (f *follower) dropSuccessor(ctx context.Context, cause error) error {
-	refusal := refusalOf(cause)
-	refusal.Approved = f.pending.Desired().Approval.ExpectPlan
-	return f.finishWithoutSuccessor(ctx, f.pending.after, &refusal)
+	return f.finishWithoutSuccessor(ctx, f.pending.after, cause)
 }
 
 func refusalOf(cause error) successor.Refusal {
@@ -108,24 +109,9 @@ func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, c
 	exit := f.finish(ctx, run)
 	f.log.close()
 	refusal := refusalOf(cause)
-	next := "run " + f.nextCommand(run, refusal)
-	if refusal.First != "" {
-		next = refusal.First + ", and then " + next
-	}
-	f.Screen.Say("the launch does not go on by itself, because %s: to go on, %s", refusal.Why, next)
+	f.Screen.Say("the launch does not go on by itself, because %s", refusal.Why)
+	f.printNext(ctx, run, f.incidentOf(ctx, run), refusal.Later)
 	return exit
-}
-
-// nextCommand never turns an approved run into one without an approval.
-func (f *follower) nextCommand(run launch.Run, refusal successor.Refusal) string {
-	command := relaunch.Of(run, f.request.Command()).Approving(refusal.Approved)
-	if run.Outcome != nil {
-		command = command.After(*run.Outcome)
-	}
-	if refusal.NeedsPlan {
-		command = command.Plan()
-	}
-	return command.Line(f.Screen.Captf(), f.Screen.Target(f.id))
 }
 
 const (
@@ -152,8 +138,8 @@ func (f *follower) checkPodEnds(ctx context.Context, run launch.Run) error {
 		runs := slices.ContainsFunc(run.Pods, func(p launch.Pod) bool { return p.Name == pod.Name && !p.Ended })
 		if runs && pod.DeletionTimestamp != nil && time.Since(pod.DeletionTimestamp.Time) > overdueAfter {
 			return Exit{Code: result.ExitRetry, Err: fmt.Errorf("pod %s may still be running, because node %s does not confirm its end, so the launch does not go on by itself: "+
-				"once that machine is off, delete the node, and run %s",
-				pod.Name, pod.Spec.NodeName, f.nextCommand(run, successor.Refusal{}))}
+				"once that machine is off, delete the node, and run %s doctor %s",
+				pod.Name, pod.Spec.NodeName, f.Screen.Captf(), f.Screen.Target(f.id))}
 		}
 	}
 	return nil

@@ -59,6 +59,7 @@ func (a *Attach) Request(ctx context.Context, e Env, name string) (*Request, err
 		return nil, err
 	}
 	r := &Request{Client: stack.Client, JSON: a.output == outputJSON, command: relaunch.Decode(job.Annotations[jobmark.Command], FlagsOf)}
+	r.line = e.liner(inventory.Name(id), id.Namespace)
 	r.Follow(id, job)
 	return r, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/nonempty"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/options/planjson"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -42,6 +43,8 @@ type Request struct {
 
 	command          *relaunch.Command
 	requiresApproval bool
+	// line returns a command for this stack as a person types it.
+	line func(relaunch.Command) string
 }
 
 // Command returns the command line that repeats the launch. It is nil for an existing Job that does not record it.
@@ -74,12 +77,16 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	r := &Request{
 		Client: client, Object: object, WaitForLock: o.waitForLock, DryRun: o.dryRun, Detach: o.detach,
 		JSON: o.output == outputJSON, FailOnDrift: o.failOnDrift, PlanJSON: o.planJSON, Retries: o.retries,
-		command: new(o.commandLine()),
+		command: new(o.commandLine()), line: e.liner(arg, namespace),
 	}
 	if err := r.takeRequirement(ctx, e, o); err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+func (e Env) liner(stack, namespace string) func(relaunch.Command) string {
+	return func(c relaunch.Command) string { return c.Line(e.Name(), shell.Quote(stack)+" -n "+namespace) }
 }
 
 // clearPlanJSON comes first, so that no failure leaves the file of an earlier plan.

@@ -3,15 +3,16 @@ package request
 import (
 	"context"
 	"errors"
+	"fmt"
 
+	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 // ErrUnapproved refuses an apply or a destroy that nobody would review.
-var ErrUnapproved = errors.New("this stack requires an approval, so no job was created: " +
-	"give --approve with the hash that launch plan prints, or answer on a terminal without --auto-approve")
+var ErrUnapproved = errors.New("this stack requires an approval, so no job was created")
 
 func (r *Request) requirement() requirement.Store {
 	return requirement.Store{Secrets: r.Client.CoreV1().Secrets(r.Object.id.Namespace), Stack: r.Object.id}
@@ -32,9 +33,15 @@ func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
 	}
 	stored, err := r.requirement().Read(ctx)
 	if stored != "" || r.requiresApproval {
-		return ErrUnapproved
+		return r.unapproved(d.Op)
 	}
 	return err
+}
+
+// unapproved returns [ErrUnapproved] with the command that makes the plan to approve.
+func (r *Request) unapproved(op naming.Op) error {
+	command := relaunch.Of(launch.Run{Job: naming.Job{Op: op}}, r.Command())
+	return fmt.Errorf("%w: answer on a terminal without --auto-approve, or give --approve with the hash that this prints: %s", ErrUnapproved, r.line(command.Plan()))
 }
 
 // takeRequirement applies --require-approval, or its absence, to a new request.

@@ -15,12 +15,8 @@ import (
 // Refusal says why a Job gets no successor.
 type Refusal struct {
 	Why string
-	// First is what a person has to do before launching again, if anything.
-	First string
-	// NeedsPlan is true if the same command is not the way on, because its approval has ended or does not fit.
-	NeedsPlan bool
-	// Approved is the hash that approves the rest, if there is one.
-	Approved string
+	// Later names the Job that has taken its place, if that is why.
+	Later string
 }
 
 func (r *Refusal) Error() string { return r.Why }
@@ -62,8 +58,6 @@ func decide(f facts) (Launch, *Refusal) {
 	for _, rule := range []func(facts) *Refusal{refuseOverruled, refuseOtherEnds, refuseUnrepeatable, refuseHazards, refuseBeyondLimits} {
 		refusal := rule(f)
 		if refusal != nil {
-			refusal.Approved = f.approved
-			refusal.addHazards(f)
 			return Launch{}, refusal
 		}
 	}
@@ -86,11 +80,11 @@ func decide(f facts) (Launch, *Refusal) {
 func refuseOverruled(f facts) *Refusal {
 	switch {
 	case f.cancelled:
-		return &Refusal{Why: "it was cancelled", NeedsPlan: true}
+		return &Refusal{Why: "it was cancelled"}
 	case f.declined:
 		return &Refusal{Why: "its plan was declined"}
 	case f.later != "":
-		return &Refusal{Why: "the later job " + f.later + " has taken its place", NeedsPlan: true}
+		return &Refusal{Why: "the later job " + f.later + " has taken its place", Later: f.later}
 	}
 	return nil
 }
@@ -99,7 +93,7 @@ func refuseOverruled(f facts) *Refusal {
 func refuseOtherEnds(f facts) *Refusal {
 	switch {
 	case f.outcome.Reason == launch.ReasonOOMKilled:
-		return &Refusal{Why: "the next pod would run out of memory too", First: "raise --memory"}
+		return &Refusal{Why: "the next pod would run out of memory too"}
 	case f.outcome.Reason == string(result.ReasonDeadline):
 		return &Refusal{Why: "it has reached its deadline"}
 	case f.outcome.Verdict == launch.StateUnsaved:
@@ -107,7 +101,7 @@ func refuseOtherEnds(f facts) *Refusal {
 	case f.onlySaveFailed():
 		return nil
 	case f.outcome.Verdict != launch.Interrupted:
-		return &Refusal{Why: "the run has failed", First: "remove the cause"}
+		return &Refusal{Why: "the run has failed"}
 	case f.outcome.Reason == launch.ReasonNodeLost:
 		return &Refusal{Why: "its node has lost the container, and Kubernetes reports no eviction"}
 	case f.outcome.Reason != launch.ReasonDisruption && !f.neverStarted():
@@ -125,13 +119,13 @@ func refuseUnrepeatable(f facts) *Refusal {
 	d := f.launch.Desired
 	switch {
 	case !Repeats(d.Op):
-		return &Refusal{Why: string(d.Op) + " is never repeated", First: "check what the state has now"}
+		return &Refusal{Why: string(d.Op) + " is never repeated"}
 	case f.launch.Retries == 0: // so the runner has kept no handover
 		return &Refusal{Why: "it has --retries 0"}
 	case f.neverStarted():
 		return nil
-	case f.doubleReplace() != nil:
-		return f.doubleReplace()
+	case f.replacesUnapproved():
+		return &Refusal{Why: "--replace without an approval could replace an object twice"}
 	case gitsource.Is(f.root()) && !gitsource.Pinned(f.root()):
 		return &Refusal{Why: "the commit of its root is not known"}
 	}
@@ -148,8 +142,12 @@ func refuseHazards(f facts) *Refusal {
 		return nil
 	case f.handover == nil:
 		return &Refusal{Why: "its runner, which may be an older one, has not recorded whether that is safe"}
+	case f.handover.WriteOnly != "":
+		return &Refusal{Why: f.handover.WriteOnly + " share a generated secret in write-only arguments"}
+	case f.handover.Provisioners != "":
+		return &Refusal{Why: "a provisioner of " + f.handover.Provisioners + " may have been cut off"}
 	}
-	return cmp.Or(f.splitSecret(), f.cutProvisioner())
+	return nil
 }
 
 // refuseBeyondLimits comes last, because a person who goes on by hand needs to know the other reasons.
@@ -161,6 +159,12 @@ func refuseBeyondLimits(f facts) *Refusal {
 		return &Refusal{Why: "the job had ended before this command began to follow it"}
 	}
 	return nil
+}
+
+func (f facts) replacesUnapproved() bool {
+	d := f.launch.Desired
+	replaces := d.Op == naming.Apply && d.Scope != nil && len(d.Scope.Replace) > 0
+	return replaces && f.approved == "" && d.Approval.Await == 0
 }
 
 // neverStarted reports whether a node has refused the pod, and nothing shows that its runner ran before that.

@@ -48,20 +48,3 @@ func TestDecideAfterAnEviction(t *testing.T) {
 		})
 	}
 }
-
-// People paste the command that follows a refusal, whatever its first reason is.
-func TestRefusalNamesEveryHazardOnce(t *testing.T) {
-	for _, reason := range []string{launch.ReasonPodLost, launch.ReasonOOMKilled, "deadline", launch.ReasonDisruption} {
-		f := facts{
-			launch:   &Launch{Desired: launch.Desired{Op: naming.Apply, Scope: &naming.Scope{Replace: []string{"a.b"}}}, Retries: 3},
-			outcome:  launch.Outcome{Verdict: launch.Interrupted, Reason: reason, Unfinished: true},
-			handover: &handover.Facts{Hazards: handover.Hazards{Provisioners: "a.script", WriteOnly: "a.db, a.vault"}},
-		}
-		_, refusal := decide(f)
-		for _, want := range []string{"a.script", "can run again", "a.db, a.vault", "raise the version", "leave out"} {
-			if strings.Count(refusal.Why+refusal.First, want) != 1 || !refusal.NeedsPlan {
-				t.Errorf("%s: refusal %+v, want a plan, and %q once", reason, refusal, want)
-			}
-		}
-	}
-}

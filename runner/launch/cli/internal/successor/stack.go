@@ -72,6 +72,24 @@ func (s Stack) RunsAfter(ctx context.Context, job *batchv1.Job, jobs []*batchv1.
 	return h.Runs[i+1:], nil
 }
 
+// Summary says how the stack stands.
+func (s Stack) Summary(ctx context.Context) (history.Summary, error) {
+	secret, err := s.secret(ctx, history.SecretName(naming.Suffix(s.ID)))
+	if err != nil {
+		return history.Summary{}, err
+	}
+	jobs, err := s.Jobs(ctx)
+	if err != nil {
+		return history.Summary{}, err
+	}
+	var existing history.History
+	for _, job := range jobs {
+		existing = existing.With(store.RunOf(job))
+	}
+	h, _ := history.Decode(secret.Data) // without it, the Jobs have to do
+	return history.Summarize(h.WithJobs(existing.Runs).Runs, existing.Runs), nil
+}
+
 // Approval returns the hash that a Job was given, or that a person has said yes to. declined is true after any
 // other answer.
 func (s Stack) Approval(ctx context.Context, job *batchv1.Job) (hash string, declined bool, err error) {

@@ -64,7 +64,7 @@ func (s Stack) Find(ctx context.Context, run launch.Run, watched bool) (*batchv1
 	}
 	files, err := s.files(ctx, job)
 	if absent.Is(err) {
-		return nil, nil, &Refusal{Why: "the Secrets with its root are gone", Approved: f.approved}
+		return nil, nil, &Refusal{Why: "the Secrets with its root are gone"}
 	}
 	if err != nil {
 		return nil, nil, err

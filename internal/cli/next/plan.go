@@ -1,0 +1,98 @@
+package next
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// planAgain makes a plan with the flags of the stopped run.
+func (f Facts) planAgain(w Words) (parts []Part) {
+	command := f.command(f.repeated()).Plan()
+	if command.Value("replace") != "" {
+		parts = append(parts, say("Leave out each --replace whose object has been replaced."))
+	}
+	command = command.Replacing(f.toReplace()...)
+	return append(parts, say("Plan again; the doctor then prints the command that approves that plan:", w.launch(command)))
+}
+
+// toReplace returns the objects that only a replacement gives their new secret.
+func (f Facts) toReplace() (addresses []string) {
+	for _, o := range f.objects(cause.StaleSecret) {
+		addresses = append(addresses, o.Address)
+	}
+	return addresses
+}
+
+// newerPlan returns the run with the newest plan that could be approved in place of the stopped one, or nil.
+func (f Facts) newerPlan() *history.Run {
+	refused := f.Retry
+	leavesPlanAsItIs := len(f.objects(cause.Deleting)) == len(f.stop().Objects)
+	if refused == nil || refused.Outcome != string(launch.PlanChanged) || !leavesPlanAsItIs || !f.isApprovable(refused) {
+		refused = nil
+	}
+	switch {
+	case f.Plan == nil || !f.isApprovable(f.Plan) || !f.isAboutTheSame(f.Plan):
+		return refused
+	case refused != nil && refused.Started.After(f.Plan.Started):
+		return refused
+	}
+	return f.Plan
+}
+
+func (f Facts) isApprovable(r *history.Run) bool {
+	_, hasJob := f.Jobs[r.UID] // which has the diff
+	if !hasJob || r.Plan == nil || r.Plan.Hash == "" || (r.Refused() && r.Plan.Empty()) {
+		return false
+	}
+	wasTried := r.Plan.Hash == f.approved(f.Latest()) || r.Plan.Hash == f.approved(f.Run)
+	if wasTried || f.Approvals == nil {
+		return !wasTried
+	}
+	_, ended := f.Approvals.Ended(r.Plan.Hash)
+	return !ended
+}
+
+// isAboutTheSame reports whether a plan has the scope of the stopped run, and can be a way out of its stop.
+func (f Facts) isAboutTheSame(plan *history.Run) bool {
+	scope := cmp.Or(f.Jobs[plan.UID].Scope, &naming.Scope{})
+	isLeftOut := func(at string) bool { return !slices.Contains(scope.Replace, at) }
+	switch {
+	case scope.Destroy != (f.Run.Op == naming.Destroy) || plan.Targets != f.Run.Targets:
+		return false
+	case len(f.objects(cause.HelmPending)) > 0: // the rollback will change what it has seen, unless that came first
+		return plan.Started.After(f.Latest().Started) && f.stop().NeedsPlan
+	}
+	return !slices.ContainsFunc(f.toReplace(), isLeftOut)
+}
+
+// offer shows a newer plan, and approves it. Anybody may have made that plan, from any branch.
+func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
+	hash := newer.Plan.Hash
+	look := say("Read the plan that the retry has made ("+newer.Plan.Summary()+"):", w.command("plan show", "--hash", shell.Quote(hash))).as(Look)
+	if role == Choice {
+		look.Text = "Or read the plan that the retry has made (" + newer.Plan.Summary() + "):"
+	}
+	if newer.Op == naming.Plan {
+		look.Text = "A newer plan" + f.origin(newer) + " waits, with " + newer.Plan.Summary() + ". It may be that of an unmerged change, so read it first:"
+	}
+	command := f.command(newer).CarryingOut(f.command(f.repeated())).Approving(hash)
+	text := "To approve it"
+	if role == Choice {
+		look.Role = Choice
+		text = "To approve that plan instead"
+	}
+	if f.commit(newer) != "" {
+		text += ", at its commit"
+	}
+	if command.Value("guard-deletes") == "true" && newer.Plan.Delete+newer.Plan.Replace > 0 {
+		command = command.Without("guard-deletes")
+		text += ", and without --guard-deletes, which would refuse what it deletes"
+	}
+	return []Part{look, say(text+":", w.launch(command)).as(role)}
+}

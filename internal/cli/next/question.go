@@ -1,0 +1,182 @@
+package next
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+var questionKinds = []cause.Kind{cause.Question, cause.LostSecret, cause.HalfMade}
+
+// IsUntracked reports whether only a person can find out if an entry's object exists. A recovery may settle the others.
+func IsUntracked(run journal.Run, e journal.Entry) bool {
+	return run.InDoubt(e) && !e.StateOnly() && (!run.Searchable(e) || e.Searched)
+}
+
+// inJournal returns the addresses of the entries that match. Without a journal there are none.
+func (f Facts) inJournal(matches func(journal.Run, journal.Entry) bool) (addresses []string) {
+	if f.Journal == nil {
+		return nil
+	}
+	for _, run := range f.Journal.Runs {
+		for _, e := range run.Entries {
+			if matches(run, e) && !slices.Contains(addresses, e.Address) {
+				addresses = append(addresses, e.Address)
+			}
+		}
+	}
+	return addresses
+}
+
+func (f Facts) hasEntry(at string, matches func(journal.Entry) bool) bool {
+	return len(f.inJournal(func(_ journal.Run, e journal.Entry) bool { return e.Address == at && matches(e) })) > 0
+}
+
+// openQuestions returns those that the run has recorded and that have no answer, and then those that only the journal shows.
+func (f Facts) openQuestions() []cause.Object {
+	open := slices.DeleteFunc(f.objects(questionKinds...), f.isAnswered)
+	wasCutOff := func(run journal.Run, e journal.Entry) bool { return IsUntracked(run, e) && e.Begun() && !e.Failed }
+	for _, at := range f.inJournal(wasCutOff) {
+		if !slices.ContainsFunc(f.stop().Objects, func(o cause.Object) bool { return o.Address == at }) {
+			open = append(open, cause.Object{Kind: cause.Question, Address: at})
+		}
+	}
+	return open
+}
+
+func (f Facts) isDismissed(q cause.Object) bool {
+	return f.Journal != nil && !f.hasEntry(q.Address, func(journal.Entry) bool { return true })
+}
+
+func (f Facts) isAnswered(q cause.Object) bool {
+	switch {
+	case f.isDismissed(q):
+		return true
+	case q.Kind == cause.HalfMade:
+		return f.Exec != nil
+	case q.Kind == cause.LostSecret:
+		return f.hasEntry(q.Address, func(e journal.Entry) bool { return e.WithoutSecret })
+	}
+	return f.hasEntry(q.Address, func(e journal.Entry) bool { return e.ImportID != "" && cause.Mark(e.ImportID) != q.Answered })
+}
+
+// dismissalNeedsPlan reports whether the approved apply has seen the create end. An approval covers each create once.
+func (f Facts) dismissalNeedsPlan(q cause.Object) bool {
+	if f.Approvals == nil || !f.Approvals.Last.ApprovedBy(f.approved(f.repeated())) {
+		return false
+	}
+	return f.Approvals.Last.Progress.Resources[q.Address].Create == approval.Ended
+}
+
+// dismissedOnce returns the addresses whose dismissal has made a new approval necessary.
+func (f Facts) dismissedOnce() (addresses []string) {
+	for _, q := range f.objects(questionKinds...) {
+		if f.isDismissed(q) && f.dismissalNeedsPlan(q) {
+			addresses = append(addresses, q.Address)
+		}
+	}
+	return addresses
+}
+
+// awaitsRecovery reports whether the next apply, destroy or recovery imports or looks for an entry's object.
+func awaitsRecovery(run journal.Run, e journal.Entry) bool {
+	return (e.Status == journal.Created && !e.StateOnly() && !e.DestroyOnly) || (run.Searchable(e) && !e.Searched)
+}
+
+func (f Facts) recoveryIsDue() bool { return len(f.inJournal(awaitsRecovery)) > 0 }
+
+const importMayNeedApproval = "If an imported object differs from the root, the apply stops and needs a new approval."
+
+// mayStopAgain announces the stops that the same command may come to.
+func (f Facts) mayStopAgain() (parts []Part) {
+	named := f.inJournal(func(_ journal.Run, e journal.Entry) bool { return e.ImportID != "" })
+	if len(named) > 0 && f.approved(f.repeated()) != "" {
+		parts = append(parts, say(importMayNeedApproval))
+	}
+	sought := f.inJournal(func(run journal.Run, e journal.Entry) bool {
+		return awaitsRecovery(run, e) && e.Begun() && e.ImportID == ""
+	})
+	if len(sought) > 0 {
+		parts = append(parts, say("The next run tries to recover "+Some(sought)+", and stops with a question if it cannot."))
+	}
+	return parts
+}
+
+// ask puts the first few questions, each with all its answers.
+func (f Facts) ask(w Words, questions []cause.Object) (parts []Part) {
+	asked := questions[:min(len(questions), maxNamed)]
+	for _, q := range asked {
+		parts = append(parts, f.answers(w, q)...)
+	}
+	mayImport := func(q cause.Object) bool { return q.Kind != cause.HalfMade && !q.NoImport }
+	if f.approved(f.repeated()) != "" && f.whyNewPlan() == "" && slices.ContainsFunc(asked, mayImport) {
+		parts = append(parts, say(importMayNeedApproval))
+	}
+	if more := len(questions) - len(asked); more > 0 {
+		parts = append(parts, say(fmt.Sprintf("This lists all questions, with the other %d:", more), w.command("state recover")).as(Look))
+	}
+	return parts
+}
+
+func (f Facts) answers(w Words, q cause.Object) []Part {
+	dismiss := func(text string) Part {
+		if f.dismissalNeedsPlan(q) {
+			text += ", which needs a new approval"
+		}
+		return say(text+":", w.command("state recover", "--dismiss", shell.Quote(q.Address))).as(Choice)
+	}
+	exists := f.hasEntry(q.Address, func(e journal.Entry) bool { return e.Status == journal.Created })
+	switch {
+	case q.NoImport:
+		return []Part{
+			say("The provider cannot import " + q.Address + ". Dismissing creates it again. If that would make a second object, delete the first."),
+			dismiss("Dismiss it"),
+		}
+	case q.Kind == cause.HalfMade && q.Tainted:
+		return []Part{
+			say("The create of " + q.Address + " was cut off, and the state has the object" + f.reasonFor(q) + "."),
+			say("Once it works, keep it:", untaint(w, q)).as(Choice),
+			dismiss("Or dismiss it, so that an apply makes a new one"),
+		}
+	case q.Kind == cause.HalfMade:
+		return []Part{say("The create of " + q.Address + " was cut off, and the state has the object" + f.reasonFor(q) + "."), dismiss("Once it works, dismiss the question")}
+	case q.Kind == cause.LostSecret:
+		return slices.Concat(
+			[]Part{say("An import of " + q.Address + " would lose its " + q.Attribute + f.reasonFor(q) + "."), dismiss("To get a new secret, delete the object, and dismiss it")},
+			imports(w, q, "Or accept it without its secret"))
+	case exists:
+		return slices.Concat(
+			[]Part{say("An earlier run has created " + q.Address + ", and the state lacks it" + f.reasonFor(q) + ".")},
+			imports(w, q, "To keep the object, import it"),
+			[]Part{dismiss("Once it is gone, dismiss it")})
+	}
+	return slices.Concat(
+		[]Part{say("The create of " + q.Address + " was cut off, so look for its object" + f.reasonFor(q) + ".")},
+		imports(w, q, "If the run has made it, import it"),
+		[]Part{dismiss("If the run has made none, dismiss it")})
+}
+
+func imports(w Words, q cause.Object, text string) (parts []Part) {
+	for _, id := range q.Candidates {
+		parts = append(parts, say(text+" as "+id+":", w.command("state recover", "--import", shell.Quote(q.Address+"="+id))).as(Choice))
+	}
+	if len(parts) > 0 {
+		return parts
+	}
+	unfilled := shell.Quote(q.Address) + `="${IMPORT_ID?}"` // a shell refuses the command while that variable is not set
+	return []Part{say(text+", with the ID that its provider documents:", w.command("state recover", "--import", unfilled)).as(Choice)}
+}
+
+// reasonFor returns the run's own words about an object, in brackets, as long as its Job has them.
+func (f Facts) reasonFor(q cause.Object) string {
+	for _, r := range f.failedResources(f.Latest()) {
+		if r.Address == q.Address && r.Summary != "" {
+			return " (" + r.Summary + ")"
+		}
+	}
+	return ""
+}

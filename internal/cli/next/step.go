@@ -1,0 +1,225 @@
+package next
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Step is the way on from an incident.
+type Step struct {
+	// Waits is the first thing that a person has to provide. It is empty for a run that changes no resources.
+	Waits history.Wait
+	// Story says what has happened, in a few sentences.
+	Story []string
+	// Parts says what to do, in order.
+	Parts []Part
+	// Asks has the addresses about which Parts has questions.
+	Asks []string
+}
+
+// Part is a sentence, and the commands that it introduces. Either may be missing.
+type Part struct {
+	Text     string   `json:"text,omitempty"`
+	Commands []string `json:"commands,omitempty"`
+	Role     Role     `json:"role,omitempty"`
+}
+
+// Role says whether the commands of a part have to be run.
+type Role string
+
+// The roles.
+const (
+	Needed Role = ""
+	Look   Role = "look"   // they change nothing
+	Choice Role = "choice" // they are one of several ways, and only a person can choose
+)
+
+func say(text string, commands ...string) Part { return Part{Text: text, Commands: commands} }
+
+func (p Part) as(role Role) Part {
+	p.Role = role
+	return p
+}
+
+// Line returns the commands that leave no choice, in one line.
+func (s Step) Line() string {
+	byRole := map[Role][]string{}
+	for _, p := range s.Parts {
+		byRole[p.Role] = append(byRole[p.Role], p.Commands...)
+	}
+	looks := strings.Join(byRole[Look], ", and ")
+	needed := strings.Join(byRole[Needed], " && ")
+	if looks == "" || needed == "" {
+		return looks + needed
+	}
+	return "look first: " + looks + "; then: " + needed
+}
+
+// Step is the one rule for how to go on. It is a pure function.
+func (f Facts) Step(w Words) Step {
+	questions := f.openQuestions()
+	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.remedies(w))}
+	waits, way := f.wayOn(w, len(questions) > 0)
+	s.Waits = waits
+	if len(questions) == 0 {
+		s.Parts = append(s.Parts, way...)
+		return s
+	}
+	s.Waits = history.Recovery
+	for _, q := range questions {
+		s.Asks = append(s.Asks, q.Address)
+	}
+	s.Parts = append(s.Parts, f.ask(w, questions)...)
+	goesOnWithApproval := f.whyNewPlan() == ""
+	if goesOnWithApproval && slices.ContainsFunc(questions, f.dismissalNeedsPlan) {
+		way = []Part{say("The next command depends on your answer, so ask again after it:", w.command("doctor"))}
+	}
+	s.Parts = append(s.Parts, way...)
+	return s
+}
+
+// wayOn returns the launch that goes on, once the objects of the cause are dealt with.
+func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
+	why := f.whyNewPlan()
+	newer := f.newerPlan()
+	recoverFirst := say("A plan gets no hash until the objects of the stopped run are recovered:", w.command("launch recover"))
+	hasHashlessPlan := f.Plan != nil && f.Plan.Plan.Hash == "" && !hasQuestions
+	if hasQuestions || f.recoveryIsDue() { // no plan shows yet what an apply would do
+		newer = nil
+	}
+	switch {
+	case why == "" && hasHashlessPlan:
+		return history.Recovery, []Part{recoverFirst}
+	case why != "" && newer == nil && (hasHashlessPlan || f.recoveryIsDue()):
+		return history.Recovery, append([]Part{say(why), recoverFirst}, f.planAgain(w)...)
+	case why != "" && newer == nil:
+		return history.Plan, append([]Part{say(why)}, f.planAgain(w)...)
+	case why != "":
+		return history.Approval, append([]Part{say(why)}, f.offer(w, newer, Needed)...)
+	case newer != nil && f.failedByItself(): // the newer plan is likely to be the fix
+		return history.Approval, f.offer(w, newer, Needed)
+	case newer != nil:
+		return history.Approval, append(f.repeat(w, hasQuestions), f.offer(w, newer, Choice)...)
+	}
+	return f.waitsForRepeat(), f.repeat(w, hasQuestions)
+}
+
+// whyNewPlan says why the same command is not the way on, or is empty.
+func (f Facts) whyNewPlan() string {
+	run := *f.repeated()
+	if !changesResources(run.Op) {
+		return ""
+	}
+	run.Approved = f.approved(&run)
+	if f.Approvals != nil {
+		by, ended := run.ApprovalEnded(f.Approvals)
+		switch {
+		case ended && by != "":
+			return "Its approval was ended by " + by + "."
+		case ended:
+			return "Its approval was used or cancelled."
+		}
+	}
+	madeOnce := f.dismissedOnce()
+	replaces := f.command(&run).Value("replace") != ""
+	switch {
+	case run.Reason == jobmark.ReasonCancelled || f.Jobs[run.UID].Cancelled:
+		return "What was cancelled needs a new plan."
+	case f.Overtaken != "":
+		return "The later job " + f.Overtaken + " has changed the stack."
+	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "":
+		return "The same command would not finish it."
+	case len(madeOnce) > 0:
+		return "The approval does not cover a second create of " + Some(madeOnce) + "."
+	case run.Refused() && run.Reason != string(result.ReasonDeclined) && len(f.stop().Objects) == 0:
+		return "The same command would be refused again."
+	case replaces && run.Approved == "" && f.Run.Unfinished:
+		return "Without an approval, --replace could replace an object twice."
+	}
+	return ""
+}
+
+func (f Facts) failedByItself() bool {
+	run := f.repeated()
+	return run.Outcome == string(launch.Failed) && !run.CutOff() && len(f.stop().Objects) == 0
+}
+
+func (f Facts) waitsForRepeat() history.Wait {
+	op := f.repeated().Op
+	asksInItsLogOnly := f.Latest().Reason == string(result.ReasonRecovery) && len(f.stop().Objects) == 0
+	switch {
+	case asksInItsLogOnly || op == naming.Recover:
+		return history.Recovery
+	case op == naming.Destroy:
+		return history.Destroy
+	case op == naming.Apply:
+		return history.Apply
+	}
+	return ""
+}
+
+// repeat launches the same command again.
+func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
+	run := f.judged(f.repeated())
+	latest := f.judged(f.Latest())
+	text := "Launch it again:"
+	inspect := func(text string) {
+		if w.Inspect != nil && latest.UID != "" {
+			parts = append(parts, say(text, w.Inspect(latest)).as(Look))
+		}
+	}
+	switch {
+	case hasQuestions:
+		text = "After your answer, launch it again:"
+	case run.Op == naming.Exec || run.Op == naming.Restore:
+		text = "Check what the state has now, before you launch it again:"
+	case run.Outcome.Reason == launch.ReasonOOMKilled:
+		text = "Raise --memory, and launch it again:"
+	case run.Outcome.Result == nil && run.Outcome.Untouched: // for example because of its image
+		inspect("It had not started, so find out what stopped it:")
+	case latest.Outcome.Verdict == launch.Failed && !f.Latest().CutOff() && len(f.stop().Objects) == 0:
+		inspect("This shows more:")
+		text = "Remove the cause, and launch it again:"
+		if f.approved(f.repeated()) != "" {
+			parts = append(parts, say("If the cause is in the root, its correction needs a new plan."))
+		}
+	case len(f.objects(cause.HelmPending, cause.Busy, cause.Deleting)) > 0:
+		text = "Then launch it again:"
+	}
+	if !hasQuestions {
+		parts = append(parts, f.mayStopAgain()...)
+	}
+	return append(parts, say(text, w.launch(f.command(f.repeated()))))
+}
+
+// hazards are those of the run that has begun to change resources. A retry that has changed nothing has not removed them.
+func (f Facts) hazards() handover.Hazards {
+	if h := f.Jobs[f.Run.UID].Handover; h != nil {
+		return h.Hazards
+	}
+	return handover.Hazards{}
+}
+
+// hazardChecks says what a person has to look at before anything runs again.
+func (f Facts) hazardChecks() (parts []Part) {
+	isUnknown := f.Jobs[f.Run.UID].Handover == nil && changesResources(f.Run.Op) && f.Run.CutOff() && !f.Run.Untouched
+	if isUnknown {
+		return []Part{say("If the root has provisioners, first check that they can run again.")}
+	}
+	h := f.hazards()
+	if h.Provisioners != "" {
+		parts = append(parts, say("A provisioner of "+h.Provisioners+" may have been cut off, so first check that it can run again."))
+	}
+	if h.WriteOnly != "" {
+		parts = append(parts, say("Only some of "+h.WriteOnly+" may have got the secret that they share, so first raise the version of that write-only argument in all of them."))
+	}
+	return parts
+}

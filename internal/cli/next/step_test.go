@@ -1,0 +1,136 @@
+package next
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// evicted returns the facts of an apply of p3:old that was evicted.
+func evicted() Facts {
+	run := &history.Run{UID: "first", Op: naming.Apply, Outcome: "Interrupted", Reason: "disruption", Unfinished: true, Approved: "p3:old"}
+	return Facts{
+		Incident:  history.Incident{Run: run},
+		Jobs:      map[string]Job{"first": {Command: &relaunch.Command{Op: naming.Apply}, Handover: &handover.Facts{}}},
+		Approvals: &approval.Ledger{Last: &approval.Apply{Hashes: []string{"p3:old"}}},
+		Journal:   &journal.Journal{},
+	}
+}
+
+func (f *Facts) refuse(objects ...cause.Object) {
+	f.Retry = &history.Run{UID: "retry", Op: naming.Apply, Outcome: "PlanChanged", Approved: "p3:old", Plan: &result.Plan{Hash: "p3:rest", Update: 1}}
+	f.Jobs["retry"] = f.Jobs["first"]
+	if len(objects) > 0 {
+		f.Retry.Cause = &cause.Stop{Objects: objects}
+	}
+}
+
+func (f *Facts) plan(scope naming.Scope, flags ...relaunch.Flag) {
+	f.Plan = &history.Run{UID: "plan", Op: naming.Plan, Outcome: "Succeeded", Who: "bob", Commit: "b0b", Plan: &result.Plan{Hash: "p3:new", Delete: 1}}
+	f.Jobs["plan"] = Job{Scope: &scope, Command: &relaunch.Command{Op: naming.Plan, Flags: flags}}
+}
+
+func (f *Facts) note(entries ...journal.Entry) { f.Journal.Runs = []journal.Run{{Entries: entries}} }
+
+// TestOnCall in e2e/launch follows the advice. This has the cases in which a command must not be offered.
+func TestStep(t *testing.T) {
+	question := cause.Object{Kind: cause.Question, Address: "a.b"}
+	release := cause.Object{Kind: cause.HelmPending, Address: "helm_release.api", Release: cause.Release{Name: "api", Namespace: "shop", Pending: 10, Deployed: 8}}
+	for name, tt := range map[string]struct {
+		since func(*Facts)
+		waits history.Wait
+		says  []string
+		lacks string
+	}{
+		"nothing": {func(*Facts) {}, history.Apply, []string{"was evicted", "launch apply prod --approve p3:old"}, "plan"},
+		"a newer plan beside a valid approval": {
+			func(f *Facts) { f.plan(naming.Scope{}, relaunch.Flag{Name: "file", Value: "other"}) },
+			history.Approval, []string{"--approve p3:old", "(bob, commit b0b)", "plan show prod --hash p3:new", "apply prod -f other --approve p3:new"}, "--destroy",
+		},
+		"a plan of a destroy":       {func(f *Facts) { f.plan(naming.Scope{Destroy: true}) }, history.Apply, nil, "p3:new"},
+		"a plan with targets":       {func(f *Facts) { f.plan(naming.Scope{}); f.Plan.Targets = "x" }, history.Apply, nil, "p3:new"},
+		"a plan that is used":       {func(f *Facts) { f.plan(naming.Scope{}); f.Approvals.Use("p3:new") }, history.Apply, nil, "p3:new"},
+		"a plan without its diff":   {func(f *Facts) { f.plan(naming.Scope{}); delete(f.Jobs, "plan") }, history.Apply, nil, "p3:new"},
+		"an older runner's refusal": {func(f *Facts) { f.refuse() }, history.Approval, []string{"--hash p3:rest", "--approve p3:rest"}, "p3:old"},
+		"a cause of a later version": {
+			func(f *Facts) { f.refuse(cause.Object{Kind: "later"}) }, history.Approval, []string{"was refused", "--approve p3:rest"}, "p3:old",
+		},
+		"a retry with a wrong hash": {func(f *Facts) { f.refuse(); f.Retry.Approved = "p3:typo" }, history.Approval, []string{"--approve p3:old"}, "p3:typo"},
+		"a pending release": {
+			func(f *Facts) { f.refuse(release) },
+			history.Apply, []string{"helm rollback --wait api 10 -n shop", "revision 8 would go back", "--approve p3:old"}, "p3:rest",
+		},
+		"a colleague's pending release": {
+			func(f *Facts) { f.refuse(release); f.Retry.Cause.NeedsPlan = true }, history.Plan, []string{"helm rollback", "launch plan prod"}, "--approve",
+		},
+		"a busy cloud": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Busy, Address: "a.b"})
+				f.Retry.Outcome = "Interrupted"
+			},
+			history.Apply, []string{"still busy with a.b", "--approve p3:old"}, "p3:rest",
+		},
+		"an import that has failed": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Question, Address: "a.b", Answered: cause.Mark("wrong")})
+				f.note(journal.Entry{Address: "a.b", Status: journal.Created, ImportID: "wrong"})
+			}, history.Recovery, []string{"--import", "--dismiss a.b"}, "has been answered",
+		},
+		"an import by another ID": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Question, Address: "a.b", Answered: cause.Mark("wrong")})
+				f.note(journal.Entry{Address: "a.b", Status: journal.Created, ImportID: "right"})
+			}, history.Apply, []string{"has been answered", "needs a new approval"}, "--dismiss",
+		},
+		"a journal that cannot be read": {func(f *Facts) { f.refuse(question); f.Journal = nil }, history.Recovery, []string{"--dismiss a.b"}, "has been answered"},
+		"many questions": {
+			func(f *Facts) {
+				for i := range 5 {
+					f.Journal.Put(journal.Run{ID: fmt.Sprint(i), Entries: []journal.Entry{{Address: fmt.Sprint("a.b", i), Status: journal.Unknown}}})
+				}
+			}, history.Recovery, []string{"--dismiss a.b2", "the other 2"}, "a.b3",
+		},
+		"a guard": {
+			func(f *Facts) {
+				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "guard-deletes", Value: "true", Switch: true, NotForPlan: true}}
+				f.Approvals.End("a cancel")
+				f.plan(naming.Scope{})
+			}, history.Approval, []string{"without --guard-deletes", "apply prod --approve p3:new"}, "p3:old",
+		},
+		"every hazard": {
+			func(f *Facts) {
+				f.Jobs["first"].Handover.Hazards = handover.Hazards{Provisioners: "a.script", WriteOnly: "a.db, a.vault"}
+				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "replace", Value: "a.b"}}
+			}, history.Plan, []string{"a.script", "can run again", "a.db, a.vault", "raise the version", "Leave out each --replace"}, "launch apply",
+		},
+		"a replacement without an approval": {
+			func(f *Facts) {
+				f.Run.Approved = ""
+				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "replace", Value: "a.b"}}
+			}, history.Plan, []string{"twice"}, "launch apply",
+		},
+		"a later apply": {func(f *Facts) { f.Overtaken = "the-job" }, history.Plan, []string{"the-job"}, "launch apply"},
+	} {
+		f := evicted()
+		tt.since(&f)
+		step := f.Step(Words{Captf: "captf", Stack: "prod"})
+		text := fmt.Sprint(step.Story, step.Parts)
+		if step.Waits != tt.waits || strings.Contains(text, tt.lacks) {
+			t.Errorf("%s: it waits for %q; want %q, and no %q in %s", name, step.Waits, tt.waits, tt.lacks, text)
+		}
+		for _, want := range tt.says {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s: want %q in %s", name, want, text)
+			}
+		}
+	}
+}

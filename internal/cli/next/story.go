@@ -1,0 +1,186 @@
+package next
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// story says what has become of the run, and of its retry.
+func (f Facts) story(w Words, questions []cause.Object) []string {
+	subject := "The " + string(f.Run.Op)
+	if folder := f.command(f.Run).Value("file"); folder != "" && f.Jobs[f.Run.UID].Command != nil {
+		subject += " of " + folder
+	}
+	lines := []string{subject + f.origin(f.Run) + " " + f.end(f.Run, w, questions)}
+	if updates := f.cutOffUpdates(); len(updates) > 0 && len(f.stop().Objects) == 0 {
+		lines = append(lines, "It has not finished the update of "+Some(updates)+".")
+	}
+	if f.Retry == nil {
+		return lines
+	}
+	subject = "Its retry"
+	if f.Retry.Op != f.Run.Op {
+		subject = "Its recovery"
+	}
+	if f.origin(f.Retry) != f.origin(f.Run) {
+		subject += f.origin(f.Retry)
+	}
+	return append(lines, subject+" "+f.end(f.Retry, w, questions))
+}
+
+// origin says in brackets who has launched a run, and from which commit, as far as that is known.
+func (f Facts) origin(r *history.Run) string {
+	var facts []string
+	if r.Who != "" {
+		facts = append(facts, r.Who)
+	}
+	if commit := f.commit(r); commit != "" {
+		facts = append(facts, fmt.Sprintf("commit %.8s", commit))
+	}
+	if r.LocalChanges {
+		facts = append(facts, "with local changes")
+	}
+	if len(facts) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(facts, ", ") + ")"
+}
+
+func (f Facts) commit(r *history.Run) string {
+	if h := f.Jobs[r.UID].Handover; h != nil {
+		return cmp.Or(r.Commit, h.Commit)
+	}
+	return r.Commit
+}
+
+// plainEnds has the ends to which the run's message adds nothing, by reason.
+var plainEnds = map[string]string{
+	launch.ReasonDisruption:       "was evicted",
+	launch.ReasonNodeLost:         "was lost with its node",
+	launch.ReasonOOMKilled:        "ran out of memory",
+	jobmark.ReasonCancelled:       "was cancelled",
+	string(result.ReasonDeadline): "reached its deadline",
+}
+
+// end returns the rest of a sentence about how a run has ended.
+func (f Facts) end(r *history.Run, w Words, questions []cause.Object) string {
+	verb, why := plainEnds[r.Reason], ""
+	switch {
+	case r == f.Latest() && len(f.stop().Objects) > 0:
+		verb = "stopped"
+		why = f.causeText(questions)
+	case r.CutOff() && f.Jobs[r.UID].Cancelled && r.Outcome == string(launch.Failed): // it was killed at the end of its grace period
+		verb = plainEnds[jobmark.ReasonCancelled]
+	case verb == "":
+		verb = verbOf(r)
+		why = f.message(r)
+	}
+	if !r.Finished.IsZero() {
+		verb += " " + duration.HumanDuration(max(w.Now.Sub(r.Finished), 0)) + " ago"
+	}
+	verb += f.progress(r)
+	if why == "" {
+		return verb + "."
+	}
+	return verb + ": " + strings.TrimSuffix(why, ".") + "."
+}
+
+func verbOf(r *history.Run) string {
+	switch {
+	case r.Reason == launch.ReasonPodLost:
+		return "lost its pod"
+	case r.Reason == launch.ReasonKilled:
+		return "was killed"
+	case r.Refused():
+		return "was refused"
+	case r.Outcome == string(launch.Interrupted):
+		return "was interrupted"
+	case r.Outcome == string(launch.StateUnsaved):
+		return "could not save its state"
+	case r.Outcome == history.Unknown:
+		return "lost its Job"
+	}
+	return "failed"
+}
+
+func (f Facts) causeText(open []cause.Object) string {
+	var clauses, asked []string
+	for _, o := range f.stop().Objects {
+		if clause := describe(o); clause != "" {
+			clauses = append(clauses, clause)
+		}
+	}
+	for _, q := range open {
+		asked = append(asked, q.Address)
+	}
+	switch {
+	case len(f.objects(questionKinds...)) == 0:
+	case len(asked) > 0:
+		clauses = append(clauses, "it asks about "+Some(asked))
+	default:
+		clauses = append(clauses, "it had a question, which has been answered")
+	}
+	if more := f.stop().More; more > 0 {
+		clauses = append(clauses, fmt.Sprintf("it names %d more %s", more, plural.Of("object", more)))
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// message returns the first line of a run's message, after the resources that have failed.
+func (f Facts) message(r *history.Run) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(f.judged(r).Outcome.Message), "\n")
+	isAboutPolicy := func(clause string) bool { return strings.Contains(clause, "matching FailJob rule") } // the Job controller's
+	line = strings.Join(slices.DeleteFunc(strings.Split(line, "; "), isAboutPolicy), "; ")
+	var failed []string
+	for _, resource := range f.failedResources(r) {
+		if !strings.Contains(line, resource.Address) {
+			failed = append(failed, resource.Address)
+		}
+	}
+	if len(failed) == 0 || r.Outcome != string(launch.Failed) {
+		return line
+	}
+	return Some(failed) + ": " + line
+}
+
+func (f Facts) failedResources(r *history.Run) []result.ErrorResource {
+	res := f.judged(r).Outcome.Result
+	if res == nil || res.Error == nil {
+		return nil
+	}
+	return res.Error.Resources
+}
+
+// progress counts as the runtime does, for which a replacement is two changes. It is empty unless the run has seen
+// the whole plan and its own end, and has done a part.
+func (f Facts) progress(r *history.Run) string {
+	res := f.judged(r).Outcome.Result
+	if res == nil || res.Partial || res.Plan == nil || res.Plan.RestOf != "" || res.Changes == nil {
+		return ""
+	}
+	all := res.Plan.Create + res.Plan.Update + res.Plan.Delete + 2*res.Plan.Replace
+	left := all - res.Changes.Add - res.Changes.Change - res.Changes.Destroy
+	if left <= 0 || left == all {
+		return ""
+	}
+	return fmt.Sprintf(", with %d of %d changes left", left, all)
+}
+
+func (f Facts) cutOffUpdates() []string {
+	if f.Approvals == nil || !f.Run.CutOff() || !f.Approvals.Last.ApprovedBy(f.approved(f.Run)) {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(f.Approvals.CutOff))
+}

@@ -1,0 +1,59 @@
+package follow
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/launch/cli/internal/request"
+	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// incidentOf returns the stack's incident if the run is one of its stops, and otherwise nil.
+func (f *follower) incidentOf(ctx context.Context, run launch.Run) *history.Incident {
+	ctx, cancel := context.WithTimeout(ctx, successor.PassTimeout)
+	defer cancel()
+	summary, err := f.stack().Summary(ctx)
+	if err != nil || !summary.Incident.Includes(string(run.UID)) { // the advice then goes by this run alone
+		return nil
+	}
+	return summary.Incident
+}
+
+// printNext says how to go on after a run that has stopped. in is nil if the run stands alone, and overtaken names a
+// later Job that has changed the stack, if any.
+func (f *follower) printNext(ctx context.Context, run launch.Run, in *history.Incident, overtaken string) {
+	ctx, cancel := context.WithTimeout(ctx, successor.PassTimeout)
+	defer cancel()
+	if in == nil {
+		in = next.Alone(run)
+	}
+	reader := next.Reader{Client: f.request.Client, Namespace: f.id.Namespace, Suffix: naming.Suffix(f.id), FlagsOf: request.FlagsOf}
+	facts, unread := reader.Read(ctx, *in)
+	for _, err := range unread {
+		f.Screen.Say("warning: %v", err)
+	}
+	facts.Judged = []launch.Run{run}
+	facts.Overtaken = overtaken
+	job := facts.Jobs[string(run.UID)]
+	job.Command = f.request.Command() // its paths are right in this shell
+	facts.Jobs[string(run.UID)] = job
+	for _, p := range facts.Step(next.Words{Captf: f.Screen.Captf(), Stack: f.Screen.Target(f.id)}).Parts {
+		f.Screen.Say("%s", p.Text)
+		for _, command := range p.Commands {
+			f.Screen.Say("  -> %s", command)
+		}
+	}
+}
+
+// finishRefused reports a run that a guard or an approval has stopped. If that was a retry, it says how to go on.
+func (f *follower) finishRefused(ctx context.Context, run launch.Run) error {
+	exit := f.finish(ctx, run)
+	if in := f.incidentOf(ctx, run); in != nil {
+		f.log.close()
+		f.printNext(ctx, run, in, "")
+	}
+	return exit
+}
