@@ -64,7 +64,7 @@ e2e: tools ## the tests in a browser and in a temporary cluster (as root; instal
 
 full: ## before a release: all that CI runs, without -short and with the race detector (as root)
 	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
-	FULL=1 $(MAKE) -k test race lint integration matrix privileged e2e
+	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e
 	scripts/newest.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)

@@ -7,8 +7,8 @@
 #   providers   a filesystem mirror of real providers that both runtimes can use, to .tools/providers
 #   aws         the same with the aws provider (1.3 GB), to .tools/aws, and the AWS simulator moto, to .tools/bin
 #   clouds      the same with the google, azurerm and helm providers, to .tools/clouds
-#   services    the same with the postgresql, vault and random providers, to .tools/services, and PostgreSQL and Vault
-#               themselves, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
+#   services    the same with the postgresql, vault and random providers, to .tools/services, and PostgreSQL, Vault
+#               and helm, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #   goreleaser  to .tools/bin, as is the group shellcheck
 #
@@ -78,6 +78,8 @@ for group in "$@"; do
 		ln -sf "$prefix"/bin/{initdb,postgres,psql} "$tools/bin/"
 		install vault=2.0.1
 		ln -sf "$prefix/bin/vault" "$tools/bin/"
+		install kubernetes-helm=3.19.0
+		ln -sf "$prefix/bin/helm" "$tools/bin/"
 		;;
 	k8s)
 		install "${k8s[@]}"
