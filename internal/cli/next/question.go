@@ -1,6 +1,7 @@
 package next
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -145,8 +146,9 @@ func (f Facts) answers(w Words, q cause.Object) []Part {
 	case q.Kind == cause.HalfMade:
 		return []Part{say("The create of " + q.Address + " was cut off, and the state has the object" + f.reasonFor(q) + "."), dismiss("Once it works, dismiss the question")}
 	case q.Kind == cause.LostSecret:
+		why := cmp.Or(f.reasonFor(q), " (an import cannot read its "+q.Attribute+")")
 		return slices.Concat(
-			[]Part{say("An import of " + q.Address + " would lose its " + q.Attribute + f.reasonFor(q) + "."), dismiss("To get a new secret, delete the object, and dismiss it")},
+			[]Part{say("A secret of " + q.Address + " was lost" + why + "."), dismiss("To get a new secret, delete the object, and dismiss it")},
 			imports(w, q, "Or accept it without its secret"))
 	case exists:
 		return slices.Concat(
