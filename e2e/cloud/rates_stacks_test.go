@@ -10,12 +10,14 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
@@ -155,12 +157,25 @@ func (n namespace) objects(t *testing.T) (all []string) {
 			t.Fatal(err)
 		}
 		for _, o := range list.Items {
-			if o.GetLabels()["owner"] == "helm" {
-				all = append(all, "a release that is "+o.GetLabels()["status"])
-			} else {
+			labels := o.GetLabels()
+			switch {
+			case labels["owner"] != "helm":
 				all = append(all, fmt.Sprint(resource, "/", o.GetName(), " ", o.GetGeneration(), o.Object["data"]))
+			case !isRepeated(o, list.Items):
+				all = append(all, "a release that is "+labels["status"])
 			}
 		}
 	}
 	return all
+}
+
+// isRepeated reports whether a revision of Helm has failed, and a later one has taken its place. A resumed
+// apply leaves such a revision in the release's history when it releases Helm's lock.
+func isRepeated(revision unstructured.Unstructured, all []unstructured.Unstructured) bool {
+	number := func(o unstructured.Unstructured) int {
+		n, _ := strconv.Atoi(o.GetLabels()["version"]) // any other Secret has none
+		return n
+	}
+	hasLater := slices.ContainsFunc(all, func(o unstructured.Unstructured) bool { return number(o) > number(revision) })
+	return revision.GetLabels()["status"] == "failed" && hasLater
 }
