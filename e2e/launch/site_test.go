@@ -41,6 +41,8 @@ type site struct {
 	dir        string
 	env        []string // of the pods, beyond that of their Jobs
 	ownSecrets []string // the names of those that the test has made itself
+	// kubelet runs the pods that are due.
+	kubelet func()
 	// whileRunning, if not nil, is called once a pod's runner has started.
 	whileRunning func(runner *os.Process)
 
@@ -68,8 +70,12 @@ func newSite(t *testing.T, runtime tools.Runtime, module string) *site {
 
 // newSerialSite is for a test that sets variables of the person's shell.
 func newSerialSite(t *testing.T, runtime tools.Runtime, module string) *site {
-	server := kubetest.Shared(t)
+	return newSiteOn(t, kubetest.Shared(t), runtime, module)
+}
+
+func newSiteOn(t *testing.T, server *kubetest.Server, runtime tools.Runtime, module string) *site {
 	s := &site{T: t, client: server.Clientset(), runtime: runtime.Path, dir: t.TempDir()}
+	s.kubelet = s.runPods
 	s.object = naming.Object{Kind: naming.Cluster, Namespace: server.Namespace(t), Name: "prod", Cluster: "prod"}
 	s.kubeconfig = server.Kubeconfig(t, s.object.Namespace, server.RunnerRules())
 	s.write("main.tf", module)
@@ -112,7 +118,7 @@ func (s *site) launch(code int, command string, says ...string) string {
 	var err error
 	go func() { err = c.ExecuteContext(ctx); ended() }()
 	for ctx.Err() == nil {
-		s.runPods()
+		s.kubelet()
 		time.Sleep(20 * time.Millisecond)
 	}
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
@@ -152,6 +158,23 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	pod := s.TempDir()
 	args, env, err := jobtest.Mount(s.Context(), s.client, job, pod)
 	s.check(err)
+	end, killed := s.runRunner(pod, args, env)
+	if killed || s.leavesLocks {
+		s.leaveLockTo(job.Name)
+	}
+	if killed && s.losesPods {
+		return jobtest.End{NoPod: true, Condition: batchv1.JobReasonBackoffLimitExceeded}
+	}
+	if end.Code != 0 {
+		end.Condition = batchv1.JobReasonPodFailurePolicy
+		end.Disrupted = s.disrupted
+		end.NoPod = s.disrupted
+	}
+	return end
+}
+
+// runRunner runs the runner's container, whose volumes are in the folder pod.
+func (s *site) runRunner(pod string, args, env []string) (end jobtest.End, killed bool) {
 	args = slices.DeleteFunc(args, func(arg string) bool { return strings.Contains(arg, "in_cluster_config") })
 	message := filepath.Join(pod, "termination-log")
 	cmd := exec.CommandContext(s.Context(), tools.Build(s, "./cmd/captf-runner"), slices.Insert(args, flagsEnd(args), "--bin", s.runtime, "--result", message,
@@ -166,25 +189,14 @@ func (s *site) runPod(job *batchv1.Job) jobtest.End {
 	_ = cmd.Wait() // the exit code tells
 	result, err := os.ReadFile(message)
 	s.check(err)
-	end := jobtest.End{Message: string(result), Code: int32(cmd.ProcessState.ExitCode())}
+	end = jobtest.End{Message: string(result), Code: int32(cmd.ProcessState.ExitCode())}
 	status := cmd.ProcessState.Sys().(syscall.WaitStatus)
-	if status.Signaled() || s.leavesLocks {
-		s.leaveLockTo(job.Name)
-	}
-	if status.Signaled() && s.losesPods {
-		return jobtest.End{NoPod: true, Condition: batchv1.JobReasonBackoffLimitExceeded}
-	}
 	if status.Signaled() {
 		end.Code = 128 + int32(status.Signal())
 	}
 	s.log = log.String()
 	s.logs = append(s.logs, s.log)
-	if end.Code != 0 {
-		end.Condition = batchv1.JobReasonPodFailurePolicy
-		end.Disrupted = s.disrupted
-		end.NoPod = s.disrupted
-	}
-	return end
+	return end, status.Signaled()
 }
 
 // flagsEnd returns the index of the -- before the command of an exec, or else the length.

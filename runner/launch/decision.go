@@ -86,6 +86,8 @@ const (
 	reasonRootUnknown  = "RootUnknown"
 	reasonMisplaced    = "MisplacedState"
 	reasonReaders      = "WaitingForReaders"
+
+	reasonNamespaceDeleted = "NamespaceTerminating"
 )
 
 const (

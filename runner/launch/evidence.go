@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 )
 
@@ -48,6 +49,8 @@ type Evidence struct {
 	rejected bool
 	// forbidden says why the Job could never get a pod, if it was stopped for that.
 	forbidden string
+	// copied is true if only a copy of the Job is left.
+	copied bool
 }
 
 // withCause adds who has interrupted a run. The runner cannot know that, since all it gets is a signal.
@@ -106,13 +109,21 @@ func (c Clients) configMap(ctx context.Context, name string) (*corev1.ConfigMap,
 // evidence returns what the Job and its pods say. The pods may come in any order: the newest one says
 // how the run ended.
 func (w workload) evidence() Evidence {
+	_, isCopy := store.OriginalOf(w.job)
+	if isCopy { // its conditions and its pods say nothing about the original
+		return Evidence{copied: true}
+	}
 	e := jobEvidence(w.job)
 	runner := RunnerContainer
 	if byCAPTF(w.job) {
 		runner = captfContainer
 	}
+	pods := slices.DeleteFunc(slices.Clone(w.pods), refusedAsCopy)
+	if len(pods) == 0 && !e.Complete { // the refusal is why the Job has failed
+		pods = w.pods
+	}
 	var newest metav1.Time
-	for _, pod := range w.pods {
+	for _, pod := range pods {
 		if !pod.CreationTimestamp.Before(&newest) {
 			newest = pod.CreationTimestamp
 			e.readPod(pod, runner)

@@ -182,8 +182,8 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		w.MaxRunning = 10
 		m.wholeApply(m.catchUp)
 		want := []string{
-			"POST leases",                                                                                                                                   // the witness
-			"GET leases lock", "GET secrets tfstate", "POST whoami", "LIST limitranges", "POST leases", "POST secrets", "POST jobs", "PATCH secrets w0e946", // the start
+			"POST leases",                                                                                                                                                        // the witness
+			"GET leases lock", "GET secrets tfstate", "POST whoami", "LIST limitranges", "POST leases", "POST secrets", "POST jobs", "PATCH secrets w0e946", "PATCH jobs w0e946", // the start
 			"GET leases lock", "PATCH jobs w0e946", // the outcome
 			"GET secrets tfstate", "GET secrets tfstate", "PATCH secrets tfstate", "PATCH leases lock", "PATCH secrets tfstate", // the state
 			"GET secrets state", "POST secrets", "POST events", "POST events", // its backup
@@ -197,7 +197,7 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		}
 		m.inputs("b")
 		m.wholeApply(m.catchUp)
-		if later, lists := since(w.requests, len(got)); len(later) != 41 || lists != 2 {
+		if later, lists := since(w.requests, len(got)); len(later) != 42 || lists != 2 {
 			t.Errorf("the second apply takes %d requests, %d of them lists: %q", len(later), lists, later)
 		}
 	})
@@ -206,7 +206,7 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		requests, client := newMortal(t, 1<<20, false)
 		m.launcher = &Launcher{Clients: NewClients(client, m.object.id.Namespace), MaxRunning: 10}
 		m.wholeApply(func() {})
-		if got, lists := since(requests, 0); len(got) != 50 || lists != 19 {
+		if got, lists := since(requests, 0); len(got) != 51 || lists != 19 {
 			t.Errorf("the first apply takes %d requests, %d of them lists: %q", len(got), lists, got)
 		}
 	})

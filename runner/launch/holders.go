@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/lease"
@@ -18,12 +19,19 @@ import (
 )
 
 // Phase returns the phase of a pod, which has ended if only sidecars outlive its runner. Use it as lock.Pods. An error comes from the API server.
+//
+// A restored pod has the name of its original, which may be on the lock, and it may never start. Until it does,
+// Phase answers for the original, which has ended.
 func (c Clients) Phase(ctx context.Context, name string) (lock.PodPhase, error) {
 	pod, err := c.Pods.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return "", err
 	}
-	return lock.PodPhase(runnerPhase(pod)), nil
+	restored, err := c.isRestoredPod(ctx, pod)
+	if restored {
+		return lock.PodFailed, nil
+	}
+	return lock.PodPhase(runnerPhase(pod)), err
 }
 
 // Holder returns the Job that holds a lease, and whether one of its pods is running. Use it as
@@ -33,10 +41,12 @@ func (c Clients) Holder(ctx context.Context, name string) (lease.Job, error) {
 	if len(validation.IsDNS1123Subdomain(name)) > 0 || len(validation.IsValidLabelValue(name)) > 0 {
 		return known, nil // written by hand: there cannot be such a Job
 	}
+	isCopy := false
 	job, err := c.Jobs.Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case err == nil:
 		known.Exists = true
+		_, isCopy = store.OriginalOf(job)
 		known.Suspended = job.Spec.Suspend != nil && *job.Spec.Suspend
 		_, known.Finished = reader.FinishedAt(job)
 		if started := job.Status.StartTime; started != nil {
@@ -50,7 +60,9 @@ func (c Clients) Holder(ctx context.Context, name string) (lease.Job, error) {
 		return known, err
 	}
 	for i := range list.Items {
-		known.PodRuns = known.PodRuns || !podEnded(&list.Items[i])
+		pod := &list.Items[i]
+		counts := !isCopy || worksForCopy(pod)
+		known.PodRuns = known.PodRuns || (counts && !podEnded(pod))
 	}
 	return known, nil
 }

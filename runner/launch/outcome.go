@@ -98,6 +98,8 @@ func (o Outcome) ExitCode() int {
 		return result.ExitDone
 	case o.Reason == ReasonOOMKilled, o.Reason == ReasonEvicted:
 		return result.ExitFailed
+	case o.Reason == string(result.ReasonCopy):
+		return result.ExitPerson
 	}
 	code := o.Result.ExitCode()
 	if o.Result != nil && code != result.ExitDone {
@@ -134,6 +136,9 @@ const (
 func (e Evidence) outcome() Outcome {
 	o := Outcome{Pod: e.Pod, Source: e.Source}
 	res, err := result.Decode(e.Document)
+	if err != nil && e.copied {
+		return unknownEnd()
+	}
 	if err != nil {
 		o.Source = SourceConditions
 		return e.withoutResult(o, err)
@@ -180,6 +185,7 @@ func fromResult(r *result.Result) (v Verdict, reason, message string) {
 	case r.State == nil && (reason == string(result.ReasonStateDamaged) || reason == string(result.ReasonStateTooLarge)):
 		// Nothing is unsaved, and the next pass sees for itself whether the state has been repaired.
 	case r.State == nil && reason == string(result.ReasonRecovery): // only another attempt shows whether a person has helped
+	case reason == string(result.ReasonCopy):
 	case r.ExitCode() == result.ExitPerson && !refused:
 		return StateUnsaved, string(result.ReasonStateWrite), whereState(r, message)
 	case r.Error.Kind == result.KindInterrupted:

@@ -94,10 +94,17 @@ func (p *pass) run(ctx context.Context) error {
 	if err != nil {
 		return p.wrap("gather", err)
 	}
+	copies := p.unstoppedCopies()
+	if len(copies) > 0 { // it may change the order of the runs, so the next pass decides anew
+		return p.wrap(string(Book), p.stopCopies(ctx, copies))
+	}
 	p.decide(d)
 	stands, err := p.checkConflicts(ctx)
 	if stands {
 		err = p.act(ctx)
+	}
+	if p.schedule != nil {
+		err = p.blameNamespace(ctx, err)
 	}
 	if err == nil && p.report.Decision.Reason != ReasonTooManyJobs {
 		p.memory().slots.Leave(p.id)
@@ -227,7 +234,7 @@ func (p *pass) wrap(step string, err error) error {
 func (p *pass) events(r Run) events.Sender {
 	about := r.ownerFor(p.ref)
 	if about.UID == "" {
-		about = corev1.ObjectReference{APIVersion: "batch/v1", Kind: "Job", Name: r.Name, UID: r.UID}
+		about = corev1.ObjectReference{APIVersion: "batch/v1", Kind: "Job", Name: r.Name, UID: r.jobUID()}
 	}
 	return events.Sender{Client: p.Clients.Events, Object: p.id, About: about, Now: p.now, Log: p.log()}
 }

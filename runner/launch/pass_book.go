@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/event"
 	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
@@ -52,7 +53,7 @@ func (p *pass) bookAll(ctx context.Context) error {
 func (c Clients) deleteJobs(ctx context.Context, runs []Run) error {
 	for _, r := range runs {
 		err := c.Jobs.Delete(ctx, r.Name, metav1.DeleteOptions{
-			Preconditions: &metav1.Preconditions{UID: &r.UID}, PropagationPolicy: new(metav1.DeletePropagationBackground),
+			Preconditions: &metav1.Preconditions{UID: new(r.jobUID())}, PropagationPolicy: new(metav1.DeletePropagationBackground),
 		})
 		if err != nil && !absent.Is(err) && !apierrors.IsConflict(err) {
 			return fmt.Errorf("delete job %s: %w", r.Name, err)
@@ -77,7 +78,7 @@ func (b *booking) book(ctx context.Context) error {
 			return err
 		}
 	}
-	return b.annotate(ctx, AnnotationBooked, "true")
+	return b.annotate(ctx, map[string]string{AnnotationBooked: "true"})
 }
 
 // recordOutcome writes the outcome to the Job before anything else happens: the pod and its result may
@@ -99,12 +100,13 @@ func (b *booking) recordOutcome(ctx context.Context) error {
 	case !absent.Is(err):
 		return fmt.Errorf("get lease %s: %w", name, err)
 	}
-	outcome.Untouched = lock.FromLease(b.lockLease).Version() == b.Run.LockVersion
+	// The versions of a restored cluster say nothing about those of the old one.
+	outcome.Untouched = !b.Run.isCopy() && lock.FromLease(b.lockLease).Version() == b.Run.LockVersion
 	text, err := outcome.encode()
 	if err != nil {
 		return fmt.Errorf("encode the outcome: %w", err)
 	}
-	if err := b.annotate(ctx, AnnotationOutcome, text); err != nil {
+	if err := b.annotate(ctx, map[string]string{AnnotationOutcome: text, jobmark.Original: b.Run.original().Encode()}); err != nil {
 		return err
 	}
 	b.Run.Outcome = &outcome
@@ -250,7 +252,8 @@ func (b *booking) keepRoot(ctx context.Context) error {
 			}
 		}
 		wanted := r.verdict() != Succeeded || config.Keep
-		if wanted && handedOver { // it must not outlive the Job
+		// It must not outlive the Job. But a restored one has lost its owner, and a restored pod needs it to start and end.
+		if wanted && (handedOver || r.isCopy()) {
 			continue
 		}
 		if err := b.roots.DeleteConfig(ctx, config); err != nil {
@@ -292,13 +295,13 @@ func (b *booking) releaseLeases(ctx context.Context) error {
 	return b.gate().Leave(ctx, lease.Claim{Object: b.id, Op: b.Run.Op, Job: b.Run.Name})
 }
 
-// annotate sets an annotation on exactly the version of the Job that was read.
-func (b *booking) annotate(ctx context.Context, key, value string) error {
+// annotate sets annotations on exactly the version of the Job that was read.
+func (b *booking) annotate(ctx context.Context, annotations map[string]string) error {
 	r := b.Run
-	patch := annotationPatch(r.ResourceVersion, map[string]string{key: value})
+	patch := annotationPatch(r.ResourceVersion, annotations)
 	job, err := b.Clients.Jobs.Patch(ctx, r.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 	if err != nil {
-		return fmt.Errorf("annotate job %s with %s: %w", r.Name, key, orMoved(err))
+		return fmt.Errorf("annotate job %s: %w", r.Name, orMoved(err))
 	}
 	r.ResourceVersion = job.ResourceVersion
 	b.workloads[r.Name] = workload{job, b.workloads[r.Name].pods}

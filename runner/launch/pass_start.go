@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/launch/internal/slots"
@@ -60,6 +61,7 @@ func (p *pass) start(ctx context.Context) error {
 	p.spec.markGeneration(job)
 	p.addCaller(ctx, job)
 	p.addRequests(ctx, job)
+	jobspec.AddPodIdentity(job)
 	return p.launch(ctx, order, job, parts)
 }
 
@@ -278,8 +280,9 @@ func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job, config []r
 	if err := p.roots.HandOver(ctx, config, made); err != nil { // the booking deletes them instead
 		p.log().Warn("the job could not be made the owner of its config secret", "job", made.Name, "error", err)
 	}
-	p.recordStart(ctx, o, made)
 	run, _ := runOf(p.id, made)
+	p.recordOriginal(ctx, run)
+	p.recordStart(ctx, o, made)
 	p.log().Info("job started", "object", p.id.String(), "job", run.Name, "op", run.Op)
 	if o.ForceUnlock != "" {
 		p.metrics().ForceUnlocked(p.id)

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 )
 
@@ -143,5 +144,5 @@ func (b *booking) stopSidecars(ctx context.Context) error {
 	if b.workloads[b.Run.Name].heldByInjected() == nil {
 		return nil
 	}
-	return b.Clients.stop(ctx, b.Run, reader.AnnotationRunnerEnded, b.Run.FinishedAt)
+	return b.Clients.stop(ctx, b.Run, jobmark.RunnerEnded, b.Run.FinishedAt)
 }

@@ -29,18 +29,18 @@ func TestRequestsToCreateAJob(t *testing.T) {
 			"GET secrets state",     // the state has a backup
 			"POST secrets",          // the root
 			"PATCH secrets tfstate", // the state matches no inputs until the Job is booked
-			"POST jobs", "PATCH secrets m",
+			"POST jobs", "PATCH secrets m", "PATCH jobs m",
 			"GET secrets history", "PUT secrets history",
 		}},
 		"machine looks for drift": {naming.Machine, naming.Drift, []string{
 			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets", "POST whoami", "GET limitranges",
 			"GET leases cluster", "POST leases", "GET leases cluster",
-			"GET jobs", "POST secrets", "POST jobs", "PATCH secrets m",
+			"GET jobs", "POST secrets", "POST jobs", "PATCH secrets m", "PATCH jobs m",
 		}},
 		"cluster applies": {naming.Cluster, naming.Apply, []string{
 			"GET jobs", "GET leases lock", "GET secrets", "GET secrets tfstate", "GET secrets", "POST whoami", "GET limitranges",
 			"POST leases", "POST leases", "GET leases",
-			"GET jobs", "GET secrets state", "POST secrets", "PATCH secrets tfstate", "POST jobs", "PATCH secrets c",
+			"GET jobs", "GET secrets state", "POST secrets", "PATCH secrets tfstate", "POST jobs", "PATCH secrets c", "PATCH jobs c",
 			"GET secrets history", "PUT secrets history",
 		}},
 	}
@@ -71,7 +71,7 @@ func TestRequestsOfTheFirstApply(t *testing.T) {
 		"GET secrets", "GET secrets", // backups and rescue sets
 		"GET secrets", // a state under another suffix
 		"POST whoami", "GET limitranges",
-		"GET leases cluster", "POST leases", "GET leases cluster", "GET jobs", "POST secrets", "POST jobs", "PATCH secrets m",
+		"GET leases cluster", "POST leases", "GET leases cluster", "GET jobs", "POST secrets", "POST jobs", "PATCH secrets m", "PATCH jobs m",
 	}
 	if diff := cmp.Diff(want, brieflyAll(m.Calls())); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)

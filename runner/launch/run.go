@@ -12,7 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Run is a Job of the object, as described by its annotations and its pods.
+// Run is a Job of the object, as described by its annotations and its pods. For the copy of a Job, such as
+// the restore of a cluster makes, it describes the original, and has always finished.
 type Run struct {
 	Name            string
 	UID             types.UID
@@ -41,6 +42,9 @@ type Run struct {
 	Outcome *Outcome
 	// Pods has the existing pods. They are read only until the run is booked.
 	Pods []Pod
+
+	// copyUID is the UID of the Job that exists, if that is a copy.
+	copyUID types.UID
 }
 
 // Pod is a pod of a run.

@@ -121,7 +121,7 @@ func (o Observed) readable() state.Condition {
 
 func ready(o Observed, d Decision) metav1.Condition {
 	applied := checks(o.Desired.Op) || (o.Desired.Op == naming.Apply && o.done())
-	isHeld := slices.Contains([]string{ReasonNoVariables, reasonRootUnknown, reasonNameTaken, reasonNoTakeOver}, d.Reason)
+	isHeld := slices.Contains([]string{ReasonNoVariables, reasonRootUnknown, reasonNameTaken, reasonNoTakeOver, reasonNamespaceDeleted}, d.Reason)
 	if !applied || isHeld {
 		return pending(ConditionReady, metav1.ConditionFalse, o, d)
 	}

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,7 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -73,6 +76,12 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 		LockVersion: job.Annotations[AnnotationLockVersion], StateVersion: job.Annotations[AnnotationStateVersion],
 		CreatedAt: job.CreationTimestamp.Time, Owner: ownerOf(job), ByCAPTF: byCAPTF(job),
 	}
+	of, isCopy := store.OriginalOf(job)
+	if isCopy {
+		r.copyUID = job.UID
+		r.UID = cmp.Or(of.UID, job.UID)
+		r.CreatedAt = of.Created
+	}
 	r.FinishedAt, r.Finished = reader.FinishedAt(job)
 	if text, ok := job.Annotations[AnnotationOutcome]; ok {
 		outcome, err := decodeOutcome(text)
@@ -105,8 +114,9 @@ func (w workloads) addPods(ctx context.Context, read reader.Reader, runs []Run) 
 	}
 	for _, pod := range pods {
 		// The name of the Job would also match the pod of an earlier Job.
-		i := slices.IndexFunc(runs, func(r Run) bool { return string(r.UID) == pod.Labels[batchv1.ControllerUidLabel] })
-		if i < 0 || runs[i].Booked {
+		job := types.UID(pod.Labels[batchv1.ControllerUidLabel])
+		i := slices.IndexFunc(runs, func(r Run) bool { return r.UID == job || r.jobUID() == job })
+		if i < 0 || runs[i].Booked || (runs[i].isCopy() && !worksForCopy(pod)) {
 			continue
 		}
 		r := &runs[i]

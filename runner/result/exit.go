@@ -69,7 +69,7 @@ func (e *Error) exitCode() int {
 	switch e.Reason {
 	case ReasonUsage:
 		return ExitUsage
-	case ReasonStateDamaged, ReasonStateTooLarge, ReasonRecovery, ReasonDeclined:
+	case ReasonStateDamaged, ReasonStateTooLarge, ReasonRecovery, ReasonDeclined, ReasonCopy:
 		return ExitPerson
 	case ReasonLocked, ReasonRegistry, ReasonBackend, ReasonDeadline:
 		return ExitRetry

@@ -63,6 +63,8 @@ const (
 	ReasonDisk Reason = "disk"
 	// ReasonDeclined: the run waited for an approval of its plan, and got a no or no answer.
 	ReasonDeclined Reason = "declined"
+	// ReasonCopy: the pod or its Job is a copy of one that a launcher has created, so the run changed nothing.
+	ReasonCopy Reason = "copy"
 	// ReasonUsage: a flag, an operation or a value is invalid.
 	ReasonUsage Reason = "usage"
 )

@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -66,7 +67,7 @@ func named(name string) metav1.ListOptions {
 // readJob adds the Job of a run to jobs, if it still exists.
 func (r Reader) readJob(ctx context.Context, run *history.Run, jobs map[string]Job) error {
 	list, err := r.Client.BatchV1().Jobs(r.Namespace).List(ctx, named(run.Job))
-	if err != nil || len(list.Items) == 0 || string(list.Items[0].UID) != run.UID {
+	if err != nil || len(list.Items) == 0 || store.RunOf(&list.Items[0]).UID != run.UID {
 		return err
 	}
 	stored := &list.Items[0]

@@ -133,6 +133,8 @@ func (f Facts) whyNewPlan() string {
 	switch {
 	case run.Reason == jobmark.ReasonCancelled || f.Jobs[run.UID].Cancelled:
 		return "What was cancelled needs a new plan."
+	case run.Reason == string(result.ReasonCopy):
+		return "The run may have gone on after the backup."
 	case f.Overtaken != "":
 		return "The later job " + f.Overtaken + " has changed the stack."
 	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "":

@@ -66,6 +66,7 @@ func (h History) With(runs ...Run) History {
 	for _, r := range runs {
 		i := slices.IndexFunc(all, r.is)
 		switch {
+		case r.Unplaced:
 		case i < 0:
 			all = append(all, r)
 		case r.stage() > all[i].stage():

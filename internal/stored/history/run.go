@@ -53,6 +53,8 @@ type Run struct {
 	Targets  string    `json:"targets,omitempty"`
 	Started  time.Time `json:"started"`
 	Finished time.Time `json:"finished,omitzero"`
+	// Unplaced is true for the copy of a Job whose own UID and times are not known. No history takes such a run.
+	Unplaced bool `json:"-"`
 
 	Who          string `json:"who,omitempty"`
 	Note         string `json:"note,omitempty"`

@@ -24,6 +24,10 @@ const (
 	PodForbidden = "captf.io/pod-forbidden"
 	// Note is the value of --note.
 	Note = "captf.io/note"
+	// Original is the UID and the times of the Job that a launcher has created, as package original encodes them.
+	Original = "captf.io/original"
+	// RunnerEnded is on a Job that an injected sidecar has kept running. It is the time at which the runner ended.
+	RunnerEnded = "captf.io/runner-ended"
 )
 
 // ReasonCancelled is the reason in the [Outcome] of a run that a cancel has interrupted.

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/kube/upsert"
@@ -80,7 +82,7 @@ func (k Kubelet) Run(ctx context.Context, name string, e End) error {
 			return err
 		}
 	}
-	if err := k.endPod(ctx, pod, e); err != nil {
+	if err := k.EndPod(ctx, pod, e); err != nil {
 		return err
 	}
 	return k.endJob(ctx, job, e)
@@ -111,7 +113,8 @@ func (k Kubelet) startPod(ctx context.Context, job *batchv1.Job) (*corev1.Pod, e
 	return pods.UpdateStatus(ctx, made, metav1.UpdateOptions{})
 }
 
-func (k Kubelet) endPod(ctx context.Context, pod *corev1.Pod, e End) error {
+// EndPod sets the status of a pod that has ended, and leaves its Job to a real Job controller.
+func (k Kubelet) EndPod(ctx context.Context, pod *corev1.Pod, e End) error {
 	pods := k.Client.CoreV1().Pods(pod.Namespace)
 	if e.NoPod {
 		return pods.Delete(ctx, pod.Name, metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))})
@@ -132,8 +135,14 @@ func (k Kubelet) endPod(ctx context.Context, pod *corev1.Pod, e End) error {
 	if e.Rejected != "" {
 		pod.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: e.Rejected, Message: "Pod was rejected: " + e.Rejected}
 	}
-	_, err := pods.UpdateStatus(ctx, pod, metav1.UpdateOptions{})
+	_, err := pods.Patch(ctx, pod.Name, types.MergePatchType, statusPatch(pod.Status), metav1.PatchOptions{}, "status")
 	return err
+}
+
+// statusPatch leaves alone what a launcher or a controller has changed in the metadata meanwhile.
+func statusPatch[T corev1.PodStatus | batchv1.JobStatus](status T) []byte {
+	patch, _ := json.Marshal(map[string]T{"status": status}) // cannot fail for these types
+	return patch
 }
 
 func (k Kubelet) endJob(ctx context.Context, job *batchv1.Job, e End) error {
@@ -159,7 +168,7 @@ func (k Kubelet) endJob(ctx context.Context, job *batchv1.Job, e End) error {
 		job.Status.Failed = 1
 		job.Status.Conditions = []batchv1.JobCondition{condition(batchv1.JobFailureTarget), condition(batchv1.JobFailed)}
 	}
-	_, err := k.Client.BatchV1().Jobs(job.Namespace).UpdateStatus(ctx, job, metav1.UpdateOptions{})
+	_, err := k.Client.BatchV1().Jobs(job.Namespace).Patch(ctx, job.Name, types.MergePatchType, statusPatch(job.Status), metav1.PatchOptions{}, "status")
 	return err
 }
 

@@ -17,23 +17,37 @@ import (
 // its place. It writes the volumes below dir, and returns the arguments, with those paths, and the
 // environment.
 func Mount(ctx context.Context, client kubernetes.Interface, job *batchv1.Job, dir string) (args, env []string, err error) {
-	pod := job.Spec.Template.Spec
-	runner, paths := pod.Containers[0], []string{"$$", "$", "$(CAPTF_JOB_UID)", string(job.UID)}
+	return MountPod(ctx, client, &corev1.Pod{Spec: job.Spec.Template.Spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: job.Namespace, Name: job.Name + "-x1y2z", UID: "pod-of-" + job.UID, Labels: map[string]string{batchv1.ControllerUidLabel: string(job.UID)},
+	}}, dir)
+}
+
+// MountPod is [Mount] for a pod that exists.
+func MountPod(ctx context.Context, client kubernetes.Interface, pod *corev1.Pod, dir string) (args, env []string, err error) {
+	jobUID := pod.Labels[batchv1.ControllerUidLabel]
+	volumes := pod.Spec.Volumes
+	runner, paths := pod.Spec.Containers[0], []string{"$$", "$", "$(CAPTF_JOB_UID)", jobUID}
 	for _, mount := range runner.VolumeMounts {
-		volume := pod.Volumes[slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })]
+		volume := volumes[slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })]
 		path := filepath.Join(dir, mount.MountPath)
 		paths = append(paths, "="+mount.MountPath, "="+path)
-		if err := fill(ctx, client, job.Namespace, volume, path); err != nil {
+		if err := fill(ctx, client, pod.Namespace, volume, path); err != nil {
 			return nil, nil, err
 		}
 	}
 	for _, arg := range runner.Args {
 		args = append(args, strings.NewReplacer(paths...).Replace(arg))
 	}
-	env = []string{"CAPTF_JOB_UID=" + string(job.UID)}
+	env = []string{"CAPTF_JOB_UID=" + jobUID}
+	fields := map[string]string{"metadata.uid": string(pod.UID), "metadata.name": pod.Name, "metadata.namespace": pod.Namespace}
 	for _, variable := range runner.Env {
-		if variable.Value != "" {
-			env = append(env, variable.Name+"="+variable.Value)
+		value := variable.Value
+		from := variable.ValueFrom
+		if from != nil && from.FieldRef != nil && strings.HasPrefix(variable.Name, "CAPTF_") {
+			value = fields[from.FieldRef.FieldPath]
+		}
+		if value != "" {
+			env = append(env, variable.Name+"="+value)
 		}
 	}
 	return args, env, nil

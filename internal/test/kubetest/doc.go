@@ -6,7 +6,7 @@
 //
 // No controllers run: Jobs stay as they were written, pods do not start, a deleted namespace stays
 // Terminating, and a namespace has no default ServiceAccount. A test does their part through
-// Clientset.
+// Clientset. Only StartWithJobController runs one.
 //
 // On Linux the servers die with the test process, however it ends. Their data and logs are next to
 // the test binary, in the work directory of the go command, which removes them.

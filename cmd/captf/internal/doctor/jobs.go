@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cli/next"
@@ -17,6 +18,7 @@ func (s Observed) ofJobs() []Finding {
 	if len(s.Runs) == 0 {
 		return append([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork()...)
 	}
+	later := s.ofGoneSuccess()
 	var all []Finding
 	for i, r := range s.Runs {
 		if s.covers(r) {
@@ -26,11 +28,11 @@ func (s Observed) ofJobs() []Finding {
 		case !r.Finished:
 			all = append(all, s.running(r))
 		//lint:ignore SA1019 captf must judge by the launcher's own rule
-		case i == len(s.Runs)-1, launch.Unsaved(s.Runs, i):
+		case i == len(s.Runs)-1 && len(later) == 0, launch.Unsaved(s.Runs, i):
 			all = append(all, s.ended(r))
 		}
 	}
-	return append(all, s.ofOpenWork()...)
+	return slices.Concat(all, later, s.ofOpenWork())
 }
 
 // running is the finding for an unfinished Job.

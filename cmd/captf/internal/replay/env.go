@@ -14,6 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/stored/original"
 )
 
 // gatherEnv resolves the runner's environment as a kubelet does.
@@ -35,6 +36,7 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 	}
 	for _, v := range r.runner().Env {
 		switch from := v.ValueFrom; {
+		case v.Name == original.EnvPodNamespace: // it is part of the pod's identity
 		case from == nil:
 			env[v.Name], r.public[v.Name] = expand(v.Value, env), expand(v.Value, r.public)
 		case from.SecretKeyRef != nil:

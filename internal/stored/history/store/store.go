@@ -9,7 +9,6 @@ import (
 	"reflect"
 	"time"
 
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -32,17 +31,6 @@ type Secrets interface {
 
 // Store has the histories of one namespace.
 type Store struct{ Secrets Secrets }
-
-// RunOf returns the run of a Job.
-func RunOf(job *batchv1.Job) history.Run {
-	var end history.End
-	for _, c := range job.Status.Conditions {
-		if (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue {
-			end = history.End{At: c.LastTransitionTime.Time, Complete: c.Type == batchv1.JobComplete}
-		}
-	}
-	return history.FromJob(job.ObjectMeta, end)
-}
 
 // OwnerOf returns the object that the labels of a Job or a Secret name. A name that is too long for a label
 // is in an annotation.

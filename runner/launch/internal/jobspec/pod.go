@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/stored/original"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -158,6 +159,16 @@ func AddTemp(job *batchv1.Job, needed ...string) {
 	}
 	runner.VolumeMounts = append(runner.VolumeMounts, corev1.VolumeMount{Name: tempVolume, MountPath: tempPath})
 	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: tempVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+}
+
+// AddPodIdentity tells the runner which pod it is in, so that it refuses to run in a copy. It is only for a Job that
+// the launcher creates itself: whoever is given a manifest may create it as often as they like.
+func AddPodIdentity(job *batchv1.Job) {
+	runner := runnerOf(&job.Spec.Template.Spec)
+	runner.Env = append(runner.Env,
+		fromField(original.EnvPodUID, "metadata.uid"),
+		fromField(original.EnvPodName, "metadata.name"),
+		fromField(original.EnvPodNamespace, "metadata.namespace"))
 }
 
 func runnerOf(pod *corev1.PodSpec) *corev1.Container {

@@ -5,27 +5,26 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 )
 
-// AnnotationRunnerEnded is on a Job that an injected sidecar has kept running. It is the time at which the runner ended.
-const AnnotationRunnerEnded = label.Prefix + "runner-ended"
-
 // FinishedAt returns when a Job completed or failed, or was left to its sidecars, and false if it still runs.
+// A copy never runs.
 func FinishedAt(job *batchv1.Job) (time.Time, bool) {
-	ended, err := time.Parse(time.RFC3339, job.Annotations[AnnotationRunnerEnded])
+	of, isCopy := store.OriginalOf(job)
+	if isCopy {
+		return of.Finished, true
+	}
+	at, err := time.Parse(time.RFC3339, job.Annotations[jobmark.RunnerEnded])
 	if err == nil {
-		return ended, true
+		return at, true
 	}
-	for _, c := range job.Status.Conditions {
-		if (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue {
-			return c.LastTransitionTime.Time, true
-		}
-	}
-	return time.Time{}, false
+	end, ended := store.EndOf(job)
+	return end.At, ended
 }
 
 func runs(job *batchv1.Job) bool {

@@ -13,12 +13,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/original"
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 // ConfigName returns the name of the first config Secret of a Job.
-func ConfigName(job string) string { return job + "-config" }
+func ConfigName(job string) string { return original.ConfigSecret(job) }
 
 // ConfigNames returns the names of all config Secrets of a Job whose root has this many parts.
 func ConfigNames(job string, parts int) []string {
@@ -102,14 +103,16 @@ func (s Store) WriteConfig(ctx context.Context, c Config, parts Parts, owners []
 }
 
 // HandOver makes the Job the only owner of its first config Secret, which in turn owns the others. They may
-// contain credentials, and so must be deleted with the Job.
+// contain credentials, and so must be deleted with the Job. It also records the Job's UID for the runner.
 func (s Store) HandOver(ctx context.Context, written []ConfigSecret, job *batchv1.Job) error {
 	var patch struct {
 		Metadata struct {
-			Owners []metav1.OwnerReference `json:"ownerReferences"`
+			Owners      []metav1.OwnerReference `json:"ownerReferences"`
+			Annotations map[string]string       `json:"annotations"`
 		} `json:"metadata"`
 	}
 	patch.Metadata.Owners = []metav1.OwnerReference{{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: job.Name, UID: job.UID}}
+	patch.Metadata.Annotations = original.ForJob(written[0].UID, job.UID)
 	text, _ := json.Marshal(patch) // cannot fail for strings
 	_, err := s.Secrets.Patch(ctx, written[0].Name, types.MergePatchType, text, metav1.PatchOptions{})
 	return err

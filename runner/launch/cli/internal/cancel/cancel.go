@@ -120,8 +120,9 @@ func (c *canceller) cancel(ctx context.Context, job *batchv1.Job, jobs []*batchv
 		c.claimed = append(c.claimed, marked)
 	}
 	unrevoked := errors.Join(c.revoke(ctx, marked, jobs), c.cancelWaits(ctx, marked)) // the pod has to stop in any case
-	if store.RunOf(marked).Outcome != history.Running {
-		return unrevoked
+	runs, err := c.runs(ctx, marked)
+	if !runs {
+		return errors.Join(unrevoked, err)
 	}
 	if err := c.stop(ctx, marked); err != nil && !absent.Is(err) {
 		return errors.Join(unrevoked, fmt.Errorf("stop job %s: %w", job.Name, err))
@@ -133,6 +134,23 @@ func (c *canceller) cancel(ctx context.Context, job *batchv1.Job, jobs []*batchv
 		c.screen.Say("warning: the controller of %s %s may start another job, unless you pause it", owner.Kind, owner.Name)
 	}
 	return unrevoked
+}
+
+// runs reports whether a launch would wait for the Job. It waits for a copy only while one of its pods is running,
+// which takes more than a moment only with an older runner.
+func (c *canceller) runs(ctx context.Context, job *batchv1.Job) (bool, error) {
+	run := store.RunOf(job)
+	_, isCopy := store.OriginalOf(job)
+	if !isCopy {
+		return run.Outcome == history.Running, nil
+	}
+	running, err := c.Client.CoreV1().Pods(job.Namespace).List(ctx, metav1.ListOptions{
+		LabelSelector: batchv1.JobNameLabel + "=" + job.Name, FieldSelector: "status.phase=Running",
+	})
+	if err != nil {
+		return false, fmt.Errorf("list the pods of job %s: %w", job.Name, err)
+	}
+	return len(running.Items) > 0, nil
 }
 
 // revoke ends the approval of a Job, unless a later run has taken it over.

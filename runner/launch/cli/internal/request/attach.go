@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/nonempty"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
@@ -71,7 +72,7 @@ func newest(jobs []*batchv1.Job) *batchv1.Job {
 			return job
 		}
 	}
-	return slices.MaxFunc(jobs, func(a, b *batchv1.Job) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	return slices.MaxFunc(jobs, func(a, b *batchv1.Job) int { return store.RunOf(a).Started.Compare(store.RunOf(b).Started) })
 }
 
 // Follow makes r the request to follow an existing Job of a stack.

@@ -28,6 +28,8 @@ type facts struct {
 	// watched is true if this command has seen the launch running.
 	watched   bool
 	cancelled bool
+	// copied is true if the Job is a copy.
+	copied bool
 	// later names a later Job that may have written the state.
 	later string
 	// approved is the hash of --approve or of a yes. declined is true after any other answer.
@@ -76,11 +78,13 @@ func decide(f facts) (Launch, *Refusal) {
 	return next, nil
 }
 
-// refuseOverruled applies if somebody has decided otherwise since the Job was created.
+// refuseOverruled applies if somebody has decided otherwise since the Job was created, or may have done so after its backup.
 func refuseOverruled(f facts) *Refusal {
 	switch {
 	case f.cancelled:
 		return &Refusal{Why: "it was cancelled"}
+	case f.copied:
+		return &Refusal{Why: "the job is a copy, such as the restore of a cluster makes"}
 	case f.declined:
 		return &Refusal{Why: "its plan was declined"}
 	case f.later != "":

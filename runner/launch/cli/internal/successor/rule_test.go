@@ -31,6 +31,7 @@ func TestDecideAfterAnEviction(t *testing.T) {
 		"failed save, secrets":   {func(f *facts) { saveFailed(f); f.handover.WriteOnly = "a.b" }, "generated secret"},
 		"other backend error":    {func(f *facts) { saveFailed(f); f.handover.SaveFailed = false }, "has failed"},
 		"declined":               {func(f *facts) { f.declined = true }, "declined"},
+		"copy":                   {func(f *facts) { f.copied = true }, "is a copy"},
 		"older launcher":         {func(f *facts) { f.launch = nil }, "does not record its settings"},
 		"write-only":             {func(f *facts) { f.handover.WriteOnly = "a.b, a.c" }, "a.b, a.c share a generated secret"},
 	} {

@@ -64,11 +64,12 @@ func (s Stack) RunsAfter(ctx context.Context, job *batchv1.Job, jobs []*batchv1.
 		return nil, err
 	}
 	h, _ := history.Decode(secret.Data) // without it, the Jobs have to do
-	h = h.With(store.RunOf(job))
+	own := store.RunOf(job)
+	h = h.With(own)
 	for _, other := range jobs {
 		h = h.With(store.RunOf(other))
 	}
-	i := slices.IndexFunc(h.Runs, func(r history.Run) bool { return r.UID == string(job.UID) })
+	i := slices.IndexFunc(h.Runs, func(r history.Run) bool { return r.UID == own.UID })
 	return h.Runs[i+1:], nil
 }
 

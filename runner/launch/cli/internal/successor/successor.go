@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -43,7 +44,7 @@ func (s Stack) Find(ctx context.Context, run launch.Run, watched bool) (*batchv1
 	if err != nil {
 		return nil, nil, err
 	}
-	i := slices.IndexFunc(jobs, func(j *batchv1.Job) bool { return j.UID == run.UID })
+	i := slices.IndexFunc(jobs, func(j *batchv1.Job) bool { return store.RunOf(j).UID == string(run.UID) })
 	if i < 0 {
 		return nil, nil, errDeleted
 	}
@@ -76,6 +77,7 @@ var errDeleted = &Refusal{Why: "its job was deleted"}
 
 func (s Stack) gather(ctx context.Context, job *batchv1.Job, jobs []*batchv1.Job) (f facts, err error) {
 	f.launch = launchOf(job)
+	_, f.copied = store.OriginalOf(job)
 	f.cancelled = job.Annotations[jobmark.Cancelled] != ""
 	f.later, err = s.laterWriter(ctx, job, jobs)
 	if err != nil {
@@ -114,7 +116,7 @@ func mayWrite(run history.Run, jobs []*batchv1.Job) bool {
 	if run.Op != naming.Exec {
 		return run.Op == naming.Apply || run.Op == naming.Destroy || run.Op == naming.Restore
 	}
-	i := slices.IndexFunc(jobs, func(j *batchv1.Job) bool { return string(j.UID) == run.UID })
+	i := slices.IndexFunc(jobs, func(j *batchv1.Job) bool { return store.RunOf(j).UID == run.UID })
 	if i < 0 {
 		return true
 	}

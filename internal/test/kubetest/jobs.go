@@ -1,0 +1,41 @@
+package kubetest
+
+import (
+	"path/filepath"
+	"testing"
+
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+// StartWithJobController is [Start] with the real Job controller, which creates the pods of Jobs and sets their
+// status. There is still no kubelet. Such a server cannot be shared with tests that play the controller themselves.
+func StartWithJobController(tb testing.TB) *Server {
+	tb.Helper()
+	s := Start(tb)
+	const name = "admin"
+	kubeconfig := filepath.Join(s.dir, "admin.kubeconfig")
+	err := clientcmd.WriteToFile(clientcmdapi.Config{
+		Clusters:       map[string]*clientcmdapi.Cluster{name: {Server: s.url(), CertificateAuthorityData: s.pki.ca}},
+		AuthInfos:      map[string]*clientcmdapi.AuthInfo{name: {ClientCertificateData: s.pki.admin, ClientKeyData: s.pki.adminKey}},
+		Contexts:       map[string]*clientcmdapi.Context{name: {Cluster: name, AuthInfo: name}},
+		CurrentContext: name,
+	}, kubeconfig)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	controller, err := spawn(s.dir, tools.Bin(tb, "kube-controller-manager"),
+		"--kubeconfig="+kubeconfig, "--controllers=job", "--leader-elect=false", "--secure-port=0")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() {
+		if err := controller.Died(); err != nil {
+			tb.Error(err)
+		}
+		controller.Kill()
+	})
+	return s
+}

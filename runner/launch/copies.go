@@ -1,0 +1,145 @@
+package launch
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/original"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// The restore of a cluster brings Jobs and pods back as copies, which package original recognises. The [Run] of a
+// copy stands for its original: it has finished, and has the original's UID, times and outcome.
+
+// annotationCopyStopped is "true" on a copy that a pass has told to stop.
+const annotationCopyStopped = "captf.io/copy-stopped"
+
+func (r Run) isCopy() bool { return r.copyUID != "" }
+
+// jobUID returns the UID of the Job that exists.
+func (r Run) jobUID() types.UID {
+	if r.isCopy() {
+		return r.copyUID
+	}
+	return r.UID
+}
+
+// original returns what a copy of the run's Job has to know.
+func (r Run) original() original.Job {
+	return original.Job{UID: r.UID, Created: r.CreatedAt, Finished: r.FinishedAt}
+}
+
+// recordOriginal lets launchers tell a new Job from its copies. If that fails, the booking makes up for it.
+func (p *pass) recordOriginal(ctx context.Context, r Run) {
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, r.UID, jobmark.Original, r.original().Encode())
+	p.optionally(ctx, "the job's UID could not be recorded on it", func(ctx context.Context) error {
+		_, err := p.Clients.Jobs.Patch(ctx, r.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		return err
+	})
+}
+
+// unstoppedCopies returns the copies that Kubernetes would go on running.
+func (p *pass) unstoppedCopies() (jobs []*batchv1.Job) {
+	for _, r := range p.seen.Runs {
+		job := p.workloads[r.Name].job
+		_, ended := store.EndOf(job)
+		if r.isCopy() && !ended && job.Annotations[annotationCopyStopped] == "" {
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs
+}
+
+// stopCopies moves their deadlines into the past. An older runner does not know that it is in a copy, and a pod
+// whose config Secret is gone would hold its share of a quota for an hour. The Jobs stay, for their outcomes.
+func (p *pass) stopCopies(ctx context.Context, copies []*batchv1.Job) error {
+	p.decide(Decision{Action: Book, Reason: ReasonFinished, Message: "job " + copies[0].Name + " is a copy"})
+	for _, job := range copies {
+		of, err := p.originalOf(ctx, job)
+		if err != nil {
+			return err
+		}
+		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"true",%q:%q}},"spec":{"activeDeadlineSeconds":0}}`,
+			job.UID, annotationCopyStopped, jobmark.Original, of.Encode())
+		_, err = p.Clients.Jobs.Patch(ctx, job.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		if err != nil && !absent.Is(err) {
+			return fmt.Errorf("stop job %s, which is a copy: %w", job.Name, err)
+		}
+		p.log().Info("job is a copy, and was told to stop", "object", p.id.String(), "job", job.Name)
+	}
+	p.report.Again = true
+	return nil
+}
+
+// originalOf returns the record for a copy. A released version has left none, so the history has to tell the
+// original: of all Jobs with this name, only the last can have been copied.
+func (p *pass) originalOf(ctx context.Context, job *batchv1.Job) (original.Job, error) {
+	of, _ := store.OriginalOf(job)
+	if of.UID != "" {
+		return of, nil
+	}
+	secret, err := p.histories().Secrets.Get(ctx, history.SecretName(naming.Suffix(p.id)), metav1.GetOptions{})
+	if absent.Is(err) {
+		return of, nil
+	}
+	if err != nil {
+		return of, fmt.Errorf("look up the original of job %s: %w", job.Name, err)
+	}
+	past, _ := history.Decode(secret.Data) // a damaged history must not hold up every pass
+	for _, run := range slices.Backward(past.Runs) {
+		if run.Job == job.Name {
+			return original.Job{UID: types.UID(run.UID), Created: run.Started, Finished: run.Finished}, nil
+		}
+	}
+	return of, nil
+}
+
+// worksForCopy reports whether a pod counts for the copy of a Job. One that has not started may never do so, and
+// has nothing to do. One that runs is waited for: its runner may be an older one, or even the original, if only
+// the Job was replaced.
+func worksForCopy(pod *corev1.Pod) bool { return runnerPhase(pod) == corev1.PodRunning }
+
+// isRestoredPod reports whether a pod that has not started still has the labels of a Job that is now a copy.
+func (c Clients) isRestoredPod(ctx context.Context, pod *corev1.Pod) (bool, error) {
+	name := pod.Labels[batchv1.JobNameLabel]
+	if pod.Status.Phase != corev1.PodPending || name == "" {
+		return false, nil
+	}
+	job, err := c.Jobs.Get(ctx, name, metav1.GetOptions{})
+	if absent.Is(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	of, isCopy := store.OriginalOf(job)
+	return isCopy && string(of.UID) == pod.Labels[batchv1.ControllerUidLabel], nil
+}
+
+// refusedAsCopy reports whether the runner of a pod has found it to be a copy.
+func refusedAsCopy(pod *corev1.Pod) bool {
+	var e Evidence
+	e.readContainers(pod, RunnerContainer)
+	res, err := result.Decode(e.Document)
+	return err == nil && res.Error != nil && res.Error.Reason == result.ReasonCopy
+}
+
+// unknownEnd is the outcome of a Job that was copied before its outcome was recorded, and has stored no result.
+func unknownEnd() Outcome {
+	return Outcome{
+		Verdict: Interrupted, Reason: string(result.ReasonCopy), Source: SourceConditions,
+		Message: "only a copy of the job is left, as after the restore of a cluster, and it was made before the end of the run was recorded: " +
+			"the run may have gone on, and changed more than the state knows",
+	}
+}
