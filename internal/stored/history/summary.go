@@ -69,25 +69,42 @@ func waits(jobs []Run, change, unfinished *Run) (Wait, *Run) {
 			return Restore, &jobs[i]
 		}
 	}
-	switch {
-	case change == nil, change.Outcome == Running:
+	if change == nil || change.Outcome == Running {
 		return "", nil
-	case change.Reason == string(result.ReasonDeclined):
-	case change.Reason == string(result.ReasonRecovery):
-		return Recovery, change
-	case change.Outcome == planChanged && NothingToApprove(change.Plan):
-	case change.Outcome == blocked, change.Outcome == planChanged:
-		return Approval, change
-	case change.Op != naming.Plan || change.Outcome != succeeded || change.Plan == nil:
-	case change.Plan.Hash == "": // it lacks what a killed run has created
-		return Recovery, change
-	case !change.Plan.Empty():
-		return Approval, change
+	}
+	if wait := askedBy(change); wait != "" {
+		return wait, change
 	}
 	if unfinished != nil {
 		return Apply, unfinished
 	}
 	return "", nil
+}
+
+// askedBy returns what a run that has ended asks of a person, or "" if it asks nothing.
+func askedBy(r *Run) Wait {
+	if r.Reason == string(result.ReasonDeclined) {
+		return ""
+	}
+	if r.Reason == string(result.ReasonRecovery) {
+		return Recovery
+	}
+	refusedWithNewPlan := r.Outcome == planChanged && !NothingToApprove(r.Plan)
+	if r.Outcome == blocked || refusedWithNewPlan {
+		return Approval
+	}
+	hasPlanned := r.Op == naming.Plan && r.Outcome == succeeded && r.Plan != nil
+	if !hasPlanned {
+		return ""
+	}
+	lacksKilledRunsObjects := r.Plan.Hash == ""
+	if lacksKilledRunsObjects {
+		return Recovery
+	}
+	if r.Plan.Empty() {
+		return ""
+	}
+	return Approval
 }
 
 // NothingToApprove reports whether the plan of a refused run has no changes, or no hash, as after a used approval.
