@@ -41,10 +41,16 @@ func matching(method, text string) func(*http.Request) bool {
 	return func(r *http.Request) bool { return r.Method == method && strings.Contains(r.URL.Path, text) }
 }
 
-// following chooses all requests after the first that matches.
-func following(method, text string) func(*http.Request) bool {
-	var seen atomic.Bool
-	return func(r *http.Request) bool { return seen.Swap(seen.Load() || matching(method, text)(r)) }
+// following chooses all requests after the nth that matches.
+func following(n int32, method, text string) func(*http.Request) bool {
+	var seen atomic.Int32
+	return func(r *http.Request) bool {
+		chosen := seen.Load() >= n
+		if matching(method, text)(r) {
+			seen.Add(1)
+		}
+		return chosen
+	}
 }
 
 func TestOnlyAFailedRunExitsWithOne(t *testing.T) {
@@ -59,8 +65,8 @@ func TestOnlyAFailedRunExitsWithOne(t *testing.T) {
 	}{
 		"no permission":               {"apply", 403, matching("PATCH", "/jobs/"), jobtest.Succeeded, 0, "apply succeeded"},
 		"no permission, failed run":   {"apply", 403, matching("PATCH", "/jobs/"), jobtest.Failed, 1, "apply: Failed"},
-		"login expires in the run":    {"apply", 401, following("POST", "/jobs"), jobtest.Succeeded, 3, "goes on"},
-		"login expires after it":      {"apply", 401, following("PATCH", "/jobs/"), jobtest.Succeeded, 3, "apply succeeded"},
+		"login expires in the run":    {"apply", 401, following(1, "POST", "/jobs"), jobtest.Succeeded, 3, "goes on"},
+		"login expires after it":      {"apply", 401, following(2, "PATCH", "/jobs/"), jobtest.Succeeded, 3, "apply succeeded"}, // its UID, and then its outcome
 		"the state cannot be removed": {"destroy", 403, matching("DELETE", "/secrets/tfstate"), jobtest.Succeeded, 3, "destroy succeeded"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -134,9 +140,9 @@ func TestOutputsAreReadAgain(t *testing.T) {
 	var marks, reads atomic.Int32
 	term.refusing(500, func(r *http.Request) bool {
 		if matching("PATCH", "/jobs/")(r) {
-			marks.Add(1) // the second one books the Job
+			marks.Add(1) // the third one books the Job
 		}
-		return marks.Load() == 2 && matching("GET", "/secrets")(r) && reads.Add(1) == 1
+		return marks.Load() == 3 && matching("GET", "/secrets")(r) && reads.Add(1) == 1
 	})
 	ended := term.begin(term.args("apply")...)
 	end := jobtest.Succeeded

@@ -30,7 +30,7 @@ func TestOutputsCannotBeRead(t *testing.T) {
 		}
 		if r.Method == http.MethodPatch && strings.Contains(r.URL.Path, "/jobs/") {
 			marks++
-			down.Store(marks == 2) // the Job is booked now
+			down.Store(marks == 3) // the Job has its UID and its outcome, and is booked now
 		}
 		return ask()
 	}
