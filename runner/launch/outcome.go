@@ -202,19 +202,38 @@ func fromResult(r *result.Result) (v Verdict, reason, message string) {
 
 // whereState says where the state is if it was not saved to the backend.
 func whereState(r *result.Result, message string) string {
-	u := r.Unsaved
+	created, example := unsavedCreates(r.Unsaved)
 	isNowhere := r.State == nil || r.State.Where == ""
 	switch {
 	case isNowhere && r.Journal != "":
 		return "the state was not saved; the next apply or destroy recovers from the journal: " + message
-	case isNowhere && u != nil && len(u.Resources) > 0:
-		return fmt.Sprintf("%d %s may be in no state, such as %s; import or delete them: %s", u.Count, plural.Of("resource", u.Count), u.Resources[0].Address, message)
+	case isNowhere && created > 0:
+		return fmt.Sprintf("%d %s may be in no state, such as %s; import or delete them: %s", created, plural.Of("resource", created), example, message)
 	case isNowhere:
 		return message
 	case r.Partial && r.State.Saved == result.SavedLost:
 		return "the runner was killed while rescuing the state, which may be lost"
 	}
 	return strings.TrimSuffix(fmt.Sprintf("the state is in %s: %s", place(r.State), message), ": ")
+}
+
+// unsavedCreates leaves out updates and deletes, whose objects the state has. A change that is not listed may be a create.
+func unsavedCreates(u *result.Unsaved) (count int, example string) {
+	if u == nil {
+		return 0, ""
+	}
+	count = u.Count
+	for _, r := range u.Resources {
+		if r.Action == "update" || r.Action == "delete" {
+			count--
+		} else if example == "" {
+			example = r.Address
+		}
+	}
+	if example == "" {
+		return 0, ""
+	}
+	return count, example
 }
 
 // place returns where an unsaved state is. A state reported as lost is in the working directory. If
@@ -238,7 +257,10 @@ func (e Evidence) overLimit() bool { return e.Evicted && !e.Disrupted }
 // from outside: evicted, preempted, drained, deleted, or gone with its node. The next attempt then
 // starts at once. The deadline is in between: it interrupts, but counts, see [Outcome.Counts].
 func (e Evidence) killed(o Outcome) Outcome {
-	o.Message = cmp.Or(strings.TrimSpace(e.PodMessage), e.Message)
+	o.Message = strings.TrimSpace(e.PodMessage)
+	if o.Message == "" && !strings.Contains(e.Message, jobmark.PolicyMatched) {
+		o.Message = e.Message
+	}
 	switch {
 	case e.OOMKilled:
 		o.Verdict = Failed

@@ -90,6 +90,9 @@ func TestConclude(t *testing.T) {
 		"lost, names had no room":   {Evidence{Document: []byte(lostUnnamed)}, Outcome{Verdict: StateUnsaved, Reason: "state-write", Message: "killed"}, 4, false},
 		"lost in the pod":           {Evidence{Document: []byte(lostInPod)}, Outcome{Verdict: StateUnsaved, Reason: "state-write", Message: "the state is in /captf/work/root (deleted with the pod, unless it is on a volume): no"}, 4, false},
 		"rescued, and what is new":  {Evidence{Document: []byte(rescuedToo)}, Outcome{Verdict: StateUnsaved, Reason: "state-write", Message: "the state is in Secret a/b: no"}, 4, false},
+		"lost, with an update":      {Evidence{Document: []byte(strings.Replace(lost, "create", "update", 1))}, Outcome{Verdict: StateUnsaved, Reason: "state-write", Message: "1 resource may be in no state, such as a.c; import or delete them: killed"}, 4, false},
+		"lost, with only updates":   {Evidence{Document: []byte(strings.ReplaceAll(lost, "create", "update"))}, Outcome{Verdict: StateUnsaved, Reason: "state-write", Message: "killed"}, 4, false},
+		"evicted, by the policy":    {Evidence{Disrupted: true, Message: "Pod a/b has condition DisruptionTarget matching FailJob rule at index 1"}, Outcome{Verdict: Interrupted, Reason: ReasonDisruption, Message: "the pod was evicted, preempted or drained", Source: SourceConditions}, 3, false},
 		"lost, and what was made":   {Evidence{Document: []byte(lost)}, Outcome{Verdict: StateUnsaved, Reason: "state-write", Message: "2 resources may be in no state, such as a.b; import or delete them: killed"}, 4, false},
 	}
 	for name, tt := range tests {

@@ -92,6 +92,7 @@ func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
 	}
 	if command.Value("guard-deletes") == "true" && newer.Plan.Delete+newer.Plan.Replace > 0 {
 		command = command.Without("guard-deletes")
+		role = Choice // no script may drop a guard
 		text += ", and without --guard-deletes, which would refuse what it deletes"
 	}
 	return []Part{look, say(text+":", w.launch(command)).as(role)}

@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 var questionKinds = []cause.Kind{cause.Question, cause.LostSecret, cause.HalfMade}
@@ -40,13 +41,33 @@ func (f Facts) hasEntry(at string, matches func(journal.Entry) bool) bool {
 // openQuestions returns those that the run has recorded and that have no answer, and then those that only the journal shows.
 func (f Facts) openQuestions() []cause.Object {
 	open := slices.DeleteFunc(f.objects(questionKinds...), f.isAnswered)
-	wasCutOff := func(run journal.Run, e journal.Entry) bool { return IsUntracked(run, e) && e.Begun() && !e.Failed }
-	for _, at := range f.inJournal(wasCutOff) {
-		if !slices.ContainsFunc(f.stop().Objects, func(o cause.Object) bool { return o.Address == at }) {
-			open = append(open, cause.Object{Kind: cause.Question, Address: at})
+	if f.Journal == nil {
+		return open
+	}
+	for _, run := range f.Journal.Runs {
+		for _, e := range run.Entries {
+			isSame := func(o cause.Object) bool { return o.Address == e.Address }
+			isKnown := slices.ContainsFunc(f.stop().Objects, isSame) || slices.ContainsFunc(open, isSame)
+			if q, asks := f.questionAbout(run, e); asks && !isKnown {
+				open = append(open, q)
+			}
 		}
 	}
 	return open
+}
+
+// questionAbout returns the question that the next run would have about an entry. The journal also keeps unknown
+// creates from before an apply that has succeeded, and those are no part of this incident.
+func (f Facts) questionAbout(run journal.Run, e journal.Entry) (q cause.Object, asks bool) {
+	if e.DestroyOnly {
+		q = cause.Object{Kind: cause.LostSecret, Address: e.Address, Attribute: e.LostSecret}
+		if id := e.PublicID(); id != "" {
+			q.Candidates = []string{id}
+		}
+		return q, f.repeated().Op != naming.Destroy
+	}
+	wasCutOff := IsUntracked(run, e) && e.Begun() && !e.Failed
+	return cause.Object{Kind: cause.Question, Address: e.Address}, wasCutOff && !run.Started.Before(f.Since)
 }
 
 func (f Facts) isDismissed(q cause.Object) bool {
@@ -58,11 +79,19 @@ func (f Facts) isAnswered(q cause.Object) bool {
 	case f.isDismissed(q):
 		return true
 	case q.Kind == cause.HalfMade:
-		return f.Exec != nil
+		return f.wasUntainted(q.Address)
 	case q.Kind == cause.LostSecret:
 		return f.hasEntry(q.Address, func(e journal.Entry) bool { return e.WithoutSecret })
 	}
 	return f.hasEntry(q.Address, func(e journal.Entry) bool { return e.ImportID != "" && cause.Mark(e.ImportID) != q.Answered })
+}
+
+func (f Facts) wasUntainted(at string) bool {
+	if f.Exec == nil {
+		return false
+	}
+	scope := f.Jobs[f.Exec.UID].Scope
+	return scope != nil && slices.Contains(scope.Command, "untaint") && slices.Contains(scope.Command, at)
 }
 
 // dismissalNeedsPlan reports whether the approved apply has seen the create end. An approval covers each create once.

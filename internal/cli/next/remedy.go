@@ -37,7 +37,7 @@ func (f Facts) remedies(w Words) (parts []Part) {
 	for _, o := range f.stop().Objects {
 		switch o.Kind {
 		case cause.HelmPending:
-			parts = append(parts, rollback(o)...)
+			parts = append(parts, rollback(o, f.newerPlan() != nil)...)
 		case cause.Busy:
 			parts = append(parts, say("If "+o.Address+" is stuck, correct it in its cloud."))
 		case cause.Deleting:
@@ -65,12 +65,15 @@ func untaint(w Words, o cause.Object) string {
 }
 
 // rollback releases Helm's lock. It has a number, because Helm would otherwise take the revision before the newest,
-// even one that has failed.
-func rollback(o cause.Object) (parts []Part) {
+// even one that has failed. After a new plan it may have been run, and a second one would void that plan.
+func rollback(o cause.Object, wasPlannedSince bool) (parts []Part) {
 	r := o.Release
 	history := shell.Join("helm", "history", r.Name, "-n", r.Namespace)
 	if r.Pending == 0 {
 		return []Part{say("Wait for the operation on "+o.Address+" to end, or roll it back:", history).as(Look)}
+	}
+	if wasPlannedSince {
+		return []Part{say("The newer plan is refused if "+o.Address+" is still pending, or has been rolled back since that plan:", history).as(Look)}
 	}
 	back := fmt.Sprintf(" (revision %d would go back)", r.Deployed)
 	if r.Deployed == 0 {

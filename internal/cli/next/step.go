@@ -105,7 +105,7 @@ func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 	case why != "":
 		return history.Approval, append([]Part{say(why)}, f.offer(w, newer, Needed)...)
 	case newer != nil && f.failedByItself(): // the newer plan is likely to be the fix
-		return history.Approval, f.offer(w, newer, Needed)
+		return history.Approval, append(f.offer(w, newer, Needed), say("If that plan is not the fix, remove the cause, and repeat the launch that has failed."))
 	case newer != nil:
 		return history.Approval, append(f.repeat(w, hasQuestions), f.offer(w, newer, Choice)...)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/stored/approval"
@@ -45,6 +46,15 @@ func (f *Facts) note(entries ...journal.Entry) { f.Journal.Runs = []journal.Run{
 func TestStep(t *testing.T) {
 	question := cause.Object{Kind: cause.Question, Address: "a.b"}
 	release := cause.Object{Kind: cause.HelmPending, Address: "helm_release.api", Release: cause.Release{Name: "api", Namespace: "shop", Pending: 10, Deployed: 8}}
+	secretless := journal.Entry{Address: "a.b", Status: journal.Created, ID: "1", LostSecret: "key", DestroyOnly: true}
+	exec := func(command ...string) func(*Facts) {
+		return func(f *Facts) {
+			f.refuse(cause.Object{Kind: cause.HalfMade, Address: "a.b", Tainted: true})
+			f.note(journal.Entry{Address: "a.b", Status: journal.Created, ID: "1"})
+			f.Exec = &history.Run{UID: "exec", Op: naming.Exec}
+			f.Jobs["exec"] = Job{Scope: &naming.Scope{Command: command}}
+		}
+	}
 	for name, tt := range map[string]struct {
 		since func(*Facts)
 		waits history.Wait
@@ -72,6 +82,27 @@ func TestStep(t *testing.T) {
 		"a colleague's pending release": {
 			func(f *Facts) { f.refuse(release); f.Retry.Cause.NeedsPlan = true }, history.Plan, []string{"helm rollback", "launch plan prod"}, "--approve",
 		},
+		"a plan after the rollback": {
+			func(f *Facts) {
+				f.refuse(release)
+				f.Retry.Cause.NeedsPlan = true
+				f.plan(naming.Scope{})
+				f.Plan.Started = time.Unix(1, 0)
+			}, history.Approval, []string{"helm history api", "--approve p3:new"}, "helm rollback",
+		},
+		"an exec that only reads":   {exec("state", "list"), history.Recovery, []string{"untaint a.b"}, "has been answered"},
+		"an exec of another object": {exec("untaint", "a.c"), history.Recovery, []string{"untaint a.b"}, "has been answered"},
+		"an untaint":                {exec("untaint", "a.b"), history.Recovery, []string{"has been answered"}, "--dismiss"},
+		"an unknown create from before the last success": {
+			func(f *Facts) {
+				f.note(journal.Entry{Address: "a.b", Status: journal.Unknown})
+				f.Since = time.Unix(1, 0)
+			}, history.Apply, nil, "a.b",
+		},
+		"an object that only a destroy may take": {
+			func(f *Facts) { f.note(secretless) }, history.Recovery, []string{"cannot read its key", "--import a.b=1", "--dismiss a.b"}, "IMPORT_ID",
+		},
+		"the destroy of that object": {func(f *Facts) { f.note(secretless); f.Run.Op = naming.Destroy }, history.Destroy, nil, "a.b"},
 		"a busy cloud": {
 			func(f *Facts) {
 				f.refuse(cause.Object{Kind: cause.Busy, Address: "a.b"})

@@ -141,7 +141,7 @@ func (f Facts) causeText(open []cause.Object) string {
 // message returns the first line of a run's message, after the resources that have failed.
 func (f Facts) message(r *history.Run) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(f.judged(r).Outcome.Message), "\n")
-	isAboutPolicy := func(clause string) bool { return strings.Contains(clause, "matching FailJob rule") } // the Job controller's
+	isAboutPolicy := func(clause string) bool { return strings.Contains(clause, jobmark.PolicyMatched) } // an earlier launcher has kept that
 	line = strings.Join(slices.DeleteFunc(strings.Split(line, "; "), isAboutPolicy), "; ")
 	var failed []string
 	for _, resource := range f.failedResources(r) {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"time"
 
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
@@ -17,6 +18,8 @@ type Incident struct {
 	Plan *Run
 	// Exec is the newest exec, if that came after the last stop and has succeeded.
 	Exec *Run
+	// Since is the start of the last apply or destroy that has succeeded for the whole stack. It is zero without one.
+	Since time.Time
 }
 
 // Latest returns the run that has stopped last.
@@ -69,6 +72,9 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 	if exec := newest(runs, hasOp(naming.Exec)); isLater(exec, in.Latest()) && exec.Outcome == succeeded {
 		in.Exec = exec
 	}
+	if complete := newest(runs, isComplete); complete != nil {
+		in.Since = complete.Started
+	}
 	return in
 }
 
@@ -101,7 +107,9 @@ func isAttempt(r Run) bool { return r.Op == naming.Apply || r.Op == naming.Destr
 
 // leftMark reports whether an apply or a destroy has succeeded, or may have changed resources.
 func leftMark(r Run) bool {
-	hasBegunDestroy := r.Op == naming.Destroy && (r.Changes != nil || (r.isCutOffUnasked() && !r.Untouched))
+	mayLackYes := r.Asks && r.Approved == ""
+	mayHaveBegun := r.isCutOffUnasked() && !r.Untouched && !mayLackYes
+	hasBegunDestroy := r.Op == naming.Destroy && (r.Changes != nil || mayHaveBegun)
 	return isAttempt(r) && (r.Outcome == succeeded || r.Unfinished || hasBegunDestroy)
 }
 

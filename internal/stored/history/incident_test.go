@@ -27,6 +27,7 @@ func TestIncident(t *testing.T) {
 		"half destroyed, and applied": {[]Run{halfDestroyed, applied}, none, none},
 		"never begun":                 {[]Run{applied, neverBegun}, 1, none},
 		"never begun, and left":       {[]Run{neverBegun, planned}, none, none},
+		"evicted before its yes":      {[]Run{{Op: naming.Destroy, Outcome: interrupted, Asks: true}, planned}, none, none},
 		"cancelled before a change":   {[]Run{{Op: naming.Destroy, Outcome: interrupted, Reason: "cancelled"}}, none, none},
 		"a restore comes first":       {[]Run{cutOff, unsaved}, none, none},
 	} {

@@ -38,3 +38,6 @@ const ReasonPodRejected = "pod-rejected"
 
 // ReasonPodForbidden is the reason of a Job with [PodForbidden].
 const ReasonPodForbidden = "pod-forbidden"
+
+// PolicyMatched is in the message with which the Job controller fails a Job for its pod's end. It tells a person nothing.
+const PolicyMatched = "matching FailJob rule"

@@ -81,7 +81,8 @@ func judge(run journal.Run, e journal.Entry, state tfstate.File) finding {
 		f.fate = result.FatePending
 		f.DestroyOnly = true
 		f.obstacle = "the state has it without its " + e.LostSecret + ", which is enough for a destroy, but an apply would pass on null in place of that secret"
-		f.withheld = cmp.Or(e.ImportID, e.ID, "ID")
+		id, _ := state.Current(e.Address)
+		f.withheld = cmp.Or(e.ImportID, id)
 		return f
 	}
 	if e.DestroyOnly { // it has been destroyed

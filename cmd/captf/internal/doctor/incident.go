@@ -54,7 +54,7 @@ func (s Observed) Incident() (Finding, bool) {
 		sentences = append(sentences, text)
 	}
 	f.Text = strings.Join(sentences, " ")
-	if f.Next == "" { // a person has to choose among the steps
+	if f.Next == "" || len(step.Asks) > 0 { // a person has to choose among the steps
 		f.Next = s.command("state recover")
 	}
 	return f, true
