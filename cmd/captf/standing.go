@@ -45,6 +45,14 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 		return st, err
 	}
 	st.Summary = history.Summarize(h.Runs, s.Jobs)
+	if st.Waits == history.Restore && s.History != nil {
+		whole, err := cl.wholeHistory(ctx, *s.History)
+		if err != nil {
+			return st, err
+		}
+		whole.Settle(s.Jobs)
+		st.Summary = history.Summarize(h.Runs, s.Jobs)
+	}
 	if len(s.Chunks) == 0 && !h.Destroyed.IsZero() {
 		st.destroyed = h.Destroyed
 		st.Summary = history.Summary{Last: st.Last}
@@ -57,6 +65,16 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 		st.Waits = st.stopped.Step(next.Words{}).Waits
 	}
 	return st, nil
+}
+
+// wholeHistory lists the Secret by its name, because status has no right to get any. A damaged history is empty.
+func (cl *cluster) wholeHistory(ctx context.Context, secret metav1.ObjectMeta) (history.History, error) {
+	list, err := cl.client.CoreV1().Secrets(secret.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + secret.Name})
+	if err != nil || len(list.Items) == 0 {
+		return history.History{}, err
+	}
+	whole, _ := history.Decode(list.Items[0].Data)
+	return whole, nil
 }
 
 func (cl *cluster) readerOf(s *inventory.Stack) next.Reader {

@@ -89,20 +89,49 @@ func (p *pass) originalOf(ctx context.Context, job *batchv1.Job) (original.Job, 
 	if of.UID != "" {
 		return of, nil
 	}
-	secret, err := p.histories().Secrets.Get(ctx, history.SecretName(naming.Suffix(p.id)), metav1.GetOptions{})
-	if absent.Is(err) {
-		return of, nil
-	}
+	past, err := p.Launcher.Clients.pastRuns(ctx, p.id)
 	if err != nil {
 		return of, fmt.Errorf("look up the original of job %s: %w", job.Name, err)
 	}
-	past, _ := history.Decode(secret.Data) // a damaged history must not hold up every pass
 	for _, run := range slices.Backward(past.Runs) {
 		if run.Job == job.Name {
 			return original.Job{UID: types.UID(run.UID), Created: run.Started, Finished: run.Finished}, nil
 		}
 	}
 	return of, nil
+}
+
+// pastRuns returns the object's history, which is empty if it is missing or damaged: that must not hold up every pass.
+func (c Clients) pastRuns(ctx context.Context, o naming.Object) (history.History, error) {
+	secret, err := c.Secrets.Get(ctx, history.SecretName(naming.Suffix(o)), metav1.GetOptions{})
+	if absent.Is(err) {
+		return history.History{}, nil
+	}
+	if err != nil {
+		return history.History{}, err
+	}
+	past, _ := history.Decode(secret.Data)
+	return past, nil
+}
+
+// settle does [history.History.Settle] for runs. It reads nothing unless the state of one seems unsaved.
+func (c Clients) settle(ctx context.Context, o naming.Object, runs []Run, from workloads) error {
+	if (Observed{Runs: runs}).unsaved() == nil {
+		return nil
+	}
+	past, err := c.pastRuns(ctx, o)
+	if err != nil {
+		return fmt.Errorf("look for a restore in the history: %w", err)
+	}
+	jobs := make([]history.Run, len(runs))
+	for i, r := range runs {
+		jobs[i] = store.RunOf(from[r.Name].job)
+	}
+	past.Settle(jobs)
+	for i := range runs {
+		runs[i].settled = jobs[i].Settled
+	}
+	return nil
 }
 
 // worksForCopy reports whether a pod counts for the copy of a Job. One that has not started may never do so, and

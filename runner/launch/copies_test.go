@@ -49,15 +49,17 @@ func (f *fixture) addPod(job *batchv1.Job, suffix string, status corev1.PodStatu
 	return pod.Name
 }
 
+var unsavedEnd = jobtest.End{
+	Message: `{"version":1,"op":"apply","state":{"saved":"rescued","where":"secret/x"},"error":{"kind":"step","reason":"state-write"}}`,
+	Code:    4, Condition: batchv1.JobReasonPodFailurePolicy, Serial: 1,
+}
+
 func TestUnsavedStateOfACopyStillBlocks(t *testing.T) {
 	for name, released := range map[string]bool{"today's job": false, "a released version's job": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := setUp(t)
-			first := f.finish(f.start(), jobtest.End{
-				Message: `{"version":1,"op":"apply","state":{"saved":"rescued","where":"secret/x"},"error":{"kind":"step","reason":"state-write"}}`,
-				Code:    4, Condition: batchv1.JobReasonPodFailurePolicy, Serial: 1,
-			})
+			first := f.finish(f.start(), unsavedEnd)
 			before := f.wantHistory("apply StateUnsaved")
 			backup := f.backUpNamespace()
 			if released {
@@ -90,6 +92,62 @@ func TestUnsavedStateOfACopyStillBlocks(t *testing.T) {
 			if left := f.jobs(); len(left) != 1 {
 				t.Errorf("the copy cannot be pruned: %+v", left)
 			}
+		})
+	}
+}
+
+func TestUnbookedUnsavedStateOfACopyStillBlocks(t *testing.T) {
+	t.Parallel()
+	f := setUp(t)
+	job := f.start()
+	f.must(f.kubelet.Run(t.Context(), job, unsavedEnd))
+	f.configMap(resultName(job), resultKey, unsavedEnd.Message)
+	f.must(f.backUpNamespace().Restore(t.Context()))
+	f.expect(Book, ReasonFinished) // stops the copy
+	f.expect(Book, ReasonFinished)
+	f.expect(Refuse, ReasonStateUnsaved)
+}
+
+func TestResultOfACopyIsNotThatOfALaterJob(t *testing.T) {
+	t.Parallel()
+	f := setUp(t)
+	job := f.getJob(f.start())
+	f.configMap(resultName(job.Name), resultKey, unsavedEnd.Message)
+	job.CreationTimestamp.Time = job.CreationTimestamp.Add(time.Hour)
+	e, err := f.launcher.Clients.evidence(t.Context(), workload{job: job})
+	if len(e.Document) > 0 || err != nil {
+		t.Errorf("the result is %s, error %v", e.Document, err)
+	}
+}
+
+// The Job of the restore has completed, so it does not come back with the cluster.
+func TestSettledStateOfACopyDoesNotBlockAgain(t *testing.T) {
+	for name, released := range map[string]bool{"today's job": false, "a released version's job": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := setUp(t)
+			apply := f.object.desired
+			f.finish(f.start(), unsavedEnd)
+			f.object.desired = Desired{Op: naming.Restore, InputsHash: "h2:1", Tick: "1", Restore: Restore{Set: f.secrets(naming.LabelBackup + "=true")[0]}}
+			f.finish(f.start(), jobtest.Succeeded)
+			backup := f.backUpNamespace()
+			if released {
+				for _, job := range backup.Jobs {
+					delete(job.Annotations, jobmark.Original)
+				}
+			}
+			f.must(backup.Restore(t.Context()))
+
+			runs, err := f.launcher.Clients.Look(t.Context(), f.object.id)
+			if err != nil || len(runs) != 1 || Unsaved(runs, 0) {
+				t.Errorf("before any pass, the runs are %+v, error %v", runs, err)
+			}
+			f.object.desired = apply
+			f.object.desired.InputsHash = "h2:2"
+			f.expect(Book, ReasonFinished)
+			f.expect(Repair, ReasonOrphaned)
+			f.finish(f.start(), unsavedEnd)
+			f.expect(Refuse, ReasonStateUnsaved) // the restore came before this one
 		})
 	}
 }

@@ -79,6 +79,10 @@ func (c Clients) evidence(ctx context.Context, w workload) (Evidence, error) {
 	}
 	// A runner that is told to stop also stores its result in a ConfigMap, which outlives the pod.
 	stored, err := c.configMap(ctx, resultName(w.job.Name))
+	// A restored ConfigMap has no owner, so it outlives its Job, whose name may be used again.
+	if stored != nil && !e.copied && stored.CreationTimestamp.Before(&w.job.CreationTimestamp) {
+		stored = nil
+	}
 	if stored != nil {
 		e.Document = []byte(stored.Data[resultKey])
 		e.Source = SourceConfigMap

@@ -49,7 +49,7 @@ func (p *pass) gatherRuns(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return p.Launcher.Clients.settle(ctx, p.id, p.seen.Runs, p.workloads)
 }
 
 // requireToBook tells the reader what the booking of a run, if one is due, relies on.

@@ -45,6 +45,8 @@ type Run struct {
 
 	// copyUID is the UID of the Job that exists, if that is a copy.
 	copyUID types.UID
+	// settled is [history.Run.Settled].
+	settled bool
 }
 
 // Pod is a pod of a run.
@@ -140,7 +142,9 @@ func Applied(runs []Run) bool {
 func Unsaved(runs []Run, i int) bool {
 	var since []history.Run
 	for _, r := range runs[i:] {
-		since = append(since, history.Run{Op: r.Op, Outcome: string(r.verdict()), Journaled: r.Outcome != nil && r.Outcome.Recoverable()})
+		since = append(since, history.Run{
+			Op: r.Op, Outcome: string(r.verdict()), Journaled: r.Outcome != nil && r.Outcome.Recoverable(), Settled: r.settled,
+		})
 	}
 	return history.Unsaved(since, 0)
 }

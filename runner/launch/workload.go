@@ -207,5 +207,9 @@ func (c Clients) Look(ctx context.Context, o naming.Object) ([]Run, error) {
 			}
 		}
 	}
+	err = c.settle(ctx, o, runs, from)
+	if err != nil && !apierrors.IsForbidden(err) { // the Jobs are of use without the history
+		return nil, fmt.Errorf("read the jobs of %s: %w", o, err)
+	}
 	return runs, nil
 }

@@ -31,7 +31,7 @@ func (r *Result) ExitCode() int {
 	switch {
 	case r == nil:
 		return ExitFailed
-	case r.stateAstray():
+	case r.StateAstray():
 		return ExitPerson
 	case r.Error != nil:
 		return r.Error.exitCode()
@@ -50,8 +50,8 @@ func (r *Result) Declined() bool {
 	return r != nil && r.Error != nil && r.Error.Reason == ReasonDeclined
 }
 
-// stateAstray reports whether the state is anywhere but in its backend.
-func (r *Result) stateAstray() bool {
+// StateAstray reports whether the state is anywhere but in its backend.
+func (r *Result) StateAstray() bool {
 	if r.State == nil {
 		// The runner died between the failed write and the rescue.
 		return r.Error != nil && r.Error.Reason == ReasonStateWrite

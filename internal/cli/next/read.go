@@ -10,6 +10,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
@@ -86,12 +87,15 @@ func (r Reader) readJob(ctx context.Context, run *history.Run, jobs map[string]J
 }
 
 func (r Reader) readSecrets(ctx context.Context, stored *batchv1.Job, run *history.Run, job *Job) error {
-	secret, err := r.secretOf(ctx, stored, handover.SecretName(stored.Name))
+	secret, err := r.secret(ctx, handover.SecretName(stored.Name))
 	if err != nil {
 		return err
 	}
+	// The restore of a cluster drops the owner of a Secret, or leaves the original Job there.
+	_, isCopy := store.OriginalOf(stored)
+	isOfRun := ownedBy(secret, types.UID(run.UID)) || (isCopy && len(secret.OwnerReferences) == 0)
 	var record handover.Facts
-	if json.Unmarshal(secret.Data[handover.DataKey], &record) == nil {
+	if isOfRun && json.Unmarshal(secret.Data[handover.DataKey], &record) == nil {
 		job.Handover = &record
 	}
 	if !run.Asks || run.Approved != "" {
@@ -124,10 +128,14 @@ func (r Reader) Approvals(ctx context.Context) (*approval.Ledger, error) {
 // secretOf returns an empty Secret unless the Job owns one of this name.
 func (r Reader) secretOf(ctx context.Context, job *batchv1.Job, name string) (corev1.Secret, error) {
 	secret, err := r.secret(ctx, name)
-	if !slices.ContainsFunc(secret.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == job.UID }) {
+	if !ownedBy(secret, job.UID) {
 		return corev1.Secret{}, err
 	}
 	return secret, nil
+}
+
+func ownedBy(secret corev1.Secret, job types.UID) bool {
+	return slices.ContainsFunc(secret.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == job })
 }
 
 // secret returns an empty Secret if there is none of this name.

@@ -55,6 +55,8 @@ type Run struct {
 	Finished time.Time `json:"finished,omitzero"`
 	// Unplaced is true for the copy of a Job whose own UID and times are not known. No history takes such a run.
 	Unplaced bool `json:"-"`
+	// Settled is set by [History.Settle].
+	Settled bool `json:"-"`
 
 	Who          string `json:"who,omitempty"`
 	Note         string `json:"note,omitempty"`

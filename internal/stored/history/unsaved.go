@@ -10,8 +10,25 @@ import (
 // Unsaved reports whether only a person can save the state of jobs[i]. The launcher refuses to build on the
 // state until a restore succeeds or that Job is deleted. jobs has the runs of the Jobs that exist, oldest first.
 func Unsaved(jobs []Run, i int) bool {
-	restored := func(r Run) bool { return r.Op == naming.Restore && r.Outcome == succeeded }
-	return jobs[i].Outcome == stateUnsaved && !jobs[i].Journaled && !slices.ContainsFunc(jobs[i+1:], restored)
+	r := jobs[i]
+	return r.Outcome == stateUnsaved && !r.Journaled && !r.Settled && !slices.ContainsFunc(jobs[i+1:], hasRestored)
+}
+
+func hasRestored(r Run) bool { return r.Op == naming.Restore && r.Outcome == succeeded }
+
+// Settle marks the runs after which a restore has succeeded, so that [Unsaved] does not depend on the Job of that
+// restore: the backup of a cluster brings back the Jobs that have failed, but not those that have completed.
+// A digest is not enough for this.
+func (h History) Settle(jobs []Run) {
+	for i, job := range jobs {
+		for at, r := range slices.Backward(h.Runs) {
+			// Of all Jobs with one name, only the last can have been copied.
+			if r.is(job) || (job.Unplaced && r.Job == job.Job) {
+				jobs[i].Settled = slices.ContainsFunc(h.Runs[at+1:], hasRestored)
+				break
+			}
+		}
+	}
 }
 
 // Journaled reports whether a run with this result, which may be nil, has left a journal from which the next

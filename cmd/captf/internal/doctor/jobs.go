@@ -24,11 +24,16 @@ func (s Observed) ofJobs() []Finding {
 		if s.covers(r) {
 			continue
 		}
+		//lint:ignore SA1019 captf must judge by the launcher's own rule
+		isUnsaved := launch.Unsaved(s.Runs, i)
+		wasUnsaved := r.Outcome != nil && r.Outcome.Verdict == launch.StateUnsaved && !r.Outcome.Recoverable()
+		isLast := i == len(s.Runs)-1 && len(later) == 0
 		switch {
 		case !r.Finished:
 			all = append(all, s.running(r))
-		//lint:ignore SA1019 captf must judge by the launcher's own rule
-		case i == len(s.Runs)-1 && len(later) == 0, launch.Unsaved(s.Runs, i):
+		case isLast && wasUnsaved && !isUnsaved:
+			all = append(all, Finding{Level: Fine, Text: r.Name + " could not save its state, but a restore has succeeded since"})
+		case isLast, isUnsaved:
 			all = append(all, s.ended(r))
 		}
 	}

@@ -120,12 +120,13 @@ func (r *Report) discardList() {
 // overflow stores the full result where it outlives the pod, if it does not fit into a termination
 // message, and adds the location to the short one. It reports whether it did. The result of a run
 // that was told to stop always goes into the Job's ConfigMap: whoever stops a pod usually deletes
-// it, and its termination message with it.
+// it, and its termination message with it. So does one with an unsaved state, which must still block
+// its stack after the restore of a cluster: that brings back no pod that has ended.
 func (r *Report) overflow() bool {
 	full := r.cleaned()
 	stores := r.stores
 	if len(result.EncodeMax(full, math.MaxInt)) <= result.MaxSize {
-		if r.stop.Cause() == nil {
+		if r.stop.Cause() == nil && !full.StateAstray() {
 			return false
 		}
 		stores = slices.DeleteFunc(slices.Clone(stores), func(s Store) bool { return !s.OfJob })

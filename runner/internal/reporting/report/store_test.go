@@ -1,6 +1,7 @@
 package report
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -44,5 +45,17 @@ func TestChangeList(t *testing.T) {
 	r.Unsaved(nil)
 	if r.discardList(); filetest.Exists(where) {
 		t.Error("a list that nobody needs is left")
+	}
+}
+
+func TestShortResultOutlivesItsPodOnlyWithAnUnsavedState(t *testing.T) {
+	for saved, want := range map[result.Saved]string{result.SavedNormally: "", result.SavedPushed: "", result.SavedRescued: "of-job", result.SavedLost: "of-job"} {
+		r := newReport(result.Result{Op: "apply", State: &result.State{Saved: saved}})
+		r.AddStore(Folder(t.TempDir(), "x-", false))
+		r.AddStore(Store{OfJob: true, Put: func(context.Context, Kind, []byte) (string, error) { return "of-job", nil }})
+		res, err := r.Finish()
+		if err != nil || res.Document != want {
+			t.Errorf("%s: the result is in %q, want %q; error %v", saved, res.Document, want, err)
+		}
 	}
 }

@@ -88,6 +88,7 @@ func (s Stack) Summary(ctx context.Context) (history.Summary, error) {
 		existing = existing.With(store.RunOf(job))
 	}
 	h, _ := history.Decode(secret.Data) // without it, the Jobs have to do
+	h.Settle(existing.Runs)
 	return history.Summarize(h.WithJobs(existing.Runs).Runs, existing.Runs), nil
 }
 
