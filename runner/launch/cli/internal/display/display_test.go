@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -30,5 +31,15 @@ func TestMissingFileNamesInclude(t *testing.T) {
 	const wrapped = "Invalid value for \"path\" parameter: no file\nexists at \"../notes/a.txt\"; this function works only with files"
 	if !strings.Contains(adviceFor(wrapped), "--include") || adviceFor("Error: no such bucket") != "" {
 		t.Errorf("the advice is %q", adviceFor(wrapped))
+	}
+}
+
+func TestRunnersCommandsGoToTheChosenCluster(t *testing.T) {
+	var said strings.Builder
+	s := Screen{Err: &said, Captf: func() string { return "captf --context prod" }}
+	refusal := launch.Outcome{Verdict: launch.Failed, Reason: "usage", Message: "`captf state pull --suffix x`, and then `captf state forget --suffix x`"}
+	s.End(Ending{Run: launch.Run{Outcome: &refusal}})
+	if !strings.Contains(said.String(), "`captf --context prod state pull --suffix x`, and then `captf --context prod state forget --suffix x`") {
+		t.Errorf("it says %s", &said)
 	}
 }

@@ -40,13 +40,13 @@ func (s *Screen) End(e Ending) {
 		e.TakeFinalLine()
 		s.Say("%s cancelled: %s", op, oneLine(o.Message))
 	case o.Reason == launch.ReasonDisruption:
-		s.Say("%s: %s (its pod was evicted, or lost with its node): %s", op, o.Verdict, launchAdvice.Replace(e.why()))
+		s.Say("%s: %s (its pod was evicted, or lost with its node): %s", op, o.Verdict, s.Pasteable(launchAdvice.Replace(e.why())))
 	case e.lacksFlagsForInit():
 		e.TakeFinalLine() // the runner cannot know this cause, and advises something else
 		s.Say("%s: %s (%s): init has failed, probably because this run lacks the %s of the last apply: give that again: %s",
 			op, o.Verdict, o.Reason, strings.Join(e.OmittedFlags, " and the "), oneLine(o.Message))
 	default:
-		s.Say("%s: %s (%s): %s", op, o.Verdict, cmp.Or(o.Reason, e.cause()), launchAdvice.Replace(e.why()))
+		s.Say("%s: %s (%s): %s", op, o.Verdict, cmp.Or(o.Reason, e.cause()), s.Pasteable(launchAdvice.Replace(e.why())))
 	}
 	if o.Result == nil && o.Verdict != launch.Succeeded && e.StartProblem != "" {
 		s.Say("what held it up: %s", e.StartProblem)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -30,6 +31,12 @@ type Screen struct {
 // Say prints a line for people, without terminal control characters.
 func (s *Screen) Say(format string, args ...any) {
 	fmt.Fprintln(s.Err, table.Printable(fmt.Sprintf(format, args...)))
+}
+
+// Pasteable makes the commands in a message of the launcher or the runner go to the cluster that this command has
+// chosen. Neither of them knows its flags.
+func (s *Screen) Pasteable(message string) string {
+	return strings.ReplaceAll(message, "captf state ", s.Captf()+" state ")
 }
 
 // newPod matches the names that the Job controller gives to pods of launched Jobs. Every attempt to

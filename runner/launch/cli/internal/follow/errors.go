@@ -103,8 +103,7 @@ func (f *follower) refusal(d launch.Decision) error {
 			return err
 		}
 	}
-	// A command in the message must go to the cluster that this one has chosen.
-	message := strings.ReplaceAll(d.Message, "captf state ", f.Screen.Captf()+" state ")
+	message := f.Screen.Pasteable(d.Message)
 	err := fmt.Errorf("%s: %s", d.Reason, strings.TrimPrefix(message, d.Reason+": "))
 	if !strings.HasPrefix(d.Reason, "State") {
 		return err
