@@ -105,6 +105,7 @@ func TestForgetRefuses(t *testing.T) {
 			must(c.Leases.Create(t.Context(), marker, metav1.CreateOptions{}))
 		}},
 		"an unsaved state": {"could not save its state", func(t *testing.T, c *statetest.Cluster) { putBookedApply(t, c, launch.StateUnsaved) }},
+		"a rescue set":     {"could not save", func(t *testing.T, c *statetest.Cluster) { putRescue(t, c, 2) }}, // of another lineage
 		"an open journal":  {"has left a journal", putOpenJournal},
 		"a journal that a push of another serial has left behind": {"has left a journal", func(t *testing.T, c *statetest.Cluster) {
 			putOpenJournal(t, c)
@@ -193,6 +194,24 @@ func TestForgetOfARestoredStateSparesTheNewOne(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestForgetOfARestoredStateWaitsForItsRescueSet(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	c.Suffix = "0123456789abcdef-m"
+	c.Put(t, statetest.Gzip([]byte(document(7))))
+	putRescue(t, c, 7)
+	putRescue(t, c, 8)
+	newer := naming.RescueSecret(c.Suffix, 8, 0)
+	source := naming.StateSecret(c.Suffix, 0) + "@" + newer
+	p := forgetter(t, c)
+	p.run(t, "state", "forget", "--suffix", c.Suffix, "--yes").want(t, 1, "state pull "+source+" -n", "delete secret "+newer+" -n")
+	p.run(t, "state", "pull", source, "-n", c.Object.Namespace).want(t, 0, document(8))
+	if err := c.Secrets.Delete(t.Context(), newer, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	p.run(t, "state", "forget", "--suffix", c.Suffix, "--yes").want(t, 0, "is forgotten")
 }
 
 // forgetAs forgets the state with a client that may die.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/runner/lock"
@@ -23,7 +24,7 @@ func (p Present) Nothing() bool {
 
 // refusal returns why the state must stay, or nil. It is a pure function.
 func (r Request) refusal(p Present) error {
-	return cmp.Or(r.checkOwner(p), r.CheckJobs(p.runs), checkRunLeases(p), r.checkHolder(p.lock), r.checkRecovery(p), r.CheckSecrets(p.State))
+	return cmp.Or(r.checkOwner(p), r.CheckJobs(p.runs), checkRunLeases(p), r.checkHolder(p.lock), r.checkRecovery(p), r.checkRescues(p), r.CheckSecrets(p.State))
 }
 
 func (r Request) checkOwner(p Present) error {
@@ -96,4 +97,28 @@ func (r Request) checkRecovery(p Present) error {
 		return fmt.Errorf("job %s could not save its state, so the stored one may lack resources: `%s doctor %s` says what to do", unsaved[0], r.Captf, r.Target)
 	}
 	return nil
+}
+
+// checkRescues needs no Job, since a misplaced state has none.
+func (r Request) checkRescues(p Present) error {
+	for _, set := range p.Copies {
+		if set.Origin == backup.Rescue && !set.Forgotten && !p.hasReached(set) {
+			namespace := r.Object.Namespace
+			return fmt.Errorf("rescue set %s has serial %d of a state that a run could not save, so the stored one may lack resources: "+
+				"`%s state pull %s@%s -n %s` prints it; push it to the stack that takes over, or make sure that nothing needs it, and then run `%s delete secret %s -n %s`",
+				set.Name, set.Serial, r.Captf, naming.StateSecret(r.Suffix, 0), set.Name, namespace, r.Kubectl, strings.Join(set.Secrets(), " "), namespace)
+		}
+	}
+	return nil
+}
+
+// hasReached reports whether the state has come as far as a rescue set. Backups count too, because an interrupted
+// forget leaves nothing else of the state.
+func (p Present) hasReached(rescue backup.Set) bool {
+	reaches := func(lineage string, serial uint64) bool { return lineage == rescue.Lineage && serial >= rescue.Serial }
+	sum, _ := p.State.Read(false)
+	if sum != nil {
+		return reaches(sum.Lineage, sum.Serial)
+	}
+	return slices.ContainsFunc(p.Copies, func(set backup.Set) bool { return set.Origin == backup.Backup && reaches(set.Lineage, set.Serial) })
 }
