@@ -119,7 +119,7 @@ func (a *app) openObject(ctx context.Context, flags *sourceFlags, args []string)
 	}
 	view := alias.New(o, suffix)
 	cl.Secrets = view.Secrets(cl.Secrets)
-	source, err := cl.source(ctx, o, name)
+	source, err := cl.source(ctx, o, view.Swap(name))
 	if err != nil {
 		return nil, view.Error(err)
 	}

@@ -44,15 +44,15 @@ type storedError struct {
 func (e storedError) Error() string { return e.message }
 func (e storedError) Unwrap() error { return e.cause }
 
-// swap works in both directions, so that what does have the object's own suffix is out of reach.
-func (v View) swap(text string) string {
+// Swap exchanges the two suffixes. It works in both directions, so that what does have the object's own suffix is out of reach.
+func (v View) Swap(text string) string {
 	return strings.NewReplacer(v.own, v.stored, v.stored, v.own).Replace(text)
 }
 
 func (v View) swapIn(meta *metav1.ObjectMeta) {
-	meta.Name = v.swap(meta.Name)
+	meta.Name = v.Swap(meta.Name)
 	for key, value := range meta.Labels {
-		meta.Labels[key] = v.swap(value)
+		meta.Labels[key] = v.Swap(value)
 	}
 }
 
@@ -75,12 +75,12 @@ func (s secrets) swapped(secret *corev1.Secret) *corev1.Secret {
 }
 
 func (s secrets) Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error) {
-	secret, err := s.client.Get(ctx, s.view.swap(name), opts)
+	secret, err := s.client.Get(ctx, s.view.Swap(name), opts)
 	return s.swapped(secret), err
 }
 
 func (s secrets) List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error) {
-	opts.LabelSelector = s.view.swap(opts.LabelSelector)
+	opts.LabelSelector = s.view.Swap(opts.LabelSelector)
 	list, err := s.client.List(ctx, opts)
 	if err != nil {
 		return nil, err
@@ -103,12 +103,12 @@ func (s secrets) Update(ctx context.Context, secret *corev1.Secret, opts metav1.
 
 // Patch leaves the patch as it is, so that must name no suffix.
 func (s secrets) Patch(ctx context.Context, name string, kind types.PatchType, patch []byte, opts metav1.PatchOptions, subresources ...string) (*corev1.Secret, error) {
-	patched, err := s.client.Patch(ctx, s.view.swap(name), kind, patch, opts, subresources...)
+	patched, err := s.client.Patch(ctx, s.view.Swap(name), kind, patch, opts, subresources...)
 	return s.swapped(patched), err
 }
 
 func (s secrets) Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error {
-	return s.client.Delete(ctx, s.view.swap(name), opts)
+	return s.client.Delete(ctx, s.view.Swap(name), opts)
 }
 
 // Leases returns a client that sees the view.
@@ -128,13 +128,13 @@ func (l leases) answer(lease *coordinationv1.Lease, err error) (*coordinationv1.
 }
 
 func (l leases) Get(ctx context.Context, name string, opts metav1.GetOptions) (*coordinationv1.Lease, error) {
-	return l.answer(l.client.Get(ctx, l.view.swap(name), opts))
+	return l.answer(l.client.Get(ctx, l.view.Swap(name), opts))
 }
 
 func (l leases) Patch(ctx context.Context, name string, kind types.PatchType, patch []byte, opts metav1.PatchOptions, subresources ...string) (*coordinationv1.Lease, error) {
-	return l.answer(l.client.Patch(ctx, l.view.swap(name), kind, patch, opts, subresources...))
+	return l.answer(l.client.Patch(ctx, l.view.Swap(name), kind, patch, opts, subresources...))
 }
 
 func (l leases) Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error {
-	return l.client.Delete(ctx, l.view.swap(name), opts)
+	return l.client.Delete(ctx, l.view.Swap(name), opts)
 }
