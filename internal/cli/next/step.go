@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -49,6 +50,10 @@ func (p Part) as(role Role) Part {
 	return p
 }
 
+func (p Part) needsValues() bool {
+	return slices.ContainsFunc(p.Commands, func(command string) bool { return strings.Contains(command, `"${TF_VAR_`) })
+}
+
 // Line returns the commands that leave no choice, in one line.
 func (s Step) Line() string {
 	byRole := map[Role][]string{}
@@ -69,6 +74,9 @@ func (f Facts) Step(w Words) Step {
 	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.remedies(w))}
 	waits, way := f.wayOn(w, len(questions) > 0)
 	s.Waits = waits
+	if slices.ContainsFunc(way, Part.needsValues) {
+		way = slices.Insert(way, 0, say("No values are printed, so your shell needs each variable that is named below, with the value of that run."))
+	}
 	if len(questions) == 0 {
 		s.Parts = append(s.Parts, way...)
 		return s
@@ -193,6 +201,9 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 		if f.approved(f.repeated()) != "" {
 			parts = append(parts, say("If the cause is in the root, its correction needs a new plan."))
 		}
+		if failed := f.failedCreates(); len(failed) > 0 {
+			parts = append(parts, say("If the create of "+Some(failed)+" has left a tainted object, this command stops, and prints the approval of its replacement."))
+		}
 	case len(f.objects(cause.HelmPending, cause.Busy, cause.Deleting)) > 0:
 		text = "Then launch it again:"
 	}
@@ -200,6 +211,20 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 		parts = append(parts, f.mayStopAgain()...)
 	}
 	return append(parts, say(text, w.launch(f.command(f.repeated()))))
+}
+
+// failedCreates returns those of the approved apply that have failed by themselves.
+func (f Facts) failedCreates() (addresses []string) {
+	if f.Approvals == nil || !f.Approvals.Last.ApprovedBy(f.approved(f.repeated())) {
+		return nil
+	}
+	for at, r := range f.Approvals.Last.Progress.Resources {
+		if r.Create == approval.Failed {
+			addresses = append(addresses, at)
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
 }
 
 // hazards are those of the run that has begun to change resources. A retry that has changed nothing has not removed them.

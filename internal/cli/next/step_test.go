@@ -103,6 +103,19 @@ func TestStep(t *testing.T) {
 			func(f *Facts) { f.note(secretless) }, history.Recovery, []string{"cannot read its key", "--import a.b=1", "--dismiss a.b"}, "IMPORT_ID",
 		},
 		"the destroy of that object": {func(f *Facts) { f.note(secretless); f.Run.Op = naming.Destroy }, history.Destroy, nil, "a.b"},
+		"a create that has failed": {
+			func(f *Facts) {
+				f.Run.Outcome = "Failed"
+				f.Run.Reason = "provider"
+				f.Approvals.Last.Progress.Resources = map[string]approval.Steps{"a.b": {Create: approval.Failed}, "a.c": {Create: approval.Ended}}
+			}, history.Apply, []string{"create of a.b has left a tainted object", "--approve p3:old"}, "a.c",
+		},
+		"a variable": {
+			func(f *Facts) {
+				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "var", Value: "size", Withheld: true}}
+			},
+			history.Apply, []string{"your shell needs each variable", "${TF_VAR_size?}"}, "plan",
+		},
 		"a busy cloud": {
 			func(f *Facts) {
 				f.refuse(cause.Object{Kind: cause.Busy, Address: "a.b"})

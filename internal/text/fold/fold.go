@@ -20,7 +20,7 @@ var (
 		`\S.*: (\w+ errored after \w+|\(\S+\) Provisioning errored))$`)
 	// cancelledChange needs a resource, because a save of the state can be cancelled too.
 	cancelledChange = lazyregexp.New(`^Error: (execution halted|.*\bcontext canceled` + ofResource + `|` +
-		`.*` + ofResource + `\n\n.*(\bcontext canceled|: signal: killed\. Output:| request was cancelled\.))$`)
+		`.*` + ofResource + `\n\n.*(\bcontext canceled|: signal: killed\. Output:.*| request was cancelled\.))$`)
 	killedProvider = lazyregexp.New(`^Error: Plugin did not respond` + ofResource + `\n\n.*$`)
 
 	runnersLine = lazyregexp.New(`^((time=\S+ )?level=|captf-runner: )`)
@@ -54,8 +54,8 @@ type Log struct {
 
 // Line takes the next line, and returns the lines to show now.
 func (l *Log) Line(line string) (shown []string) {
-	isError := strings.HasPrefix(line, "Error")
-	beginsMessage := isError || strings.HasPrefix(line, "Warning") || runnersLine().MatchString(line)
+	isError := strings.HasPrefix(line, "Error: ")
+	beginsMessage := isError || strings.HasPrefix(line, "Warning: ") || runnersLine().MatchString(line)
 	if l.failure != nil && !beginsMessage {
 		l.failure = append(l.failure, line)
 		return nil
@@ -75,7 +75,7 @@ func (l *Log) Line(line string) (shown []string) {
 		l.failure = []string{line}
 	case l.stopped && (OfStop(line) || runEnds().MatchString(line)):
 	default:
-		if isError {
+		if strings.HasPrefix(line, "Error") { // init also says "Error refreshing state"
 			shown = append(shown, l.endInit()...)
 		}
 		l.showing = true

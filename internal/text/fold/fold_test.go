@@ -28,6 +28,11 @@ Error: Create time sleep error
 
 Original Error: context canceled
 Error: execution halted
+Error: local-exec provisioner error
+  on main.tf line 6, with terraform_data.slow
+
+Error running command 'echo begun; sleep 25': signal: killed. Output: begun
+
 Error: waiting for the table: context canceled
   with aws_dynamodb_table.a
 `
