@@ -10,8 +10,8 @@ const tailBite = 64
 // shares, and reports whether there was anything to remove. The unsaved resources go last.
 func bites() []func(*Result) bool {
 	return []func(*Result) bool{
-		halveRecovered, dropChanges, dropProvidersOfFailure, halveErrorResources, cutTail, halvePlanResources, halveDriftResources,
-		dropMiddleSteps, halveEnv, dropProviders, dropCause, halveUnsaved,
+		halveRecovered, dropChanges, dropProvidersOfFailure, dropCauseOfRecovery, halveErrorResources, cutTail,
+		halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, dropProviders, dropCause, halveUnsaved,
 	}
 }
 
@@ -35,6 +35,12 @@ func dropProviders(r *Result) bool {
 
 // dropProvidersOfFailure makes room for the error. Without the versions, later runs pin none.
 func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProviders(r) }
+
+// dropCauseOfRecovery makes room for the questions themselves, which programs read. The journal has them too.
+func dropCauseOfRecovery(r *Result) bool {
+	asks := r.Error != nil && r.Error.Reason == ReasonRecovery && len(r.Error.Resources) > 0
+	return asks && dropCause(r)
+}
 
 func dropCause(r *Result) bool {
 	if r.Error == nil || r.Error.Cause == nil {
