@@ -109,6 +109,15 @@ func (f Facts) repeated() *history.Run {
 	return f.Retry
 }
 
+// approvedSteps says how far the approved apply has got with each resource. It is nil unless the record is that of
+// the run which is repeated.
+func (f Facts) approvedSteps() map[string]approval.Steps {
+	if f.Approvals == nil || !f.Approvals.Last.ApprovedBy(f.approved(f.repeated())) {
+		return nil
+	}
+	return f.Approvals.Last.Progress.Resources
+}
+
 // stop returns the cause of the latest stop, which is zero if none is recorded.
 func (f Facts) stop() cause.Stop {
 	recorded := f.Latest().Cause

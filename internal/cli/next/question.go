@@ -96,10 +96,7 @@ func (f Facts) wasUntainted(at string) bool {
 
 // dismissalNeedsPlan reports whether the approved apply has seen the create end. An approval covers each create once.
 func (f Facts) dismissalNeedsPlan(q cause.Object) bool {
-	if f.Approvals == nil || !f.Approvals.Last.ApprovedBy(f.approved(f.repeated())) {
-		return false
-	}
-	return f.Approvals.Last.Progress.Resources[q.Address].Create == approval.Ended
+	return f.approvedSteps()[q.Address].Create == approval.Ended
 }
 
 // dismissedOnce returns the addresses whose dismissal has made a new approval necessary.

@@ -215,10 +215,7 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 
 // failedCreates returns those of the approved apply that have failed by themselves.
 func (f Facts) failedCreates() (addresses []string) {
-	if f.Approvals == nil || !f.Approvals.Last.ApprovedBy(f.approved(f.repeated())) {
-		return nil
-	}
-	for at, r := range f.Approvals.Last.Progress.Resources {
+	for at, r := range f.approvedSteps() {
 		if r.Create == approval.Failed {
 			addresses = append(addresses, at)
 		}
