@@ -43,8 +43,11 @@ export tests=$tmp/tests
 comm -13 <(test_files "" "${packages[@]}") <(test_files "$tier" "${packages[@]}") | test_names >"$tests" || true
 
 # The packages that take longest start first, so that no processor is idle while the last one runs.
-longest=(e2e/{cloud,differential,recovery,lock,operations,damage,rescue,torture,signal} runner/launch
-	e2e/{resume,report,stores,local,review,input,install,ownbackend,compat,launch,settings} runner/state/chunks cmd/captf)
+longest=(e2e/{cloud,recovery,launch,lock,differential} runner/launch e2e/{resume,operations,damage,rescue,torture,compat}
+	cmd/captf runner/launch/cli e2e/{report,stores,ownbackend,review,local,input,bench,settings,install} runner/state/chunks)
+
+# Its tests hold runs to a time limit, which a busy machine could break. So it runs last, and alone.
+alone=$PWD/e2e/signal
 
 longest_first() {
 	local all dir
@@ -76,4 +79,8 @@ go build -ldflags '-s -w' -o "$PREBUILT_COMMANDS/" ./cmd/...
 
 export tier PREBUILT_COMMANDS
 export -f test_package
-xargs -d '\n' -n 1 -P "${JOBS:-2}" bash -euo pipefail -c 'test_package "$0"' <<<"$dirs"
+test_packages() { xargs -r -d '\n' -n 1 -P "${JOBS:-2}" bash -euo pipefail -c 'test_package "$0"'; }
+status=0
+awk -v alone="$alone" '$0 != alone' <<<"$dirs" | test_packages || status=$?
+awk -v alone="$alone" '$0 == alone' <<<"$dirs" | test_packages || status=$?
+exit $status

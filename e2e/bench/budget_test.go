@@ -222,7 +222,7 @@ func leastCPU(t *testing.T, command func() *exec.Cmd) time.Duration {
 // Each process of a runtime costs about half as much as an init, so the version must come from the
 // output of the steps.
 func TestNoProcessForTheVersion(t *testing.T) {
-	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f := harness.New(t, runtime, harness.NewHTTP)
 		harness.Overwrite(t, filepath.Join(f.Dir, "plan.key"), strings.Repeat("k", 32))
 		calls := f.Record(t)

@@ -170,7 +170,12 @@ func TestLaunchAfterDeath(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			if name == "deadline" && testing.Short() {
+				t.Skip("its clock starts before its pod, so it needs the machine for itself; TestFaults has a deadline too")
+			}
+			if name != "deadline" {
+				t.Parallel()
+			}
 			l := newLauncher(t, "opentofu")
 			l.files(t, "5m")
 			d := l.begin(t, "apply", append(tt.more, "-o", "json")...)

@@ -149,8 +149,7 @@ func (w workspace) change(spec string) {
 func (w workspace) await(condition, text string) {
 	w.t.Helper()
 	generation := w.get("{.metadata.generation} ")
-	poll(w.t, condition+" "+text, func(context.Context) (bool, error) {
-		time.Sleep(time.Second) // kubectl is costly
+	pollEvery(w.t, time.Second, condition+" "+text, func(context.Context) (bool, error) { // kubectl is costly
 		got := w.get(`{.status.conditions[?(@.type=="` + condition + `")]['observedGeneration','reason','message']}`)
 		return strings.HasPrefix(got, generation) && strings.Contains(got, text), nil
 	})

@@ -66,7 +66,12 @@ func (e ending) short() string {
 // poll waits until a condition holds.
 func poll(t *testing.T, what string, done func(ctx context.Context) (bool, error)) {
 	t.Helper()
-	if err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, limit, true, done); err != nil {
+	pollEvery(t, 50*time.Millisecond, what, done)
+}
+
+func pollEvery(t *testing.T, interval time.Duration, what string, done func(ctx context.Context) (bool, error)) {
+	t.Helper()
+	if err := wait.PollUntilContextTimeout(t.Context(), interval, limit, true, done); err != nil {
 		t.Fatalf("wait for %s: %v", what, err)
 	}
 }

@@ -43,7 +43,7 @@ func TestKillBetweenChunks(t *testing.T) {
 		{"the runtime, with an old chunk behind a new one", terraform110, large / 2, false},
 		{"the pod, with a new chunk still empty", terraform, small, true},
 	}
-	for _, tt := range tests {
+	for _, tt := range tools.Sample(t, tests) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			s := applied(t, tt.runtime, tt.size)

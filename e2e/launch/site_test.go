@@ -31,6 +31,9 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(kubetest.Run(m)) }
 
+// poll is the pause between a launcher's passes. Each makes a dozen requests, which would cost more than the runs.
+const poll = 250 * time.Millisecond
+
 // site is a namespace, a folder with a module, and a person who launches tc/prod.
 type site struct {
 	*testing.T
@@ -108,7 +111,7 @@ func (s *site) launch(code int, command string, says ...string) string {
 	var out transcript.Transcript
 	s.screen = &transcript.Transcript{}
 	c := cli.New(cli.Env{
-		In: s.keyboard, Terminal: s.keyboard != nil, Out: &out, Err: s.screen, Poll: 20 * time.Millisecond,
+		In: s.keyboard, Terminal: s.keyboard != nil, Out: &out, Err: s.screen, Poll: poll,
 		Connect: func() (kubernetes.Interface, string, error) { return s.client, s.object.Namespace, nil },
 	})
 	words := strings.Fields(strings.ReplaceAll(command, "DIR", s.dir))
@@ -119,7 +122,7 @@ func (s *site) launch(code int, command string, says ...string) string {
 	go func() { err = c.ExecuteContext(ctx); ended() }()
 	for ctx.Err() == nil {
 		s.kubelet()
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(poll / 4)
 	}
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		s.Fatalf("launch %s: %v\n%s", command, cause, s.screen)

@@ -3,6 +3,7 @@
 package lock
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +28,8 @@ func TestLockBudgetIsOne(t *testing.T) {
 		}
 		before, after := lockTimeout(t, harness.Find(t, made, "init")), lockTimeout(t, harness.Find(t, made, "apply"))
 		left := time.Minute - time.Duration(o.Result.Lock.WaitedSeconds)
-		if before != time.Minute || left > 59*time.Second || after > left || after < left-2*time.Second {
+		gotTheRest := after <= time.Minute-time.Second && after >= left-2*time.Second
+		if before != time.Minute || !gotTheRest {
 			t.Errorf("-lock-timeout was %s for init and %s for apply, when %s were left", before, after, left)
 		}
 	})
@@ -52,14 +54,13 @@ func TestLockBudgetIsNotPassed(t *testing.T) {
 	t.Parallel()
 	f := harness.Played(t, `plan) `+acquiring+`; sleep 3; exit 2 ;;
 apply) `+acquiring+`
-	for arg; do case $arg in -lock-timeout=*) limit=${arg#*=}; sleep "${limit%s}";; esac; done
+	for arg; do case $arg in -lock-timeout=*) limit=${arg#*=}; echo "may wait $limit" >&2; sleep "${limit%s}";; esac; done
 	`+harness.Refused()+` ;;`)
 	o := f.Must(t, result.ExitRetry, "apply", "--guard-deletes", "--lock-timeout", "6")
 	harness.WantLocked(t, o, f, harness.OtherID)
-	wantWaited(t, o, 5*time.Second, 6*time.Second+pollingStep)
-	last := o.Result.Steps[len(o.Result.Steps)-1]
-	if last.Name != "apply" || time.Duration(last.Seconds) < time.Second {
-		t.Errorf("last step = %+v, want an apply that waited for what the plan had left", last)
+	wantWaited(t, o, 5*time.Second)
+	if !regexp.MustCompile(`may wait [0-4]s`).MatchString(o.Stdout + o.Stderr) {
+		t.Errorf("want an apply that waits for what the plan has left\n%s", o)
 	}
 }
 
@@ -70,7 +71,7 @@ func TestLockTimeoutIgnored(t *testing.T) {
 	f := harness.Played(t, "apply) "+harness.Refused()+" ;;")
 	o := f.Must(t, result.ExitRetry, "apply", "--lock-timeout", "5")
 	harness.WantLocked(t, o, f, harness.OtherID)
-	wantWaited(t, o, 4*time.Second, 5*time.Second+pollingStep)
+	wantWaited(t, o, 4*time.Second)
 	if last := o.Result.Steps[len(o.Result.Steps)-1]; last.Name != "apply" || last.Attempts < 2 {
 		t.Errorf("last step = %+v, want several attempts of apply", last)
 	}

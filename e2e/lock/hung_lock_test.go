@@ -81,6 +81,9 @@ func (s silentStore) want(t *testing.T, o harness.Outcome) {
 	}
 }
 
+// pollingStep is how late a runtime may notice that a lock is free.
+const pollingStep = 16 * time.Second
+
 // silence is longer than a run waits for an answer with a --lock-timeout of 1 s.
 const silence = time.Second + pollingStep + 45*time.Second + 5*time.Second
 

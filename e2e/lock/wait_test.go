@@ -26,17 +26,17 @@ func TestLockWait(t *testing.T) {
 		f.Must(t, 0, "apply")
 		f.Backend.Hold(t, harness.OtherID, harness.Other)
 		before := f.Backend.State(t)
+		calls := f.Record(t)
 
 		t.Run("does not wait", func(t *testing.T) {
 			o := f.Must(t, result.ExitRetry, "apply", "--lock-timeout", "0")
 			harness.WantLocked(t, o, f, harness.OtherID)
-			wantWaited(t, o, 0, 2*time.Second)
-		})
-		t.Run("waits for all of the budget", func(t *testing.T) {
-			// Two steps want the lock, and must share the timeout.
-			o := f.Must(t, result.ExitRetry, "drift", "--lock-timeout", "5s")
-			harness.WantLocked(t, o, f, harness.OtherID)
-			wantWaited(t, o, 4*time.Second, 5*time.Second+pollingStep)
+			if got := harness.Find(t, calls.Calls(t), "apply").Value("-lock-timeout"); got != "0s" {
+				t.Errorf("-lock-timeout of apply is %s, want 0s", got)
+			}
+			if last := o.Result.Steps[len(o.Result.Steps)-1]; last.Attempts > 1 {
+				t.Errorf("last step = %+v, want one attempt", last)
+			}
 		})
 		t.Run("is stopped", func(t *testing.T) {
 			l := f.Start(t, "destroy", "--lock-timeout", "5m")
@@ -53,7 +53,7 @@ func TestLockWait(t *testing.T) {
 		t.Run("gets the lock when it is free", func(t *testing.T) {
 			o := mustWait(t, f, harness.OtherID, "refresh", "--lock-timeout", "5m", "--deadline", "10m")
 			harness.WantFree(t, f, o)
-			wantWaited(t, o, time.Second, o.Took)
+			wantWaited(t, o, time.Second)
 		})
 	})
 }
@@ -80,14 +80,11 @@ func awaitWaiting(t *testing.T, l *harness.Live) {
 	})
 }
 
-// pollingStep is how late a runtime may notice that a lock is free.
-const pollingStep = 16 * time.Second
-
-// wantWaited checks the sum of the waits.
-func wantWaited(t *testing.T, o harness.Outcome, least, most time.Duration) {
+// wantWaited checks the sum of the waits. It sets no upper limit, which a busy machine could break.
+func wantWaited(t *testing.T, o harness.Outcome, least time.Duration) {
 	t.Helper()
-	if got := time.Duration(o.Result.Lock.WaitedSeconds); got < least || got > most {
-		t.Errorf("waited %s, want %s to %s\n%s", got, least, most, o)
+	if got := time.Duration(o.Result.Lock.WaitedSeconds); got < least || got > o.Took {
+		t.Errorf("waited %s in a run of %s, want at least %s\n%s", got, o.Took, least, o)
 	}
 }
 
@@ -101,7 +98,7 @@ func TestSignalsToTheEnd(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), f.Timeout)
 		run := f.Command(ctx, "refresh", "--lock-timeout", "5m")
 		volley := exec.CommandContext(ctx, "sh", append([]string{"-c", `"$@" & pid=$!
-sleep 1
+until [ -s result.json ]; do sleep 0.1; done
 while kill -TERM $pid 2>&1; do :; done
 wait $pid`, "sh"}, run.Args...)...)
 		volley.Dir, volley.Env, volley.WaitDelay = run.Dir, run.Env, run.WaitDelay
@@ -122,7 +119,7 @@ func TestInitWaits(t *testing.T) {
 		k.Hold(t, harness.OtherID, harness.Other)
 		o := mustWait(t, f, harness.OtherID, "apply", "--lock-timeout", "60")
 		harness.WantFree(t, f, o)
-		wantWaited(t, o, time.Second, o.Took)
+		wantWaited(t, o, time.Second)
 		if got := harness.Find(t, calls.Calls(t), "init").Value("-lock-timeout"); got != "60s" {
 			t.Errorf("-lock-timeout of init is %s, want 60s", got)
 		}
@@ -161,7 +158,7 @@ func wantLockedBy(t *testing.T, o harness.Outcome, id string) {
 	if l := o.Result.Lock; l.ID != id || l.Who != "" {
 		t.Errorf("lock = %+v, want the ID %q and nothing else\n%s", l, id, o)
 	}
-	wantWaited(t, o, 2*time.Second, 3*time.Second+pollingStep)
+	wantWaited(t, o, 2*time.Second)
 }
 
 // TestLockInfoIsPrintable has a holder whose name contains escape sequences. They must not get into

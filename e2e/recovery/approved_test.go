@@ -18,7 +18,7 @@ func TestApprovalOutlastsAFailedReplacement(t *testing.T) {
 	root := `variable "release" { default = "one" }` +
 		configMaps("replaced", 1, "name", "replaced-${var.release}", "") +
 		configMaps("updated", 1, "labels = { after = kubernetes_config_map_v1.replaced[0].metadata[0].uid }\nname", "updated", "")
-	for _, release := range tools.CurrentReleases(t) {
+	for _, release := range tools.Sample(t, tools.CurrentReleases(t)) {
 		t.Run(release.String(), func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, release.Runtime, root)

@@ -3,22 +3,18 @@
 package recovery
 
 import (
-	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/approval"
-	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -98,18 +94,13 @@ func TestCutOffRolloutHoldsUpNoFix(t *testing.T) {
 // failStatusReads makes the cluster answer 503 to so many reads of a status. It returns the number that is left.
 func (s *site) failStatusReads(t *testing.T) *atomic.Int32 {
 	var left atomic.Int32
-	forward := s.kube.Server.Forward(t)
-	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.intercept(t, func(w http.ResponseWriter, r *http.Request, server http.Handler) {
 		if strings.HasSuffix(r.URL.Path, "/customresourcedefinitions") && left.Add(-1) >= 0 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		forward.ServeHTTP(w, r)
-	}))
-	t.Cleanup(proxy.Close)
-	namespace := s.kube.Object.Namespace
-	access := s.kube.Server.Kubeconfig(t, namespace, []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}})
-	s.Write(t, "site_override.tf", fmt.Sprintf(`provider "kubernetes" { config_path = %q }`, kubetest.Redirect(t, access, proxy.URL, proxy.Certificate())))
+		server.ServeHTTP(w, r)
+	})
 	return &left
 }
 

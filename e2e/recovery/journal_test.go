@@ -12,9 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -138,7 +136,7 @@ func TestChangedRoot(t *testing.T) {
 
 // An import that fails does not hold up the others, and an import block of the root is not carried out.
 func TestOnlyWhatWasCreatedIsImported(t *testing.T) {
-	harness.OnKubernetes(t, func(t *testing.T, fixture *harness.Fixture, k *harness.Kubernetes) {
+	harness.EitherOnKubernetes(t, func(t *testing.T, fixture *harness.Fixture, k *harness.Kubernetes) {
 		fixture.Write(t, "gone.tf", `resource "probe_file" "gone" { path = "${var.files}/gone" }`)
 		fixture.Write(t, "gone_override.tf", `resource "probe_file" "second" { content = "${probe_file.gone.id} ${probe_file.first.id}" }`)
 		f := held(t, fixture).kill(t)
@@ -160,17 +158,20 @@ func TestKilledRecovery(t *testing.T) {
 	fixture, k, faults := harness.FaultyCluster(t, tools.Default(t, "terraform").Runtime)
 	f := held(t, fixture).kill(t)
 	_, open := f.Hold(t, "before-create-second") // a late kill must not fall into that create, which leaves no receipt
+	stride := int32(1)
+	if testing.Short() {
+		stride = 3
+	}
 	through := false
-	for n := int32(1); !through && k.Journal(t).Pending(); n++ {
-		var seen atomic.Int32
-		faults.Harms(harness.When(func(r *http.Request) bool { return r.Method != http.MethodGet && seen.Add(1) == n }, harness.Unanswered))
+	for n := stride; !through && k.Journal(t).Pending(); n += stride {
+		stalls := faults.Stalls()
+		faults.Harms(harness.Nth(n, func(r *http.Request) bool { return r.Method != http.MethodGet }, harness.Unanswered))
 		l := f.Start(t, "apply", "--force-unlock", k.Holder(t))
-		l.Await(t, "the write is sent", func() bool {
+		l.Await(t, "the write is carried out", func() bool {
 			through = strings.Contains(l.Stdout.String(), harness.CreatingSecond)
-			return through || seen.Load() >= n || !k.Journal(t).Pending()
+			return through || faults.Stalls() > stalls || !k.Journal(t).Pending()
 		})
 		l.KillPod(t)
-		time.Sleep(100 * time.Millisecond) // for the server to carry it out
 	}
 	faults.Harms(nil)
 	open()
@@ -180,6 +181,9 @@ func TestKilledRecovery(t *testing.T) {
 
 func TestEncryptedStateAndPlan(t *testing.T) {
 	for name, plan := range map[string]string{"state": "", "both": "plan { method = method.aes_gcm.m }"} {
+		if plan == "" && testing.Short() {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			fixture, k := harness.ClusterFixture(t, tools.Default(t, "tofu").Runtime)
 			fixture.Write(t, "encryption.tf", `terraform {

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"os/exec"
 	"regexp"
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -121,8 +123,14 @@ func (s *site) trial(t *testing.T, m moment, mode string) (between bool, verdict
 		}
 		return s.Start(t, op, s.nextJob(t, fmt.Sprint("--checkpoint=", mode == "checkpoint"))...)
 	}
+	var open atomic.Int32
+	s.intercept(t, func(w http.ResponseWriter, r *http.Request, server http.Handler) {
+		open.Add(1)
+		defer open.Add(-1)
+		server.ServeHTTP(w, r.WithContext(t.Context())) // the request outlives a killed client
+	})
 	between = m.kill(t, start("apply"))
-	time.Sleep(maxLag) // for the last requests of the dead run
+	harness.Until(t, "the last requests of the dead run are carried out", func() bool { return open.Load() == 0 })
 	o := start(m.next).Finish(t)
 	world, stored := s.world(t), s.stored(t)
 	if id := s.kube.Holder(t); id != "" {

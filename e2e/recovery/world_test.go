@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"testing"
 
@@ -14,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -39,6 +42,16 @@ func newSite(t *testing.T, runtime tools.Runtime, root string) *site {
 	f.Write(t, "site.tf", fmt.Sprintf("provider \"kubernetes\" { config_path = %q }\nlocals { namespace = %q }\n", access, k.Object.Namespace))
 	f.Write(t, "main.tf", root)
 	return &site{f, k}
+}
+
+// intercept hands the requests of the provider and of the backend to a function, which may pass them on to the server.
+func (s *site) intercept(t *testing.T, handle func(w http.ResponseWriter, r *http.Request, server http.Handler)) {
+	server := s.kube.Server.Forward(t)
+	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handle(w, r, server) }))
+	t.Cleanup(proxy.Close)
+	access := s.kube.Server.Kubeconfig(t, s.kube.Object.Namespace, []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}})
+	s.Write(t, "site_override.tf", fmt.Sprintf(`provider "kubernetes" { config_path = %q }`, kubetest.Redirect(t, access, proxy.URL, proxy.Certificate())))
+	s.kube.Kubeconfig = kubetest.Redirect(t, s.kube.Kubeconfig, proxy.URL, proxy.Certificate())
 }
 
 // configMaps declares n ConfigMaps that say which resource they belong to. With generate_name the

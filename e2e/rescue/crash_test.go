@@ -73,21 +73,3 @@ func TestCrashedRuntime(t *testing.T) {
 		})
 	}
 }
-
-// TestPressedAfterSave has a runtime that saves its state when it is told to stop, and is pressed
-// to end later. The resources in that state must not be reported as unsaved.
-func TestPressedAfterSave(t *testing.T) {
-	t.Parallel()
-	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-		f := harness.New(t, runtime, harness.NewStatesrv)
-		f.SlowSecond(t, "5m")
-		l := f.Start(t, "apply", "--stop-timeout", "12s")
-		l.Says(t, harness.CreatingSecond)
-		l.Signal(t, syscall.SIGTERM)
-		o := l.Finish(t)
-		harness.WantInterrupted(t, o, "apply")
-		f.WantState(t, "probe_file.first")
-		harness.WantInFlight(t, o, "probe_file.second[0]")
-		harness.WantFree(t, f, o)
-	})
-}

@@ -39,9 +39,9 @@ func TestRescuePrintedState(t *testing.T) {
 				o := f.Must(t, code, "apply", "--workdir", filepath.Join(d.Dir, "work"), "--rescue-dir", rescue)
 				harness.WantSaved(t, o, saved)
 				if saved == result.SavedPushed {
-					wantRescued(t, f, o, f.Backend.State(t))
+					harness.WantRescued(t, o, f.Backend.State(t))
 				} else {
-					wantRescued(t, f, o, onlyFile(t, rescue))
+					harness.WantRescued(t, o, harness.OnlyFile(t, rescue))
 				}
 			})
 		})

@@ -22,8 +22,8 @@ func TestRescueToDirectory(t *testing.T) {
 		h.Harms(harness.When(harness.WritesState, harness.Denied))
 		o := f.Must(t, result.ExitPerson, "apply", "--rescue-dir", rescue)
 		harness.WantSaved(t, o, result.SavedRescueDir)
-		state := onlyFile(t, rescue)
-		wantRescued(t, f, o, state)
+		state := harness.OnlyFile(t, rescue)
+		harness.WantRescued(t, o, state)
 		if where := o.Result.State.Where; filepath.Dir(where) != rescue || !harness.Exists(where) {
 			t.Errorf("where = %q, want the file", where)
 		}
@@ -51,7 +51,7 @@ func TestRescueFindsNoPlace(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantRescued(t, f, o, kept)
+		harness.WantRescued(t, o, kept)
 		harness.WantInFlight(t, o, "probe_file.first", "probe_file.second[0]")
 		harness.WantFree(t, f, o)
 

@@ -142,10 +142,10 @@ func with(t *testing.T, state []byte, changed map[string]any) []byte {
 // leaveErrored leaves an errored.tfstate with this content.
 func leaveErrored(t *testing.T, f *harness.Fixture, content []byte) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(erroredPath(f)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(f.ErroredPath()), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(erroredPath(f), content, 0o600); err != nil {
+	if err := os.WriteFile(f.ErroredPath(), content, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -89,7 +89,7 @@ func TestRescueSecretsAreRefused(t *testing.T) {
 	rescue := t.TempDir()
 	o := f.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0", "--rescue-dir", rescue)
 	harness.WantSaved(t, o, result.SavedRescueDir)
-	wantRescued(t, f, o, onlyFile(t, rescue))
+	harness.WantRescued(t, o, harness.OnlyFile(t, rescue))
 	if set := rescueSet(t, k); len(set) > 0 {
 		t.Errorf("there are %d Secrets", len(set))
 	}

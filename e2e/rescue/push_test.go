@@ -4,18 +4,12 @@ package rescue
 
 import (
 	"net/http"
-	"path/filepath"
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
-
-// erroredPath returns the path where a runtime leaves a state that it could not save.
-func erroredPath(f *harness.Fixture) string {
-	return filepath.Join(f.Dir, "work", "root", "errored.tfstate")
-}
 
 // TestRescueByPush has a state server that fails when the runtime saves the state, and then works
 // again. The runner must save the state, and take the lock for that: the server accepts no write
@@ -24,14 +18,14 @@ func TestRescueByPush(t *testing.T) {
 	t.Parallel()
 	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f, h := harness.Faulty(t, runtime)
-		h.Harms(harness.When(func(r *http.Request) bool { return harness.WritesState(r) && !harness.Exists(erroredPath(f)) }, harness.Fails))
+		h.Harms(harness.When(func(r *http.Request) bool { return harness.WritesState(r) && !harness.Exists(f.ErroredPath()) }, harness.Fails))
 		o := f.Must(t, result.ExitRetry, "apply", harness.NoRetry...)
 		harness.WantSaved(t, o, result.SavedPushed)
 		if got := o.Steps(); got != "init apply state-push" {
 			t.Errorf("steps %q", got)
 		}
-		wantRescued(t, f, o, f.Backend.State(t))
-		harness.WantGone(t, erroredPath(f))
+		harness.WantRescued(t, o, f.Backend.State(t))
+		harness.WantGone(t, f.ErroredPath())
 		harness.WantFree(t, f, o)
 		harness.WantInFlight(t, o)
 		f.WantNothingToDo(t)
@@ -77,7 +71,7 @@ func TestRescueOverNewer(t *testing.T) {
 		if string(f.Backend.State(t)) != string(newer) {
 			t.Error("the newer state was overwritten")
 		}
-		wantRescued(t, f, o, onlyFile(t, rescue))
+		harness.WantRescued(t, o, harness.OnlyFile(t, rescue))
 		if got := o.Steps(); got != "init apply state-push state-pull" {
 			t.Errorf("steps %q, want one push, and a look at what is stored", got)
 		}

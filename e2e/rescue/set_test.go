@@ -80,7 +80,7 @@ func TestRescueSet(t *testing.T) {
 		o := losesRight(t, k, f, "two")
 		first := rescueSet(t, k)
 		state := wantSet(t, k, o, first, 1)
-		wantRescued(t, f, o, state)
+		harness.WantRescued(t, o, state)
 		if want := naming.RescueSecret(k.Suffix, *o.Result.State.Serial, 0); first[0].Name != want {
 			t.Errorf("the Secret is called %s, want %s", first[0].Name, want)
 		}
@@ -139,7 +139,7 @@ func TestRescueSetBesideNewer(t *testing.T) {
 	if !bytes.Equal(f.Backend.State(t), newer) {
 		t.Error("the newer state was overwritten")
 	}
-	wantRescued(t, f, o, wantSet(t, k, o, rescueSet(t, k), 1))
+	harness.WantRescued(t, o, wantSet(t, k, o, rescueSet(t, k), 1))
 	harness.WantFree(t, f, o)
 }
 
@@ -175,7 +175,7 @@ func TestRescueSetOfParts(t *testing.T) {
 	o := f.Must(t, result.ExitPerson, "apply", "--lock-timeout", "0")
 	harness.WantSaved(t, o, result.SavedRescued)
 	secrets := rescueSet(t, k)
-	wantRescued(t, f, o, wantSet(t, k, o, secrets, len(secrets)))
+	harness.WantRescued(t, o, wantSet(t, k, o, secrets, len(secrets)))
 	if !o.Result.State.TooLarge {
 		t.Errorf("the result does not say that the state is too large: %+v", o.Result.State)
 	}

@@ -149,7 +149,7 @@ func (r *round) interrupt() {
 	}
 	if strings.HasPrefix(how, "stop") {
 		_ = l.Cmd.Process.Signal(syscall.SIGTERM) // it has ended if the last write needs no wait
-		time.Sleep(time.Second)                   // the answers come during the runner's pause
+		r.awaitStop(l)
 	}
 	end()
 	r.interrupted = l.Finish(r.t)
@@ -157,7 +157,17 @@ func (r *round) interrupt() {
 	r.world.settle()
 }
 
-// awaitRecords waits until the journal and the progress have been written, and stay as they are.
+// awaitStop waits until the runner has acted on the signal. If a write is in flight, it pauses the runtime, so that the
+// answers come during that pause.
+func (r *round) awaitStop(l *harness.Live) {
+	harness.Until(r.t, "the runtime is paused or interrupted", func() bool {
+		running := slices.DeleteFunc(harness.ChildrenOf(l.Cmd.Process.Pid), harness.Process.Paused)
+		return len(running) == 0 || strings.Contains(l.Stdout.String(), "Interrupt received")
+	})
+}
+
+// awaitRecords waits until the journal and the progress have been written, and stay as they are. No event says that
+// nothing more will happen, so two looks a second apart have to agree.
 func (r *round) awaitRecords() {
 	var last string
 	harness.Until(r.t, "the journal is at rest", func() bool {

@@ -53,6 +53,9 @@ output "created" { value = probe_file.created[*].content }
 func TestInterruptedApplyMakesEachCallOnce(t *testing.T) {
 	t.Parallel()
 	for backend, signal := range map[string]syscall.Signal{"kubernetes": syscall.SIGKILL, "local": syscall.SIGTERM} {
+		if backend == "local" && testing.Short() {
+			continue
+		}
 		t.Run(backend, func(t *testing.T) {
 			s := applied(t, backend, everyChange)
 			s.approve("--var", "release=two", "--replace", "probe_file.requested")

@@ -34,6 +34,7 @@ func volley(t *testing.T, l *harness.Live) {
 // begun. The child must get exactly one SIGINT, save its state and release its lock, and the runner
 // must end after it.
 func TestSignalDrains(t *testing.T) {
+	t.Parallel()
 	for name, send := range map[string]send{
 		"SIGTERM": one(syscall.SIGTERM), "SIGINT": one(syscall.SIGINT), "SIGHUP": one(syscall.SIGHUP), "20 signals in a second": volley,
 	} {

@@ -29,7 +29,7 @@ func TestHungCluster(t *testing.T) {
 		h.Harms(harness.When(harness.Everything, harness.Hangs))
 		l.Signal(t, syscall.SIGTERM)
 		o := l.Finish(t)
-		l.InsideBudget(t, budget)
+		wantInsideBudget(t, l, budget)
 		harness.WantInterrupted(t, o, "apply")
 		harness.WantInFlight(t, o, "probe_file.first")
 		if id := k.Holder(t); id == "" || o.Result.Lock.ID != id || o.Result.Lock.Released {

@@ -18,6 +18,7 @@ import (
 // start or in the middle of an apply. A run that is then stopped must end within its budget and
 // with a result, whatever its runtime does.
 func TestHungStateServer(t *testing.T) {
+	t.Parallel()
 	rows := []struct {
 		name   string
 		hang   func(h *harness.Faults)
@@ -48,7 +49,7 @@ func TestHungStateServer(t *testing.T) {
 				}
 				l.Signal(t, syscall.SIGTERM)
 				o := l.Finish(t)
-				l.InsideBudget(t, harness.StopBudget)
+				wantInsideBudget(t, l, harness.StopBudget)
 				harness.WantInterruptedWith(t, o, row.step, row.code)
 				harness.WantInFlight(t, o, row.flight...)
 				wantLockKnown(t, f, o, h)
@@ -99,7 +100,7 @@ func TestHungAPIServer(t *testing.T) {
 		l.Await(t, "the runner asks for the state", func() bool { return len(api.taken) > 0 })
 		l.Signal(t, syscall.SIGTERM)
 		o := l.Finish(t)
-		l.InsideBudget(t, harness.StopBudget)
+		wantInsideBudget(t, l, harness.StopBudget)
 		harness.WantInterrupted(t, o, "init")
 	})
 }
@@ -107,6 +108,7 @@ func TestHungAPIServer(t *testing.T) {
 // TestHungRuntime has a runtime that hangs in one of its commands and ignores signals. A run that
 // is stopped must still end within its budget.
 func TestHungRuntime(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ hangsIn, op, step string }{
 		"init":         {"init", "apply", "init"},
 		"force-unlock": {"force-unlock", "apply", "force-unlock"},
@@ -137,7 +139,7 @@ while :; do wait; done
 			l.Await(t, "the runtime hangs", func() bool { return harness.Exists(f.Dir + "/hangs") })
 			l.Signal(t, syscall.SIGTERM)
 			o := l.Finish(t)
-			l.InsideBudget(t, harness.StopBudget)
+			wantInsideBudget(t, l, harness.StopBudget)
 			harness.WantInterrupted(t, o, row.step)
 			if o.Code != result.ExitRetry {
 				t.Errorf("exit %d", o.Code)

@@ -50,6 +50,7 @@ const lookTimeout = 5 * time.Second
 // TestSignalWhileIdle sends the signal while no child is running. The run must end at once, however
 // long its grace period is, with a result and without another step.
 func TestSignalWhileIdle(t *testing.T) {
+	t.Parallel()
 	rows := []struct {
 		name  string
 		idle  func(t *testing.T, f *harness.Fixture, h *harness.Faults) *harness.Live // returns once the run is idle
@@ -91,7 +92,7 @@ func TestSignalWhileIdle(t *testing.T) {
 			l := row.idle(t, f, h)
 			l.Signal(t, syscall.SIGTERM)
 			o := l.Finish(t)
-			l.InsideBudget(t, lookTimeout/2)
+			wantInsideBudget(t, l, lookTimeout/2)
 			if e := o.Result.Error; o.Code != result.ExitRetry || e == nil || e.Kind != result.KindInterrupted {
 				t.Errorf("exit %d, error = %+v; want interrupted\n%s", o.Code, e, o)
 			}

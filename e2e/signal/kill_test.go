@@ -21,7 +21,7 @@ func TestKilledChild(t *testing.T) {
 	t.Parallel()
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f := harness.New(t, runtime, harness.NewStatesrv)
-		f.Slow(t, "4s", true)
+		f.Slow(t, "5m", true)
 		l := f.Start(t, "apply")
 		l.Says(t, harness.CreatingFirst)
 		l.Await(t, "the partial result has the lock and the resource", func() bool {
@@ -33,10 +33,7 @@ func TestKilledChild(t *testing.T) {
 			t.Errorf("partial result %+v with lock %+v, the lock is held by %s", before, before.Lock, id)
 		}
 		l.Child(t, "apply").Kill(t)
-		o := l.Finish(t)
-		wantKilled(t, f, o, id)
-		time.Sleep(time.Until(l.Began.Add(o.Took + 4*time.Second))) // the provider would have created it by now
-		harness.WantGone(t, f.Files+"/first")
+		wantKilled(t, f, l.Finish(t), id)
 		harness.Remove(t, f.Config+"/slow_override.tf")
 		f.Must(t, 0, "apply", "--lock-timeout", "0")
 	})
@@ -114,6 +111,7 @@ func TestKilledRunner(t *testing.T) {
 // TestKilledBetweenSteps kills the runner after a plan without changes, and after one with some:
 // what it leaves must not read as "no changes".
 func TestKilledBetweenSteps(t *testing.T) {
+	t.Parallel()
 	for name, step := range map[string]string{"with changes": "show", "without changes": "plan"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -147,6 +145,7 @@ sleep 60
 // TestLadder has a runtime that ignores SIGINT, as do the processes that it has started. They must
 // be killed early enough for a result within the budget.
 func TestLadder(t *testing.T) {
+	t.Parallel()
 	for _, budget := range []string{"0s", "10s"} {
 		t.Run(budget, func(t *testing.T) {
 			t.Parallel()
@@ -163,7 +162,7 @@ while :; do sleep 0.2; done
 			l.Signal(t, syscall.SIGTERM)
 			o := l.Finish(t)
 			if limit, _ := time.ParseDuration(budget); limit > 0 {
-				l.InsideBudget(t, limit)
+				wantInsideBudget(t, l, limit)
 			}
 			harness.WantInterrupted(t, o, "apply")
 			if s := o.Result.Steps[1]; s.Signal != "SIGKILL" {

@@ -57,7 +57,7 @@ func TestNobodyReads(t *testing.T) {
 			l.Await(t, "the resource in flight is noted", func() bool { r := l.Partial(); return r != nil && r.Unsaved != nil })
 			l.Signal(t, syscall.SIGTERM)
 			o := l.Finish(t)
-			l.InsideBudget(t, 20*time.Second)
+			wantInsideBudget(t, l, 20*time.Second)
 			harness.WantInterrupted(t, o, "apply")
 			f.WantState(t)
 		})

@@ -41,8 +41,12 @@ state {
 // accepts no write without a lock.
 func TestCommands(t *testing.T) {
 	s := startSecure(t, "--require-lock")
-	for _, runtime := range tools.Runtimes(t) {
-		for name, env := range methods {
+	for name, env := range methods {
+		runtimes := tools.Runtimes(t)
+		if name != "LOCK and UNLOCK" {
+			runtimes = tools.Sample(t, runtimes)
+		}
+		for _, runtime := range runtimes {
 			t.Run(runtime.Name+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				who := s.password()

@@ -2,7 +2,10 @@
 
 package torture
 
-import "slices"
+import (
+	"slices"
+	"testing"
+)
 
 // moment is the point in a run at which the fault strikes.
 type moment string
@@ -109,6 +112,7 @@ func possible() []cell {
 
 // chosen returns a smaller matrix: it has every fault and every moment on each backend and with
 // each runtime, and every task at each of its moments, in as few cells as a greedy choice finds.
+// With -short, it has every fault and every task only once.
 func chosen(cells []cell) (few []cell) {
 	seen := map[string]bool{}
 	for {
@@ -129,6 +133,9 @@ func chosen(cells []cell) (few []cell) {
 }
 
 func pairs(c cell) []string {
+	if testing.Short() {
+		return []string{c.fault, c.moment.String() + " " + c.backend, c.runtime + " " + c.backend, string(c.task)}
+	}
 	return []string{
 		c.fault + " " + c.backend, c.moment.String() + " " + c.backend, c.fault + " " + c.runtime,
 		c.moment.String() + " " + c.runtime, c.runtime + " " + c.backend, c.moment.String() + " " + string(c.task),

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
 )
 
 // gate holds a run while the fault strikes.
@@ -66,16 +68,20 @@ func (tr *trial) resultGate() *gate {
 				return
 			}
 		}
-		for len(tr.job.others()) > 0 {
+		for !tr.waitsForThePipe() {
 			if !tr.nap() {
 				return
 			}
 		}
-		time.Sleep(100 * time.Millisecond) // by then it has got to the write, and is stuck in it
 		g.stay()
 		tr.pipe.empty()
 	})
 	return g
+}
+
+// waitsForThePipe reports whether the runner waits, although it has neither a child nor an open request.
+func (tr *trial) waitsForThePipe() bool {
+	return len(tr.job.others()) == 0 && harness.Waits(tr.job.pid) && tr.proxy.sent.Load() == 0 && harness.Waits(tr.job.pid)
 }
 
 // fullPipe is a named pipe that blocks whoever writes to it.

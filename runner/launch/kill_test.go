@@ -12,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -26,7 +27,7 @@ func TestKilledBetweenAnyTwoRequests(t *testing.T) {
 	namespace := kubetest.Shared(t).Namespace(t)
 	calls := killAfter(t, namespace, 1<<20, false) // it lives longer than the run
 	t.Logf("a run takes %d requests", len(calls))
-	for n, call := range calls {
+	for n, call := range tools.Thin(calls) {
 		for _, mute := range []bool{false, true} {
 			if mute && strings.HasPrefix(call, "GET ") {
 				continue // for a read, a lost response is the same as no request

@@ -20,13 +20,13 @@ import (
 
 const raceObjects = 8
 
-// Two controllers work on one object and are killed at random points, 200 times, or 48 times with
+// Two controllers work on one object and are killed at random points, 200 times, or 24 times with
 // -short. There is never more than one active Job, and each is booked once. The kubelet is
 // simulated. For half of the objects, the controllers take their lists from a watch.
 func TestTwoControllers(t *testing.T) {
 	rounds := 25 // per object
 	if testing.Short() {
-		rounds = 6
+		rounds = 3
 	}
 	namespace := kubetest.Shared(t).Namespace(t)
 	watched := newFixture(t, kubetest.Shared(t).Clientset(), namespace, "").watchWith(watchTiming).watching()

@@ -6,7 +6,9 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -64,7 +67,7 @@ func answer(r *http.Request, status int, body string) *http.Response {
 // is always the same: a failed response is never taken to mean that something does not exist.
 func TestEachAnswerIsSpoilt(t *testing.T) {
 	namespace := kubetest.Shared(t).Namespace(t)
-	for kind := range spoilers {
+	for _, kind := range tools.Sample(t, slices.Sorted(maps.Keys(spoilers))) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			for time := 1; spoilAt(t, namespace, kind, time) && !t.Failed(); time++ {

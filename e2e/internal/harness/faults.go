@@ -19,6 +19,7 @@ type Faults struct {
 	mu     sync.Mutex
 	harm   func(*http.Request) Fate
 	harmed int
+	stalls atomic.Int32
 	closed chan struct{} // when the test is over
 }
 
@@ -95,11 +96,15 @@ func (h *Faults) wrap(next http.Handler) http.Handler {
 
 // stall keeps a client waiting until it gives up.
 func (h *Faults) stall(r *http.Request) {
+	h.stalls.Add(1)
 	select {
 	case <-r.Context().Done():
 	case <-h.closed:
 	}
 }
+
+// Stalls returns how many requests have been left without an answer. An [Unanswered] one counts once it is carried out.
+func (h *Faults) Stalls() int32 { return h.stalls.Load() }
 
 // Faulty returns a fixture on a statesrv with faults.
 func Faulty(t *testing.T, runtime tools.Runtime) (*Fixture, *Faults) {

@@ -20,8 +20,8 @@ type Live struct {
 	F              *Fixture
 	Cmd            *exec.Cmd
 	Stdout, Stderr *transcript.Transcript
-	Began          time.Time
-	signalled      time.Time
+	began          time.Time
+	Signalled      time.Time // when the first signal was sent
 	Ended          chan struct{}
 }
 
@@ -37,7 +37,7 @@ func (f *Fixture) Start(t *testing.T, op string, flags ...string) *Live {
 func (f *Fixture) StartCommand(t *testing.T, cmd *exec.Cmd) *Live {
 	t.Helper()
 	_ = os.Remove(f.resultFile())
-	l := &Live{F: f, Cmd: cmd, Stdout: &transcript.Transcript{}, Stderr: &transcript.Transcript{}, Began: time.Now(), Ended: make(chan struct{})}
+	l := &Live{F: f, Cmd: cmd, Stdout: &transcript.Transcript{}, Stderr: &transcript.Transcript{}, began: time.Now(), Ended: make(chan struct{})}
 	if cmd.Stdout == nil {
 		cmd.Stdout = l.Stdout
 	}
@@ -66,13 +66,19 @@ func (f *Fixture) resultFile() string { return filepath.Join(f.Dir, "result.json
 // patience limits every wait for something that must happen, even on a busy machine.
 const patience = time.Minute
 
-// Until waits for a condition.
+// Until waits for a condition. It asks less often if that takes long, as a request to an API server does.
 func Until(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !condition(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
+	deadline := time.Now().Add(patience)
+	for {
+		asked := time.Now()
+		if condition() {
+			return
+		}
+		if asked.After(deadline) {
 			t.Fatalf("after %s still not: %s", patience, what)
 		}
+		time.Sleep(min(10*time.Millisecond+20*time.Since(asked), 100*time.Millisecond))
 	}
 }
 
@@ -115,8 +121,8 @@ func (l *Live) Says(t *testing.T, text string) {
 // Signal sends the runner a signal.
 func (l *Live) Signal(t *testing.T, s syscall.Signal) {
 	t.Helper()
-	if l.signalled.IsZero() {
-		l.signalled = time.Now()
+	if l.Signalled.IsZero() {
+		l.Signalled = time.Now()
 	}
 	if err := l.Cmd.Process.Signal(s); err != nil {
 		t.Fatalf("send %s to the runner: %v", s, err)
@@ -155,7 +161,7 @@ func (l *Live) Finish(t *testing.T) Outcome {
 // Outcome returns what is known about the run so far.
 func (l *Live) Outcome(t *testing.T) Outcome {
 	t.Helper()
-	o := Outcome{Code: -1, Stdout: l.Stdout.String(), Stderr: l.Stderr.String(), Took: time.Since(l.Began)}
+	o := Outcome{Code: -1, Stdout: l.Stdout.String(), Stderr: l.Stderr.String(), Took: time.Since(l.began)}
 	select {
 	case <-l.Ended:
 		o.Code = l.Cmd.ProcessState.ExitCode()
@@ -176,14 +182,6 @@ func (l *Live) Partial() *result.Result {
 		return nil
 	}
 	return r
-}
-
-// InsideBudget fails the test if more than this has passed since the first signal.
-func (l *Live) InsideBudget(t *testing.T, budget time.Duration) {
-	t.Helper()
-	if took := time.Since(l.signalled); took > budget {
-		t.Errorf("the run ended %s after the signal, its budget is %s\n%s", took.Round(time.Millisecond), budget, l.Outcome(t))
-	}
 }
 
 // Child waits for the runner's only child that runs this step.

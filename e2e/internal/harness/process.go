@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -31,13 +32,34 @@ func ProcessesIn(dir string) []Process {
 // ChildrenOf returns the children of a process.
 func ChildrenOf(pid int) []Process {
 	return processes(func(proc string) bool {
-		stat, err := os.ReadFile(filepath.Join(proc, "stat"))
-		if err != nil {
-			return false
-		}
-		fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-		return len(fields) > 1 && fields[1] == strconv.Itoa(pid)
+		_, parent := statOf(proc)
+		return parent == strconv.Itoa(pid)
 	})
+}
+
+// Paused reports whether a signal such as SIGSTOP holds the process.
+func (p Process) Paused() bool {
+	state, _ := statOf(filepath.Join("/proc", strconv.Itoa(p.PID)))
+	return state == "T"
+}
+
+// Waits reports whether all threads of a process sleep. A thread that only lacks a processor does not.
+func Waits(pid int) bool {
+	threads, _ := filepath.Glob(filepath.Join("/proc", strconv.Itoa(pid), "task", "*"))
+	return !slices.ContainsFunc(threads, func(thread string) bool {
+		state, _ := statOf(thread)
+		return state != "S"
+	})
+}
+
+// statOf reads the folder in /proc of a process or a thread. Both results are empty if it has ended.
+func statOf(proc string) (state, parent string) {
+	stat, _ := os.ReadFile(filepath.Join(proc, "stat"))
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	if len(fields) < 2 {
+		return "", ""
+	}
+	return fields[0], fields[1]
 }
 
 func processes(wanted func(proc string) bool) []Process {

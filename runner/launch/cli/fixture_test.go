@@ -54,7 +54,7 @@ func setUp(t *testing.T) *terminal {
 	term.keyboard = keyboard
 	t.Cleanup(func() { _ = keyboard.Close() })
 	term.env = Env{
-		Name: func() string { return "captf" }, In: keys, Interrupts: term.interrupts, Poll: 10 * time.Millisecond,
+		Name: func() string { return "captf" }, In: keys, Interrupts: term.interrupts, Poll: 40 * time.Millisecond,
 		Connect: func() (kubernetes.Interface, string, error) { return term.client, term.namespace, nil },
 	}
 	term.write("main.tf.json", "{}")
@@ -151,7 +151,7 @@ func (t *terminal) end(e jobtest.End) string {
 
 func (t *terminal) await(what string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("no %s within a minute\n%s%s", what, t.out, t.err)
 		}

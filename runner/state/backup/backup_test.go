@@ -116,7 +116,10 @@ func (c *cluster) wantVerbatim(t *testing.T, set backup.Set, data []byte) {
 // TestTakeEncrypted backs up a state that only its key can decrypt.
 func TestTakeEncrypted(t *testing.T) {
 	c := newCluster(t)
-	m := c.Apply(t, tools.Runtimes(t)[0], oneResource, `TF_ENCRYPTION=key_provider "pbkdf2" "p" { passphrase = "correct-horse-battery-staple" }
+	m := c.Apply(t, tools.Runtimes(t)[0], oneResource, `TF_ENCRYPTION=key_provider "pbkdf2" "p" {
+  passphrase = "correct-horse-battery-staple"
+  iterations = 200000
+}
 method "aes_gcm" "m" { keys = key_provider.pbkdf2.p }
 state { method = method.aes_gcm.m }
 `)

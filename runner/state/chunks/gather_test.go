@@ -96,7 +96,10 @@ func TestReadEncrypted(t *testing.T) {
 }
 
 // encryption makes OpenTofu encrypt states.
-const encryption = `TF_ENCRYPTION=key_provider "pbkdf2" "p" { passphrase = "correct-horse-battery-staple" }
+const encryption = `TF_ENCRYPTION=key_provider "pbkdf2" "p" {
+  passphrase = "correct-horse-battery-staple"
+  iterations = 200000
+}
 method "aes_gcm" "m" { keys = key_provider.pbkdf2.p }
 state { method = method.aes_gcm.m }
 `

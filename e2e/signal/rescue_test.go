@@ -1,6 +1,6 @@
 //go:build integration
 
-package rescue
+package signal
 
 import (
 	"net/http"
@@ -16,6 +16,7 @@ import (
 // TestRescueInsideBudget stops a run whose state server does not accept the state. The state must
 // be in a safe place, and the result written, before the budget is used up.
 func TestRescueInsideBudget(t *testing.T) {
+	t.Parallel()
 	const budget = 10 * time.Second
 	rows := []struct {
 		name   string
@@ -36,7 +37,7 @@ func TestRescueInsideBudget(t *testing.T) {
 					switch {
 					case !harness.WritesState(r):
 						return harness.Passes
-					case !harness.Exists(erroredPath(f)):
+					case !harness.Exists(f.ErroredPath()):
 						return harness.Fails
 					}
 					return row.later
@@ -46,9 +47,9 @@ func TestRescueInsideBudget(t *testing.T) {
 				l.Says(t, row.moment)
 				l.Signal(t, syscall.SIGTERM)
 				o := l.Finish(t)
-				l.InsideBudget(t, budget)
+				wantInsideBudget(t, l, budget)
 				harness.WantSaved(t, o, result.SavedRescueDir)
-				if got := harness.ParseState(t, onlyFile(t, rescue)).Addresses(); len(got) == 0 {
+				if got := harness.ParseState(t, harness.OnlyFile(t, rescue)).Addresses(); len(got) == 0 {
 					t.Error("the rescued state is empty")
 				}
 				if o.Code != result.ExitPerson {
@@ -68,9 +69,9 @@ func TestRescueSetInsideBudget(t *testing.T) {
 	f.Must(t, 0, "refresh")
 	h.Harms(func(r *http.Request) harness.Fate {
 		switch {
-		case k.WritesSecret(r) && !harness.Exists(erroredPath(f)):
+		case k.WritesSecret(r) && !harness.Exists(f.ErroredPath()):
 			return harness.Fails
-		case harness.About("secrets")(r) && harness.Exists(erroredPath(f)):
+		case harness.About("secrets")(r) && harness.Exists(f.ErroredPath()):
 			return harness.Hangs
 		}
 		return harness.Passes
@@ -79,7 +80,25 @@ func TestRescueSetInsideBudget(t *testing.T) {
 	l.Says(t, "rescuing it")
 	l.Signal(t, syscall.SIGTERM)
 	o := l.Finish(t)
-	l.InsideBudget(t, budget)
+	wantInsideBudget(t, l, budget)
 	harness.WantSaved(t, o, result.SavedRescueDir)
-	wantRescued(t, f, o, onlyFile(t, rescue))
+	harness.WantRescued(t, o, harness.OnlyFile(t, rescue))
+}
+
+// TestPressedAfterSave has a runtime that saves its state when it is told to stop, and is pressed
+// to end later. The resources in that state must not be reported as unsaved.
+func TestPressedAfterSave(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewStatesrv)
+		f.SlowSecond(t, "5m")
+		l := f.Start(t, "apply", "--stop-timeout", "12s")
+		l.Says(t, harness.CreatingSecond)
+		l.Signal(t, syscall.SIGTERM)
+		o := l.Finish(t)
+		harness.WantInterrupted(t, o, "apply")
+		f.WantState(t, "probe_file.first")
+		harness.WantInFlight(t, o, "probe_file.second[0]")
+		harness.WantFree(t, f, o)
+	})
 }

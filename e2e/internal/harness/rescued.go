@@ -1,4 +1,4 @@
-package rescue
+package harness
 
 import (
 	"os"
@@ -6,14 +6,18 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// wantRescued compares a rescued state with what the result says about it. It must contain both files.
-func wantRescued(t *testing.T, f *harness.Fixture, o harness.Outcome, state []byte) {
+// ErroredPath returns the path where a runtime leaves a state that it could not save.
+func (f *Fixture) ErroredPath() string {
+	return filepath.Join(f.Dir, "work", "root", "errored.tfstate")
+}
+
+// WantRescued compares a rescued state with what the result says about it. It must contain both files.
+func WantRescued(t *testing.T, o Outcome, state []byte) {
 	t.Helper()
-	s, got := o.Result.State, harness.ParseState(t, state)
+	s, got := o.Result.State, ParseState(t, state)
 	if s.Serial == nil || got.Serial != *s.Serial && s.Saved != result.SavedPushed || s.Lineage == "" {
 		t.Errorf("state in the result = %+v, the rescued one has serial %d", s, got.Serial)
 	}
@@ -22,8 +26,8 @@ func wantRescued(t *testing.T, f *harness.Fixture, o harness.Outcome, state []by
 	}
 }
 
-// onlyFile reads the only file in a folder, besides a journal. Nobody else may be able to read it.
-func onlyFile(t *testing.T, dir string) []byte {
+// OnlyFile reads the only file in a folder, besides a journal. Nobody else may be able to read it.
+func OnlyFile(t *testing.T, dir string) []byte {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {

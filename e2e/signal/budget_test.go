@@ -1,0 +1,39 @@
+//go:build integration
+
+package signal
+
+import (
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// wantInsideBudget fails the test if more than this has passed since the first signal. A busy machine could break that,
+// so scripts/test.sh runs this package alone, and no other package sets a run such a limit.
+func wantInsideBudget(t *testing.T, l *harness.Live, budget time.Duration) {
+	t.Helper()
+	if took := time.Since(l.Signalled); took > budget {
+		t.Errorf("the run ended %s after the signal, its budget is %s\n%s", took.Round(time.Millisecond), budget, l.Outcome(t))
+	}
+}
+
+// TestLockTimeoutEndsTheWait has somebody else keep the lock that two steps of a run want.
+func TestLockTimeoutEndsTheWait(t *testing.T) {
+	t.Parallel()
+	const (
+		timeout     = 5 * time.Second
+		pollingStep = 16 * time.Second // how late a runtime may look at the lock again
+	)
+	harness.OnEachBackend(t, func(t *testing.T, f *harness.Fixture) {
+		t.Parallel()
+		f.Must(t, 0, "apply")
+		f.Backend.Hold(t, harness.OtherID, harness.Other)
+		o := f.Must(t, result.ExitRetry, "drift", "--lock-timeout", timeout.String())
+		harness.WantLocked(t, o, f, harness.OtherID)
+		if waited := time.Duration(o.Result.Lock.WaitedSeconds); waited < timeout-time.Second || waited > timeout+pollingStep {
+			t.Errorf("waited %s, the timeout is %s\n%s", waited, timeout, o)
+		}
+	})
+}
