@@ -28,26 +28,10 @@ test_files() { # TAG PACKAGE...
 test_names() { xargs -r -d '\n' grep -HoP '^func \K(?!TestMain\()(Test|Fuzz|Example)\w*'; } # prints FILE:NAME
 folders() { sed 's,/[^/]*$,,' | sort -u; }
 
-go list -tags "$tier" "${packages[@]}" >/dev/null # a package that does not load must not pass as one without tests
-
-if [ "$tier" = unit ]; then
-	# Some packages have only a TestMain without a tag, and linking them takes seconds.
-	[ $# -gt 0 ] || mapfile -t packages < <(test_files "" ./... | test_names | folders)
-	[ $# -gt 0 ] || CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -count=1 -tags portable ./runner/runtime # as on macOS
-	# The longest of these packages mostly sleep, so more run at once than a small machine has processors.
-	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -p 4 -exec "'$timed' '$times' ." "${packages[@]}"
-	exit
-fi
-
-export tests=$tmp/tests
-comm -13 <(test_files "" "${packages[@]}") <(test_files "$tier" "${packages[@]}") | test_names >"$tests" || true
-
 # The packages that take longest start first, so that no processor is idle while the last one runs.
-longest=(e2e/{cloud,recovery,launch,lock,differential} runner/launch e2e/{resume,operations,damage,rescue,torture,compat}
-	cmd/captf runner/launch/cli e2e/{report,stores,ownbackend,review,local,input,bench,settings,install} runner/state/chunks)
-
-# Its tests hold runs to a time limit, which a busy machine could break. So it runs last, and alone.
-alone=$PWD/e2e/signal
+longest=(e2e/{cloud,recovery,launch,lock,differential} runner/launch e2e/{resume,operations,report,damage,rescue,compat}
+	cmd/captf runner/{launch/cli,lease} e2e/{stores,ownbackend,review,torture,local,input,bench,settings} runner/state/{backup,chunks}
+	runner/{statesrv,runtime} cmd)
 
 longest_first() {
 	local all dir
@@ -58,6 +42,24 @@ longest_first() {
 	} | awk '!seen[$0]++'
 }
 
+go list -tags "$tier" "${packages[@]}" >/dev/null # a package that does not load must not pass as one without tests
+
+if [ "$tier" = unit ]; then
+	# Some packages have only a TestMain without a tag, and linking them takes seconds.
+	[ $# -gt 0 ] || mapfile -t packages < <(test_files "" ./... | test_names | folders | longest_first)
+	[ $# -gt 0 ] || CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -count=1 -tags portable ./runner/runtime # as on macOS
+	# The longest of these packages mostly sleep, so more run at once than a small machine has processors.
+	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -p 4 -exec "'$timed' '$times' ." "${packages[@]}"
+	exit
+fi
+
+export tests=$tmp/tests
+comm -13 <(test_files "" "${packages[@]}") <(test_files "$tier" "${packages[@]}") | test_names >"$tests" || true
+
+# Its tests hold runs to a time limit, which a busy machine could break. So it runs last, and alone.
+alone=$PWD/e2e/signal
+
+# shellcheck disable=SC2317,SC2329 # xargs calls it
 test_package() { # DIR
 	local names skip race=$RACE
 	skip=$(scripts/full-only.sh "${1#"$PWD"/}")

@@ -57,7 +57,7 @@ resource "probe_file" "it" {
 // would: with a provider mirror, and without the check for updates.
 func newJob(b *testing.B, runtime, module, backend string, settings []string) job {
 	b.Helper()
-	j := job{dir: b.TempDir(), runtime: runtime, settings: settings, mirror: tools.Mirror(b)}
+	j := job{dir: b.TempDir(), runtime: runtime, settings: settings, mirror: tools.ReleasedMirror(b)}
 	if strings.HasPrefix(module, "aws") || module == "cloud" {
 		j.mirror = tools.ReleasedAWS(b)
 	}

@@ -30,7 +30,7 @@ func deaths() []fault {
 	}
 	now := metav1.DeleteOptions{GracePeriodSeconds: new(int64)}
 	return []fault{
-		{name: "none", variables: quick, ends: succeeded, locks: free},
+		{name: "none", variant: true, variables: quick, ends: succeeded, locks: free},
 		{name: "pod deleted", variables: slower, hit: deleted(metav1.DeleteOptions{}), ends: interrupted, locks: free},
 		{
 			// The kubelet still gives the processes two seconds, which may be enough for the
@@ -39,7 +39,7 @@ func deaths() []fault {
 			ends: func(e ending) bool { return e.condition == string(launch.Interrupted) },
 		},
 		{
-			name: "pod deleted without grace, provider deaf", variables: stubborn, hit: deleted(now), locks: freeOrStale,
+			name: "pod deleted without grace, provider deaf", variant: true, variables: stubborn, hit: deleted(now), locks: freeOrStale,
 			ends: func(e ending) bool { return e.condition == string(launch.Interrupted) },
 		},
 		{

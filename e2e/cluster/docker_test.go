@@ -51,13 +51,9 @@ func TestDocker(t *testing.T) {
 			"--build-arg=DISTRIBUTION=localhost/test-distribution", "--build-arg=PACKAGES="}, args...)...)
 	}
 	build("localhost/captf-runner:dev", ".")
-	build("localhost/statesrv:dev", "-f", "deploy/statesrv/Dockerfile", ".")
-	for _, image := range []string{"localhost/captf-runner:dev", "--entrypoint=/runner localhost/captf-runner:dev", "localhost/statesrv:dev"} {
-		if out := docker(t, strings.Fields("run --rm "+image+" version")...); !strings.Contains(out, "commit c0ffee") {
-			t.Errorf("%s version: %s", image, out)
-		}
-	}
-	for _, runtime := range runtimes {
+	wantCommit(t, "localhost/captf-runner:dev")
+	wantCommit(t, "--entrypoint=/runner", "localhost/captf-runner:dev")
+	for _, runtime := range tools.Sample(t, runtimes) {
 		base, example := "localhost/captf-"+runtime+":dev", "localhost/captf-example-mirror-"+runtime+":dev"
 		build(base, "images/"+runtime)
 		build("localhost/captf-"+runtime+"-bare:dev", "--target", "bare", "images/"+runtime)
@@ -66,19 +62,29 @@ func TestDocker(t *testing.T) {
 		}
 		build(example, "-f", "images/examples/mirror/Dockerfile", "--build-arg", "BASE="+base, ".")
 		t.Run(runtime+"/local", func(t *testing.T) { dockerLocal(t, runtime, example) })
-		if !slices.Contains(tools.Sample(t, runtimes), runtime) {
-			continue
-		}
 		t.Run(runtime+"/kubeconfig", func(t *testing.T) { dockerKubeconfig(t, runtime, example) })
 		t.Run(runtime+"/debug", func(t *testing.T) { dockerDebug(t, runtime) })
 	}
+	if testing.Short() {
+		return
+	}
 	t.Run("debug with a provider", dockerDebugProvider)
+	build("localhost/statesrv:dev", "-f", "deploy/statesrv/Dockerfile", ".")
+	wantCommit(t, "localhost/statesrv:dev")
 	build("localhost/captf-example-bare-opentofu:dev", "images/examples/bare")
 	for _, name := range []string{"captf-terraform", "captf-terraform-bare"} {
 		docker(t, "create", "--name", name, "localhost/"+name+":dev")
 		docker(t, "cp", name+":/usr/share/doc/terraform/LICENSE.txt", t.TempDir())
 	}
 	t.Run("pipeline", dockerPipeline)
+}
+
+// wantCommit checks the version of an image, which may follow flags of docker run.
+func wantCommit(t *testing.T, image ...string) {
+	t.Helper()
+	if out := docker(t, slices.Concat([]string{"run", "--rm"}, image, []string{"version"})...); !strings.Contains(out, "commit c0ffee") {
+		t.Errorf("%s version: %s", image, out)
+	}
 }
 
 // dockerPipeline builds the image with captf as a release archive does, from the binary. In it, git

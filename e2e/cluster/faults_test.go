@@ -25,6 +25,7 @@ import (
 type fault struct {
 	name      string
 	long      bool   // only with CAPTF_TORTURE
+	variant   bool   // of another fault, so that -short leaves it out
 	alone     bool   // it affects the other Jobs in the cluster, too
 	variables string // of the root, during the fault; two files are created, one after the other
 	template  func(*launch.Template)
@@ -44,7 +45,7 @@ type fault struct {
 func TestFaults(t *testing.T) {
 	for _, alone := range []bool{true, false} { // those that affect all Jobs run before the others start
 		for _, f := range faults() {
-			leftOut := f.long && !torture || f.alone && testing.Short()
+			leftOut := f.long && !torture || (f.alone || f.variant) && testing.Short()
 			if f.alone != alone || leftOut {
 				continue
 			}

@@ -119,7 +119,7 @@ func machine(t *testing.T, of v1.Image) elf.Machine {
 // TestExampleImagesAreGood checks the example images like `captf image check`.
 func TestExampleImagesAreGood(t *testing.T) {
 	t.Parallel()
-	for _, runtime := range runtimes {
+	for _, runtime := range tools.Sample(t, runtimes) {
 		for _, example := range []string{"bare", "mirror"} {
 			name := "localhost/captf-example-" + example + "-" + runtime + ":dev"
 			opened, err := image.Open(t.Context(), filepath.Join(tools.Root(t), ".tools", "layout"),

@@ -170,10 +170,7 @@ func TestLaunchAfterDeath(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			if name == "deadline" && testing.Short() {
-				t.Skip("its clock starts before its pod, so it needs the machine for itself; TestFaults has a deadline too")
-			}
-			if name != "deadline" {
+			if name != "deadline" { // its clock starts before its pod, so it needs the machine for itself
 				t.Parallel()
 			}
 			l := newLauncher(t, "opentofu")

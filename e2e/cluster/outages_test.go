@@ -28,7 +28,7 @@ func images() []fault {
 	return []fault{
 		{name: "image that cannot be pulled", variables: quick, template: image("localhost/nowhere:dev"), ends: never, locks: free},
 		{
-			name: "image without a module", variables: quick, locks: free,
+			name: "image without a module", variant: true, variables: quick, locks: free,
 			template: func(t *launch.Template) { t.Image, t.Module = "localhost/captf-opentofu:dev", "/infra/module" },
 			ends:     failed(result.ExitFailed, result.KindImageLayout, result.ReasonConfig),
 		},

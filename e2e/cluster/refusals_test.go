@@ -30,7 +30,7 @@ func refusals() []fault {
 			prepare: quota("pods", "0"), repair: noQuota,
 		},
 		{
-			name: "quota of Secrets", variables: quick, locks: free,
+			name: "quota of Secrets", variant: true, variables: quick, locks: free,
 			prepare: quota("count/secrets", "1"), repair: noQuota,
 			ends: func(e ending) bool { return e.exit > 0 && e.result != nil && e.result.Error != nil },
 		},
@@ -45,7 +45,7 @@ func refusals() []fault {
 			},
 		},
 		{
-			name: "rights taken away, rescue directory", variables: slow, locks: stale,
+			name: "rights taken away, rescue directory", variant: true, variables: slow, locks: stale,
 			template: func(t *launch.Template) {
 				impatient(t)
 				rescueTo(dataDir)(t)

@@ -63,7 +63,7 @@ func TestStockImage(t *testing.T) {
 	repos, host, user := gittest.New(t), gittest.NewKey(t), gittest.NewKey(t)
 	commit := repos.Commit("infra", map[string]string{"envs/prod/main.tf": stockRoot})
 	ssh := repos.SSHOn(machineIP, host, user)
-	mirror := mirrortest.New(t, tools.Mirror(t), "example.test/captf/probe", "0.1.0")
+	mirror := mirrortest.New(t, tools.ReleasedMirror(t), "example.test/captf/probe", "0.1.0")
 	mux := http.NewServeMux()
 	mux.Handle("/infra/", repos.Handler())
 	mux.Handle("/", mirror)

@@ -32,7 +32,7 @@ import (
 func TestMain(m *testing.M) { os.Exit(kubetest.Run(m)) }
 
 // poll is the pause between a launcher's passes. Each makes a dozen requests, which would cost more than the runs.
-const poll = 250 * time.Millisecond
+const poll = 400 * time.Millisecond
 
 // site is a namespace, a folder with a module, and a person who launches tc/prod.
 type site struct {
@@ -122,7 +122,7 @@ func (s *site) launch(code int, command string, says ...string) string {
 	go func() { err = c.ExecuteContext(ctx); ended() }()
 	for ctx.Err() == nil {
 		s.kubelet()
-		time.Sleep(poll / 4)
+		time.Sleep(poll / 5)
 	}
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		s.Fatalf("launch %s: %v\n%s", command, cause, s.screen)

@@ -34,6 +34,9 @@ func TestKilledApplyConverges(t *testing.T) {
 		"S3, tofu": {tofu, onS3}, "S3, terraform": {terraform, onS3},
 		"statesrv": {tofu, onServer(asItIs)}, "another http server": {terraform, onServer(harness.WithoutLook)},
 	} {
+		if testing.Short() && (name == "S3, terraform" || name == "statesrv") {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, row.runtime)
 			holder := row.backend(t, s)

@@ -181,9 +181,6 @@ func TestKilledRecovery(t *testing.T) {
 
 func TestEncryptedStateAndPlan(t *testing.T) {
 	for name, plan := range map[string]string{"state": "", "both": "plan { method = method.aes_gcm.m }"} {
-		if plan == "" && testing.Short() {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			fixture, k := harness.ClusterFixture(t, tools.Default(t, "tofu").Runtime)
 			fixture.Write(t, "encryption.tf", `terraform {

@@ -84,9 +84,6 @@ const (
 // runtime gets the same ones.
 func TestKills(t *testing.T) {
 	seeds, modes, whole := 6, []string{"journal", "checkpoint"}, os.Getenv("CAPTF_TORTURE") != ""
-	if testing.Short() {
-		seeds = 2
-	}
 	if whole {
 		seeds, modes = 100, append(modes, "bare")
 	}

@@ -178,6 +178,7 @@ while :; do sleep 0.2; done
 func TestSecondInterrupt(t *testing.T) {
 	t.Parallel()
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		t.Parallel()
 		f := harness.New(t, runtime, harness.NewStatesrv)
 		f.Slow(t, "5m", true)
 		l := f.Start(t, "apply", "--stop-timeout", "12s")
@@ -198,6 +199,7 @@ func TestSecondInterrupt(t *testing.T) {
 func TestDeadlineAndLock(t *testing.T) {
 	t.Parallel()
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		t.Parallel()
 		f, h := harness.Faulty(t, runtime)
 		f.Slow(t, "5m", true)
 		l := f.Start(t, "apply", "--lock-timeout", "1s", "--deadline", "15s", "--stop-timeout", "8s")

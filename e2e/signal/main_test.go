@@ -1,4 +1,4 @@
-// Package signal tests runs that are stopped, killed or left without an answer.
+// Package signal tests runs that are stopped, killed or left without an answer, and the time limits that they keep.
 package signal
 
 import (

@@ -90,6 +90,7 @@ func TestRescueSetInsideBudget(t *testing.T) {
 func TestPressedAfterSave(t *testing.T) {
 	t.Parallel()
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		t.Parallel()
 		f := harness.New(t, runtime, harness.NewStatesrv)
 		f.SlowSecond(t, "5m")
 		l := f.Start(t, "apply", "--stop-timeout", "12s")

@@ -4,12 +4,24 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/text/shell"
 )
+
+// Mirror returns the absolute path of the provider mirror, for the filesystem_mirror block of a CLI
+// configuration. It contains example.test/captf/probe, unpacked.
+func Mirror(tb testing.TB) string {
+	tb.Helper()
+	return lightMirror(tb, "mirror")
+}
+
+// ReleasedMirror is [Mirror] with the provider itself in its package, for pods and benchmarks.
+func ReleasedMirror(tb testing.TB) string {
+	tb.Helper()
+	return releasedMirror(tb, "mirror")
+}
 
 // Providers returns the absolute path of a mirror of the real providers that "make matrix" has
 // installed: random, tls, local, time, external, archive and kubernetes.
@@ -61,7 +73,7 @@ func releasedMirror(tb testing.TB, name string) string {
 var lightMirrors sync.Map
 
 // lightMirror returns a mirror in which each package is a script that starts the released provider.
-// Every command of a runtime hashes its packages, which for aws takes longer than the command's work.
+// Every command of a runtime hashes its packages, which takes about as long as the command's work.
 func lightMirror(tb testing.TB, name string) string {
 	tb.Helper()
 	released := releasedMirror(tb, name)
@@ -79,14 +91,18 @@ func writeStarters(released string) (mirror string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return mirror, filepath.WalkDir(released, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !strings.HasPrefix(entry.Name(), "terraform-provider-") {
-			return err
-		}
-		starter := filepath.Join(mirror, strings.TrimPrefix(path, released))
+	programs, err := fs.Glob(os.DirFS(released), "*/*/*/*/*/terraform-provider-*") // host, namespace, type, version, platform
+	if err != nil {
+		return "", err
+	}
+	for _, program := range programs {
+		starter := filepath.Join(mirror, program)
 		if err := os.MkdirAll(filepath.Dir(starter), 0o755); err != nil {
-			return err
+			return "", err
 		}
-		return os.WriteFile(starter, []byte("#!/bin/sh\nexec "+shell.Quote(path)+"\n"), 0o755)
-	})
+		if err := writeScript(starter, "#!/bin/sh\nexec "+shell.Quote(filepath.Join(released, program))+"\n"); err != nil {
+			return "", err
+		}
+	}
+	return mirror, nil
 }

@@ -35,11 +35,15 @@ func writeQuick(runtime string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// A child that another test forks meanwhile would hold the file open, and a start would fail as "text file busy".
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
 	script := filepath.Join(dir, filepath.Base(runtime))
 	// Not sh, which drops a variable such as TF_TOKEN_host:443.
 	text := "#!/bin/bash\nTF_DISABLE_PLUGIN_TLS=1 exec " + shell.Quote(runtime) + ` "$@"` + "\n"
-	return script, os.WriteFile(script, []byte(text), 0o755)
+	return script, writeScript(script, text)
+}
+
+func writeScript(path, text string) error {
+	// A child that another test forks meanwhile would hold the file open, and a start would fail as "text file busy".
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return os.WriteFile(path, []byte(text), 0o755)
 }

@@ -48,15 +48,6 @@ func Bin(tb testing.TB, name string) string {
 	return built(tb, "bin", name)
 }
 
-// Mirror returns the absolute path of the provider mirror, for the filesystem_mirror block of a CLI
-// configuration. It contains example.test/captf/probe, unpacked.
-func Mirror(tb testing.TB) string {
-	tb.Helper()
-	mirror := built(tb, "mirror")
-	built(tb, "mirror", "example.test", "captf", "probe")
-	return mirror
-}
-
 // built returns a path under .tools, and fails the test if it does not exist.
 func built(tb testing.TB, elem ...string) string {
 	tb.Helper()
