@@ -117,8 +117,8 @@ func waitForRoot(message string) *Decision {
 // The decisions below overrule [decide]. They are about what other launchers do meanwhile, so
 // their facts are only read, or only show, while the pass acts.
 
-// atJobLimit is the decision if the object has to wait for one of limit slots. Without a watch to call
-// it, it has to ask well before its turn is over.
+// atJobLimit is the decision if the namespace already has limit running Jobs. A watch triggers a pass when it is the
+// object's turn. Without a watch, the next pass is due sooner, so that the object does not miss its turn.
 func atJobLimit(o Observed, limit int, watched bool) Decision {
 	d := Decision{Action: Wait, Reason: ReasonTooManyJobs, After: leaseAfter,
 		Message: fmt.Sprintf("%s is due, but the namespace is at its limit of running jobs (%d)", o.Desired.Op, limit)}

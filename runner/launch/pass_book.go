@@ -174,7 +174,7 @@ func (b *booking) keepBackups(ctx context.Context) error {
 	r := *b.Run
 	sum, _ := b.set.Read(false)
 	if sum != nil && r.Op != naming.Restore {
-		// A backup of a state that took another's place would hide that from the next pass.
+		// Do not back up a state that has replaced another one. With such a backup, the next pass would miss the replacement.
 		err := b.backups.CheckReplaced(ctx, b.id, sum.Lineage)
 		if errors.Is(err, state.Replaced) {
 			return b.events(r).Send(ctx, r.Name+string(state.Replaced), event.New(event.StateBackupFailed, "%v", err))
@@ -252,7 +252,8 @@ func (b *booking) keepRoot(ctx context.Context) error {
 			}
 		}
 		wanted := r.verdict() != Succeeded || config.Keep
-		// It must not outlive the Job. But a restored one has lost its owner, and a restored pod needs it to start and end.
+		// Keep the Secret only if the Job owns it, so that it is deleted with the Job. The exception is a Job from a
+		// cluster's restore: its Secret has lost its owner, but its pod needs the Secret in order to start and end.
 		if wanted && (handedOver || r.isCopy()) {
 			continue
 		}

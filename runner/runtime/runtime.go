@@ -188,7 +188,7 @@ func (s *stream) flush() {
 // maxDiff bounds the memory for a diff, which the runner takes from the limit that it shares with the runtime.
 const maxDiff = 16 << 20
 
-// diff keeps only the start of a long one.
+// diff adds a line to the text of the plan's diff. Once that text has maxDiff bytes, it only marks the diff as cut.
 func (r *reader) diff(line string) {
 	if r.diffText.Len() < maxDiff {
 		r.diffText.WriteString(line + "\n")

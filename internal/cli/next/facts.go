@@ -89,7 +89,7 @@ func (f Facts) judged(r *history.Run) launch.Run {
 
 func (f Facts) approved(r *history.Run) string { return cmp.Or(r.Approved, f.Jobs[r.UID].Yes) }
 
-// command never turns an approved run into one without an approval.
+// command returns the command that repeats a run. If the run was approved, the command keeps that approval.
 func (f Facts) command(r *history.Run) relaunch.Command {
 	run := f.judged(r)
 	return relaunch.Of(run, f.Jobs[r.UID].Command).Approving(f.approved(r)).After(*run.Outcome)

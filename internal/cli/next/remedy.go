@@ -64,8 +64,9 @@ func untaint(w Words, o cause.Object) string {
 	return w.command("launch exec", "-- untaint", shell.Quote(o.Address))
 }
 
-// rollback releases Helm's lock. It has a number, because Helm would otherwise take the revision before the newest,
-// even one that has failed. After a new plan it may have been run, and a second one would void that plan.
+// rollback returns the advice for releasing Helm's lock. The helm rollback command names a revision, because Helm
+// would otherwise take the revision before the newest, even if that one has failed. If a new plan was made since, the
+// advice has no rollback: somebody may have rolled back already, and a second rollback would invalidate that plan.
 func rollback(o cause.Object, wasPlannedSince bool) (parts []Part) {
 	r := o.Release
 	history := shell.Join("helm", "history", r.Name, "-n", r.Namespace)

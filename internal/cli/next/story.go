@@ -163,8 +163,8 @@ func (f Facts) failedResources(r *history.Run) []result.ErrorResource {
 	return res.Error.Resources
 }
 
-// progress counts as the runtime does, for which a replacement is two changes. It is empty unless the run has seen
-// the whole plan and its own end, and has done a part.
+// progress returns a clause such as ", with 2 of 5 changes left". Like the runtime, it counts a replacement as two
+// changes. It returns "" if the run was killed, has resumed an earlier plan, or has made none or all of its changes.
 func (f Facts) progress(r *history.Run) string {
 	res := f.judged(r).Outcome.Result
 	if res == nil || res.Partial || res.Plan == nil || res.Plan.RestOf != "" || res.Changes == nil {

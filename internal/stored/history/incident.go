@@ -35,7 +35,7 @@ func (in *Incident) Includes(uid string) bool {
 	return in != nil && (in.Run.UID == uid || in.Latest().UID == uid)
 }
 
-// decidesIncident has the kinds of runs of which [incidentOf] looks at the newest.
+// decidesIncident has a test for each kind of run that [incidentOf] needs. Only the newest run of each kind matters.
 var decidesIncident = []func(Run) bool{isAttempt, leftMark, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
 
 // incidentOf returns nil if there is none, or if a run is under way that may end it. unfinished is [Summary.Unfinished].
@@ -93,7 +93,8 @@ func (r Run) CutOff() bool {
 	return r.Outcome == interrupted || slices.Contains([]string{string(result.ReasonKilled), "oom-killed"}, r.Reason)
 }
 
-// isCutOffUnasked leaves out a cancel, after which nobody wants a run that has changed nothing to go on.
+// isCutOffUnasked reports whether the run was stopped or killed, other than by a cancel. If a person has cancelled a
+// run that had changed nothing, there is no reason to advise repeating it.
 func (r Run) isCutOffUnasked() bool { return r.CutOff() && r.Reason != jobmark.ReasonCancelled }
 
 // Refused reports whether a guard or an approval has stopped the run before its changes.

@@ -36,8 +36,8 @@ func (p importPlan) missing(at string) bool {
 	})
 }
 
-// saidMissing returns [importPlan.notFound]. If an error fits several imports that have failed, it counts only if
-// each of them has one.
+// saidMissing returns the addresses of the failed imports for which the provider has said that the object does not
+// exist. If an error's text fits several failed imports, it counts only if there are as many such errors as imports.
 func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
 	failed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return p.changes[a.Address].Imports })
 	fitting := map[string]int{} // errors, by address

@@ -182,7 +182,8 @@ func (r *Recovery) blocked(stuck []finding) error {
 	return f
 }
 
-// dismissingCreates does not advise a delete: a second create of a grant or a label does no harm, and a delete would.
+// dismissingCreates says what happens after a person dismisses an object that cannot be imported. It advises a delete
+// only if there would be two objects: creating a grant or a label again does no harm, but deleting it would.
 const dismissingCreates = "which creates it again; if that would make a second object, delete the first"
 
 // answersFor returns the commands that accept each candidate, and the one that rejects them all.

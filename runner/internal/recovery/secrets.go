@@ -52,7 +52,8 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 	return nil
 }
 
-// inTheWay leaves out the objects that only an apply has to stop for, if the run destroys or plans to.
+// inTheWay returns the findings that matter to this run. For a destroy or the plan of one, it leaves out the objects
+// that are in the state without their lost secret, because a destroy does not need that secret.
 func (r *Recovery) inTheWay(found []finding) []finding {
 	return slices.DeleteFunc(found, func(f finding) bool { return r.Destroys && f.DestroyOnly && f.fate == result.FatePending })
 }
@@ -67,8 +68,9 @@ func (r *Recovery) forgetDestroyed(ctx context.Context) {
 	})
 }
 
-// mayLoseSecret spares most recoveries another plan. The plan of an import lacks a reference whose null changes no
-// output or fails a resource, so the root's text counts too.
+// mayLoseSecret reports whether the root may refer to a sensitive attribute that the import has left empty. Only then
+// does the recovery need a further plan. It also searches the root's text, because the import's plan omits a reference
+// if the null value changes no output, or if it makes a resource fail.
 func (r *Recovery) mayLoseSecret(imported object.Change) bool {
 	return slices.ContainsFunc(imported.EmptySecrets(), func(name string) bool {
 		return imported.Uses(name) || r.Root.Mentions(regexp.MustCompile(`[."]`+regexp.QuoteMeta(name)+`\b`))

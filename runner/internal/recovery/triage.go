@@ -223,7 +223,8 @@ func stuck(found []finding, stopOnUnknown bool) []finding {
 	})
 }
 
-// abandoned returns the finding if nothing is to be imported any more.
+// abandoned returns the finding as it is once the recovery has been given up. No run searches for its object any
+// more, and an object that was waiting for its import becomes unknown.
 func (f finding) abandoned() finding {
 	if f.fate == result.FatePending && !f.DestroyOnly {
 		f.fate = result.FateUnknown

@@ -139,7 +139,8 @@ func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time,
 	return again()
 }
 
-// recordFailedCreates comes before the state gets their objects, so that no resumed apply replaces one.
+// recordFailedCreates notes in the approval's progress that the creates of the failed workloads have failed. Call it
+// before their objects enter the state, so that no resumed apply replaces such an object without a new approval.
 func (r *Recovery) recordFailedCreates(ctx context.Context) error {
 	for _, w := range r.failedWorkloads() {
 		if err := r.Resumption.FailCreate(ctx, w.Address); err != nil {

@@ -24,8 +24,9 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// remove deletes the state after all that depends on it, and marks the copies last. So wherever it is cut off, a
-// launcher finds either the state, or copies by which that is lost, and does not start with an empty one.
+// remove deletes the stack's records and Jobs, then the state and its journal, and finally marks the state's copies as
+// forgotten. The order keeps a launcher from starting with an empty state if remove is interrupted: the launcher
+// finds either the state itself, or unmarked copies, which make it report the state as lost.
 func (r Request) remove(ctx context.Context, p Present, lockID string) error {
 	copies, err := r.Copies().List(ctx, r.Object) // now with the new backup
 	if err != nil {

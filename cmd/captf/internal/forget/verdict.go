@@ -69,8 +69,9 @@ func checkRunLeases(p Present) error {
 	return nil
 }
 
-// checkHolder returns an error unless the lock is free or may be taken over. That of another forget may: a killed one
-// leaves it behind, and one that is alive has the same aim, and deletes no state whose lock it has lost.
+// checkHolder returns an error unless the lock is free or may be taken over. The lock of another captf state forget
+// may always be taken over. If that command was killed, it has left the lock behind. If it is still running, it has
+// the same aim, and it does not delete the state once it has lost the lock.
 func (r Request) checkHolder(held lock.Finding) error {
 	info := held.Lock.Info
 	switch {
@@ -99,7 +100,8 @@ func (r Request) checkRecovery(p Present) error {
 	return nil
 }
 
-// checkRescues needs no Job, since a misplaced state has none.
+// checkRescues returns an error if a rescue set is ahead of the stored state. It looks at the rescue sets and not at
+// the Jobs that left them, because a state under another suffix has no Jobs.
 func (r Request) checkRescues(p Present) error {
 	for _, set := range p.Copies {
 		if set.Origin == backup.Rescue && !set.Forgotten && !p.hasReached(set) {

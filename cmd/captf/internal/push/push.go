@@ -37,7 +37,8 @@ func (r Request) Do(ctx context.Context) (done Done, err error) {
 	if err != nil {
 		return done, err
 	}
-	// A push that is refused leaves a stale lock alone: the next Job mends a torn state by it.
+	// Check before taking the lock, so that a refused push leaves a stale lock in place. The next Job needs that
+	// lock as proof that it may repair a partly written state.
 	if _, err := r.check(ctx, twins); err != nil {
 		return done, err
 	}

@@ -20,8 +20,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// addFiles adds the configuration files of the modules, the mentioned files in their folders, and what their
-// strings name with ../. With everything, it adds all that is in their folders, and in those around them that they name.
+// addFiles adds to inputs the digests of the files that an approval covers. These are the configuration files of each
+// module, the files in a module's folder that the configuration mentions, and the paths that a module names with ../.
+// If everything is true, it adds all files in the modules' folders, and in the parent folders that a module names.
 func (r Run) addFiles(inputs map[string]string, tree root.Tree, mentioned mentions, everything bool) error {
 	w := walker{Run: r, inputs: inputs, mentioned: mentioned, everything: everything, seen: map[visit]bool{}}
 	var err error

@@ -187,7 +187,8 @@ func (c comparison) checkUpdate() string {
 	return otherValues("update", c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments()))
 }
 
-// differsAgain is for a change that has ended and is planned again. Nothing tells its two causes apart.
+// differsAgain returns the refusal for a change that has ended and is planned again. The text names both possible
+// causes, because the plan does not show which of them applies.
 func (c comparison) differsAgain(done string) string {
 	return "it has been " + done + " once, and differs again " + listed(changedArguments(c.before(), c.after(), c.arguments())) +
 		": either somebody has changed it since, or it differs in every plan, which ignore_changes prevents"

@@ -145,7 +145,8 @@ func (t *Tracker) Begin(ctx context.Context, run planhash.Run, p *tfjson.Plan, c
 	})
 }
 
-// unrecorded lets a run go on without a record if nothing depends on one.
+// unrecorded handles an error in recording an approval. It only warns, and returns nil, if the run has no store or no
+// right to write the record, the hash may be used again, and no approved apply is unfinished. Otherwise it returns err.
 func (t *Tracker) unrecorded(err error) error {
 	isLasting := t.Record == nil || failure.ReasonOf(err) == result.ReasonRBAC
 	if t.Once || t.record.Last.Unfinished() || !isLasting {

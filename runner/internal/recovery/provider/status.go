@@ -128,7 +128,8 @@ const maxStatuses = 1 << 14
 // statuses has the last status of each object, by a key that its provider makes.
 type statuses map[string]Status
 
-// put keeps half of the room for the objects that are not ready.
+// put stores the status of an object. Once the map has half of maxStatuses, it takes a new object only if that
+// object is busy or has failed.
 func (s statuses) put(key string, status Status) {
 	_, held := s[key]
 	needed := status.Phase == Busy || status.Phase == Failed

@@ -165,7 +165,7 @@ func (l *podLog) takeFinalLine() (text string) {
 	return text
 }
 
-// close stops, and shows the last word unless that was taken.
+// close stops following the log. It prints the runner's final line, unless takeFinalLine has returned that already.
 func (l *podLog) close() {
 	l.stop()
 	l.unfold()
