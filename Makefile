@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates lint generate bench demo tools image release publish vulncheck e2e clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates lint generate bench demo tools image release publish vulncheck e2e browser clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -56,15 +56,17 @@ matrix: matrix-tools ## the tests on every supported runtime version, with real 
 privileged: tools ## the tests that mount disks, change owners or run as PID 1 (as root)
 	scripts/test.sh privileged
 
-e2e: tools ## the tests in a browser and in a temporary cluster (as root; installs Debian packages)
+e2e: tools ## the tests in docker and in a temporary cluster (as root; installs Debian packages)
 	test -d .tools/providers || scripts/tools/conda.sh providers
+	scripts/e2e.sh
+
+browser: ## the tests of the state server's page in Chromium (installs a Debian package)
 	scripts/chromium.sh
 	go test -C e2e/webpage -trimpath -tags e2e -count=1 ./...
-	scripts/e2e.sh
 
 full: ## before a release: all that CI runs, without -short and with the race detector (as root)
 	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
-	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e
+	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e browser
 	scripts/newest.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)

@@ -49,4 +49,4 @@ jobs:
         with:
           path: ~/.cache/captf-runner/tools
           key: tools-e2e-${{ hashFiles('scripts/tools/**') }}
-      - run: make e2e
+      - run: make e2e browser

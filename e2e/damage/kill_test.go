@@ -43,7 +43,10 @@ func TestKillBetweenChunks(t *testing.T) {
 		{"the runtime, with an old chunk behind a new one", terraform110, large / 2, false},
 		{"the pod, with a new chunk still empty", terraform, small, true},
 	}
-	for _, tt := range tools.Sample(t, tests) {
+	for _, tt := range tests {
+		if tt.runtime == terraform110 && testing.Short() {
+			continue
+		}
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			s := applied(t, tt.runtime, tt.size)

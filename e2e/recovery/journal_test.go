@@ -153,7 +153,7 @@ func TestOnlyWhatWasCreatedIsImported(t *testing.T) {
 	})
 }
 
-// The recovery is killed just after each of its writes in turn, until one gets through.
+// The recovery is killed just after each of its writes in turn, or every third with -short, until one gets through.
 func TestKilledRecovery(t *testing.T) {
 	fixture, k, faults := harness.FaultyCluster(t, tools.Default(t, "terraform").Runtime)
 	f := held(t, fixture).kill(t)

@@ -19,21 +19,39 @@ func wantInsideBudget(t *testing.T, l *harness.Live, budget time.Duration) {
 	}
 }
 
-// TestLockTimeoutEndsTheWait has somebody else keep the lock that two steps of a run want.
+const (
+	lockTimeout = 5 * time.Second
+	pollingStep = 16 * time.Second // how late a runtime may look at the lock again
+)
+
+func wantTimedOut(t *testing.T, f *harness.Fixture, o harness.Outcome) {
+	t.Helper()
+	harness.WantLocked(t, o, f, harness.OtherID)
+	if waited := time.Duration(o.Result.Lock.WaitedSeconds); waited < lockTimeout-time.Second || waited > lockTimeout+pollingStep {
+		t.Errorf("waited %s, the timeout is %s\n%s", waited, lockTimeout, o)
+	}
+}
+
+// TestLockTimeoutEndsTheWait has somebody else keep the lock.
 func TestLockTimeoutEndsTheWait(t *testing.T) {
 	t.Parallel()
-	const (
-		timeout     = 5 * time.Second
-		pollingStep = 16 * time.Second // how late a runtime may look at the lock again
-	)
 	harness.OnEachBackend(t, func(t *testing.T, f *harness.Fixture) {
 		t.Parallel()
 		f.Must(t, 0, "apply")
 		f.Backend.Hold(t, harness.OtherID, harness.Other)
-		o := f.Must(t, result.ExitRetry, "drift", "--lock-timeout", timeout.String())
-		harness.WantLocked(t, o, f, harness.OtherID)
-		if waited := time.Duration(o.Result.Lock.WaitedSeconds); waited < timeout-time.Second || waited > timeout+pollingStep {
-			t.Errorf("waited %s, the timeout is %s\n%s", waited, timeout, o)
-		}
+		o := f.Must(t, result.ExitRetry, "drift", "--lock-timeout", lockTimeout.String())
+		wantTimedOut(t, f, o)
 	})
+}
+
+// TestLockTimeoutIgnored has a backend that does not wait for the lock: the runner must wait
+// instead.
+func TestLockTimeoutIgnored(t *testing.T) {
+	t.Parallel()
+	f := harness.Played(t, "apply) "+harness.Refused()+" ;;")
+	o := f.Must(t, result.ExitRetry, "apply", "--lock-timeout", lockTimeout.String())
+	wantTimedOut(t, f, o)
+	if last := o.Result.Steps[len(o.Result.Steps)-1]; last.Name != "apply" || last.Attempts < 2 {
+		t.Errorf("last step = %+v, want several attempts of apply", last)
+	}
 }

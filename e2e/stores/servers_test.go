@@ -23,9 +23,6 @@ const requestsVar = "STATESRV_TEST_REQUESTS"
 // must have no gap.
 func TestTwoServers(t *testing.T) {
 	requests := 1000
-	if testing.Short() {
-		requests = 300
-	}
 	if text := os.Getenv(requestsVar); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil {

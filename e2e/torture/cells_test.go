@@ -112,7 +112,7 @@ func possible() []cell {
 
 // chosen returns a smaller matrix: it has every fault and every moment on each backend and with
 // each runtime, and every task at each of its moments, in as few cells as a greedy choice finds.
-// With -short, it has every fault and every task only once.
+// With -short, a fault or a task need not occur on each backend or with each runtime.
 func chosen(cells []cell) (few []cell) {
 	seen := map[string]bool{}
 	for {

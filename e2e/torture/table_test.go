@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestChosenCells checks that the smaller matrix leaves out no fault and no moment that the whole
-// one has, on either backend or with either runtime, and that it is small.
+// TestChosenCells checks that the smaller matrix leaves out none of the [pairs] that the whole
+// one has, and that it is small.
 func TestChosenCells(t *testing.T) {
 	all := possible()
 	few := chosen(all)

@@ -22,7 +22,7 @@ const maxPasses = 100
 // A launcher is killed before each of its requests, and after each write before it gets the
 // response. Another one continues, and the result is always the same: one Job, booked once, with
 // everything around it done once. The Job inherits a stale lock, so that the event about it must
-// not get lost either.
+// not get lost either. With -short, only every third request is tried.
 func TestKilledBetweenAnyTwoRequests(t *testing.T) {
 	namespace := kubetest.Shared(t).Namespace(t)
 	calls := killAfter(t, namespace, 1<<20, false) // it lives longer than the run
