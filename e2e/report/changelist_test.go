@@ -96,16 +96,17 @@ const manyAndSlow = manyFiles + `}
 resource "probe_file" "first" {
   path    = "${var.files}/first"
   content = length(probe_file.this_one_has_quite_a_long_name)
-  delay   = "SLOW"
+  delay   = "1s"
 }`
 
 // A local run that is killed leaves the list next to its result. One that succeeds leaves nothing there.
 func TestChangeListOfLocalRun(t *testing.T) {
 	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f := harness.New(t, runtime, harness.NewLocal)
-		f.Write(t, "main.tf", strings.ReplaceAll(manyAndSlow, "SLOW", "10m"))
+		f.Write(t, "main.tf", manyAndSlow)
+		reached, open := f.Hold(t, "before-create-first")
 		l := f.Start(t, "apply")
-		l.Says(t, harness.CreatingFirst)
+		reached(l) // a provider does not cancel a call that reaches it after the stop
 		l.Await(t, "the result names the list", func() bool {
 			res := l.Partial()
 			return res != nil && res.Unsaved != nil && res.Unsaved.Count == 121 && res.Unsaved.Planned != ""
@@ -123,7 +124,7 @@ func TestChangeListOfLocalRun(t *testing.T) {
 		if err := os.RemoveAll(results); err != nil {
 			t.Fatal(err)
 		}
-		f.Write(t, "main.tf", strings.ReplaceAll(manyAndSlow, "SLOW", "1s"))
+		open()
 		f.Must(t, 0, "apply")
 		if left, err := os.ReadDir(results); err != nil || len(left) != 0 {
 			t.Errorf("%s has %v, %v", results, left, err)
