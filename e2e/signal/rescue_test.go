@@ -32,6 +32,7 @@ func TestRescueInsideBudget(t *testing.T) {
 			t.Parallel()
 			harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 				f, h := harness.Faulty(t, runtime)
+				f.Env = append(f.Env, harness.NoCheckpoints)
 				rescue := t.TempDir()
 				h.Harms(func(r *http.Request) harness.Fate {
 					switch {
@@ -65,6 +66,7 @@ func TestRescueSetInsideBudget(t *testing.T) {
 	const budget = 12 * time.Second
 	t.Parallel()
 	f, k, h := harness.FaultyCluster(t, tools.Runtimes(t)[0])
+	f.Env = append(f.Env, harness.NoCheckpoints)
 	rescue := t.TempDir()
 	f.Must(t, 0, "refresh")
 	h.Harms(func(r *http.Request) harness.Fate {
@@ -92,6 +94,7 @@ func TestPressedAfterSave(t *testing.T) {
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		t.Parallel()
 		f := harness.New(t, runtime, harness.NewStatesrv)
+		f.Env = append(f.Env, harness.NoCheckpoints)
 		f.SlowSecond(t, "5m")
 		l := f.Start(t, "apply", "--stop-timeout", "12s")
 		l.Says(t, harness.CreatingSecond)
