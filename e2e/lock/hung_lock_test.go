@@ -81,11 +81,8 @@ func (s silentStore) want(t *testing.T, o harness.Outcome) {
 	}
 }
 
-// pollingStep is how late a runtime may notice that a lock is free.
-const pollingStep = 16 * time.Second
-
 // silence is longer than a run waits for an answer with a --lock-timeout of 1 s.
-const silence = time.Second + pollingStep + 45*time.Second + 5*time.Second
+const silence = time.Second + harness.PollingStep + 45*time.Second + 5*time.Second
 
 // TestSlowStore has servers that answer late, and then a provider that is silent for longer than a
 // run waits for an answer. Such a run must not be stopped, whether its lock can be looked at or

@@ -19,15 +19,12 @@ func wantInsideBudget(t *testing.T, l *harness.Live, budget time.Duration) {
 	}
 }
 
-const (
-	lockTimeout = 5 * time.Second
-	pollingStep = 16 * time.Second // how late a runtime may look at the lock again
-)
+const lockTimeout = 5 * time.Second
 
 func wantTimedOut(t *testing.T, f *harness.Fixture, o harness.Outcome) {
 	t.Helper()
 	harness.WantLocked(t, o, f, harness.OtherID)
-	if waited := time.Duration(o.Result.Lock.WaitedSeconds); waited < lockTimeout-time.Second || waited > lockTimeout+pollingStep {
+	if waited := time.Duration(o.Result.Lock.WaitedSeconds); waited < lockTimeout-time.Second || waited > lockTimeout+harness.PollingStep {
 		t.Errorf("waited %s, the timeout is %s\n%s", waited, lockTimeout, o)
 	}
 }

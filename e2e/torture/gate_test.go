@@ -80,6 +80,7 @@ func (tr *trial) resultGate() *gate {
 }
 
 // waitsForThePipe reports whether the runner waits, although it has neither a child nor an open request.
+// It looks at the runner twice, because an answer may have woken it in between.
 func (tr *trial) waitsForThePipe() bool {
 	return len(tr.job.others()) == 0 && harness.Waits(tr.job.pid) && tr.proxy.sent.Load() == 0 && harness.Waits(tr.job.pid)
 }

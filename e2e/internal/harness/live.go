@@ -195,6 +195,9 @@ func (l *Live) Child(t *testing.T, step string) Process {
 	return found[0]
 }
 
+// PollingStep is how late a runtime may notice that a lock is free.
+const PollingStep = 16 * time.Second
+
 // StopBudget is the --stop-timeout of the runs that hang. A quarter of it is left after the last signal.
 const StopBudget = 8 * time.Second
 
