@@ -109,18 +109,25 @@ func (s *site) end(t *testing.T, l *harness.Live) {
 }
 
 // killWhen starts an apply, and ends it once the journal is at rest and ready. It checks that neither the
-// journal nor the output has a secret.
-func (s *site) killWhen(t *testing.T, what string, ready func(journal.Run) bool, flags ...string) {
+// journal nor the output has a secret, and returns the output.
+func (s *site) killWhen(t *testing.T, what string, ready func(journal.Run) bool, flags ...string) (output string) {
 	t.Helper()
 	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
 	l.AwaitLong(t, what, func() bool {
 		return slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return !r.Busy && ready(r) })
 	})
 	s.end(t, l)
+	output = l.Stdout.String() + l.Stderr.String()
+	t.Cleanup(func() {
+		if t.Failed() { // a later run may fail because of how this one has ended
+			t.Logf("the run that was ended when %s:\n%s", what, output)
+		}
+	})
 	stored, _ := json.Marshal(s.kube.Journal(t))
-	if kept := string(stored) + l.Stdout.String() + l.Stderr.String(); strings.Contains(kept, planted) {
-		t.Errorf("a secret is kept or shown:\n%s", kept)
+	if strings.Contains(string(stored)+output, planted) {
+		t.Errorf("a secret is shown, or kept in the journal:\n%s", stored)
 	}
+	return output
 }
 
 // count returns how many creates of a type have begun, how many have not ended, and how many have a receipt.
