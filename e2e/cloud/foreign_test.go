@@ -233,11 +233,20 @@ func noForeignObjectIsTaken(t *testing.T, signal syscall.Signal) {
 		t.Errorf("want that only the security group is tainted\n%s", state)
 	}
 
+	wantUntouched := func() {
+		t.Helper()
+		if diff := cmp.Diff(before, describe()); diff != "" {
+			t.Errorf("foreign objects have changed (-before +after):\n%s", diff)
+		}
+	}
+	wantUntouched()
+	if testing.Short() {
+		return
+	}
+
 	s.dismiss(t, append(want, "aws_secretsmanager_secret.nowhere")...)
 	s.Must(t, 0, "destroy", s.nextJob(t)...)
-	if diff := cmp.Diff(before, describe()); diff != "" {
-		t.Errorf("foreign objects have changed (-before +after):\n%s", diff)
-	}
+	wantUntouched()
 	harness.CheckText(t, s.cloud.Query(t, "rds", "Action=DescribeDBClusterSnapshots"+rdsVersion), []string{">last-copy<"})
 	left := s.cloud.Query(t, "rds", "Action=DescribeDBClusters"+rdsVersion) + s.cloud.Query(t, "ec2", "Action=DescribeSecurityGroups") +
 		s.cloud.JSON(t, "us-west-2", "logs", logs+"DescribeLogGroups", "{}") + s.cloud.JSON(t, mototest.Region, "dynamodb", tables+"ListTables", "{}")

@@ -28,8 +28,11 @@ const raceClients = 50
 // same time.
 func TestManyClients(t *testing.T) {
 	rounds := 100
-	if torture {
+	switch {
+	case torture:
 		rounds = 1000
+	case testing.Short():
+		rounds = 30
 	}
 	server := kubetest.Shared(t)
 	r := &race{T: t, namespace: server.Namespace(t), jobs: map[string]lease.Job{}}
