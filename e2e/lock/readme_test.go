@@ -34,8 +34,8 @@ func TestCommandOfTheReadme(t *testing.T) {
 	f, k := harness.ClusterFixture(t, tofu)
 	k.Hold(t, harness.StaleID, "runner@gone")
 	here := strings.NewReplacer(
-		"captf-runner run", tools.Build(t, "./cmd/captf-runner")+" run", "--bin tofu", "--bin "+tofu.Path, "examples/", tools.Root(t)+"/examples/",
-		"suffix=demo", "suffix="+k.Suffix, "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
+		"bin/captf-runner run", tools.Build(t, "./cmd/captf-runner")+" run", "--bin tofu", "--bin "+tofu.Path, "examples/", tools.Root(t)+"/examples/",
+		"suffix=by-hand", "suffix="+k.Suffix, "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
 	shell := exec.CommandContext(t.Context(), "sh", "-c", here.Replace(command))
 	shell.Dir = f.Dir
 	shell.Env = []string{"LOCK_ID=" + harness.StaleID, "PATH=" + os.Getenv("PATH")}
