@@ -41,6 +41,6 @@ trap 'exit 130' INT TERM
 scripts/cluster.sh up .tools/layout >/dev/null
 CAPTF_DOCKER_HOST=$(scripts/docker.sh up)
 export CAPTF_DOCKER_HOST
-CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -tags e2e -count=1 -timeout 40m -v -skip "$skip_cluster" "$@" ./e2e/cluster |
+CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -tags e2e -count=1 -timeout "$TIMEOUT" -v -skip "$skip_cluster" "$@" ./e2e/cluster |
 	grep --line-buffered -vE '^(=== |        +--- PASS)'
 [ "$pipelines" = 0 ] || { echo "e2e: the tests of the pipelines have failed, see above" >&2; exit 1; }

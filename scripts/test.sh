@@ -68,7 +68,7 @@ test_package() { # DIR
 	# compress whole runtimes, which it makes many times slower.
 	[[ $1 != "$PWD"/e2e/* && $1 != "$PWD"/runner/image ]] || race=0
 	CGO_ENABLED=$race "$timed" "$times" ".${1#"$PWD"}" \
-		go test -vet=off -race="$race" -short="$SHORT" -tags "$tier" -count=1 -timeout 40m -run "^($names)\$" -skip "$skip" "$1"
+		go test -vet=off -race="$race" -short="$SHORT" -tags "$tier" -count=1 -timeout "$TIMEOUT" -run "^($names)\$" -skip "$skip" "$1"
 }
 
 dirs=$(folders <"$tests" | longest_first)
