@@ -8,7 +8,7 @@ for name in $(compgen -e | grep -E '^(TF_|KUBE|CAPTF_)' | grep -vE '^CAPTF_(TOOL
 GOFLAGS="$(go env GOFLAGS) -trimpath"
 export GOFLAGS CGO_ENABLED=0
 
-# The values of go test's -short, -race and -timeout. `make full` sets FULL=1, and e2e/cloud then takes about an hour on two cores.
+# The values of go test's -short, -race and -timeout. `make full` sets FULL=1, and then some packages take over 40 minutes.
 export SHORT=true RACE=${RACE:-${FULL:-0}} TIMEOUT=40m
 if [ "${FULL:-0}" != 0 ]; then
 	SHORT=false
