@@ -45,16 +45,27 @@ func newFleet(s *shell, server *kubetest.Server) fleet {
 	_, err := crds.Create(s.t.Context(), &crd, metav1.CreateOptions{})
 	check(s.t, err)
 	f := fleet{s, server, client.Resource(schema.GroupVersionResource{Group: "example.captf.io", Version: "v1alpha1", Resource: "workspaces"}).Namespace("fleet")}
-	f.await("the CRD", func() bool {
-		_, err := f.workspaces.List(s.t.Context(), metav1.ListOptions{})
+	isServed := func() bool {
+		_, err = f.workspaces.List(s.t.Context(), metav1.ListOptions{})
 		return err == nil
-	})
+	}
+	if !f.happens(isServed) {
+		stored, getErr := crds.Get(s.t.Context(), crd.GetName(), metav1.GetOptions{})
+		check(s.t, getErr)
+		s.t.Fatalf("the CRD is not served: %v\nits status: %v", err, stored.Object["status"])
+	}
 	return f
 }
 
+// happens reports whether a condition holds within a minute.
+func (f fleet) happens(done func() bool) bool {
+	return wait.PollUntilContextTimeout(f.t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) { return done(), nil }) == nil
+}
+
+// await waits for something that the controller does.
 func (f fleet) await(what string, done func() bool) {
 	f.t.Helper()
-	if wait.PollUntilContextTimeout(f.t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) { return done(), nil }) != nil {
+	if !f.happens(done) {
 		f.t.Fatalf("waited in vain for %s\n%s", what, read(f.t, f.path("controller.log")))
 	}
 }
