@@ -45,8 +45,9 @@ func lockTimeout(t *testing.T, c harness.Call) time.Duration {
 	return d
 }
 
-// acquiring prints the JSON with which a runtime says that it is waiting for the lock.
-const acquiring = `echo '{"@level":"info","@message":"Acquiring state lock. This may take a few moments...","type":"state_lock_acquire"}'`
+// acquiring prints the JSON with which a runtime says that it is waiting for the lock. A runtime says so after
+// 0.4 s, which the runner counts as waiting too.
+const acquiring = `sleep 0.4; echo '{"@level":"info","@message":"Acquiring state lock. This may take a few moments...","type":"state_lock_acquire"}'`
 
 // TestLockBudgetIsNotPassed has each of two steps wait as long as it may: together they must not
 // exceed the --lock-timeout.
