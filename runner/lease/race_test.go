@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -32,7 +33,7 @@ func TestManyClients(t *testing.T) {
 	case torture:
 		rounds = 1000
 	case testing.Short():
-		rounds = 30
+		rounds = 15
 	}
 	server := kubetest.Shared(t)
 	r := &race{T: t, namespace: server.Namespace(t), jobs: map[string]lease.Job{}}
@@ -41,7 +42,10 @@ func TestManyClients(t *testing.T) {
 		r.gates = append(r.gates, r.gate(server.Config()))
 	}
 	began := time.Now()
-	for round := range rounds {
+	// Who gets in is chance, so a short test goes on until the cluster and each machine have had a Job.
+	isOneLeftOut := func() bool { return slices.Contains(r.started[:], 0) }
+	round := 0
+	for ; round < rounds || (isOneLeftOut() && round < 100); round++ {
 		admitted := r.run(round)
 		if round%2 == 0 && admitted == 0 {
 			t.Errorf("round %d: all ask for one machine, and none is let in", round)
@@ -50,10 +54,10 @@ func TestManyClients(t *testing.T) {
 			t.Fatalf("round %d", round)
 		}
 	}
-	if r.started[0] == 0 || r.started[1] == 0 || r.started[2] == 0 {
+	if isOneLeftOut() {
 		t.Errorf("Jobs of the cluster and the machines: %v, want some of each", r.started)
 	}
-	t.Logf("%d rounds of %d clients in %s: %v Jobs of the cluster and the machines", rounds, raceClients, time.Since(began).Round(time.Second), r.started)
+	t.Logf("%d rounds of %d clients in %s: %v Jobs of the cluster and the machines", round, raceClients, time.Since(began).Round(time.Second), r.started)
 }
 
 // race has the state of the Jobs. The leases are in the API server.
