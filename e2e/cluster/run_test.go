@@ -79,7 +79,7 @@ func pollEvery(t *testing.T, interval time.Duration, what string, done func(ctx 
 // end waits until a Job has ended.
 func (s *subject) end(t *testing.T, job *batchv1.Job) (e ending) {
 	t.Helper()
-	poll(t, "the end of Job "+job.Name, func(ctx context.Context) (bool, error) {
+	pollEvery(t, 500*time.Millisecond, "the end of Job "+job.Name, func(ctx context.Context) (bool, error) {
 		seen, err := s.client.BatchV1().Jobs(s.object.Namespace).Get(ctx, job.Name, metav1.GetOptions{})
 		if err != nil {
 			return false, ignoreOutage(err)

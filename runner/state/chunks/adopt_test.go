@@ -148,8 +148,12 @@ func TestAdoptUnderWriters(t *testing.T) {
 			}
 		})
 	}
+	owners := []types.UID{"1", "2", "3", "4", "5", "6", "7", "8"}
+	if testing.Short() {
+		owners = owners[6:]
+	}
 	deadline := time.Now().Add(time.Minute)
-	for _, uid := range []types.UID{"1", "2", "3", "4", "5", "6", "7", "8"} {
+	for _, uid := range owners {
 		want := chunks.Adoption{Owner: owner(uid), InputsHash: "h2:" + string(uid)}
 		for {
 			_, err := c.api.Adopt(t.Context(), c.gather(t), want)
