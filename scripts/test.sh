@@ -29,7 +29,7 @@ test_names() { xargs -r -d '\n' grep -HoP '^func \K(?!TestMain\()(Test|Fuzz|Exam
 folders() { sed 's,/[^/]*$,,' | sort -u; }
 
 # The packages that take longest start first, so that no processor is idle while the last one runs.
-longest=(e2e/{cloud,recovery,launch,lock,differential} runner/launch e2e/{resume,operations,report,damage,rescue,compat}
+longest=(e2e/{cloud,recovery,launch,lock,differential} runner/launch e2e/{resume,operations,damage,report,rescue,compat}
 	cmd/captf runner/{launch/cli,lease} e2e/{stores,ownbackend,review,torture,local,input,bench,settings} runner/state/{backup,chunks}
 	runner/{statesrv,runtime} cmd)
 
