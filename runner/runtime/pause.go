@@ -12,6 +12,8 @@ import (
 const (
 	// answerTime is how long a cloud gets to answer the requests that are on their way at a stop.
 	answerTime = 3 * time.Second
+	// pauseTime is how long the providers get to act on a SIGSTOP.
+	pauseTime = 2 * time.Second
 	// noticeTime is how long a runtime gets to act on a SIGINT. It first saves its state, and goes on
 	// starting changes until that is done.
 	noticeTime = 2 * time.Second
@@ -34,13 +36,32 @@ func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan stru
 	_ = runtime.Signal(syscall.SIGSTOP)
 	sleep(answerTime)
 	_ = syscall.Kill(group, syscall.SIGSTOP)
+	paused := awaitPause(runtime.Pid, min(pauseTime, left/4))
 	_ = runtime.Signal(os.Interrupt)
 	_ = runtime.Signal(syscall.SIGCONT)
 	sleep(noticeTime)
-	if p.EndingPause != nil {
+	// A provider that was still running may have cancelled an update, and its kill would hide that.
+	if paused && p.EndingPause != nil {
 		p.EndingPause(func(provider string) bool { return killPlugins(runtime.Pid, provider) })
 	}
 	_ = syscall.Kill(group, syscall.SIGCONT)
+}
+
+// awaitPause waits until the providers in a process group have paused, and reports whether they have. A SIGSTOP takes
+// effect only when one certain thread gets a processor, and on a busy machine the other threads go on until then.
+func awaitPause(group int, limit time.Duration) bool {
+	isRunningProvider := func(pid int) bool {
+		stat := statOf(pid)
+		return stat.group == group && !stat.paused && isPlugin(pid) && providerOf(pid) != ""
+	}
+	deadline := time.Now().Add(limit)
+	for slices.ContainsFunc(processes(), isRunningProvider) {
+		if time.Now().After(deadline) {
+			return false
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	return true
 }
 
 // killProvider kills the processes of a provider such as aws, and reports whether there were any.
