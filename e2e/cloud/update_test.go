@@ -102,13 +102,6 @@ func TestSecretThatACancelledUpdateHasNotSent(t *testing.T) {
 	}
 	s.dismiss(t, "aws_iam_instance_profile.new")
 
-	// Rarely, the stopped runtime keeps the old content. Then nothing is in doubt, and the update is made again.
-	if !strings.Contains(string(s.kube.State(t)), newContent) {
-		if o := s.Must(t, 0, "apply", approved...); s.page(t) != newContent {
-			t.Fatalf("the apply has succeeded, but the cloud has the old content\n%s", o)
-		}
-		t.Skipf("the cancelled update was not saved:\n%s", stopped)
-	}
 	o := s.Must(t, result.ExitPerson, "apply", approved...)
 	harness.CheckText(t, o.LastLine(), []string{"aws_s3_object.page", "(content)", "set it by hand"})
 	if !strings.Contains(o.Stderr, "arguments that were never sent") || s.page(t) == newContent {
