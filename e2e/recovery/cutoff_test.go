@@ -4,6 +4,7 @@ package recovery
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -16,17 +17,20 @@ import (
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
 
 const mayNotBeReady = "was cut off while it was updating these"
 
 // killApproved kills an approved apply once a change has reached the cluster, and the run has recorded its start.
+// It waits until the journal is at rest, because the next run would doubt that the later creates have not begun.
 func (s *site) killApproved(t *testing.T, at string, hasArrived func() bool, approved ...string) {
 	t.Helper()
 	l := s.Start(t, "apply", approved...)
 	l.AwaitLong(t, "the change of "+at+" waits", func() bool {
-		if !hasArrived() {
+		isBusy := func(r journal.Run) bool { return r.Busy }
+		if !hasArrived() || slices.ContainsFunc(s.kube.Journal(t).Runs, isBusy) {
 			return false
 		}
 		record, err := approval.Decode[approval.Ledger](s.kube.Read(t, approval.SecretName(s.kube.Suffix)).Data[approval.DataKey])
