@@ -48,7 +48,7 @@ func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan stru
 }
 
 // awaitPause waits until the providers in a process group have paused, and reports whether they have. A SIGSTOP takes
-// effect only when one certain thread gets a processor, and on a busy machine the other threads go on until then.
+// effect only once the thread that receives it gets a processor. Until then, the other threads go on.
 func awaitPause(group int, limit time.Duration) bool {
 	isRunningProvider := func(pid int) bool {
 		stat := statOf(pid)

@@ -71,16 +71,9 @@ func TestStopDoesNotWakeWhatSomebodyElseHasPaused(t *testing.T) {
 }
 
 func TestOnlyTheNamedProviderOfTheRuntimeIsKilled(t *testing.T) {
-	sleep, err := exec.LookPath("sleep")
-	if err != nil {
-		t.Fatal(err)
-	}
 	start := func(program string, group int, env ...string) *exec.Cmd {
-		cmd := &exec.Cmd{Path: sleep, Args: []string{program, "600"}, Env: env, SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pgid: group}}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		awaitText(t, procFile(cmd.Process.Pid, "environ"), env[0])
+		cmd := &exec.Cmd{Args: []string{program, "600"}, Env: env}
+		startInGroup(t, cmd, group)
 		return cmd
 	}
 	// With a real provider's name, a fault in the code would kill other people's processes.
