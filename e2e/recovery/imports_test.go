@@ -106,3 +106,22 @@ func TestKilledDuringAProvisioner(t *testing.T) {
 	harness.WantChanges(t, o, result.Changes{Add: 1, Destroy: 1}) // its provisioner had not ended
 	s.wantConverged(t, 1)
 }
+
+// The time provider speaks version 5 of the plugin protocol, so the error about its death names the resource, as a
+// cloud's refusal does.
+func TestCreateOfADeadProviderStaysOpen(t *testing.T) {
+	t.Parallel()
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		s := newSite(t, runtime, `resource "time_sleep" "slow" { create_duration = "5m" }`)
+		l := s.Start(t, "apply")
+		l.Await(t, "the create has begun", func() bool { return harness.RestsAt(s.kube.Journal(t), "time_sleep.slow") })
+		for _, p := range harness.ChildrenOf(l.Child(t, "apply").PID) {
+			p.Kill(t)
+		}
+		o := l.Finish(t)
+		harness.WantInFlight(t, o, "time_sleep.slow")
+		if e := o.Result.Error; e == nil || len(e.Resources) != 1 || len(s.kube.Journal(t).Runs) != 1 {
+			t.Errorf("want one failed resource, and a journal\n%s", o)
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -164,5 +165,23 @@ func TestLogOnStandardErrorIsNotShown(t *testing.T) {
 	s.flush()
 	if got := strings.Join(sink.lines, "|") + "|" + r.output.Text(); got != "Error opening log file: denied|an event|Error opening log file: denied\n" {
 		t.Errorf("shown and kept: %q", got)
+	}
+}
+
+func TestAnswersCountBeyondTheErrorsThatAreKept(t *testing.T) {
+	r := reader{sink: Discard, output: &Output{}}
+	fail := func(address, summary string) {
+		for _, kind := range []string{applyStart, applyErrored} {
+			r.line(fmt.Appendf(nil, `{"@level":"info","@message":"m","type":%q,"hook":{"resource":{"addr":%q},"action":"update"}}`, kind, address))
+		}
+		r.line(fmt.Appendf(nil, `{"@level":"error","@message":"m","type":"diagnostic","diagnostic":{"severity":"error","summary":%q,"address":%q}}`, summary, address))
+	}
+	for i := range maxDiagnostics + 1 {
+		fail(fmt.Sprint("refused", i), "access denied")
+	}
+	fail("open", "Plugin did not respond")
+	want := []Started{{Address: "open", Action: "update", Ended: true, Failed: true}}
+	if diff := cmp.Diff(want, r.output.Unanswered()); diff != "" {
+		t.Errorf("unanswered (-want +got):\n%s", diff)
 	}
 }

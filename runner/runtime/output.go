@@ -82,6 +82,8 @@ type Output struct {
 	State []byte
 
 	text textBuffer
+	// answeredLater has the addresses of the providers' own errors that did not fit into Errors.
+	answeredLater map[string]bool
 }
 
 // TextOutput returns the output of a command that printed only this text.
@@ -106,7 +108,7 @@ type Started struct {
 // those that failed without an error of their own, because the provider died.
 func (o *Output) Unanswered() []Started {
 	return slices.DeleteFunc(slices.Clone(o.Changes), func(c Started) bool {
-		return c.Ended && !c.Failed || c.Failed && o.hasErrorOf(c.Address)
+		return c.Ended && !c.Failed || c.Failed && o.hasAnswerFor(c.Address)
 	})
 }
 
@@ -137,9 +139,15 @@ func (o *Output) RefusedOwnRefresh() bool {
 	return len(o.Errors) == 1 && o.Errors[0].Summary == "Invalid refresh-only plan"
 }
 
-func (o *Output) hasErrorOf(address string) bool {
-	return slices.ContainsFunc(o.Errors, func(d Diagnostic) bool { return d.Address == address })
+// hasAnswerFor reports whether a resource has an error that says how its change has ended.
+func (o *Output) hasAnswerFor(address string) bool {
+	isAnswer := func(d Diagnostic) bool { return d.Address == address && !noAnswer[d.Summary] }
+	return o.answeredLater[address] || slices.ContainsFunc(o.Errors, isAnswer)
 }
+
+// noAnswer has the errors that a runtime reports for a provider whose call has broken off. They name the resource if
+// the provider speaks version 5 of the plugin protocol, as aws does, and otherwise do not.
+var noAnswer = map[string]bool{"Plugin did not respond": true, "Request cancelled": true, "Plugin error": true}
 
 func (o *Output) event(e Event) {
 	if isState(e.State) {
@@ -219,6 +227,10 @@ func (o *Output) diagnostic(d *tfjson.Diagnostic) {
 	}
 	o.Concluded = o.Concluded || !beforeEnd[d.Summary]
 	if len(o.Errors) >= maxDiagnostics {
+		if o.answeredLater == nil {
+			o.answeredLater = map[string]bool{}
+		}
+		o.answeredLater[d.Address] = !noAnswer[d.Summary]
 		return
 	}
 	found := Diagnostic{Summary: d.Summary, Detail: d.Detail, Address: d.Address}

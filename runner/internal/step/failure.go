@@ -122,8 +122,9 @@ func failedResources(out *runtime.Output) []result.ErrorResource {
 			nameless = cmp.Or(nameless, d.Summary)
 		}
 	}
-	for _, c := range out.Unanswered() {
-		if c.Failed {
+	for _, c := range out.Changes {
+		isListed := func(d runtime.Diagnostic) bool { return d.Address == c.Address }
+		if c.Failed && !slices.ContainsFunc(out.Errors, isListed) {
 			list = append(list, result.ErrorResource{Address: c.Address, Summary: nameless})
 		}
 	}

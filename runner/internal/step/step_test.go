@@ -47,6 +47,8 @@ func TestUnsaved(t *testing.T) {
 		{"killed with its group, and ended by itself: the same", runtime.Exit{Code: 1, Asked: true, Killed: true}, answer, "d c b a"},
 		{"ended by itself: only what was in flight", runtime.Exit{Code: 1}, answer, "d c"},
 		{"ended by itself, a provider died", runtime.Exit{Code: 1}, []runtime.Diagnostic{{Summary: "Plugin did not respond"}}, "d c b"},
+		{"the same with protocol 5", runtime.Exit{Code: 1}, []runtime.Diagnostic{{Summary: "Plugin did not respond", Address: "b"}}, "d c b"},
+		{"the same, noticed a moment sooner", runtime.Exit{Code: 1}, []runtime.Diagnostic{{Summary: "Request cancelled", Address: "b"}}, "d c b"},
 		{"ended without a word: what is done is not saved either", runtime.Exit{Code: 1}, nil, "d c b a"},
 		{"ended without a word, as if nothing had failed", runtime.Exit{}, nil, "d c b a"},
 	}
