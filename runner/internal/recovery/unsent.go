@@ -67,8 +67,9 @@ func (r *Recovery) WarnOfFailedUpdates(out step.Outcome) {
 		return
 	}
 	var unsent []string
+	kept := r.Steps.KeptOldValues(out)
 	for _, c := range out.Output.Changes {
-		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !r.Steps.KilledDuring(c.Address) {
+		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !slices.Contains(kept, c.Address) {
 			unsent = append(unsent, c.Address)
 		}
 	}

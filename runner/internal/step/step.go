@@ -86,7 +86,7 @@ type Runner struct {
 	started   bool // some command could be started
 	versioned bool // the version of the runtime is recorded
 
-	killedDuring []string // see [Runner.KilledDuring]
+	killedDuring []string // the updates that seemed open when a stop killed their provider
 }
 
 // Observer knows about the lock while a command runs.

@@ -20,9 +20,19 @@ func (r *Runner) CutOff(e runtime.Event) bool {
 	return mayBeUnfinished || r.Cancelled(e)
 }
 
-// KilledDuring reports whether the stop has killed the provider of a resource while that was updating it. The runtime
-// then reports a failure, and keeps the old values.
-func (r *Runner) KilledDuring(at string) bool { return slices.Contains(r.killedDuring, at) }
+// KeptOldValues returns the addresses of the updates that have failed only because the stop has killed their provider.
+// An update that seemed open at the kill may have failed just before it, and only the errors at the end tell that.
+func (r *Runner) KeptOldValues(o Outcome) (addresses []string) {
+	if o.Output == nil || !o.Concluded() {
+		return nil
+	}
+	for _, c := range o.Output.Unanswered() {
+		if slices.Contains(r.killedDuring, c.Address) {
+			addresses = append(addresses, c.Address)
+		}
+	}
+	return addresses
+}
 
 // endPause kills the providers that would cancel an update. Such a provider saves all the planned values, also those
 // that it has not sent, and no later plan shows that a password is missing.

@@ -43,6 +43,17 @@ func (w *watcher) see(e runtime.Event, cancelled bool) {
 	w.writeSoon()
 }
 
+// reopen makes these updates count as cut off by a kill, and not as cancelled.
+func (w *watcher) reopen(addresses []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, at := range addresses {
+		steps := w.steps[at]
+		steps.Update = approval.Begun
+		w.steps[at] = steps
+	}
+}
+
 func (w *watcher) writeSoon() {
 	select {
 	case w.changed <- struct{}{}:
@@ -65,8 +76,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1), revisions: t.Revisions}
 	maps.Copy(w.steps, t.record.Last.Progress.Resources)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
-		keepsOldValues := e.Fails() && t.Steps.KilledDuring(e.Hook.Resource.Addr) // as after a kill
-		if (e.ChangesResource() || e.Provisions()) && !keepsOldValues {
+		if e.ChangesResource() || e.Provisions() {
 			w.see(e, t.Steps.CutOff(e))
 		}
 	})
@@ -76,6 +86,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	return func(out step.Outcome, succeeded, stored bool) {
 		stop()
 		writing.Wait()
+		w.reopen(t.Steps.KeptOldValues(out))
 		t.noteState(out, succeeded, stored)
 		if err := t.writeEnd(ctx, w, out, succeeded, stored); err != nil {
 			t.Steps.Console.Warn("the end of the approved apply could not be recorded, so the next run treats it as killed", "error", err)
