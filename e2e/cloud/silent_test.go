@@ -4,6 +4,7 @@ package cloud
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -16,23 +17,26 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// The provider is the largest process, so a kernel that lacks memory may kill it alone. The runtime then reports a
-// failed create, but the machine exists.
+// The provider is the largest process, so a kernel that lacks memory may kill it alone. The runtime then reports
+// failed creates, but their objects exist, and the group has to be replaced because it is half made.
 func TestProviderThatDiesDuringACreate(t *testing.T) {
 	t.Parallel()
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-		s := newSite(t, runtime.Name, machine)
-		release := s.holdAfter("RunInstances", "DescribeInstances")
-		l := s.Start(t, "apply")
-		l.AwaitLong(t, "the create has a receipt", func() bool {
-			return slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return len(r.Receipts) == 1 })
+		s := newSite(t, runtime.Name, machine+"\n"+`resource "aws_security_group" "hidden_step" { name = "shop-node" }`)
+		approved := s.approve(t)
+		release := s.cloud.Intercept(func(c mototest.Call) mototest.Fate {
+			return mototest.Fate{Lost: c.Action == "DescribeInstances" || c.Action == "RevokeSecurityGroupEgress"}
+		})
+		l := s.Start(t, "apply", approved...)
+		l.AwaitLong(t, "both creates have a receipt", func() bool {
+			return s.cloud.Held() == 2 && slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return len(r.Receipts) == 2 })
 		})
 		for _, p := range harness.ChildrenOf(l.Child(t, "apply").PID) {
 			p.Kill(t)
 		}
-		harness.WantInFlight(t, wantExitCode(t, l, result.ExitFailed), "aws_instance.node")
+		harness.WantInFlight(t, wantExitCode(t, l, result.ExitFailed), "aws_instance.node", "aws_security_group.hidden_step")
 		release()
-		s.wantConverged(t, s.Must(t, 0, "apply"), 1)
+		s.wantConverged(t, s.Must(t, 0, "apply", approved...), 2)
 	})
 }
 
@@ -49,15 +53,15 @@ resource "aws_s3_object" "page" {
 // lateFailures is a runtime whose report of a failed change is late, as on a busy machine. It makes the file failed,
 // and holds back its output until the file go exists.
 const lateFailures = `[ "$1" = apply ] || exec "$REAL" "$@"
-mkfifo "$FILES/output"
-while IFS= read -r line; do
+trap : INT
+"$REAL" "$@" | while IFS= read -r line; do
 	case $line in *'"apply_errored"'*)
 		touch "$FILES/failed"
 		until [ -e "$FILES/go" ]; do sleep 0.1; done ;;
 	esac
 	printf '%s\n' "$line"
-done <"$FILES/output" &
-exec "$REAL" "$@" >"$FILES/output"
+done
+exit 1
 `
 
 // Both updates seem open when the provider is killed, but one has failed already and has saved its new content.
@@ -85,8 +89,9 @@ func TestUpdateThatFailedJustBeforeItsProviderWasKilled(t *testing.T) {
 		if page := s.cloud.REST(t, "s3", http.MethodGet, "/shop/refused", ""); page == newContent || o.Code != result.ExitPerson {
 			t.Fatalf("the cloud has %q; want the old content, and a run that stops\n%s\nafter\n%s", page, o, stopped)
 		}
-		if last := o.LastLine(); !strings.Contains(last, `page["refused"]`) || strings.Contains(last, `page["open"]`) {
-			t.Errorf("want a doubt about the refused update alone\n%s", o)
+		warning := regexp.MustCompile(`.*arguments that were never sent.*`).FindString(o.Stderr)
+		if !strings.Contains(warning, "refused") || strings.Contains(warning, "open") {
+			t.Errorf("want a warning of the refused update alone\n%s", o)
 		}
 	})
 }

@@ -3,6 +3,7 @@
 package runtime
 
 import (
+	"io"
 	"os"
 	"os/exec"
 	"syscall"
@@ -29,27 +30,32 @@ func init() {
 	_, _, _ = syscall.RawSyscall(syscall.SYS_EXIT_GROUP, 0, 0, 0)
 }
 
-// A provider that still runs when the runtime is stopped may cancel an update, and a kill would hide that.
-func TestProvidersAreKilledOnlyIfAllHavePaused(t *testing.T) {
-	for name, blocked := range map[string]bool{"paused": false, "still running": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			leader := &exec.Cmd{Args: []string{"tofu", "600"}, Env: []string{"A=b"}}
-			startInGroup(t, leader, 0)
-			provider := &exec.Cmd{Args: []string{"terraform-provider-madeup", "600"}, Env: []string{pluginCookie}}
-			if blocked {
-				startBlocked(t, provider, leader.Process.Pid)
-			} else {
-				startInGroup(t, provider, leader.Process.Pid)
-			}
+func TestPauseIsAwaitedUntilEveryProviderHasActedOnIt(t *testing.T) {
+	t.Parallel()
+	quick := &exec.Cmd{Args: []string{"terraform-provider-quick", "600"}, Env: []string{pluginCookie}}
+	startInGroup(t, quick, 0)
+	group := quick.Process.Pid
+	blocked := &exec.Cmd{Args: []string{"terraform-provider-blocked"}, Env: []string{pluginCookie}}
+	input := startBlocked(t, blocked, group)
+	if err := syscall.Kill(-group, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
 
-			mayKill := false
-			p := process{EndingPause: func(killProvider) { mayKill = true }}
-			p.interruptBetweenRequests(leader.Process, nil, 6*time.Second)
-			if mayKill == blocked {
-				t.Errorf("the providers may be killed: %t", mayKill)
-			}
-		})
+	awaitPause(group, time.Millisecond) // a provider cannot hold up a stop for longer than the limit
+	paused := make(chan struct{})
+	go func() {
+		awaitPause(group, time.Minute)
+		close(paused)
+	}()
+	select {
+	case <-paused:
+		t.Fatal("the wait has ended while a provider was running")
+	case <-time.After(200 * time.Millisecond):
+	}
+	_ = input.Close()
+	<-paused
+	if !statOf(blocked.Process.Pid).paused {
+		t.Error("the provider is still running")
 	}
 }
 
@@ -70,12 +76,13 @@ func startInGroup(t *testing.T, cmd *exec.Cmd, group int) {
 	awaitText(t, procFile(cmd.Process.Pid, "environ"), cmd.Env[0])
 }
 
-// startBlocked starts a command as the provider of init.
-func startBlocked(t *testing.T, cmd *exec.Cmd, group int) {
+// startBlocked starts a command as the provider of init, and returns its input.
+func startBlocked(t *testing.T, cmd *exec.Cmd, group int) io.Closer {
 	t.Helper()
 	cmd.Path = os.Args[0]
 	cmd.Env = append([]string{asBlockedProvider}, cmd.Env...)
-	if _, err := cmd.StdinPipe(); err != nil { // Wait closes it
+	input, err := cmd.StdinPipe()
+	if err != nil {
 		t.Fatal(err)
 	}
 	out, err := cmd.StdoutPipe()
@@ -86,4 +93,5 @@ func startBlocked(t *testing.T, cmd *exec.Cmd, group int) {
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
+	return input
 }

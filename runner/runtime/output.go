@@ -11,6 +11,7 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/plugin"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -82,8 +83,8 @@ type Output struct {
 	State []byte
 
 	text textBuffer
-	// answeredLater has the addresses of the providers' own errors that did not fit into Errors.
-	answeredLater map[string]bool
+	// omittedAnswers has the addresses of the providers' own errors that did not fit into Errors.
+	omittedAnswers map[string]bool
 }
 
 // TextOutput returns the output of a command that printed only this text.
@@ -141,13 +142,9 @@ func (o *Output) RefusedOwnRefresh() bool {
 
 // hasAnswerFor reports whether a resource has an error that says how its change has ended.
 func (o *Output) hasAnswerFor(address string) bool {
-	isAnswer := func(d Diagnostic) bool { return d.Address == address && !noAnswer[d.Summary] }
-	return o.answeredLater[address] || slices.ContainsFunc(o.Errors, isAnswer)
+	isAnswer := func(d Diagnostic) bool { return d.Address == address && !plugin.BrokeOff(d.Summary) }
+	return o.omittedAnswers[address] || slices.ContainsFunc(o.Errors, isAnswer)
 }
-
-// noAnswer has the errors that a runtime reports for a provider whose call has broken off. They name the resource if
-// the provider speaks version 5 of the plugin protocol, as aws does, and otherwise do not.
-var noAnswer = map[string]bool{"Plugin did not respond": true, "Request cancelled": true, "Plugin error": true}
 
 func (o *Output) event(e Event) {
 	if isState(e.State) {
@@ -227,10 +224,7 @@ func (o *Output) diagnostic(d *tfjson.Diagnostic) {
 	}
 	o.Concluded = o.Concluded || !beforeEnd[d.Summary]
 	if len(o.Errors) >= maxDiagnostics {
-		if o.answeredLater == nil {
-			o.answeredLater = map[string]bool{}
-		}
-		o.answeredLater[d.Address] = !noAnswer[d.Summary]
+		o.omit(d)
 		return
 	}
 	found := Diagnostic{Summary: d.Summary, Detail: d.Detail, Address: d.Address}
@@ -238,6 +232,16 @@ func (o *Output) diagnostic(d *tfjson.Diagnostic) {
 		found.File, found.Line = d.Range.Filename, d.Range.Start.Line
 	}
 	o.Errors = append(o.Errors, found)
+}
+
+func (o *Output) omit(d *tfjson.Diagnostic) {
+	if plugin.BrokeOff(d.Summary) {
+		return
+	}
+	if o.omittedAnswers == nil {
+		o.omittedAnswers = map[string]bool{}
+	}
+	o.omittedAnswers[d.Address] = true
 }
 
 func (o *Output) check(d *tfjson.Diagnostic) {

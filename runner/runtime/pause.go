@@ -36,32 +36,27 @@ func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan stru
 	_ = runtime.Signal(syscall.SIGSTOP)
 	sleep(answerTime)
 	_ = syscall.Kill(group, syscall.SIGSTOP)
-	paused := awaitPause(runtime.Pid, min(pauseTime, left/4))
+	awaitPause(runtime.Pid, min(pauseTime, left/4))
 	_ = runtime.Signal(os.Interrupt)
 	_ = runtime.Signal(syscall.SIGCONT)
 	sleep(noticeTime)
-	// A provider that was still running may have cancelled an update, and its kill would hide that.
-	if paused && p.EndingPause != nil {
+	if p.EndingPause != nil {
 		p.EndingPause(func(provider string) bool { return killPlugins(runtime.Pid, provider) })
 	}
 	_ = syscall.Kill(group, syscall.SIGCONT)
 }
 
-// awaitPause waits until the providers in a process group have paused, and reports whether they have. A SIGSTOP takes
-// effect only once the thread that receives it gets a processor. Until then, the other threads go on.
-func awaitPause(group int, limit time.Duration) bool {
+// awaitPause waits until the providers in a process group have paused. A SIGSTOP takes effect only once the thread that
+// receives it gets a processor. Until then, the other threads go on, and would cancel their changes.
+func awaitPause(group int, limit time.Duration) {
 	isRunningProvider := func(pid int) bool {
 		stat := statOf(pid)
 		return stat.group == group && !stat.paused && isPlugin(pid) && providerOf(pid) != ""
 	}
 	deadline := time.Now().Add(limit)
-	for slices.ContainsFunc(processes(), isRunningProvider) {
-		if time.Now().After(deadline) {
-			return false
-		}
+	for slices.ContainsFunc(processes(), isRunningProvider) && time.Now().Before(deadline) {
 		time.Sleep(10 * time.Millisecond)
 	}
-	return true
 }
 
 // killProvider kills the processes of a provider such as aws, and reports whether there were any.

@@ -67,9 +67,9 @@ func (r *Recovery) WarnOfFailedUpdates(out step.Outcome) {
 		return
 	}
 	var unsent []string
-	kept := r.Steps.KeptOldValues(out)
+	abandoned := out.Abandoned()
 	for _, c := range out.Output.Changes {
-		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !slices.Contains(kept, c.Address) {
+		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !slices.Contains(abandoned, c) {
 			unsent = append(unsent, c.Address)
 		}
 	}

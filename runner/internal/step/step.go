@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/captf/captf-runner/internal/text/plugin"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
@@ -85,8 +86,6 @@ type Runner struct {
 
 	started   bool // some command could be started
 	versioned bool // the version of the runtime is recorded
-
-	killedDuring []string // the updates that seemed open when a stop killed their provider
 }
 
 // Observer knows about the lock while a command runs.
@@ -131,10 +130,21 @@ func (o Outcome) Concluded() bool {
 // that reached its own end has saved its state, or left it to be rescued, with everything that the
 // providers reported. Any other may not have saved anything.
 func (o Outcome) Unsaved() []runtime.Started {
-	if o.Concluded() {
-		return o.Output.Unanswered()
+	if !o.Concluded() {
+		return o.Output.Changes
 	}
-	return o.Output.Changes
+	// After a stop it makes no difference whether a provider has cancelled an update or a delete, or was killed.
+	return slices.DeleteFunc(o.Output.Unanswered(), func(c runtime.Started) bool { return o.cancelled[c.Address] && c.Action != plan.Create })
+}
+
+// Abandoned returns the changes that have failed only because their provider has died. The state has what it had before
+// them, as after a kill. Only the errors at the end of a command tell them from changes that failed a moment earlier.
+func (o Outcome) Abandoned() []runtime.Started {
+	brokeOff := func(d runtime.Diagnostic) bool { return plugin.BrokeOff(d.Summary) }
+	if o.Output == nil || !o.Concluded() || !slices.ContainsFunc(o.Output.Errors, brokeOff) {
+		return nil
+	}
+	return slices.DeleteFunc(o.Output.Unanswered(), func(c runtime.Started) bool { return !c.Failed })
 }
 
 // Argv returns the arguments that c would get now.

@@ -63,6 +63,40 @@ func TestUnsaved(t *testing.T) {
 	}
 }
 
+func TestStopListsOnlyTheCreatesOfAKilledProvider(t *testing.T) {
+	o := Outcome{cancelled: map[string]bool{}, Output: &runtime.Output{Concluded: true}}
+	for _, action := range []string{"create", "update", "delete"} {
+		o.cancelled[action] = true
+		o.Output.Changes = append(o.Output.Changes, runtime.Started{Address: action, Action: action, Ended: true, Failed: true})
+	}
+	if got := o.Unsaved(); len(got) != 1 || got[0].Action != "create" {
+		t.Errorf("unsaved: %v", got)
+	}
+}
+
+func TestChangeIsAbandonedOnlyIfItsProviderDiedWithoutAnAnswer(t *testing.T) {
+	type errors = []runtime.Diagnostic
+	died := runtime.Diagnostic{Summary: "Plugin did not respond"}
+	for name, tt := range map[string]struct {
+		errors  errors
+		pressed bool
+		want    bool
+	}{
+		"protocol 6":                  {errors: errors{died}, want: true},
+		"protocol 5":                  {errors: errors{{Summary: died.Summary, Address: "a"}}, want: true},
+		"another fault of the call":   {errors: errors{{Summary: "Plugin error", Address: "a"}}, want: true},
+		"it had failed before":        {errors: errors{{Summary: "access denied", Address: "a"}, died}},
+		"the provider is alive":       {errors: errors{{Summary: "Provider produced inconsistent result after apply"}}},
+		"not every error was printed": {errors: errors{died}, pressed: true},
+	} {
+		failed := []runtime.Started{{Address: "a", Action: "update", Ended: true, Failed: true}}
+		o := Outcome{Exit: runtime.Exit{Pressed: tt.pressed}, Output: &runtime.Output{Changes: failed, Errors: tt.errors, Concluded: true}}
+		if got := o.Abandoned(); (len(got) == 1) != tt.want {
+			t.Errorf("%s: abandoned: %v", name, got)
+		}
+	}
+}
+
 func TestProgress(t *testing.T) {
 	event := func(kind, address string) runtime.Event {
 		return runtime.Event{Type: kind, Hook: &runtime.Hook{Resource: runtime.Resource{Addr: address}}}

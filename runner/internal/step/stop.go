@@ -20,20 +20,6 @@ func (r *Runner) CutOff(e runtime.Event) bool {
 	return mayBeUnfinished || r.Cancelled(e)
 }
 
-// KeptOldValues returns the addresses of the updates that have failed only because the stop has killed their provider.
-// An update that seemed open at the kill may have failed just before it, and only the errors at the end tell that.
-func (r *Runner) KeptOldValues(o Outcome) (addresses []string) {
-	if o.Output == nil || !o.Concluded() {
-		return nil
-	}
-	for _, c := range o.Output.Unanswered() {
-		if slices.Contains(r.killedDuring, c.Address) {
-			addresses = append(addresses, c.Address)
-		}
-	}
-	return addresses
-}
-
 // endPause kills the providers that would cancel an update. Such a provider saves all the planned values, also those
 // that it has not sent, and no later plan shows that a password is missing.
 func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider string) bool) {
@@ -42,14 +28,8 @@ func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider s
 		receipts = c.Receipts()
 	}
 	for _, name := range providersToKill(sofar.Changes, receipts) {
-		if !kill(name) {
-			continue
-		}
-		r.Console.Info("killed a provider during an update, so that the state keeps the old values; the runtime reports that as a crash", "provider", name)
-		for _, change := range sofar.Changes {
-			if !change.Ended && change.Action == plan.Update && providerAt(change.Address) == name {
-				r.killedDuring = append(r.killedDuring, change.Address)
-			}
+		if kill(name) {
+			r.Console.Info("killed a provider during an update, so that the state keeps the old values; the runtime reports that as a crash", "provider", name)
 		}
 	}
 }

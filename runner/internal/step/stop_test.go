@@ -36,24 +36,3 @@ func TestWhichProvidersAStopKills(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyAnUpdateWithoutAnAnswerKeepsItsOldValues(t *testing.T) {
-	died := runtime.Diagnostic{Summary: "Plugin did not respond", Address: "a"}
-	for name, tt := range map[string]struct {
-		killedDuring string
-		errors       []runtime.Diagnostic
-		want         string
-	}{
-		"the stop has killed its provider": {"a", []runtime.Diagnostic{died}, "a"},
-		"it had failed before the kill":    {"a", []runtime.Diagnostic{{Summary: "access denied", Address: "a"}}, ""},
-		"the runtime has not said why":     {"a", nil, ""},
-		"another provider was killed":      {"b", []runtime.Diagnostic{died}, ""},
-	} {
-		r := Runner{killedDuring: []string{tt.killedDuring}}
-		failed := []runtime.Started{{Address: "a", Action: "update", Ended: true, Failed: true}}
-		o := Outcome{Output: &runtime.Output{Changes: failed, Errors: tt.errors, Concluded: tt.errors != nil}}
-		if got := strings.Join(r.KeptOldValues(o), " "); got != tt.want {
-			t.Errorf("%s: %q, want %q", name, got, tt.want)
-		}
-	}
-}

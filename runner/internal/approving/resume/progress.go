@@ -41,6 +41,20 @@ func withEvent(s approval.Steps, e runtime.Event, cancelled bool) approval.Steps
 	return s
 }
 
+// withoutAnswer returns the steps of a resource whose provider has died during a change. That change has not failed, but
+// was cut off. An update does not even count as cancelled, because it has saved no new value.
+func withoutAnswer(s approval.Steps, action string) approval.Steps {
+	switch {
+	case action == plan.Update:
+		s.Update = approval.Begun
+	case action == plan.Create && s.Create == approval.Failed:
+		s.Create = approval.Begun
+	case action == plan.Delete && s.Delete == approval.Failed:
+		s.Delete = approval.Begun
+	}
+	return s
+}
+
 // withJournal adds what the journal says about the objects that a recovery is going to import. Runs from before the
 // apply began have not made their objects under its approval.
 func withJournal(known resources, j journal.Journal, sought map[string]bool, began time.Time) resources {
@@ -89,10 +103,11 @@ func cutOffSince(began time.Time, creates []journal.Entry) map[string]bool {
 }
 
 // allSettled reports whether the state alone says which objects the apply would delete. After a delete that was
-// started, or a create that was stopped, only a refresh shows whether a newer object has taken the name.
+// started, or a create that was cut off, only a refresh shows whether a newer object has taken the name.
 func allSettled(p approval.Progress) bool {
 	for at, s := range p.Resources {
-		isOpen := s.Create == approval.Stopped || (s.Delete != approval.Waiting && s.Delete != approval.Ended)
+		createWasCutOff := s.Create == approval.Begun || s.Create == approval.Stopped
+		isOpen := createWasCutOff || (s.Delete != approval.Waiting && s.Delete != approval.Ended)
 		if isOpen && !(journal.Entry{Address: at}).StateOnly() {
 			return false
 		}

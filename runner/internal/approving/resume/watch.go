@@ -43,14 +43,11 @@ func (w *watcher) see(e runtime.Event, cancelled bool) {
 	w.writeSoon()
 }
 
-// reopen makes these updates count as cut off by a kill, and not as cancelled.
-func (w *watcher) reopen(addresses []string) {
+func (w *watcher) reopen(abandoned []runtime.Started) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, at := range addresses {
-		steps := w.steps[at]
-		steps.Update = approval.Begun
-		w.steps[at] = steps
+	for _, c := range abandoned {
+		w.steps[c.Address] = withoutAnswer(w.steps[c.Address], c.Action)
 	}
 }
 
@@ -86,7 +83,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	return func(out step.Outcome, succeeded, stored bool) {
 		stop()
 		writing.Wait()
-		w.reopen(t.Steps.KeptOldValues(out))
+		w.reopen(out.Abandoned())
 		t.noteState(out, succeeded, stored)
 		if err := t.writeEnd(ctx, w, out, succeeded, stored); err != nil {
 			t.Steps.Console.Warn("the end of the approved apply could not be recorded, so the next run treats it as killed", "error", err)

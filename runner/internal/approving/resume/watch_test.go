@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"testing"
 	"time"
@@ -76,6 +77,29 @@ func TestStartOfAnUpdateIsRecorded(t *testing.T) {
 	got := open(t, path).record.Last.Progress.Resources[at]
 	if got.Revision != 7 || got.UpdateBegan < before {
 		t.Errorf("got %+v, want revision 7 and a time since %d", got, before)
+	}
+}
+
+func TestChangesOfADeadProviderCountAsCutOff(t *testing.T) {
+	path := unfinishedApply(t)
+	tracker := open(t, path)
+	must(t, tracker.Resume(t.Context(), nil))
+	c := step.Command{Changes: true}
+	end := tracker.Watch(t.Context(), &c)
+	out := &runtime.Output{Concluded: true, Errors: []runtime.Diagnostic{{Summary: "Plugin did not respond"}, {Summary: "denied", Address: "refused.a"}}}
+	for at, action := range map[string]string{"made.a": "create", "changed.a": "update", "removed.a": "delete", "refused.a": "update"} {
+		c.Watch[0](event(at, "apply_errored "+action), nil)
+		out.Changes = append(out.Changes, runtime.Started{Address: at, Action: action, Ended: true, Failed: true})
+	}
+	end(step.Outcome{Output: out}, false, true)
+	want := resources{
+		"made.a": {Create: approval.Begun}, "changed.a": {Update: approval.Begun}, "removed.a": {Delete: approval.Begun}, "refused.a": {Update: approval.Failed},
+	}
+	if got := open(t, path).record.Last.Progress.Resources; !maps.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if allSettled(approval.Progress{Exact: true, Resources: resources{"made.a": want["made.a"]}}) {
+		t.Error("a create that was cut off counts as settled")
 	}
 }
 

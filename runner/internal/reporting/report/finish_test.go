@@ -28,7 +28,6 @@ func TestInterruptedRunIsRepeatedOnlyIfNothingIsLost(t *testing.T) {
 		{result.Result{}, again},
 		{result.Result{Unsaved: unsaved, Journal: "journal.json"}, again},
 		{result.Result{Unsaved: unsaved}, "interrupted"},
-		{result.Result{Unsaved: &result.Unsaved{Count: 1, Resources: []result.UnsavedResource{{Action: "update"}}}}, again},
 		{result.Result{State: &result.State{Saved: result.SavedLost}}, "interrupted"},
 	} {
 		c.doc.Error = &result.Error{Kind: result.KindInterrupted}

@@ -67,7 +67,7 @@ func (r *Report) outcome() string {
 // interrupted returns the outcome of a run that was stopped. Another run is the next step only if it
 // cannot create anything twice.
 func interrupted(doc *result.Result) string {
-	mayHaveLostObjects := doc.Unsaved != nil && doc.Journal == "" && !foundByNext(doc.Unsaved)
+	mayHaveLostObjects := doc.Unsaved != nil && doc.Journal == ""
 	if mayHaveLostObjects || doc.ExitCode() != result.ExitRetry {
 		return "interrupted"
 	}
