@@ -35,7 +35,6 @@ type process struct {
 	// Writing, unless it is nil, reports whether a create or an update is in flight. A stop then begins with a pause.
 	Writing func() bool
 	// EndingPause, unless it is nil, is called at the end of that pause, before the providers learn of the stop.
-	// It is not called if one of them has not paused in time.
 	EndingPause func(kill killProvider)
 }
 
