@@ -31,9 +31,7 @@ func TestProviderThatDiesDuringACreate(t *testing.T) {
 		l.AwaitLong(t, "both creates have a receipt", func() bool {
 			return s.cloud.Held() == 2 && slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return len(r.Receipts) == 2 })
 		})
-		for _, p := range harness.ChildrenOf(l.Child(t, "apply").PID) {
-			p.Kill(t)
-		}
+		l.KillProviders(t)
 		harness.WantInFlight(t, wantExitCode(t, l, result.ExitFailed), "aws_instance.node", "aws_security_group.hidden_step")
 		release()
 		s.wantConverged(t, s.Must(t, 0, "apply", approved...), 2)

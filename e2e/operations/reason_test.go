@@ -93,9 +93,7 @@ func TestKilledProvider(t *testing.T) {
 		f.Slow(t, "5m", true)
 		l := f.Start(t, "apply")
 		l.Says(t, harness.CreatingFirst)
-		for _, p := range harness.ChildrenOf(l.Child(t, "apply").PID) {
-			p.Kill(t)
-		}
+		l.KillProviders(t)
 		o := l.Finish(t)
 		if e := o.Result.Error; o.Code != result.ExitFailed || e.Reason != result.ReasonProvider {
 			t.Errorf("exit %d, error = %+v; want the provider's\n%s", o.Code, e, o)

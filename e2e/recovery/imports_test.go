@@ -115,9 +115,7 @@ func TestCreateOfADeadProviderStaysOpen(t *testing.T) {
 		s := newSite(t, runtime, `resource "time_sleep" "slow" { create_duration = "5m" }`)
 		l := s.Start(t, "apply")
 		l.Await(t, "the create has begun", func() bool { return harness.RestsAt(s.kube.Journal(t), "time_sleep.slow") })
-		for _, p := range harness.ChildrenOf(l.Child(t, "apply").PID) {
-			p.Kill(t)
-		}
+		l.KillProviders(t)
 		o := l.Finish(t)
 		harness.WantInFlight(t, o, "time_sleep.slow")
 		if e := o.Result.Error; e == nil || len(e.Resources) != 1 || len(s.kube.Journal(t).Runs) != 1 {

@@ -195,6 +195,14 @@ func (l *Live) Child(t *testing.T, step string) Process {
 	return found[0]
 }
 
+// KillProviders kills the providers of an apply, and leaves the runtime alive.
+func (l *Live) KillProviders(t *testing.T) {
+	t.Helper()
+	for _, p := range ChildrenOf(l.Child(t, "apply").PID) {
+		p.Kill(t)
+	}
+}
+
 // PollingStep is how late a runtime may notice that a lock is free.
 const PollingStep = 16 * time.Second
 
