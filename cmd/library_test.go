@@ -25,7 +25,7 @@ var arrows = map[string][]string{
 	"state/chunks": {"event", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
 	"state/backup": {"event", "internal/stored/forgotten", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/shell", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
 	"launch": {"event", "internal/kube/absent", "internal/state/address", "internal/stored/approval", "internal/files/atomicfile", "internal/stored/attachment", "internal/stored/cause", "internal/state/envelope", "internal/options/gitsource", "internal/stored/history", "internal/stored/history/store", "internal/stored/jobmark", "internal/stored/original", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/stored/ownoutputs", "internal/options/passenv", "internal/text/plural",
-		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/kube/upsert", "internal/kube/parts", "internal/stored/forgotten", "internal/stored/rootslot", "journal",
+		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/kube/upsert", "internal/kube/parts", "internal/stored/forgotten", "internal/stored/rootslot", "internal/stored/podlease", "internal/state/stacklock", "journal",
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/requirement", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
@@ -62,7 +62,7 @@ func TestArrows(t *testing.T) {
 // layers has the parts of a run, lowest first. Each may link only those before it, so no part knows
 // Options, and none that runs a step knows which backend it has, or that the run is local.
 var layers = []string{
-	"preparing/reach", "reporting/failure", "step/timeout", "recovery/graph", "recovery/debuglog", "recovery/provider", "recovery/object", "reporting/console", "reporting/logtail", "reporting/report", "preparing/workdir", "preparing/input", "approving/planhash", "preparing/worktree", "backend",
+	"preparing/reach", "reporting/failure", "preparing/pod", "step/timeout", "recovery/graph", "recovery/debuglog", "recovery/provider", "recovery/object", "reporting/console", "reporting/logtail", "reporting/report", "preparing/workdir", "preparing/input", "approving/planhash", "preparing/worktree", "backend",
 	"step", "preparing/providercache", "preparing/checkout", "preparing/source", "state/locking", "state/rescue", "recovery/search", "recovery/matching", "approving/remainder", "approving/resume", "recovery/recorder", "recovery/writeonly", "recovery/helm", "recovery", "operation", "backend/integrity", "backend/kubernetes", "backend/http",
 	"state/outputs", "state/ownbackend", "local",
 }

@@ -19,6 +19,10 @@ rules:
   - apiGroups: [""]
     resources: [events, configmaps]
     verbs: [create]
+  # For --stack and --unlock-stale: to see whether the pod that holds the lock has ended.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -32,6 +32,9 @@ func readBackend(s *setup, o Options) (err error) {
 func declareBackend(ctx context.Context, s *setup, o Options) (added bool, err error) {
 	block := s.root.Module.Backend
 	err = s.chooseBackend(o)
+	if err == nil && s.plain.stack != nil {
+		err = s.plain.stack.CheckBlock(block, s.dir.Root)
+	}
 	if err == nil {
 		err = s.settings.Select(o.Workspace, input.Getenv(s.host.Environ, "TF_WORKSPACE"), s.own != nil, s.dir)
 	}

@@ -12,48 +12,23 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/root"
 )
 
-var jobHints = failure.Hints{
-	Module:     "put the module into the image, or name it with --module",
-	Runtime:    "put tofu or terraform into the image, or name it with --bin",
-	Init:       "correct the module or its inputs, or the settings of --backend-config",
-	Unread:     "copy it out of this pod and restore it, or run again in the same working directory",
-	DeadHolder: failure.ForceUnlock,
-	DiskFull:   failure.OtherWorkdir,
-	LeftLock:   func(id string) string { return "give the next run --force-unlock " + id },
-	Whereabouts: func(saved result.Saved, where string) string {
-		if saved == result.SavedLost {
-			return where + ", which is deleted with this pod: copy it out and restore it, or run again in the same working directory"
-		}
-		return where + ": restore it"
-	},
-}
-
-// hintsFor returns the advice for a run. Whoever has launched a Job cannot give flags to its runner.
-func hintsFor(o Options) failure.Hints {
-	hints := jobHints
-	if o.JobName != "" {
-		hints.DeadHolder = "release it with captf lock release"
-		hints.DiskFull = "give the pod more ephemeral storage"
-		hints.LeftLock = func(string) string { return "the next launch releases it" }
-	}
-	return hints
-}
-
 // prepareJob prepares a run whose root and backend a controller has chosen.
 func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
-	s.steps.Hints = hintsFor(o)
+	s.steps.Hints = hintsFor(o, false)
 	if !o.DryRun {
 		if err := s.steps.Report.Open(o.Dialect.Open, o.Result); err != nil {
 			return refusal(err)
 		}
 	}
 	if err := readOptions(s, &o); err != nil {
+		return err
+	}
+	if err := expandStack(s, &o); err != nil {
 		return err
 	}
 	if err := readBackend(s, o); err != nil {
@@ -67,6 +42,9 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	}
 	// The backend is connected even without a root, so that events can report what is wrong with the root.
 	if err := cmp.Or(prepareConfig(ctx, s, o), connect(s, o)); err != nil {
+		return err
+	}
+	if err := findPod(ctx, s, o); err != nil {
 		return err
 	}
 	s.places.Earlier, err = s.dir.KeptStates()
@@ -133,7 +111,9 @@ func connect(s *setup, o Options) error {
 		s.own.Cluster = cluster
 	} else {
 		s.backend = cluster
+		s.steps.Hints = hintsFor(o, s.plain.process.Namespace() == cluster.Namespace())
 	}
+	s.plain.cluster = cluster
 	s.places.Destinations = []rescue.Destination{{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue, Prefix: "Secret ", Load: cluster.LoadRescued}}
 	s.useJournal(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
 	s.resumption.ApprovalStores = cluster.Approvals()

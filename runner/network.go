@@ -49,3 +49,24 @@ func awaitNetwork(ctx context.Context, s *setup, o Options) error {
 		}
 	}
 }
+
+// askCluster makes requests before init, and repeats them as often as init after an error that may pass. doing names
+// them for a run that is stopped meanwhile.
+func (s *setup) askCluster(ctx context.Context, doing string, ask func(context.Context) error) error {
+	for retries := 0; ; retries++ {
+		asking, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
+		err := ask(asking)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		f := failure.Request("", err)
+		mayPass := f.Reason == result.ReasonBackend && retries < s.request.InitRetries
+		if !mayPass && s.steps.Stop.Cause() == nil {
+			return f
+		}
+		if !timeout.Pause(ctx, s.steps.Stop, time.Second) {
+			return failure.Interrupted(s.steps.Stop, "", doing)
+		}
+	}
+}

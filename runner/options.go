@@ -44,6 +44,7 @@ type Options struct {
 	ProviderCache    string   // directory in which runs share the providers that they download
 	ProviderVersions []string // SOURCE=VERSION of providers that the root's lock file lacks
 
+	Stack         string   // name of a stack in the pod's namespace, which stands for the backend's settings
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
 	BackendConfig []string // key=value pairs
 	OwnBackend    bool     // a root with another backend keeps it, although BackendConfig names Secrets
@@ -72,6 +73,10 @@ type Options struct {
 	InitRetries int           // maximum number of times that init, or the fetch from git, is repeated after a temporary failure
 
 	ForceUnlock string // ID of a lock that the controller found stale
+	UnlockStale bool   // the run records its pod, and releases the lock of a recorded pod that has ended; --stack sets it too
+	// StopTimeoutFromPod lets a run with UnlockStale derive its stop timeout from the grace period of its pod. The
+	// command line sets it unless --stop-timeout is given.
+	StopTimeoutFromPod bool
 
 	// AwaitApproval is how long an apply or destroy waits for an answer to its plan; 0 does not ask.
 	AwaitApproval time.Duration
@@ -122,7 +127,7 @@ func (o Options) Validate() error {
 	if err := passenv.Check(o.PassEnv); err != nil {
 		return failure.Usagef("--pass-env: %w", err)
 	}
-	for _, check := range []func() error{o.validateRoot, o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateEvents, o.validateScope} {
+	for _, check := range []func() error{o.validateRoot, o.validateTimes, o.validateApprovals, o.validateRestore, o.validateLocal, o.validateStack, o.validateEvents, o.validateScope} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -251,6 +256,16 @@ func (o Options) validateLocal() error {
 	}
 	if o.Local && (len(o.BackendConfig) > 0 || o.Backend != "") {
 		return failure.Usagef("--local keeps the state itself: leave out --backend and --backend-config")
+	}
+	return nil
+}
+
+func (o Options) validateStack() error {
+	switch {
+	case o.Local && (o.Stack != "" || o.UnlockStale):
+		return failure.Usagef("--local keeps the state itself, and releases a stale lock: leave out --stack and --unlock-stale")
+	case o.Stack != "" && o.Backend != "" && o.Backend != "kubernetes":
+		return failure.Usagef("--backend %s contradicts --stack, whose state is in Secrets: leave out one of them", o.Backend)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 	"errors"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -11,9 +10,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/internal/step/timeout"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 // refuseCopy ends the run of a pod that is a copy, or whose Job is one. It comes before the backend is connected,
@@ -28,24 +24,12 @@ func refuseCopy(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return nil // connect reports the error
 	}
-	for retries := 0; ; retries++ {
-		asking, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
-		err := cluster.ClaimJob(asking, getenv(original.EnvPodNamespace), pod)
-		cancel()
+	return s.askCluster(ctx, "checking that the pod is no copy", func(ctx context.Context) error {
+		err := cluster.ClaimJob(ctx, getenv(original.EnvPodNamespace), pod)
 		if errors.Is(err, kubernetes.ErrUnrecorded) { // the pod itself is known to be no copy
 			s.steps.Console.Warn("a copy of this pod may not be recognised", "error", err)
 			return nil
 		}
-		if err == nil {
-			return nil
-		}
-		f := failure.Request("", err)
-		mayPass := f.Reason == result.ReasonBackend && retries < o.InitRetries
-		if !mayPass && s.steps.Stop.Cause() == nil {
-			return f
-		}
-		if !timeout.Pause(ctx, s.steps.Stop, time.Second) {
-			return failure.Interrupted(s.steps.Stop, "", "checking that the pod is no copy")
-		}
-	}
+		return err
+	})
 }

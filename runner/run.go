@@ -40,7 +40,9 @@ type Host struct {
 // code is [result.Result.ExitCode]. If the run failed, Run also returns an error, which explains
 // the failure in full for the log and contains no secrets.
 func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
-	res, err := run(ctx, o, host)
+	s := newSetup(ctx, o, host)
+	defer s.close()
+	res, err := s.run(ctx, o)
 	if err != nil {
 		_ = o.ClearPlanJSON() // the run has its error already
 	}
@@ -48,10 +50,7 @@ func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 }
 
 // run takes the five steps of a run, which steps.go has in the same order.
-func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
-	s := newSetup(ctx, o, host)
-	defer s.close()
-
+func (s *setup) run(ctx context.Context, o Options) (*result.Result, error) {
 	err := s.prepare(ctx, o) // 1. the root, and an environment without TF_WORKSPACE
 	if err != nil {
 		return s.writeResult(err)
@@ -66,7 +65,7 @@ func run(ctx context.Context, o Options, host Host) (*result.Result, error) {
 	s.wire(ctx, o)
 	err = inOrder(ctx,
 		s.initBackend, // 2. init, with the backend's flags
-		s.forceUnlock, // 3. force-unlock, if the run was given a lock's ID
+		s.forceUnlock, // 3. force-unlock, if the run has the ID of a stale lock
 		s.operate,     // 4. the operation, which waits for the lock until the lock timeout
 	)
 	s.tidyUp(ctx)

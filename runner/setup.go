@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery"
@@ -43,6 +44,7 @@ type setup struct {
 	settings    *backend.Settings
 	backend     backend.Backend
 	own         *ownbackend.Run // nil unless the root keeps its own backend
+	plain       plainJob
 	providers   providercache.Shared
 	terragrunt  input.TerragruntUse
 	staleLock   string
@@ -81,7 +83,7 @@ type controller interface {
 }
 
 func newSetup(ctx context.Context, o Options, host Host) *setup {
-	s := &setup{settings: &backend.Settings{}, backend: backend.Opaque{}, staleLock: o.ForceUnlock}
+	s := &setup{settings: &backend.Settings{}, backend: backend.Opaque{}, staleLock: o.ForceUnlock, plain: plainJob{process: pod.Self()}}
 	if host.Out == nil {
 		host.Out = io.Discard
 	}

@@ -30,16 +30,16 @@ func (s *setup) printCommands() error {
 	return op.Print(s.host.Out, s.controller.State(), s.workdir, s.staleLock)
 }
 
-// initBackend runs init. A root with its own backend is also kept from changing to another state.
+// initBackend runs init, once it is this run's turn. A root with its own backend is also kept from changing to another state.
 func (s *setup) initBackend(ctx context.Context) error {
 	op := s.operation
 	if s.own == nil {
-		return inOrder(ctx, op.OpenHandover, op.Init, s.confirmBackend)
+		return inOrder(ctx, s.awaitTurn, op.OpenHandover, op.Init, s.confirmBackend)
 	}
-	return inOrder(ctx, op.OpenHandover, s.own.CheckVacant, s.lockProxy.Enter, op.Init, s.confirmBackend, s.own.Point)
+	return inOrder(ctx, s.awaitTurn, op.OpenHandover, s.own.CheckVacant, s.lockProxy.Enter, op.Init, s.confirmBackend, s.own.Point)
 }
 
-// forceUnlock releases the lock whose ID the run was given. It is no error if that lock is gone.
+// forceUnlock releases the lock whose ID the run was given, or has found with --unlock-stale. It is no error if that lock is gone.
 func (s *setup) forceUnlock(ctx context.Context) error {
 	if s.staleLock != "" { // the command starts no provider, so the runtime need not check them
 		defer s.dir.TrustProviders()()
@@ -85,6 +85,9 @@ func (s *setup) tidyUp(ctx context.Context) {
 		s.lockProxy.Leave(ctx)
 	}
 	s.operation.CloseHandover(ctx)
+	if s.plain.turn != nil {
+		s.plain.turn.Leave(ctx)
+	}
 	_ = s.steps.AskVersion(ctx) // for the result, if no step has printed it
 }
 

@@ -14,7 +14,11 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	s.steps.Console.Notify("RunStarted", string(o.Op))
 	s.inJob = o.JobUID != ""
 	s.locks = locking.New(s.backend, s.steps, s.realStaleLock())
-	s.locks.AdoptEarlier(ctx, o.JobName)
+	if s.plain.pod != nil {
+		s.plain.turn = locking.NewTurn(s.plain.cluster, *s.plain.pod, s.locks)
+	} else {
+		s.locks.AdoptEarlier(ctx, o.JobName)
+	}
 	if s.own != nil {
 		s.lockProxy = locking.NewProxy(s.own.Cluster, s.staleLock, s.locks)
 	}

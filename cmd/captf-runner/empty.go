@@ -42,7 +42,7 @@ func applies(f runflag.Flag, op naming.Op, local bool) bool {
 	switch f {
 	case runflag.State:
 		return local
-	case runflag.BackendConfig:
+	case runflag.BackendConfig, runflag.Stack, runflag.UnlockStale:
 		return !local
 	}
 	return guards[f] == nil || slices.Contains(guards[f], op)

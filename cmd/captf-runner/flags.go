@@ -31,6 +31,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.StringVar(&o.ProviderCache, "provider-cache", "", "a `directory` in which runs share the providers that they download")
 	f.Var(newList(&o.ProviderVersions), "provider-version", "`source=version` of a provider that the root's lock file lacks; repeatable")
 	f.StringVar(&o.Workdir, "workdir", runner.DefaultWorkdir, "a writable `directory`")
+	f.StringVar(&o.Stack, "stack", "", "in a pod: the `name` of the stack, which stands for the backend's settings; it implies --unlock-stale")
 	f.StringVar(&o.Backend, "backend", "", "the `type` of the backend that --backend-config configures; inferred for kubernetes and http")
 	f.Var(&listFlag{values: &o.BackendConfig, adds: true}, "backend-config", "a `key=value` for init, in addition to those in CAPTF_BACKEND_CONFIG; repeatable")
 	f.StringVar(&o.Workspace, "workspace", "", "with --own-backend: the `name` of an existing workspace of the root's backend")
@@ -54,6 +55,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	seconds(f, &o.StopTimeout, "stop-timeout", runner.DefaultStopTimeout, "the `time` from the first SIGTERM to the last byte of the result; 0 kills at once, and may lose the state")
 	f.IntVar(&o.InitRetries, "init-retries", runner.DefaultInitRetries, "the `number` of times that init, or the fetch from git, is retried after a usually temporary error")
 	f.StringVar(&o.ForceUnlock, "force-unlock", "", "the `ID` of a stale lock to release first")
+	f.BoolVar(&o.UnlockStale, "unlock-stale", false, "in a pod: wait for other runs with this flag, and release the lock of one whose pod has ended; --stop-timeout then defaults to fit the pod's grace period")
 	f.StringVar(&o.InputsHash, "inputs-hash", "", "the `hash` of the rendered inputs")
 	f.BoolVar(&o.GuardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
 	f.StringVar(&o.AllowDeletesHash, "allow-deletes-hash", "", "the inputs `hash` for which --guard-deletes allows deletes")
@@ -129,6 +131,20 @@ func parseFlags(f *flag.FlagSet, args, environ []string) error {
 	}
 	op, local := f.Lookup(runflag.Op.Name).Value, f.Lookup(runflag.Local.Name).Value
 	return empty.check(naming.Op(op.String()), local.String() == "true")
+}
+
+// implyDefaults sets the options whose defaults depend on something else, unless their flags were given.
+func implyDefaults(o *runner.Options, parsed *flag.FlagSet, environ []string) {
+	isGiven := func(f runflag.Flag) bool {
+		value, _ := lookup(environ, f.Env())
+		given := value != ""
+		parsed.Visit(func(set *flag.Flag) { given = given || set.Name == f.Name })
+		return given
+	}
+	if !isGiven(runflag.UnlockStale) {
+		o.UnlockStale = o.Stack != ""
+	}
+	o.StopTimeoutFromPod = !isGiven(runflag.StopTimeout)
 }
 
 // parseEnv sets each flag whose variable is not empty. [emptyValues] judges the empty ones.

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,5 +18,27 @@ func TestEveryFlagHasARole(t *testing.T) {
 	newFlags(&runner.Options{}).VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
 	if diff := cmp.Diff(names, slices.Sorted(maps.Keys(runflag.All))); diff != "" {
 		t.Errorf("give each flag a role in internal/options/runflag (-runner +runflag)\n%s", diff)
+	}
+}
+
+func TestGivenFlagsOverrideImpliedDefaults(t *testing.T) {
+	for _, tt := range []struct {
+		args, variable       string
+		unlockStale, fromPod bool
+	}{
+		{"", "", false, true},
+		{"--stack=prod", "CAPTF_STOP_TIMEOUT=", true, true},
+		{"--stop-timeout=60s", "CAPTF_STACK=prod", true, false},
+		{"--unlock-stale=false --stack=prod", "", false, true},
+		{"--stack=prod", "CAPTF_UNLOCK_STALE=false", false, true},
+		{"--unlock-stale", "CAPTF_STOP_TIMEOUT=0", true, false},
+	} {
+		var o runner.Options
+		flags, environ := newFlags(&o), []string{tt.variable}
+		err := parseFlags(flags, strings.Fields(tt.args), environ)
+		implyDefaults(&o, flags, environ)
+		if err != nil || o.UnlockStale != tt.unlockStale || o.StopTimeoutFromPod != tt.fromPod {
+			t.Errorf("%+v: got %t and %t, %v", tt, o.UnlockStale, o.StopTimeoutFromPod, err)
+		}
 	}
 }

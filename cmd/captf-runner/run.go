@@ -40,6 +40,7 @@ func runOperation(program string, args, environ []string, stdout, stderr io.Writ
 		return refuse(o, err, stderr)
 	}
 	o.Scope.Command = flags.Args()
+	implyDefaults(&o, flags, environ)
 	return execute(translate(o), signals, environ, stdout, stderr)
 }
 

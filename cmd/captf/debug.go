@@ -14,7 +14,7 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/replay"
 	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -65,12 +65,9 @@ func (a *app) debug(ctx context.Context, flags *objectFlags, args []string) erro
 	return err
 }
 
-// jobName matches the names that launchers give to Jobs.
-var jobName = lazyregexp.New(`^captf-[a-z0-9.-]+-a[0-9]+-[0-9a-f]{6}$`)
-
 // jobToDebug returns the Job that the arguments name, or the last one of the stack that they name.
 func (a *app) jobToDebug(ctx context.Context, flags *objectFlags, args []string) (*cluster, *batchv1.Job, error) {
-	if len(args) == 0 || !jobName().MatchString(args[0]) {
+	if len(args) == 0 || !jobmark.IsLaunched(args[0]) {
 		cl, o, err := a.object(ctx, flags, args)
 		if err != nil {
 			return nil, nil, err

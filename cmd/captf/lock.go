@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/state/stacklock"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/lock"
@@ -104,8 +105,7 @@ func unknownWhen(who string) string {
 }
 
 func (cl *cluster) checkLock(ctx context.Context, o naming.Object) (lock.Finding, error) {
-	owns := func(pod string) bool { return naming.OwnsPod(o, pod) }
-	return lock.Check(ctx, cl.client.CoordinationV1().Leases(cl.namespace), naming.LockLease(naming.Suffix(o)), owns, cl.Phase)
+	return stacklock.Checker{Leases: cl.Leases, Pods: cl.Pods, Launched: cl.Phase}.Check(ctx, o, naming.Suffix(o))
 }
 
 func (a *app) newLockShowCommand() *cobra.Command {

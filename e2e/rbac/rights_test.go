@@ -28,6 +28,7 @@ var proofs = map[string]func(t *testing.T, j *job) bool{
 	"update leases":     applied,
 	"create events":     told,
 	"create configmaps": kept,
+	"get pods":          sawPodGone,
 }
 
 // TestEveryRightIsNeeded removes each permission of the Role in turn: what it is for must then fail.
@@ -58,7 +59,7 @@ func TestTheRoleIsEnough(t *testing.T) {
 	for _, runtime := range tools.Runtimes(t) {
 		t.Run(runtime.Name, func(t *testing.T) {
 			j := newJob(t, runtime, all)
-			for name, proof := range map[string]func(t *testing.T, j *job) bool{"apply": applied, "events": told, "result": kept, "chunks": shrunk} {
+			for name, proof := range map[string]func(t *testing.T, j *job) bool{"apply": applied, "events": told, "result": kept, "chunks": shrunk, "pods": sawPodGone} {
 				if !proof(t, j) {
 					t.Errorf("%s: it does not work with the whole Role", name)
 				}
@@ -126,6 +127,13 @@ func shrunk(t *testing.T, j *job) bool {
 		t.Fatal(err)
 	}
 	return err == nil
+}
+
+// sawPodGone reports whether a run may find out that a pod is gone. --unlock-stale works only in a real pod, as in
+// e2e/cluster, so the test sends the request itself.
+func sawPodGone(t *testing.T, j *job) bool {
+	_, err := j.client(t).CoreV1().Pods(j.namespace).Get(t.Context(), "gone", metav1.GetOptions{})
+	return apierrors.IsNotFound(err)
 }
 
 // client returns a client with the run's own permissions.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/state/stacklock"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
@@ -32,6 +33,10 @@ func (c Clients) Phase(ctx context.Context, name string) (lock.PodPhase, error) 
 		return lock.PodFailed, nil
 	}
 	return lock.PodPhase(runnerPhase(pod)), err
+}
+
+func (c Clients) checkLock(ctx context.Context, o naming.Object) (lock.Finding, error) {
+	return stacklock.Checker{Leases: c.Leases, Pods: c.Pods, Launched: c.Phase}.Check(ctx, o, naming.Suffix(o))
 }
 
 // Holder returns the Job that holds a lease, and whether one of its pods is running. Use it as
@@ -99,7 +104,7 @@ func (c Clients) holders(ctx context.Context, o naming.Object, now time.Time) (l
 // c. An object without a lock has the verdict lock.Free. An error comes from the API server.
 //
 // Sweep needs only a few requests: it lists Leases and then pods, so that no pod is read before the
-// lock that names it.
+// lock that names it. It knows only launched pods, so the lock of a run with --unlock-stale is foreign to it.
 //
 // Deprecated: A pass judges the lock of its own object, and the next Job releases a stale lock.
 func Sweep(ctx context.Context, c Clients, objects []naming.Object) (map[naming.Object]lock.Finding, error) {

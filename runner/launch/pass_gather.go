@@ -15,7 +15,6 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
-	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/backup"
@@ -106,8 +105,7 @@ func (p *pass) assess(ctx context.Context) (err error) {
 }
 
 func (p *pass) gatherLock(ctx context.Context) error {
-	owns := func(pod string) bool { return naming.OwnsPod(p.id, pod) }
-	found, err := lock.Check(ctx, p.Clients.Leases, naming.LockLease(naming.Suffix(p.id)), owns, p.Clients.Phase)
+	found, err := p.Clients.checkLock(ctx, p.id)
 	p.seen.Lock = &found
 	return err
 }

@@ -15,12 +15,12 @@ const minBetween = 6 * time.Second
 // the budget. Create one with [NewStop]; the zero value is not usable. A Stop is safe for
 // concurrent use.
 type Stop struct {
-	budget    time.Duration
 	requested context.Context // ends with the request and has its cause
 	request   context.CancelCauseFunc
 
-	mu sync.Mutex
-	at time.Time // time of the request
+	mu     sync.Mutex
+	budget time.Duration
+	at     time.Time // time of the request
 }
 
 // NewStop returns a stop that has not been requested yet. The budget starts with the request.
@@ -44,7 +44,18 @@ func (s *Stop) Request(cause error) bool {
 }
 
 // Budget returns how long a run may take after the request.
-func (s *Stop) Budget() time.Duration { return s.budget }
+func (s *Stop) Budget() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.budget
+}
+
+// SetBudget changes the budget, for a run that learns it only after its start. It must come before the first child.
+func (s *Stop) SetBudget(budget time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.budget = budget
+}
 
 // Done returns a channel that is closed when the stop is requested.
 func (s *Stop) Done() <-chan struct{} { return s.requested.Done() }
@@ -91,7 +102,7 @@ func newLadder(budget time.Duration) ladder {
 // ladder returns the times for a child that is asked to end now, when part of the budget may be
 // used up already.
 func (s *Stop) ladder() ladder {
-	l := newLadder(s.budget)
-	used := time.Since(s.Deadline().Add(-s.budget))
+	l := newLadder(s.Budget())
+	used := time.Since(s.Deadline().Add(-s.Budget()))
 	return ladder{again: max(l.again-used, 0), kill: max(l.kill-used, 0)}
 }

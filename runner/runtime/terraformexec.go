@@ -31,7 +31,7 @@ func newTerraformExec(dir, path string, env Environ, stop *Stop) (*tfexec.Terraf
 // waitDelay returns how long a command of terraform-exec may take after its SIGINT. It is never 0,
 // which would mean to wait forever.
 func (s *Stop) waitDelay() time.Duration {
-	return max(min(waitDelay, newLadder(s.budget).kill), time.Millisecond)
+	return max(min(waitDelay, newLadder(s.Budget()).kill), time.Millisecond)
 }
 
 // interruptible runs a command of terraform-exec with a context that ends with the stop. After the

@@ -44,6 +44,7 @@ var (
 	Providers     = define("providers", Input)
 	Refresh       = define("refresh", Input)
 	Replace       = define("replace", Input)
+	Stack         = define("stack", Input)
 	Target        = define("target", Input)
 	Workdir       = define("workdir", Input)
 	Workspace     = define("workspace", Input)
@@ -87,6 +88,7 @@ var (
 	SearchDelay      = define("search-delay", Duty)
 	State            = define("state", Duty)
 	StopTimeout      = define("stop-timeout", Duty)
+	UnlockStale      = define("unlock-stale", Duty)
 )
 
 // All has every flag by its name.

@@ -45,7 +45,7 @@ func TestRunnerRules(t *testing.T) {
 		got = append(got, fmt.Sprint(asked.Resource, verbs))
 	}
 	want := []string{
-		"secrets[get list create update delete]", "configmaps[create]", "events[create]", "pods[]", "serviceaccounts[]",
+		"secrets[get list create update delete]", "configmaps[create]", "events[create]", "pods[get]", "serviceaccounts[]",
 		"leases[get create update]", "jobs[]", "roles[]",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/captf/captf-runner/internal/options/setting"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
@@ -176,8 +176,7 @@ func (s *Settings) expandHome(home string) {
 
 // podNamespace returns the namespace of this pod, or "" outside of a pod.
 func podNamespace(getenv func(string) string) string {
-	data, _ := os.ReadFile("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
-	return cmp.Or(getenv("KUBE_NAMESPACE"), strings.TrimSpace(string(data)))
+	return cmp.Or(getenv("KUBE_NAMESPACE"), pod.Self().Namespace())
 }
 
 // String names the state in messages. It is empty until the type of the backend is known.

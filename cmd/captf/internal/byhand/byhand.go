@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/alias"
+	"github.com/captf/captf-runner/internal/state/stacklock"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -55,8 +56,7 @@ func (s Stack) Labels() (map[string]string, error) {
 
 // CheckLock returns the verdict on the state's lock.
 func (s Stack) CheckLock(ctx context.Context) (lock.Finding, error) {
-	owns := func(pod string) bool { return naming.OwnsPod(s.Object, pod) }
-	return lock.Check(ctx, s.Clients.Leases, naming.LockLease(s.Suffix), owns, s.Clients.Phase)
+	return stacklock.Checker{Leases: s.Clients.Leases, Pods: s.Clients.Pods, Launched: s.Clients.Phase}.Check(ctx, s.Object, s.Suffix)
 }
 
 // Locked calls work while it holds the lock for an operation. It takes over the lock with the ID stale, if there is one.

@@ -58,6 +58,9 @@ func (t *Tracker) holdsOwn() bool {
 	return t.child.lock != "" && !t.released && t.holder.ID == t.child.lock
 }
 
+// mayHaveLeft reports whether a lock of this run may outlast it.
+func (t *Tracker) mayHaveLeft() bool { return t.holdsOwn() || t.maybeHeld || t.child.leftUnseen() }
+
 // Reopen prepares the state for the next command after one has failed, and returns an error if no
 // runtime may open it. Once no process of the child is left, it releases the child's lock, unless the
 // state is damaged: then only that lock keeps a runtime from erasing it.

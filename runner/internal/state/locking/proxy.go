@@ -121,7 +121,7 @@ func (p *Proxy) probe(ctx context.Context) (lock.Unlock, error) {
 // Leave releases the Lease, unless the real lock may be held by this run or a dead one.
 func (p *Proxy) Leave(ctx context.Context) {
 	t := p.behind
-	if p.id == "" || len(p.dead) > 0 || t.holdsOwn() || t.maybeHeld || t.child.leftUnseen() {
+	if p.id == "" || len(p.dead) > 0 || t.mayHaveLeft() {
 		return
 	}
 	ctx, cancel := timeout.AfterStep(ctx, t.steps.Stop)

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -30,7 +31,7 @@ type Store struct {
 	Stack   naming.Object
 }
 
-func (s Store) name() string { return "captf-require-approval-" + naming.Suffix(s.Stack) }
+func (s Store) name() string { return approval.RequirementSecret(naming.Suffix(s.Stack)) }
 
 // Read returns the UID of the requirement, or "" if the stack has none.
 func (s Store) Read(ctx context.Context) (types.UID, error) {

@@ -1,0 +1,84 @@
+package backend
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// otherAccess has the settings of the kubernetes backend that lead to a cluster in another way than the pod's account.
+var otherAccess = []string{"config_path", "config_paths", "config_context", "config_context_cluster", "config_context_auth_info", "host"}
+
+// Stack is what --stack stands for.
+type Stack struct {
+	naming.Object
+	config []string // as --backend-config takes it
+}
+
+// NewStack returns the stack that captf starts under a plain name.
+func NewStack(name, namespace string) (*Stack, error) {
+	object := naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: name, Cluster: name}
+	config, err := naming.BackendConfig(object)
+	if err != nil {
+		return nil, failure.Usagef("--stack: %w", err)
+	}
+	return &Stack{object, config}, nil
+}
+
+// Complete returns the stack's settings followed by the given ones, or an error if they contradict each other.
+func (s *Stack) Complete(given []string, getenv func(string) string) ([]string, error) {
+	if namespace := getenv("KUBE_NAMESPACE"); namespace != "" && namespace != s.Namespace {
+		return nil, s.contradiction("KUBE_NAMESPACE")
+	}
+	config := slices.Clone(s.config)
+	for _, pair := range given {
+		key, value, _ := strings.Cut(pair, "=")
+		key = strings.TrimSpace(key)
+		if s.contradicts(key, value) {
+			return nil, s.contradiction("--backend-config " + key)
+		}
+		if !s.sets(key) {
+			config = append(config, pair)
+		}
+	}
+	return config, nil
+}
+
+// CheckBlock returns an error if the backend block of the root in dir names another state. The block may be nil.
+func (s *Stack) CheckBlock(block *root.Backend, dir string) error {
+	if block == nil || block.Type != "kubernetes" { // Declare judges the type
+		return nil
+	}
+	values, unknown := block.Settings(dir)
+	for _, key := range slices.Concat(slices.Sorted(maps.Keys(values)), unknown) {
+		if s.contradicts(key, values[key]) {
+			return s.contradiction(fmt.Sprintf("%s in the backend block of %s", key, block.File))
+		}
+	}
+	return nil
+}
+
+func (s *Stack) sets(key string) bool {
+	return slices.ContainsFunc(s.config, func(pair string) bool { return strings.HasPrefix(pair, key+"=") })
+}
+
+func (s *Stack) contradicts(key, value string) bool {
+	differs := s.sets(key) && !slices.Contains(s.config, key+"="+value)
+	return differs || slices.Contains(otherAccess, key)
+}
+
+func (s *Stack) contradiction(what string) error {
+	return failure.Usagef("%s contradicts --stack %s, whose state is the Secret %s/%s in this pod's cluster: "+
+		"to use the state of that setting, give --unlock-stale in place of --stack; otherwise remove the setting",
+		what, s.Name, s.Namespace, naming.StateSecret(naming.Suffix(s.Object), 0))
+}
+
+// Flags returns the flags that --stack stands for.
+func (s *Stack) Flags() string {
+	return "--unlock-stale --backend-config=" + strings.Join(s.config, " --backend-config=")
+}

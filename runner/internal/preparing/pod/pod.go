@@ -1,0 +1,44 @@
+// Package pod finds out which pod the runner is in, and what follows from that pod's spec.
+package pod
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/runner/lock"
+)
+
+// Pod has the fields of a pod that the runner needs. The type of k8s.io/api would add 3 MB to the binary.
+type Pod struct {
+	Metadata struct{ Name, UID string }
+	Spec     struct {
+		Containers, InitContainers, EphemeralContainers []container
+		TerminationGracePeriodSeconds                   int64
+	}
+	Status struct{ Phase lock.PodPhase }
+}
+
+type container struct{ RestartPolicy string }
+
+// Decode reads a pod as the API server sends it.
+func Decode(data []byte) (*Pod, error) {
+	p := &Pod{}
+	if err := json.Unmarshal(data, p); err != nil {
+		return nil, fmt.Errorf("decode pod: %w", err)
+	}
+	return p, nil
+}
+
+// RunsAlone reports whether nothing else can run in the pod beside the process with this ID, and its children.
+func (p *Pod) RunsAlone(pid int) bool {
+	hasSidecar := slices.ContainsFunc(p.Spec.InitContainers, func(c container) bool { return c.RestartPolicy == "Always" })
+	return pid == 1 && len(p.Spec.Containers) == 1 && !hasSidecar && len(p.Spec.EphemeralContainers) == 0
+}
+
+// StopTimeout returns how long a run may take to stop, so that it has ended well before the kubelet kills it.
+func (p *Pod) StopTimeout() time.Duration {
+	grace := time.Duration(p.Spec.TerminationGracePeriodSeconds) * time.Second
+	return grace - min(grace/3, 30*time.Second)
+}

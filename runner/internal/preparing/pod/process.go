@@ -1,0 +1,105 @@
+package pod
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+)
+
+// Process is what the runner knows of its place without a request.
+type Process struct {
+	PID     int
+	Host    string
+	Account string // the folder in which the kubelet mounts the ServiceAccount
+}
+
+// Self returns this process.
+func Self() Process {
+	host, _ := os.Hostname() // without one, it is not that of the pod
+	return Process{PID: os.Getpid(), Host: host, Account: "/var/run/secrets/kubernetes.io/serviceaccount"}
+}
+
+// Namespace returns that of the process's pod, or "" outside of a pod.
+func (p Process) Namespace() string {
+	data, _ := os.ReadFile(filepath.Join(p.Account, "namespace"))
+	return strings.TrimSpace(string(data))
+}
+
+// Reader reads the pods of the namespace that has the state.
+type Reader interface {
+	Namespace() string
+	Pod(ctx context.Context, name string) (*Pod, error)
+}
+
+// Find returns the pod of the process. It proves what a later run relies on: that the host name in this run's
+// lock leads to this pod, in the cluster and the namespace of the state. If that is not so, the error is a usage error.
+func (p Process) Find(ctx context.Context, pods Reader) (*Pod, error) {
+	token, err := os.ReadFile(filepath.Join(p.Account, "token"))
+	if err != nil {
+		return nil, Unfit("this is no pod with the token of a ServiceAccount: %w", err)
+	}
+	bound, err := parseToken(string(token))
+	switch {
+	case err != nil:
+		return nil, Unfit("%w", err)
+	case bound.Namespace != pods.Namespace():
+		return nil, Unfit("this pod is in namespace %s, but the state is in %s", bound.Namespace, pods.Namespace())
+	case bound.Pod.Name != p.Host:
+		return nil, Unfit("a lock names only its host, and the host name %q is not the name of pod %s, as with hostNetwork, hostname, "+
+			"an indexed Job or a name of over 63 characters", p.Host, bound.Pod.Name)
+	}
+	found, err := pods.Pod(ctx, bound.Pod.Name)
+	switch {
+	case apierrors.IsForbidden(err):
+		return nil, Unfit("the account needs the right to get pods, which deploy/rbac.yaml grants: %w", err)
+	case absent.Is(err):
+		return nil, Unfit("the state's cluster has no pod %s", bound.Pod.Name)
+	case err != nil:
+		return nil, err
+	case found.Metadata.UID != bound.Pod.UID:
+		return nil, Unfit("pod %s in the state's cluster is not this pod: it has another UID", bound.Pod.Name)
+	}
+	return found, nil
+}
+
+// Unfit returns the usage error for a run in which --unlock-stale cannot work, for this cause.
+func Unfit(format string, args ...any) error {
+	return failure.Usagef("--unlock-stale cannot work here: %w; change that, or give --unlock-stale=false", fmt.Errorf(format, args...))
+}
+
+// binding is the claim in which a token names its pod.
+type binding struct {
+	Namespace string
+	Pod       struct{ Name, UID string }
+}
+
+var errUnbound = errors.New("the token of the ServiceAccount names no pod")
+
+// parseToken does not check the signature, because the API server confirms the pod. Its error never quotes the token.
+func parseToken(token string) (binding, error) {
+	parts := strings.Split(token, ".")
+	if len(parts) != 3 {
+		return binding{}, errUnbound
+	}
+	var claims struct {
+		Bound binding `json:"kubernetes.io"`
+	}
+	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
+	if err == nil {
+		err = json.Unmarshal(payload, &claims)
+	}
+	if err != nil || claims.Bound.Pod.Name == "" || claims.Bound.Pod.UID == "" {
+		return binding{}, errUnbound
+	}
+	return claims.Bound, nil
+}

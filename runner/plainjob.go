@@ -1,0 +1,89 @@
+package runner
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+)
+
+// plainJob has what --stack and --unlock-stale add to a run, whose Job no launcher has made.
+type plainJob struct {
+	process pod.Process
+	cluster *kubernetes.Backend // nil unless the run has access to Secrets
+	stack   *backend.Stack      // nil without --stack
+	pod     *locking.Pod        // nil without --unlock-stale
+	turn    *locking.Turn       // likewise; it is set by wire
+}
+
+// expandStack adds the settings that --stack stands for to those of --backend-config.
+func expandStack(s *setup, o *Options) (err error) {
+	if o.Stack == "" {
+		return nil
+	}
+	namespace := s.plain.process.Namespace()
+	if namespace == "" {
+		return failure.Usagef("--stack works in a pod with the token of a ServiceAccount: elsewhere, use captf launch, or name the state with --backend-config")
+	}
+	s.plain.stack, err = backend.NewStack(o.Stack, namespace)
+	if err != nil {
+		return err
+	}
+	o.BackendConfig, err = s.plain.stack.Complete(o.BackendConfig, func(name string) string { return input.Getenv(s.host.Environ, name) })
+	return err
+}
+
+// findPod reads the run's own pod, for --unlock-stale.
+func findPod(ctx context.Context, s *setup, o Options) error {
+	switch {
+	case !o.UnlockStale:
+		return nil
+	case s.settings.Kind != "kubernetes":
+		return pod.Unfit("the state is not in Secrets, so nothing keeps a late write of a dead pod out of it")
+	case o.DryRun:
+		return nil
+	case s.plain.cluster == nil:
+		return pod.Unfit("%w", kubernetes.ErrNoAccess)
+	}
+	var own *pod.Pod
+	err := s.askCluster(ctx, "reading this pod", func(ctx context.Context) (err error) {
+		own, err = s.plain.process.Find(ctx, s.plain.cluster)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	s.plain.pod = &locking.Pod{Name: own.Metadata.Name, Alone: own.RunsAlone(s.plain.process.PID)}
+	if o.StopTimeoutFromPod {
+		s.steps.Stop.SetBudget(own.StopTimeout())
+	}
+	return nil
+}
+
+// awaitTurn returns once the run may work on the state. Whatever an earlier run may still write, such as the journal
+// and the approvals, must be read only afterwards.
+func (s *setup) awaitTurn(ctx context.Context) error {
+	if err := s.checkStack(ctx); err != nil || s.plain.turn == nil {
+		return err
+	}
+	if err := s.plain.turn.Enter(ctx); err != nil || s.steps.Budget.Used == 0 {
+		return err
+	}
+	return s.checkStack(ctx) // a launcher may have come during the wait
+}
+
+func (s *setup) checkStack(ctx context.Context) error {
+	if s.plain.stack == nil {
+		return nil
+	}
+	if s.plain.cluster == nil {
+		return failure.Usagef("--stack: %w", kubernetes.ErrNoAccess)
+	}
+	return s.askCluster(ctx, "checking the stack", func(ctx context.Context) error {
+		return s.plain.cluster.CheckStack(ctx, s.plain.stack, s.request.Op)
+	})
+}

@@ -1,0 +1,124 @@
+package runner
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func kubernetesBlock(setting string) string {
+	return "terraform {\n  backend \"kubernetes\" { " + setting + " }\n}\n"
+}
+
+// newStackDryRun has the real settings of --stack, with which it must make no request.
+func newStackDryRun(t *testing.T) *podRun {
+	r := newPodRun(t)
+	r.options.Stack = "prod"
+	r.options.BackendConfig = nil
+	r.options.DryRun = true
+	return r
+}
+
+func TestStackStandsForTheSettingsOfALaunch(t *testing.T) {
+	r := newStackDryRun(t)
+	r.options.BackendConfig = []string{"namespace=ns"}
+	r.write("src/main.tf", kubernetesBlock("in_cluster_config = true"))
+	want, _ := naming.BackendConfig(naming.Object{Kind: naming.Cluster, Namespace: "ns", Name: "prod", Cluster: "prod"})
+	if diff := cmp.Diff(want, r.ends(result.ExitDone).steps.Args.BackendConfig); diff != "" {
+		t.Errorf("settings (-launch +runner):\n%s", diff)
+	}
+}
+
+func TestStackRefusesWhatContradictsIt(t *testing.T) {
+	flag := func(setting string) func(*podRun) {
+		return func(r *podRun) { r.options.BackendConfig = []string{setting} }
+	}
+	block := func(setting string) func(*podRun) {
+		return func(r *podRun) { r.write("src/main.tf", kubernetesBlock(setting)) }
+	}
+	for says, change := range map[string]func(*podRun){
+		"secret_suffix contradicts":          flag("secret_suffix=prod"),
+		"namespace contradicts":              flag(" namespace=other"),
+		"labels contradicts":                 flag("labels={}"),
+		"in_cluster_config contradicts":      flag("in_cluster_config=false"),
+		"config_path contradicts":            flag("config_path=kubeconfig"),
+		"secret_suffix in the backend block": block(`secret_suffix = "old"`),
+		"namespace in the backend block":     block("namespace = var.namespace"),
+		`declares backend "s3"`:              func(r *podRun) { r.write("src/main.tf", "terraform {\n  backend \"s3\" {}\n}\n") },
+		"KUBE_NAMESPACE contradicts":         func(r *podRun) { r.environ = []string{"KUBE_NAMESPACE=other"} },
+		"--backend http contradicts":         func(r *podRun) { r.options.Backend = "http" },
+		"not a DNS subdomain":                func(r *podRun) { r.options.Stack = "Prod" },
+		"--stack works in a pod":             func(r *podRun) { r.process.Account = r.dir },
+		"leave out --stack":                  func(r *podRun) { r.options.Local, r.options.Root = true, "" },
+	} {
+		t.Run(says, func(t *testing.T) {
+			r := newStackDryRun(t)
+			change(r)
+			r.ends(result.ExitUsage, says)
+		})
+	}
+}
+
+func newStackRun(t *testing.T) *podRun {
+	r := newPodRun(t)
+	r.stack, _ = backend.NewStack("prod", "ns")
+	return r
+}
+
+func TestStackStartsNoStateBesideANamesake(t *testing.T) {
+	const resource = `{"mode": "managed", "type": "terraform_data", "name": "a", "instances": [{"attributes": {"id": "1"}}]}`
+	for suffix, owner := range map[string]string{"prod": "", "0123-m": "prod"} {
+		r := newStackRun(t)
+		r.state("staging", "staging", resource)
+		r.ends(reachedInit)
+		r.state(suffix, owner, resource)
+		r.ends(result.ExitUsage, "--backend-config=secret_suffix="+suffix)
+		r.state("s", "prod", "")
+		r.ends(result.ExitUsage, "would start a new state")
+		r.state("s", "prod", resource)
+		r.ends(reachedInit)
+	}
+}
+
+func TestStackOnlyReadsWhatALauncherLooksAfter(t *testing.T) {
+	for _, secret := range []string{"captf-applied-s", "captf-unfinished-s", "captf-targeted-s", "captf-require-approval-s"} {
+		r := newStackRun(t)
+		r.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: secret}})
+		for _, op := range []naming.Op{naming.Apply, naming.Destroy, naming.Refresh, naming.Recover} {
+			r.options.Op = op
+			r.ends(result.ExitUsage, "only plan and drift", "--backend-config=secret_suffix="+naming.Suffix(r.stack.Object))
+		}
+		r.options.PlanKeyFile = r.process.Account + "/token"
+		for _, op := range []naming.Op{naming.Plan, naming.Drift} {
+			r.options.Op = op
+			r.ends(reachedInit)
+		}
+	}
+}
+
+func TestStackIsCheckedAgainAfterAWait(t *testing.T) {
+	r := newStackRun(t)
+	r.turnOf("old")
+	r.pod("old", lock.PodRunning, oneRunner)
+	r.at(2, "GET pods/old", func() {
+		r.pod("old", lock.PodSucceeded, oneRunner)
+		r.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-s"}})
+	})
+	r.ends(result.ExitUsage, "requires an approval")
+	r.wantRecord("", "")
+}
+
+func TestStackThatCannotBeCheckedIsNotRun(t *testing.T) {
+	for request, says := range map[string]string{"GET secrets": "list the states", "GET secrets/captf-require-approval-s": "captf-require-approval-s"} {
+		r := newStackRun(t)
+		r.fail(request, http.StatusInternalServerError)
+		r.ends(result.ExitRetry, says)
+	}
+}
