@@ -1,15 +1,14 @@
-# The root of the examples, as a controller would render it for one object. It calls the module in the image.
+# The root module of the examples. For one of your own, run: kubectl create configmap demo-root --from-file=FOLDER
 apiVersion: v1
-kind: Secret
+kind: ConfigMap
 metadata:
   name: demo-root
-stringData:
-  main.tf.json: |
-    {
-      "terraform": {"backend": {"kubernetes": {}}},
-      "variable": {"greeting": {"type": "string"}},
-      "module": {"this": {"source": "/captf/module", "greeting": "${var.greeting}"}},
-      "output": {"greeting": {"value": "${module.this.greeting}"}}
+data:
+  main.tf: |
+    resource "terraform_data" "greeting" {
+      input = "hello from a Job"
     }
-  terraform.tfvars.json: |
-    {"greeting": "hello from a Job"}
+
+    output "greeting" {
+      value = terraform_data.greeting.output
+    }

@@ -19,11 +19,11 @@ func deploy(tb testing.TB, elem ...string) string {
 	return filepath.Join(append([]string{tools.Root(tb), "deploy"}, elem...)...)
 }
 
-// exampleJob reads the Job of an operation from deploy/examples.
-func exampleJob(tb testing.TB, op string) *batchv1.Job {
+// exampleJob reads a Job from deploy/examples.
+func exampleJob(tb testing.TB, name string) *batchv1.Job {
 	tb.Helper()
 	job := &batchv1.Job{}
-	readExample(tb, op, job)
+	readExample(tb, name, job)
 	return job
 }
 

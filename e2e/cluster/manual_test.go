@@ -71,6 +71,12 @@ tofu -chdir=envs/prod init
 tofu -chdir=envs/prod apply -auto-approve`, "move-in.md", "plans.md", "outputs.md", "edit-state.md")
 }
 
+func TestJobPage(t *testing.T) {
+	t.Parallel()
+	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "demo", "--wait=false", "--ignore-not-found") })
+	followPages(t, `cd "$PROJECT"`, "job.md")
+}
+
 // followPages runs the console blocks of pages in one shell, after the commands in before. Each command
 // must succeed and print the lines that its page shows, where … stands for any text.
 func followPages(t *testing.T, before string, pages ...string) {

@@ -5,6 +5,7 @@ package cluster
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -71,13 +72,14 @@ func (l *podLog) all() map[string]*corev1.Pod {
 	return maps.Clone(l.pods)
 }
 
-// of returns the pods of a Job.
+// of returns the pods of a Job, oldest first.
 func (l *podLog) of(job string) (pods []*corev1.Pod) {
 	for _, pod := range l.all() {
 		if pod.Labels["batch.kubernetes.io/job-name"] == job {
 			pods = append(pods, pod)
 		}
 	}
+	slices.SortFunc(pods, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	return pods
 }
 

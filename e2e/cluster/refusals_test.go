@@ -141,12 +141,18 @@ func (s *subject) restoreRescued(t *testing.T) {
 	z := gzip.NewWriter(&packed)
 	_, _ = z.Write(state)
 	_ = z.Close()
-	backup := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "demo-backup"}, Data: map[string][]byte{"tfstate": packed.Bytes()}}
+	backup := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "demo-backup"}, Data: map[string][]byte{"0": packed.Bytes()}}
 	if _, err := s.client.CoreV1().Secrets(s.object.Namespace).Create(t.Context(), backup, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	s.render(t, quick)
-	e := s.run(t, naming.Restore)
+	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+root)
+	e := s.run(t, naming.Restore, func(job *batchv1.Job) {
+		setFlag(job, "--restore-chunks=1")
+		setFlag(job, "--restore-resources=1")
+		pod := &job.Spec.Template.Spec
+		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "backup", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: backup.Name}}})
+		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "backup", MountPath: naming.ConfigPath + "/restore"})
+	})
 	if !succeeded(e) || handedDown(e) != string(result.OutcomeReleased) {
 		t.Fatalf("the restore ended so: %s", e)
 	}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	batchv1 "k8s.io/api/batch/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
@@ -103,7 +102,7 @@ func TestApprovedApplyOutlivesAnEvictionAndALostNode(t *testing.T) {
 
 	d := l.begin(t, "apply", append(flags, "--approve", hash)...)
 	d.says(t, "time_sleep.eviction: Creating")
-	l.evict(t)
+	l.evictPod(t, l.activeJob(t))
 	d.says(t, "time_sleep.node_loss: Creating")
 	l.awaitJournal(t, "time_sleep.node_loss")
 	l.loseNode(t, func() { d.says(t, "retry 2 of 3") })
@@ -162,15 +161,6 @@ func (l *launcher) activeJob(t *testing.T) *batchv1.Job {
 		t.Fatal("no Job is active")
 	}
 	return &jobs.Items[i]
-}
-
-// evict does what kubectl drain does to the pod of the active Job.
-func (l *launcher) evict(t *testing.T) {
-	t.Helper()
-	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: l.pod(t, l.activeJob(t))}}
-	if err := l.client.CoreV1().Pods(l.object.Namespace).EvictV1(t.Context(), eviction); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // loseNode kills the kubelet and the container of the active Job, and deletes the Node, as a cloud does once its machine

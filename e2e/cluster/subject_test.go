@@ -112,23 +112,7 @@ resource "terraform_data" "balloon" {
 }
 `
 
-// render writes the root's Secret. The variables are JSON.
-func (s *subject) render(t *testing.T, variables string) {
-	t.Helper()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "demo-root"}, StringData: map[string]string{
-		"main.tf": root, "terraform.tfvars.json": variables,
-	}}
-	secrets := s.client.CoreV1().Secrets(s.object.Namespace)
-	_, err := secrets.Update(t.Context(), secret, metav1.UpdateOptions{})
-	if err != nil {
-		_, err = secrets.Create(t.Context(), secret, metav1.CreateOptions{})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// job returns the example Job of an operation, with the settings that a controller would use for this object.
+// job returns the Job of backend-flags.yaml, with the settings that a controller would use for this object.
 func (s *subject) job(t *testing.T, op naming.Op, changes ...func(*batchv1.Job)) *batchv1.Job {
 	t.Helper()
 	s.attempt++
@@ -140,8 +124,9 @@ func (s *subject) job(t *testing.T, op naming.Op, changes ...func(*batchv1.Job))
 	if err != nil {
 		t.Fatal(err)
 	}
-	job := exampleJob(t, string(op))
+	job := exampleJob(t, "backend-flags")
 	job.Name = name
+	setFlag(job, "--op="+string(op))
 	for _, setting := range settings {
 		setFlag(job, "--backend-config="+setting)
 	}

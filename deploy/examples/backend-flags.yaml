@@ -1,19 +1,14 @@
-# Updates the state to match the real resources, and changes nothing else.
+# A Job as a controller writes it: it names the state with the backend's flags, and is handed the ID of a stale lock.
+# It applies the root in root.yaml to a state of its own. apply.yaml is the short way.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: demo-refresh
+  name: demo-backend-flags
 spec:
-  # No retry in the same Job: a second pod would be blocked by the lock of the first. Create a new Job instead.
+  # Whoever creates this Job also creates the next one, with the ID of the lock that this one may leave.
   backoffLimit: 0
   podReplacementPolicy: Failed
   activeDeadlineSeconds: 3600
-  podFailurePolicy:
-    rules:
-      # Exit codes 1, 2 and 4 would fail again with the same inputs, or need a person. After 3, or if the pod is lost,
-      # a new Job can succeed.
-      - action: FailJob
-        onExitCodes: {containerName: runner, operator: In, values: [1, 2, 4]}
   template:
     spec:
       serviceAccountName: captf-runner
@@ -27,7 +22,7 @@ spec:
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        # Uses this version of the runner, whichever one the module's image has.
+        # Uses this version of the runner, whichever one the image below has.
         - name: copy
           image: localhost/captf-runner:dev
           imagePullPolicy: IfNotPresent
@@ -40,19 +35,17 @@ spec:
             - {name: bin, mountPath: /captf/bin}
       containers:
         - name: runner
-          image: localhost/captf-example-bare-opentofu:dev
+          image: localhost/captf-opentofu:dev
           imagePullPolicy: IfNotPresent
           command: [/captf/bin/captf-runner, run]
           args:
-            - --op=refresh
-            # The state of TerraformCluster demo in namespace demo, under the name that captf uses. The suffix is the
-            # first 16 digits of `printf %s demo/TerraformCluster/demo | sha256sum`, then -c. Do not change the suffix or
-            # the labels while the state exists.
-            - --backend-config=secret_suffix=f00c8001457fd006-c
+            - --op=apply
+            - --root=/src
+            # The state is the Secret tfstate-default-by-hand. Do not change the suffix or the labels while it exists.
+            - --backend-config=secret_suffix=by-hand
             - --backend-config=namespace=$(NAMESPACE)
             - --backend-config=in_cluster_config=true
-            - >-
-              --backend-config=labels={"captf.infrastructure.cluster.x-k8s.io/owner-kind"="TerraformCluster","captf.infrastructure.cluster.x-k8s.io/owner-name"="demo","captf.io/managed"="true","cluster.x-k8s.io/cluster-name"="demo","clusterctl.cluster.x-k8s.io/move"=""}
+            - --backend-config=labels={"team"="platform"}
             - --lock-timeout=300
             - --deadline=3600
             - --stop-timeout=570s
@@ -66,7 +59,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
             - name: JOB_UID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
-            # The ID of a lock to release, if its holder is dead: see `captf lock show tc/demo -n demo`.
+            # The ID of a lock whose holder is dead. A run that has waited for the lock in vain names it.
             - {name: CAPTF_FORCE_UNLOCK, value: ""}
           securityContext: *restricted
           resources:
@@ -74,12 +67,12 @@ spec:
             limits: {memory: 1Gi}
           volumeMounts:
             - {name: bin, mountPath: /captf/bin, readOnly: true}
-            - {name: config, mountPath: /captf/config, readOnly: true}
+            - {name: root, mountPath: /src, readOnly: true}
             - {name: work, mountPath: /captf/work}
       volumes:
         - name: bin
           emptyDir: {}
         - name: work
           emptyDir: {}
-        - name: config
-          secret: {secretName: demo-root}
+        - name: root
+          configMap: {name: demo-root}
