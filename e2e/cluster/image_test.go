@@ -116,12 +116,12 @@ func machine(t *testing.T, of v1.Image) elf.Machine {
 	}
 }
 
-// TestExampleImagesAreGood checks the example images like `captf image check`.
+// TestExampleImagesAreGood checks the stock and example images like `captf image check`.
 func TestExampleImagesAreGood(t *testing.T) {
 	t.Parallel()
 	for _, runtime := range tools.Sample(t, runtimes) {
-		for _, example := range []string{"bare", "mirror"} {
-			name := "localhost/captf-example-" + example + "-" + runtime + ":dev"
+		for _, kind := range []string{"captf-", "captf-example-bare-", "captf-example-mirror-"} {
+			name := "localhost/" + kind + runtime + ":dev"
 			opened, err := image.Open(t.Context(), filepath.Join(tools.Root(t), ".tools", "layout"),
 				image.Options{Platform: "linux/" + goruntime.GOARCH, Name: name, Scratch: t.TempDir()})
 			if err != nil {

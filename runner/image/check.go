@@ -40,7 +40,7 @@ func (i *Image) Check(ctx context.Context, run bool) (all []Finding) {
 	module := i.checkModule()
 	all = append(all, module...)
 	all = append(all, i.checkLinks()...)
-	if !Failed(module) {
+	if i.hasModule() && !Failed(module) {
 		all = append(all, i.checkProviders(version.kind)...)
 	}
 	all = append(all, i.checkProviderLoaders()...)
@@ -68,8 +68,18 @@ func bad(subject, format string, args ...any) Finding {
 	return Finding{subject, Bad, fmt.Sprintf(format, args...)}
 }
 
+// hasModule reports whether anything is at the module's path, even a broken link.
+func (i *Image) hasModule() bool {
+	parent, _, _ := i.resolve(path.Dir(naming.ModulePath))
+	_, found := i.Files[path.Join(parent, path.Base(naming.ModulePath))]
+	return found
+}
+
 // checkModule makes the same checks as the runner before its first step.
 func (i *Image) checkModule() []Finding {
+	if !i.hasModule() {
+		return []Finding{good("module", "there is none at %s, so each Job has to bring its own root", naming.ModulePath)}
+	}
 	if _, f, ok := i.resolve(naming.ModulePath); !ok || !f.Mode.IsDir() {
 		return []Finding{bad("module", "%s is not a folder: copy the module there", naming.ModulePath)}
 	}

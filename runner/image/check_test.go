@@ -20,7 +20,11 @@ func TestDefects(t *testing.T) {
 		{"a runtime that says nothing", func(c *content) { c.files["captf/runtime"] = entry{mode: 0o755, text: "#!/bin/sh\n"} }, "error runtime /captf/runtime is neither OpenTofu nor Terraform: asked for its version, it prints \"\""},
 		{"a runtime that fails", func(c *content) { c.files["captf/runtime"] = entry{mode: 0o755, text: "#!/bin/sh\necho no; exit 3\n"} }, "error runtime /captf/runtime does not start: exit status 3: no"},
 		{"a link into nothing", func(c *content) { c.files["captf/runtime"] = entry{mode: 0o777, link: "/usr/bin/tofu"} }, "error runtime /captf/runtime is missing"},
-		{"no module", func(c *content) { delete(c.files, "captf/module/"); c.empty() }, "error module /captf/module is not a folder"},
+		{"a broken link as module", func(c *content) {
+			delete(c.files, "captf/module/")
+			c.empty()
+			c.files["captf/module"] = entry{mode: 0o777, link: "/src"}
+		}, "error module /captf/module is not a folder"},
 		{"an empty module", func(c *content) { c.empty() }, "error module /captf/module has no .tf"},
 		{"a broken module", func(c *content) { c.files["captf/module/main.tf"] = entry{mode: 0o644, text: "resource {"} }, "error module /captf/module has files that cannot be parsed"},
 		{"a module with a backend", func(c *content) { c.add("captf/module/b.tf", "terraform {\n backend \"s3\" {}\n}\n") }, "warning module it declares a backend"},
@@ -101,5 +105,16 @@ func TestNotStarted(t *testing.T) {
 	c.arch = "s390x"
 	if found := looked(t, c).Check(t.Context(), true); Failed(found) {
 		t.Errorf("of another platform: %v", found)
+	}
+}
+
+func TestModuleIsOptional(t *testing.T) {
+	c := complete()
+	delete(c.files, "captf/module/")
+	c.empty()
+	for _, f := range looked(t, c).Check(t.Context(), true) {
+		if f.Level != Good {
+			t.Errorf("%s: %s %s", f.Level, f.Subject, f.Message)
+		}
 	}
 }
