@@ -143,6 +143,11 @@ func (e Evidence) outcome() Outcome {
 		o.Source = SourceConditions
 		return e.withoutResult(o, err)
 	}
+	// A runner cannot replace the ConfigMap, so the result of a pod that was stopped stays there when the next pod succeeds.
+	isOfEarlierPod := e.Complete && e.Source == SourceConfigMap && !res.Succeeded()
+	if isOfEarlierPod {
+		return Outcome{Verdict: Succeeded, Pod: e.Pod, Source: SourceConditions}
+	}
 	o.Result = res
 	if e.Complete && res.Error == nil {
 		o.Verdict = Succeeded // the runner could not write its final result

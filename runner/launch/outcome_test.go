@@ -159,3 +159,11 @@ func TestOutcomeIsBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestCompleteJobIgnoresResultOfStoppedPod(t *testing.T) {
+	const stopped = `{"version":1,"op":"apply","error":{"kind":"interrupted","step":"apply","tail":"signal"}}`
+	got := conclude(Evidence{Complete: true, Source: SourceConfigMap, Document: []byte(stopped)})
+	if want := (Outcome{Verdict: Succeeded, Source: SourceConditions}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
