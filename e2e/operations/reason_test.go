@@ -98,6 +98,7 @@ func TestKilledProvider(t *testing.T) {
 		if e := o.Result.Error; o.Code != result.ExitFailed || e.Reason != result.ReasonProvider {
 			t.Errorf("exit %d, error = %+v; want the provider's\n%s", o.Code, e, o)
 		}
+		harness.CheckText(t, o.LastLine(), []string{"a provider died", "memory"})
 		harness.WantInFlight(t, o, "probe_file.first")
 		harness.WantFree(t, f, o)
 	})

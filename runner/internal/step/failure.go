@@ -12,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/text/incurable"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/plugin"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
@@ -47,7 +48,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
 	f.Tail, f.Resources = r.tail(class, out), failedResources(out)
-	if out.RefusedOwnRefresh() || hasOtherSchema(out) {
+	if out.RefusedOwnRefresh() || hasOtherSchema(out) || r.providerDied(class, out) {
 		f.Tail = hint + "\n" + f.Tail
 	}
 	if signal := o.Exit.SignalName(); signal != "" {
@@ -155,6 +156,13 @@ var otherSchema = lazyregexp.New(`(?s)error\s+marshaling\s+prior\s+state:.*(sche
 // hasOtherSchema reports whether show has met a resource that the plan has not upgraded, because a target left it out.
 func hasOtherSchema(out *runtime.Output) bool { return otherSchema().MatchString(out.Text()) }
 
+// providerDied reports whether a command has failed because a provider's process has ended. A stop causes the same errors.
+func (r *Runner) providerDied(class runtime.Failure, out *runtime.Output) bool {
+	mayBeProvider := class == runtime.FailureProvider || class == runtime.FailureConfig
+	died := func(d runtime.Diagnostic) bool { return plugin.Died(d.Summary, d.Detail) }
+	return mayBeProvider && r.Stop.Cause() == nil && slices.ContainsFunc(out.Diagnostics(), died)
+}
+
 func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	printed := o.Output.Text() + "\n" + o.Output.Tail()
 	onSetup := incurable.Advice(printed)
@@ -166,6 +174,8 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	case staleDigest().MatchString(printed):
 		return "the digest in the DynamoDB lock table is not that of the state in S3, as after a kill between the two writes: " +
 			"once no run is under way, delete the item whose LockID is BUCKET/KEY-md5 from that table, and run again"
+	case r.providerDied(class, o.Output):
+		return "a provider died: unless the log shows a crash, it was probably killed for using too much memory, so raise the limit"
 	case o.Output.RefusedOwnRefresh():
 		return RefreshBug(o.Output)
 	case hasOtherSchema(o.Output):

@@ -101,3 +101,21 @@ func TestLastLineQuotes(t *testing.T) {
 		t.Errorf("%s: %q", f.Reason, got)
 	}
 }
+
+func TestDeadProviderIsToldFromRefusal(t *testing.T) {
+	for d, want := range map[runtime.Diagnostic]bool{
+		{Summary: "Plugin did not respond"}:                                                       true,
+		{Summary: "Request cancelled", Address: "a.b"}:                                            true,
+		{Summary: "Failed to load plugin schemas", Detail: "Plugin did not\nrespond: The plugin"}: true,
+		{Summary: "Plugin error", Detail: "received message larger than max"}:                     false,
+		{Summary: "quota exceeded", Address: "a.b"}:                                               false,
+	} {
+		f, _ := newRunner(io.Discard).judge(Outcome{Exit: runtime.Exit{Code: 1}, Output: &runtime.Output{Errors: []runtime.Diagnostic{d}}})
+		for _, text := range []string{f.Error(), f.Tail} {
+			saysDied := strings.Contains(text, "a provider died") && strings.Contains(text, "memory")
+			if saysDied != want || f.Reason != result.ReasonProvider {
+				t.Errorf("%s: reason %s, %q", d.Summary, f.Reason, text)
+			}
+		}
+	}
+}
