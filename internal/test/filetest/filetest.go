@@ -103,3 +103,27 @@ func WantUnread(t *testing.T, look func(dir string) error) {
 		t.Error("the unread state is gone")
 	}
 }
+
+// Volume replaces dir with these files, laid out as the kubelet does for a ConfigMap. Like a new pod, each call
+// gives the hidden folder another name.
+func Volume(t *testing.T, dir string, files map[string]string) {
+	t.Helper()
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	hidden, err := os.MkdirTemp(dir, "..2026_01_02_15_04_05.")
+	if err != nil {
+		t.Fatal(err)
+	}
+	links := map[string]string{"..data": filepath.Base(hidden)}
+	for name, text := range files {
+		Put(t, filepath.Join(hidden, name), text)
+		top, _, _ := strings.Cut(name, "/")
+		links[top] = "..data/" + top
+	}
+	for name, target := range links {
+		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -158,6 +158,7 @@ func (w *walker) add(path, name string, follow bool) error {
 	}
 	content, err := digest(path, info)
 	if content != "" {
+		name = withoutVolumeTime(name, path)
 		w.inputs["file "+strings.Replace(strings.TrimPrefix(name, "./"), "/./", "/", 1)] = content
 	}
 	return err
@@ -166,7 +167,7 @@ func (w *walker) add(path, name string, follow bool) error {
 // leavesOut reports whether a path belongs to a tool or to the runner, or only gives values to variables, which the plan has already.
 func (w *walker) leavesOut(path string) bool {
 	base := filepath.Base(path)
-	givesValues := filepath.Dir(path) == w.root && w.Root.GivesValues(base)
+	givesValues := publishedIn(path) == w.root && w.Root.GivesValues(base)
 	return slices.Contains(toolFolders, base) || workdir.IsGenerated(base) || givesValues
 }
 
