@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
@@ -18,6 +19,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -40,6 +42,9 @@ func readOptions(s *setup, o *Options) (err error) {
 		return err
 	}
 	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ)...)
+	if err := o.checkCLIArgs(s.host.Environ); err != nil {
+		return err
+	}
 	usesModule := o.Local || (o.Root == "" && !source.LacksModule(o.Module))
 	if usesModule {
 		if err := source.CheckModule(o.Module, s.steps.Hints.Module); err != nil {
@@ -71,6 +76,15 @@ func readOptions(s *setup, o *Options) (err error) {
 		}
 	}
 	return nil
+}
+
+// checkCLIArgs refuses a run that would change more than its environment asks for.
+func (o Options) checkCLIArgs(environ []string) error {
+	if o.Dialect == result.CAPTF { // its contract is to drop such variables
+		return nil
+	}
+	getenv := func(name string) string { return input.Getenv(environ, name) }
+	return refusal(passenv.CheckCLIArgs(getenv, o.Op, &o.Scope, o.ExpectPlan != "" || o.AwaitApproval > 0))
 }
 
 // checkOutputs checks that the rescue directory is writable. It creates the debug log so that only

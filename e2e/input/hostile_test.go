@@ -56,7 +56,7 @@ func (tr *trap) environ() []string {
 		"TF_CLI_ARGS_init=-backend-config=secret_suffix=" + marker,
 		"TF_CLI_ARGS_plan=-destroy -var=content=" + marker,
 		"TF_CLI_ARGS_apply=-destroy -state=" + in("apply.tfstate"),
-		"TF_CLI_ARGS_destroy=-target=probe_file." + marker,
+		"TF_CLI_ARGS_destroy=-x-" + marker,
 		"TF_CLI_ARGS_force-unlock=-x-" + marker,
 		"TF_CLI_ARGS_show=-x-" + marker,
 		"TF_CLI_ARGS_version=-x-" + marker,

@@ -3,15 +3,27 @@ package request
 import (
 	"context"
 	"fmt"
+	"os"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/launch"
 )
+
+// checkCLIArgs refuses a launch whose shell limits the operation with TF_CLI_ARGS, which no Job gets.
+func (o *Options) checkCLIArgs(terminal bool) error {
+	await, _ := o.await(terminal) // building the object reports the error
+	if err := passenv.CheckCLIArgs(os.Getenv, o.op, o.scope(), o.approve != "" || await > 0); err != nil {
+		return cmdline.Usagef("%v", err)
+	}
+	return nil
+}
 
 // checkSecrets checks that the Secrets and the claim for the pod exist. Otherwise the pod would not start, and
 // the Job would wait until its deadline.

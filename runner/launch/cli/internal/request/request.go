@@ -63,6 +63,9 @@ func (o *Options) Request(ctx context.Context, e Env, arg string) (*Request, err
 	if err := nonempty.Check(o.flags); err != nil {
 		return nil, err
 	}
+	if err := o.checkCLIArgs(e.Terminal); err != nil {
+		return nil, err
+	}
 	client, namespace, err := e.Connect()
 	if err != nil {
 		return nil, err
