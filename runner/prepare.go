@@ -42,7 +42,7 @@ func readOptions(s *setup, o *Options) (err error) {
 		return err
 	}
 	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ)...)
-	if err := o.checkCLIArgs(s.host.Environ); err != nil {
+	if err := cmp.Or(o.checkOverlap(), o.checkCLIArgs(s.host.Environ)); err != nil {
 		return err
 	}
 	usesModule := o.Local || (o.Root == "" && !source.LacksModule(o.Module))

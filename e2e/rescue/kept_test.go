@@ -145,6 +145,7 @@ func leaveErrored(t *testing.T, f *harness.Fixture, content []byte) {
 	if err := os.MkdirAll(filepath.Dir(f.ErroredPath()), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	harness.Overwrite(t, filepath.Join(f.Dir, "work", ".running"), "") // every run leaves this mark
 	if err := os.WriteFile(f.ErroredPath(), content, 0o600); err != nil {
 		t.Fatal(err)
 	}

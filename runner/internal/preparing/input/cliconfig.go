@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,8 +19,6 @@ import (
 	"github.com/captf/captf-runner/runner/redact"
 )
 
-func (r *Root) cliConfig() string { return filepath.Join(r.dir.Path, "cli.tfrc") }
-
 // WriteCLIConfig writes the CLI configuration for all steps. It reports whether the providers come
 // from mirror, which may be empty.
 func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool, err error) {
@@ -31,7 +28,7 @@ func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool
 			return false, failure.Usagef("--cli-config: %w: name a readable file", err)
 		}
 		r.console.Secrets.Add(redact.FromSettings(string(config))...)
-		r.Private = append(r.Private, r.cliConfig())
+		r.Private = append(r.Private, r.dir.CLIConfig())
 	}
 	complete, mirrored, err := withMirror(config, mirror)
 	if err != nil {
@@ -45,7 +42,7 @@ func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool
 	if mirror != "" && !mirrored {
 		r.console.Info("--cli-config says where providers come from, so --providers is not added to it", "providers", mirror)
 	}
-	if err := os.WriteFile(r.cliConfig(), complete, 0o600); err != nil {
+	if err := os.WriteFile(r.dir.CLIConfig(), complete, 0o600); err != nil {
 		return false, failure.Workdir(err)
 	}
 	return mirrored, nil
@@ -55,7 +52,7 @@ func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool
 // settings of its version, and after an error it goes on without them: providers would then come from
 // the registry instead of a mirror. The file has no additions yet, so that the lines are the user's.
 func (r *Root) checkCLIConfig(ctx context.Context, config []byte) error {
-	if err := os.WriteFile(r.cliConfig(), config, 0o600); err != nil {
+	if err := os.WriteFile(r.dir.CLIConfig(), config, 0o600); err != nil {
 		return failure.Workdir(err)
 	}
 	if err := r.findRuntime(r.environ(nil)); err != nil {
@@ -65,7 +62,7 @@ func (r *Root) checkCLIConfig(ctx context.Context, config []byte) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	text := strings.NewReplacer("Error parsing "+r.cliConfig()+": ", "", r.cliConfig(), r.CLIConfig).Replace(problems[0].Text())
+	text := strings.NewReplacer("Error parsing "+r.dir.CLIConfig()+": ", "", r.dir.CLIConfig(), r.CLIConfig).Replace(problems[0].Text())
 	place := r.CLIConfig
 	if m := position().FindStringSubmatch(text); m != nil {
 		place += ":" + m[1]

@@ -18,7 +18,7 @@ func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
 	set := map[string]string{
 		"HOME":               r.dir.Path,
 		"TF_DATA_DIR":        r.dir.Data(),
-		"TF_CLI_CONFIG_FILE": r.cliConfig(),
+		"TF_CLI_CONFIG_FILE": r.dir.CLIConfig(),
 		"TF_IN_AUTOMATION":   "1",
 		"CHECKPOINT_DISABLE": "1",
 	}

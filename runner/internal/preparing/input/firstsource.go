@@ -17,14 +17,14 @@ import (
 // PreferMirror puts a filesystem mirror before the sources of providers in the configuration that
 // [Root.WriteCLIConfig] wrote. It returns the text that names those sources, "" for the registries.
 func (r *Root) PreferMirror(mirror string) (sources string, _ error) {
-	config, err := os.ReadFile(r.cliConfig())
+	config, err := os.ReadFile(r.dir.CLIConfig())
 	if err != nil {
 		return "", failure.Workdir(err)
 	}
 	if config, sources, err = withFirstSource(config, mirror); err != nil {
 		return "", failure.Usagef("--cli-config %s: %w", r.CLIConfig, err)
 	}
-	if err := os.WriteFile(r.cliConfig(), config, 0o600); err != nil {
+	if err := os.WriteFile(r.dir.CLIConfig(), config, 0o600); err != nil {
 		return "", failure.Workdir(err)
 	}
 	return sources, nil

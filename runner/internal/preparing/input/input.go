@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -74,7 +73,7 @@ func (r *Root) Runtime(backend string, backendEnv map[string]string) (*runtime.R
 // WriteBackendFile writes a file of secret settings for init, and returns its path. Init copies them into
 // its data directory, so [Root.Remove] removes both.
 func (r *Root) WriteBackendFile(settings []byte) (string, error) {
-	path := filepath.Join(r.dir.Path, "backend.tfbackend.json")
+	path := r.dir.BackendFile()
 	r.Private = append(r.Private, path, r.dir.Configured())
 	if err := os.WriteFile(path, settings, 0o600); err != nil {
 		return "", failure.Workdir(err)

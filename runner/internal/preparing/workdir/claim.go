@@ -48,6 +48,9 @@ func (c Claimer) Claim(ctx context.Context, path string) (*Dir, error) {
 		return ClaimBeside(filepath.Join(os.TempDir(), "captf-dry-run"))
 	}
 	d, inUse := At(path), filepath.Join(path, inUseFile)
+	if err := d.checkOwned(); err != nil {
+		return nil, err
+	}
 	err := d.claim()
 	if errors.Is(err, errOrphans) {
 		c.Log.Warn("waiting for a process of an earlier run", "error", err, "for at most", c.Budget.Left().Round(time.Second))

@@ -31,7 +31,7 @@ func (d *Dir) Generate(name string, content []byte) (remove func(), err error) {
 // A called module may be read-only or the user's own folder, so it gets a stand-in of links, which
 // only a command with the returned NAME=value pairs uses.
 func (d *Dir) GenerateIn(name string, contents map[string][]byte) (env []string, remove func(), err error) {
-	scratch, removeOwn := filepath.Join(d.Path, "recovery"), func() {}
+	scratch, removeOwn := d.scratch(), func() {}
 	if content, inRoot := contents[""]; inRoot {
 		if removeOwn, err = d.Generate(name, content); err != nil || len(contents) == 1 {
 			return nil, removeOwn, err

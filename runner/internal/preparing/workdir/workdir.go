@@ -51,6 +51,18 @@ func (d *Dir) Plan() string { return filepath.Join(d.Path, "captf.tfplan") }
 // Restore returns the file for the state that a restore pushes.
 func (d *Dir) Restore() string { return filepath.Join(d.Path, "restore.tfstate") }
 
+// CLIConfig returns the file for the runtime's CLI configuration.
+func (d *Dir) CLIConfig() string { return filepath.Join(d.Path, "cli.tfrc") }
+
+// BackendFile returns the file for the backend's secret settings.
+func (d *Dir) BackendFile() string { return filepath.Join(d.Path, "backend.tfbackend.json") }
+
+// Removed returns the directory that keeps the files which a local run has removed from its module.
+func (d *Dir) Removed() string { return filepath.Join(d.Path, "removed") }
+
+// scratch returns the directory for the stand-ins of [Dir.GenerateIn].
+func (d *Dir) scratch() string { return filepath.Join(d.Path, "recovery") }
+
 // maxTMPDIR is the maximum length in bytes of the directory in which a provider creates its socket.
 // The path of a socket may have 107 bytes, which include "/plugin" and a random number of ten
 // digits. With a longer directory no provider starts.

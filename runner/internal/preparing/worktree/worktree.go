@@ -136,13 +136,14 @@ func (m worktree) list(tree, dir string) (paths []string, err error) {
 // fill makes the twins of what is in queue and below, level by level, and shows each file to visit.
 func (m worktree) fill(queue []string, visit func(path string)) error {
 	work, _ := os.Stat(filepath.Dir(m.Tree))
+	tree, _ := os.Stat(m.Tree) // a module inside the working directory may name it
 	for i := 0; i < len(queue); i++ {
 		path, name := queue[i], filepath.Base(queue[i])
 		if _, err := os.Stat(path); err != nil && !workdir.Absent(err) && filepath.Dir(path) == m.Module {
 			return failure.Module(err)
 		}
 		info, err := os.Lstat(path)
-		if err != nil || os.SameFile(info, work) {
+		if err != nil || os.SameFile(info, work) || os.SameFile(info, tree) {
 			continue
 		}
 		if info.Mode().IsRegular() {

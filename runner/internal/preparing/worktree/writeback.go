@@ -131,7 +131,7 @@ func (m worktree) apply(changed, removed []string, done func(path string, err er
 
 // aside returns where a file is kept that the last run to remove any has removed.
 func (m worktree) aside(original string) string {
-	return filepath.Join(filepath.Dir(m.Tree), "removed", original)
+	return filepath.Join(workdir.At(filepath.Dir(m.Tree)).Removed(), original)
 }
 
 // discard removes a file that nobody has written since the worktree was made, or an empty directory. The
