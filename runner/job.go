@@ -40,6 +40,9 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if err := refuseCopy(ctx, s, o); err != nil {
 		return err
 	}
+	if err := refuseUnsafeResume(ctx, s, o); err != nil {
+		return err
+	}
 	// The backend is connected even without a root, so that events can report what is wrong with the root.
 	if err := cmp.Or(prepareConfig(ctx, s, o), connect(s, o)); err != nil {
 		return err

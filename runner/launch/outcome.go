@@ -191,6 +191,7 @@ func fromResult(r *result.Result) (v Verdict, reason, message string) {
 		// Nothing is unsaved, and the next pass sees for itself whether the state has been repaired.
 	case r.State == nil && reason == string(result.ReasonRecovery): // only another attempt shows whether a person has helped
 	case reason == string(result.ReasonCopy):
+	case reason == jobmark.ReasonResumed: // Blocked would say that the Job has changed nothing, but its first pod has
 	case r.ExitCode() == result.ExitPerson && !refused:
 		return StateUnsaved, string(result.ReasonStateWrite), whereState(r, message)
 	case r.Error.Kind == result.KindInterrupted:

@@ -167,3 +167,11 @@ func TestCompleteJobIgnoresResultOfStoppedPod(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestRefusedSecondPodLeavesApplyUnfinished(t *testing.T) {
+	const refused = `{"version":1,"op":"apply","error":{"kind":"blocked","reason":"resumed","step":"","tail":"a provisioner"}}`
+	got := conclude(Evidence{Document: []byte(refused)})
+	if got.Verdict != Failed || got.Reason != "resumed" || got.ExitCode() != 4 || !began(got.Result, nil) {
+		t.Errorf("got %+v, want a failed apply that has begun, with exit code 4", got)
+	}
+}

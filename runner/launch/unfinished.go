@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path"
 
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -45,6 +46,8 @@ func (c Clients) conclude(ctx context.Context, op naming.Op, w workload) (Outcom
 func began(res *result.Result, list *result.ChangeList) bool {
 	switch {
 	case res != nil && res.Changes != nil:
+		return true
+	case res != nil && res.Error != nil && res.Error.Reason == jobmark.ReasonResumed: // an earlier pod has begun
 		return true
 	case list == nil:
 		return false

@@ -90,7 +90,7 @@ func indexOf(runs []Run, r *Run) int {
 
 // CutOff reports whether the run was stopped or killed, and has not failed by itself.
 func (r Run) CutOff() bool {
-	return r.Outcome == interrupted || slices.Contains([]string{string(result.ReasonKilled), "oom-killed"}, r.Reason)
+	return r.Outcome == interrupted || slices.Contains([]string{string(result.ReasonKilled), "oom-killed", jobmark.ReasonResumed}, r.Reason)
 }
 
 // isCutOffUnasked reports whether the run was stopped or killed, other than by a cancel. If a person has cancelled a

@@ -39,5 +39,8 @@ const ReasonPodRejected = "pod-rejected"
 // ReasonPodForbidden is the reason of a Job with [PodForbidden].
 const ReasonPodForbidden = "pod-forbidden"
 
+// ReasonResumed is the reason if a later pod of a Job has refused to repeat what an earlier pod was cut off in.
+const ReasonResumed = "resumed"
+
 // PolicyMatched is in the message with which the Job controller fails a Job for its pod's end. It tells a person nothing.
 const PolicyMatched = "matching FailJob rule"
