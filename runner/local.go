@@ -130,6 +130,9 @@ func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
 	if err == nil {
 		err = server.CheckForeignState(ctx, cmp.Or(o.Config, o.Module), p.SelectedWorkspace())
 	}
+	if err == nil && o.Config == "" {
+		err = server.CheckLostState(ctx, o.Module, o.Op, s.steps.Console.Logger)
+	}
 	if err != nil {
 		return err
 	}
@@ -146,8 +149,9 @@ func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
 	if err := prepareSteps(ctx, s, o); err != nil {
 		return err
 	}
+	unmounted := server.WarnIfUnmounted(cmp.Or(o.Config, o.Module), local.ReadMounts(), s.steps.Console.Logger)
 	if o.Config == "" {
-		server.Note(o.Module)
+		server.KeepNote(ctx, o.Module, unmounted, s.steps.Console.Logger)
 	}
 	s.steps.Report.AddStore(p.Results.Store())
 	p.Server = server

@@ -27,6 +27,12 @@ func docker(t *testing.T, args ...string) string {
 // withDocker runs a program whose docker commands go to that engine.
 func withDocker(t *testing.T, program string, args ...string) string {
 	t.Helper()
+	return exitsWithDocker(t, 0, program, args...)
+}
+
+// exitsWithDocker is withDocker for a program that must end with this exit code.
+func exitsWithDocker(t *testing.T, code int, program string, args ...string) string {
+	t.Helper()
 	host := os.Getenv("CAPTF_DOCKER_HOST")
 	if host == "" {
 		t.Fatal("CAPTF_DOCKER_HOST is empty: use make e2e, or what scripts/docker.sh up prints")
@@ -35,8 +41,8 @@ func withDocker(t *testing.T, program string, args ...string) string {
 	cmd.Dir = tools.Root(t)
 	cmd.Env = append(os.Environ(), "DOCKER_HOST="+host, "DOCKER_BUILDKIT=1")
 	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s %q: %v\n%s", program, args, err, out)
+	if cmd.ProcessState.ExitCode() != code {
+		t.Fatalf("%s %q: %v, want exit %d\n%s", program, args, err, code, out)
 	}
 	return string(out)
 }
@@ -62,6 +68,8 @@ func TestDocker(t *testing.T) {
 		}
 		build(example, "-f", "images/examples/mirror/Dockerfile", "--build-arg", "BASE="+base, ".")
 		t.Run(runtime+"/local", func(t *testing.T) { dockerLocal(t, runtime, example) })
+		t.Run(runtime+"/lost state", func(t *testing.T) { dockerLostState(t, runtime, base) })
+		t.Run(runtime+"/checkout as workdir", func(t *testing.T) { dockerCheckoutAsWorkdir(t, base) })
 		t.Run(runtime+"/kubeconfig", func(t *testing.T) { dockerKubeconfig(t, runtime, example) })
 		t.Run(runtime+"/debug", func(t *testing.T) { dockerDebug(t, runtime) })
 	}

@@ -135,11 +135,19 @@ func NoteFile(module, env string) string {
 	return filepath.Join(EnvDir(filepath.Join(module, Folder), env), "elsewhere.json")
 }
 
-// Noted returns that home, or the zero value.
-func Noted(module, env string) (h Home) {
+// Note is the content of that file. A note of an older release has only the home.
+type Note struct {
+	Home
+	// Resources is true if the state with this Lineage had resources when a run last saw it, or was encrypted.
+	Resources bool   `json:",omitempty"`
+	Lineage   string `json:",omitempty"`
+}
+
+// Noted returns the note of a module, or the zero value.
+func Noted(module, env string) (n Note) {
 	data, _ := os.ReadFile(NoteFile(module, env))
-	_ = json.Unmarshal(data, &h)
-	return h
+	_ = json.Unmarshal(data, &n)
+	return n
 }
 
 // Holding returns a home for each environment in which local runs have made resources of a module.
@@ -154,7 +162,7 @@ func Holding(start, module string) (found []Home) {
 	}
 	slices.Sort(envs)
 	for _, env := range slices.Compact(envs) {
-		homes := append(Candidates(start, module, env), Noted(module, env))
+		homes := append(Candidates(start, module, env), Noted(module, env).Home)
 		if i := slices.IndexFunc(homes, Home.Holds); i >= 0 {
 			found = append(found, homes[i])
 		}

@@ -3,7 +3,6 @@ package local
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
 
 // FindHome returns the home of a module in an environment for a run that starts in start. It has one state from
@@ -40,7 +38,7 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 			claims = append(claims, h)
 		}
 	}
-	if noted := (Home{home.Noted(module, env)}); len(claims) == 0 && noted.Holds() {
+	if noted := (Home{home.Noted(module, env).Home}); len(claims) == 0 && noted.Holds() {
 		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), home.NoteFile(module, env))
 	}
 	chosen := slices.Concat(claims, found, []Home{own})[0]
@@ -87,16 +85,6 @@ func (h Home) is(other Home) bool {
 	one, _ := os.Stat(h.StateDir())
 	two, _ := os.Stat(other.StateDir())
 	return os.SameFile(one, two)
-}
-
-// Note records a home in the module if a search from there would not find it. A module that is not
-// this user's to write goes without.
-func (h Home) Note(module string) {
-	if _, foreign := dir.Foreign(module); !foreign && !slices.Contains(home.Candidates(module, module, h.Env), h.Home) {
-		data, _ := json.Marshal(h)
-		Home{home.In(module, module).Of(h.Env)}.Create()
-		_ = os.WriteFile(home.NoteFile(module, h.Env), data, 0o600)
-	}
 }
 
 // CheckForeignState returns an error if the module was applied by hand and has no local state yet:

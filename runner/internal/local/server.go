@@ -40,6 +40,8 @@ type Server struct {
 	states *statesrv.States
 	fault  atomic.Pointer[error] // the last error of the disk, of which a runtime only sees that the server failed
 	stop   func()
+
+	notedIn atomic.Pointer[string] // the module whose note follows the state, or nil
 }
 
 // localUser is the user name of a local run at its state server.
@@ -64,7 +66,7 @@ func Serve(ctx context.Context, h Home, op naming.Op, work *workdir.Dir, con *co
 	var serving sync.WaitGroup
 	s.stop = func() { cancel(); serving.Wait() }
 	serving.Go(func() {
-		if err := statesrv.Serve(ctx, listener, noteLocks(handler, lockNote(work), secret, onFault), con.Logger); err != nil {
+		if err := statesrv.Serve(ctx, listener, noteLocks(s.noteWrites(ctx, handler), lockNote(work), secret, onFault), con.Logger); err != nil {
 			con.Error("local state server", "error", err)
 		}
 	})

@@ -1,0 +1,80 @@
+package local
+
+import (
+	"cmp"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/files/subpath"
+	"github.com/captf/captf-runner/internal/state/home"
+)
+
+// Mounts has the type of the file system at each mount point.
+type Mounts map[string]string
+
+// ReadMounts returns the mounts of this process. It finds none on a system other than Linux.
+func ReadMounts() Mounts {
+	text, _ := os.ReadFile("/proc/self/mounts")
+	return parseMounts(string(text))
+}
+
+// parseMounts reads the format of fstab(5). A later mount hides an earlier one at the same point.
+func parseMounts(text string) Mounts {
+	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+	mounts := Mounts{}
+	for line := range strings.Lines(text) {
+		if fields := strings.Split(line, " "); len(fields) > 2 {
+			mounts[unescape.Replace(fields[1])] = fields[2]
+		}
+	}
+	return mounts
+}
+
+// onVolume reports whether a path is on a mount that outlives a container: neither its root file system nor a tmpfs.
+func (m Mounts) onVolume(path string) bool {
+	for _, dir := range home.Upwards(path) {
+		if kind, isPoint := m[dir]; isPoint {
+			return dir != "/" && kind != "tmpfs"
+		}
+	}
+	return false
+}
+
+// bringIn reports whether a module, or a part of it, is on a mount that does not also hold the state.
+func (m Mounts) bringIn(module, state string) bool {
+	for point := range m {
+		hasModule := subpath.Contains(point, module) || subpath.Contains(module, point)
+		if hasModule && !subpath.Contains(point, state) {
+			return true
+		}
+	}
+	return false
+}
+
+// WarnIfUnmounted warns, and returns true, if the module is mounted and its state is not.
+func (h Home) WarnIfUnmounted(module string, mounts Mounts, log *slog.Logger) bool {
+	states := resolved(filepath.Dir(h.StateDir()))
+	if mounts.onVolume(states) || !mounts.bringIn(resolved(module), states) {
+		return false
+	}
+	log.Warn("the module is mounted and its state is not, so in a container the state is lost when the container is removed: "+
+		"add "+h.mountFlag()+" to docker run", "state", h.StateDir())
+	return true
+}
+
+// mountFlag returns the flag of docker run that keeps the state. It prefers the directory in which the run has
+// started, because a new volume gets its owner from a directory that the image has.
+func (h Home) mountFlag() string {
+	point := filepath.Dir(h.Top())
+	if point == "/" {
+		point = h.Top()
+	}
+	return "-v VOLUME:" + point
+}
+
+func resolved(path string) string {
+	target, _ := filepath.EvalSymlinks(path)
+	return cmp.Or(target, path)
+}
