@@ -71,7 +71,7 @@ func dockerCheckoutAsWorkdir(t *testing.T, image string) {
 	files := map[string]string{"main.tf": "# top", "root/main.tf": "# root", "prod/main.tf": "# prod", ".terraform/environment": "prod"}
 	checkout := mountable(t, "a+rwX", files)
 	run := func(code int, flags string) string {
-		const common = "--op apply --result /dev/stdout --backend local --backend-config path=/src/own.tfstate "
+		const common = "--op apply --result /src/result.json --backend local --backend-config path=/src/own.tfstate "
 		return runMounted(t, code, image, common+flags, checkout+":/captf/work", checkout+":/src")
 	}
 	wantSaid(t, run(2, "--root prod"), "would delete /captf/work/root, /captf/work/.terraform/environment")
