@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/files/atomicfile"
@@ -86,7 +87,11 @@ func (s *Server) writeNote(ctx context.Context, module string) error {
 	if now == earlier || !supersedes(now, earlier) {
 		return nil
 	}
-	Home{home.In(module, module).Of(now.Env)}.Create()
+	folder := Home{home.In(module, module).Of(now.Env)}
+	folder.Create()
+	if err := os.MkdirAll(folder.Dir, 0o700); err != nil { // Create does not say why it has failed
+		return err
+	}
 	data, _ := json.Marshal(now) // cannot fail for these types
 	return atomicfile.Write(home.NoteFile(module, now.Env), bytes.NewReader(data), 0o600)
 }
