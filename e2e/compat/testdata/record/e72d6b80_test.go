@@ -41,7 +41,7 @@ resource "terraform_data" "fault" {
 	apply := "apply" + next + " --approve " + p.finish(0, p.detach("plan"+next)).Plan.Hash
 	fault := "FAULT=sleep 3; kill -9 $(pgrep -P $PPID | grep -vx $$); true"
 	person{&shell{t: t, dir: p.dir, env: append(slices.Clip(p.env), fault)}, p.server}.finish(result.ExitFailed, p.detach(apply))
-	p.finish(result.ExitPerson, p.detach(apply))
+	p.finish(result.ExitPerson, p.detach(apply+" --on-unknown stop"))
 
 	p.finish(0, p.detach("apply old --image stock -f root --var n=0"))
 	p.run(0, "captf state forget old -n launched --yes")
