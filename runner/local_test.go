@@ -2,9 +2,12 @@ package runner
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/state/home"
@@ -93,4 +96,32 @@ func TestOlderNoteRefusesNothing(t *testing.T) {
 	o := inContainer(t)
 	filetest.Put(t, home.NoteFile(o.Module, ""), `{"Dir":"/gone/.captf","Name":"module-01234567"}`)
 	wantLostState(t, o, false)
+}
+
+func TestAnotherUserCanReadTheNote(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o022)) // that of a container
+	o := inContainer(t)
+	o.State = "prod"
+	saveStates(t, o, "first", oneResource)
+	for path := home.NoteFile(o.Module, o.State); path != o.Module; path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err != nil || info.Mode()&0o005 == 0 {
+			t.Errorf("%s is closed to others: %v", path, err)
+		}
+	}
+}
+
+func TestFolderOnAnotherMountPointGetsAWarning(t *testing.T) {
+	dir := filetest.Tree(t, map[string]string{"w/main.tf": ""})
+	t.Chdir(dir + "/w")
+	o := localOptions()
+	o.Module = "."
+	saveStates(t, o, "first", oneResource)
+	if err := os.Rename(dir+"/w", dir+"/src"); err != nil {
+		t.Fatal(err)
+	}
+	var log strings.Builder
+	_, _ = Run(t.Context(), o, Host{Log: slog.New(slog.NewTextHandler(&log, nil))})
+	if !strings.Contains(log.String(), "src/.captf/state/w-") {
+		t.Errorf("the log does not name the earlier state:\n%s", &log)
+	}
 }

@@ -124,6 +124,21 @@ func Candidates(start, module, env string) (all []Home) {
 	return all
 }
 
+// OfOtherNames returns the homes with resources that runs have made inside a module's folder while that had another
+// name, as it has on another mount point.
+func OfOtherNames(module, env string) (found []Home) {
+	own := In(module, module).Of(env)
+	hash := own.Name[strings.LastIndexByte(own.Name, '-'):] // it is the same for every folder
+	states, _ := os.ReadDir(filepath.Join(own.Dir, States))
+	for _, state := range states {
+		other := Home{Dir: own.Dir, Name: state.Name(), Env: own.Env}
+		if other != own && strings.HasSuffix(other.Name, hash) && other.Holds() {
+			found = append(found, other)
+		}
+	}
+	return found
+}
+
 // Holds reports whether the state may have resources.
 func (h Home) Holds() bool {
 	holds, err := barestate.HoldsResources(h.StatePath())

@@ -68,6 +68,10 @@ func (h Home) WarnIfNew(start, module string, log *slog.Logger) {
 	if written, _ := workdir.Exists(h.StatePath()); written {
 		return
 	}
+	for _, earlier := range home.OfOtherNames(module, h.Env) {
+		log.Warn("this run starts from an empty state, although the module's folder has one from when it had another name or mount point: "+
+			"use that name again, or an apply creates everything a second time", "earlier", earlier.StateDir())
+	}
 	var others []string
 	for _, other := range home.Holding(start, module) {
 		others = append(others, cmp.Or(other.Env, home.Default))

@@ -41,12 +41,14 @@ func (h Home) Journal() string { return filepath.Join(h.Dir, home.Flat(h.Name)+"
 
 // Create creates the folder, unless it exists, so that git ignores it: a state contains secrets.
 // Whoever writes there next reports a failure.
-func (h Home) Create() {
-	if os.Mkdir(h.Top(), 0o700) == nil {
+func (h Home) Create() { h.create(0o700) }
+
+func (h Home) create(mode os.FileMode) {
+	if os.Mkdir(h.Top(), mode) == nil {
 		_ = os.WriteFile(filepath.Join(h.Top(), ".gitignore"), []byte("*\n"), 0o600)
 	}
 	if _, foreign := dir.Foreign(h.Top()); !foreign && h.Env != "" {
-		_ = os.MkdirAll(h.Dir, 0o700)
+		_ = os.MkdirAll(h.Dir, mode)
 	}
 }
 

@@ -88,12 +88,13 @@ func (s *Server) writeNote(ctx context.Context, module string) error {
 		return nil
 	}
 	folder := Home{home.In(module, module).Of(now.Env)}
-	folder.Create()
-	if err := os.MkdirAll(folder.Dir, 0o700); err != nil { // Create does not say why it has failed
+	// The next container may run as another user, who must find the note too. All else in the folder has a mode of its own.
+	folder.create(0o711)
+	if err := os.MkdirAll(folder.Dir, 0o700); err != nil { // create does not say why it has failed
 		return err
 	}
 	data, _ := json.Marshal(now) // cannot fail for these types
-	return atomicfile.Write(home.NoteFile(module, now.Env), bytes.NewReader(data), 0o600)
+	return atomicfile.Write(home.NoteFile(module, now.Env), bytes.NewReader(data), 0o644)
 }
 
 // describe returns the note about the state as it is now.
