@@ -88,7 +88,7 @@ func nextForLock(v lockView, emptyHolder bool, p programs) string {
 	case v.Verdict == lock.Free:
 		return "nothing"
 	case v.Verdict == lock.Alive:
-		return "wait for the pod to end; its log: " + p.kubectl + " logs -f -n " + v.Namespace + " " + v.Pod
+		return "wait for the pod to end, or delete it if only a sidecar is left; its log: " + p.kubectl + " logs -f -n " + v.Namespace + " " + v.Pod
 	case v.Verdict == lock.Stale && v.Operation == naming.OperationProxy:
 		return "nothing: the next Job releases it, and the lock in the root's own backend"
 	case v.Verdict == lock.Stale:

@@ -35,8 +35,14 @@ func (c Clients) Phase(ctx context.Context, name string) (lock.PodPhase, error) 
 	return lock.PodPhase(runnerPhase(pod)), err
 }
 
+// checkLock judges the lock for a pass. A living pod that no launcher has made counts as foreign: it has no deadline and
+// may have outlived its runner, so the wait for it is reported, and ends with the lock timeout.
 func (c Clients) checkLock(ctx context.Context, o naming.Object) (lock.Finding, error) {
-	return stacklock.Checker{Leases: c.Leases, Pods: c.Pods, Launched: c.Phase}.Check(ctx, o, naming.Suffix(o))
+	found, err := stacklock.Checker{Leases: c.Leases, Pods: c.Pods, Launched: c.Phase}.Check(ctx, o, naming.Suffix(o))
+	if found.Verdict == lock.Alive && !naming.OwnsPod(o, found.Lock.Info.Host()) {
+		found.Verdict = lock.Foreign
+	}
+	return found, err
 }
 
 // Holder returns the Job that holds a lease, and whether one of its pods is running. Use it as

@@ -52,7 +52,7 @@ func TestPassJudgesThePodOfAPlainJobByItsPhaseAlone(t *testing.T) {
 		want     lock.Verdict // empty for an error
 	}{
 		{"holder", corev1.PodFailed, lock.Stale},
-		{"holder", corev1.PodRunning, lock.Alive},
+		{"holder", corev1.PodRunning, lock.Foreign},
 		{"holder", "", ""},
 		{"another", corev1.PodFailed, lock.Foreign},
 	} {

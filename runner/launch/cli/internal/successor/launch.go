@@ -100,7 +100,9 @@ func (f First) Complete(last *launch.Record, now *state.Summary) (launch.Templat
 	if err != nil {
 		return t, nil, err
 	}
-	if f.Retries > 0 && Repeats(f.Desired().Op) {
+	// An apply or a destroy needs the handover even without retries, because a queue may give its Job a second pod.
+	op := f.Desired().Op
+	if op == naming.Apply || op == naming.Destroy || (f.Retries > 0 && Repeats(op)) {
 		t.Env = append(slices.Clip(t.Env), corev1.EnvVar{Name: runflag.KeepHandover.Env(), Value: "true"})
 	}
 	l := Launch{Desired: f.Desired(), Template: t, Retries: f.Retries}
