@@ -7,7 +7,7 @@ import (
 )
 
 var jobHints = failure.Hints{
-	Module:     "put the module into the image, or name it with --module",
+	Module:     "name your root module with --root; for a rendered root, put the module into the image, or name it with --module",
 	Runtime:    "put tofu or terraform into the image, or name it with --bin",
 	Init:       "correct the module or its inputs, or the settings of --backend-config",
 	Unread:     "copy it out of this pod and restore it, or run again in the same working directory",

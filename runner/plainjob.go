@@ -84,6 +84,10 @@ func (s *setup) checkStack(ctx context.Context) error {
 		return failure.Usagef("--stack: %w", kubernetes.ErrNoAccess)
 	}
 	return s.askCluster(ctx, "checking the stack", func(ctx context.Context) error {
-		return s.plain.cluster.CheckStack(ctx, s.plain.stack, s.request.Op)
+		isNew, err := s.plain.cluster.CheckStack(ctx, s.plain.stack, s.request.Op)
+		if isNew && err == nil {
+			s.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", s.plain.stack.Name)
+		}
+		return err
 	})
 }

@@ -3,6 +3,7 @@ package runner
 import (
 	"encoding/base64"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -29,6 +30,7 @@ type podRun struct {
 	dir     string
 	options Options
 	environ []string
+	log     strings.Builder
 	process pod.Process
 	stack   *backend.Stack // as if --stack had been given, whose own settings work only in a real pod
 }
@@ -89,7 +91,7 @@ func (r *podRun) state(suffix, owner, resources string) {
 // ends makes the run, which must end with this exit code and an error that has these texts.
 func (r *podRun) ends(code int, texts ...string) *setup {
 	r.t.Helper()
-	s := newSetup(r.t.Context(), r.options, Host{Environ: r.environ})
+	s := newSetup(r.t.Context(), r.options, Host{Environ: r.environ, Log: slog.New(slog.NewTextHandler(&r.log, nil))})
 	defer s.close()
 	s.plain.process = r.process
 	s.plain.stack = r.stack

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -120,5 +121,16 @@ func TestStackThatCannotBeCheckedIsNotRun(t *testing.T) {
 		r := newStackRun(t)
 		r.fail(request, http.StatusInternalServerError)
 		r.ends(result.ExitRetry, says)
+	}
+}
+
+// The name may be mistyped.
+func TestStackWithoutAStateSaysSo(t *testing.T) {
+	r := newStackRun(t)
+	r.ends(reachedInit)
+	r.state("s", "prod", "")
+	r.ends(reachedInit)
+	if strings.Count(r.log.String(), "no state yet") != 1 {
+		t.Errorf("want a warning from the first run only:\n%s", &r.log)
 	}
 }

@@ -41,7 +41,7 @@ func (s *setup) initBackend(ctx context.Context) error {
 
 // forceUnlock releases the lock whose ID the run was given, or has found with --unlock-stale. It is no error if that lock is gone.
 func (s *setup) forceUnlock(ctx context.Context) error {
-	if s.staleLock != "" { // the command starts no provider, so the runtime need not check them
+	if s.staleLock != "" || s.locks.HasStale() { // the command starts no provider, so the runtime need not check them
 		defer s.dir.TrustProviders()()
 	}
 	if s.own != nil {

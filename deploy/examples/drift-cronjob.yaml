@@ -1,5 +1,5 @@
 # Checks the stack demo for drift every night. The result is in the termination message of the Job's pod. Drift is not an
-# error: the exit code is 0.
+# error: the exit code is 0. To fail the Job instead, give --fail-on-drift, and add its exit code 5 to the values below.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -61,7 +61,7 @@ func (s *Settings) kindOf(module *root.Module) (string, error) {
 		}
 		return kind, nil
 	case kind == "" && len(module.Broken) == 0:
-		return "", failure.Usagef("root declares no backend and --backend-config names none: the state would be lost with the pod; give --backend and --backend-config, or --local")
+		return "", failure.Usagef("root declares no backend and --backend-config names none: the state would be lost with the pod; give --stack in a Job, and elsewhere --backend and --backend-config, or --local")
 	default:
 		return kind, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/root"
@@ -78,7 +79,11 @@ func (s *Stack) contradiction(what string) error {
 		what, s.Name, s.Namespace, naming.StateSecret(naming.Suffix(s.Object), 0))
 }
 
-// Flags returns the flags that --stack stands for.
+// Flags returns the flags that --stack stands for. YAML needs the same quotes as a shell.
 func (s *Stack) Flags() string {
-	return "--unlock-stale --backend-config=" + strings.Join(s.config, " --backend-config=")
+	flags := []string{"--unlock-stale"}
+	for _, pair := range s.config {
+		flags = append(flags, "--backend-config="+pair)
+	}
+	return shell.Join(flags...)
 }

@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -15,24 +16,27 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// CheckStack returns an error unless a run may do op on the state that it has only named with --stack.
-func (b *Backend) CheckStack(ctx context.Context, stack *backend.Stack, op naming.Op) error {
-	if err := b.checkNamesake(ctx, stack); err != nil {
-		return err
+// CheckStack returns an error unless a run may do op on the state that it has only named with --stack. isNew says
+// that there is no such state yet.
+func (b *Backend) CheckStack(ctx context.Context, stack *backend.Stack, op naming.Op) (isNew bool, err error) {
+	suffixes, err := b.statesNamed(ctx, stack.Name)
+	if err == nil {
+		err = b.checkNamesakes(ctx, stack, suffixes)
 	}
-	if op == naming.Plan || op == naming.Drift {
-		return nil
+	if err == nil && op != naming.Plan && op != naming.Drift {
+		err = b.checkUnlaunched(ctx, stack, op)
 	}
-	return b.checkUnlaunched(ctx, stack, op)
+	return !slices.Contains(suffixes, b.suffix), err
 }
 
-// checkNamesake refuses to start a state beside another that the stack's name may have meant. An empty state
+// checkNamesakes refuses to start a state beside another that the stack's name may have meant. An empty state
 // counts as none, because a mere plan leaves one.
-func (b *Backend) checkNamesake(ctx context.Context, stack *backend.Stack) error {
-	other, err := b.findNamesake(ctx, stack.Name)
-	if other == "" {
-		return err
+func (b *Backend) checkNamesakes(ctx context.Context, stack *backend.Stack, suffixes []string) error {
+	i := slices.IndexFunc(suffixes, func(suffix string) bool { return suffix != b.suffix })
+	if i < 0 {
+		return nil
 	}
+	other := suffixes[i]
 	own, err := b.Place(ctx)
 	if err != nil || own.Inhabited || own.pointer {
 		return err
@@ -42,22 +46,22 @@ func (b *Backend) checkNamesake(ctx context.Context, stack *backend.Stack) error
 		"otherwise choose another name", stack.Name, b.where(naming.StateSecret(other, 0)), other)
 }
 
-// findNamesake returns the suffix of another state that has name as its owner or its suffix, or "".
-func (b *Backend) findNamesake(ctx context.Context, name string) (string, error) {
+// statesNamed returns the suffixes of the states that have name as their owner or their suffix.
+func (b *Backend) statesNamed(ctx context.Context, name string) (suffixes []string, _ error) {
 	value, _ := naming.LabelValue(name) // the name of a stack is valid
 	for _, key := range []string{naming.LabelOwnerName, naming.LabelStateSuffix} {
 		selector := labels.Set{naming.LabelState: "true", key: value}
 		list, err := b.secrets.ListMetadata(ctx, metav1.ListOptions{LabelSelector: selector.String()})
 		if err != nil {
-			return "", classified(fmt.Errorf("list the states named %s: %w", name, err))
+			return nil, classified(fmt.Errorf("list the states named %s: %w", name, err))
 		}
 		for _, secret := range list.Items {
-			if suffix := secret.Labels[naming.LabelStateSuffix]; suffix != "" && suffix != b.suffix {
-				return suffix, nil
+			if suffix := secret.Labels[naming.LabelStateSuffix]; suffix != "" {
+				suffixes = append(suffixes, suffix)
 			}
 		}
 	}
-	return "", nil
+	return suffixes, nil
 }
 
 // checkUnlaunched refuses a stack that a launcher looks after. The run would pass by its demand for an approval, and

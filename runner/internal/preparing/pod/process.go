@@ -61,7 +61,7 @@ func (p Process) Find(ctx context.Context, pods Reader) (*Pod, error) {
 	found, err := pods.Pod(ctx, bound.Pod.Name)
 	switch {
 	case apierrors.IsForbidden(err):
-		return nil, Unfit("the account needs the right to get pods, which deploy/rbac.yaml grants: %w", err)
+		return nil, Unfit("the account needs the right to get pods, which deploy/rbac.yaml grants to the serviceAccountName captf-runner: %w", err)
 	case absent.Is(err):
 		return nil, Unfit("the state's cluster has no pod %s", bound.Pod.Name)
 	case err != nil:

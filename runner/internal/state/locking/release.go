@@ -61,6 +61,9 @@ func (t *Tracker) AdoptEarlier(ctx context.Context, job string) {
 
 func (t *Tracker) isStale(holder *lock.Info) bool { return holder != nil && holder.ID == t.stale }
 
+// HasStale reports whether the run has the ID of a stale lock.
+func (t *Tracker) HasStale() bool { return t.stale != "" }
+
 // StaleHeld returns the ID of the stale lock if that is still held, and otherwise "".
 func (t *Tracker) StaleHeld(ctx context.Context) string {
 	if holder, _ := t.look(ctx, timeout.BeforeStep); t.isStale(holder) {
