@@ -30,6 +30,7 @@ import (
 // their names, so a repeated create leaves a second object.
 const rolloutRoot = `
 variable "namespace" {}
+variable "seconds" { default = 12 }
 
 resource "kubernetes_deployment_v1" "web" {
   metadata {
@@ -38,7 +39,7 @@ resource "kubernetes_deployment_v1" "web" {
     labels        = { planned = "web" }
   }
   spec {
-    min_ready_seconds = 12
+    min_ready_seconds = var.seconds
     selector { match_labels = { app = "web" } }
     template {
       metadata { labels = { app = "web" } }
@@ -99,7 +100,10 @@ func TestPlainJobFinishesAfterAKill(t *testing.T) {
 func TestPlainJobFinishesAfterAnEviction(t *testing.T) {
 	t.Parallel()
 	s := newRollout(t)
-	job := s.applyExample(t, "demo-apply", fromMirror)
+	job := s.applyExample(t, "demo-apply", fromMirror, func(job *batchv1.JobSpec) {
+		runner := &job.Template.Spec.Containers[0]
+		runner.Args = append(runner.Args, "--var=seconds=60") // the rollout outlasts the grace period
+	})
 	uid := s.awaitReceipt(t)
 	first := s.evictPod(t, job)
 	s.succeeds(t, job)
