@@ -5,6 +5,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 )
@@ -52,6 +53,7 @@ func (s *setup) parts() recovery.Parts {
 		Root:       s.root,
 		Backend:    s.backend,
 		Steps:      s.steps,
+		Runtime:    command.New(s.steps, s.locks, s.saver),
 		Locks:      s.locks,
 		Saver:      s.saver,
 		Recorder:   &s.recorder,

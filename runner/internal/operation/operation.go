@@ -148,7 +148,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	}
 	recorded := o.Recorder.Record(ctx, &c)
 	watched := o.Resumption.Watch(ctx, &c)
-	out, err := o.Locks.Run(ctx, c)
+	out, err := o.Runtime.Run(ctx, c)
 	ending := o.cleanUp(ctx, out)
 	recorded(out, ending)
 	watched(out, err == nil, ending.Stored())

@@ -47,7 +47,7 @@ func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p save
 	p = savedPlan{planning: planning, hasChanges: planning.Exit.Code != 0}
 	needsContent := p.hasChanges || len(o.PlanJSON) > 0 || o.Resumption.Resumes(o.Approval.ExpectPlan)
 	if needsContent {
-		p.shown, err = o.Steps.ShowPlanIn(ctx, o.Dir.Plan(), file)
+		p.shown, err = o.Runtime.Show(ctx, o.Dir.Plan(), file)
 		if err != nil {
 			return p, err
 		}

@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"context"
-	"io"
 	"maps"
 	"os"
 	"slices"
@@ -10,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/state/address"
-	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -132,11 +131,8 @@ func (r *Recovery) readStatuses(ctx context.Context, c *step.Command, unfinished
 	return log, end
 }
 
-// readChanges returns what the saved plan says about the worklist. Most runtimes save a plan that has failed too.
+// readChanges returns what the saved plan says about the worklist.
 func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes map[string]object.Change, err error) {
-	if saved, _ := workdir.Exists(r.Dir.Plan()); !saved {
-		return nil, nil
-	}
 	w := &r.worklist
 	listed := addresses(w.attempts, func(a *attempt) bool { return a.open() || slices.Contains(offers, a) })
 	maps.Copy(listed, w.undecidedStops())
@@ -146,7 +142,7 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 		mayMakeSecret := journal.Entry{Address: at}.StateOnly()
 		return listed[at] || mayBeNamesake || mayMakeSecret
 	}
-	changes, err = r.showChanges(ctx, wanted)
+	changes, err = command.Changes(ctx, r.Runtime, r.Dir.Plan(), wanted)
 	for _, a := range offers {
 		change := changes[a.Address]
 		if change.Imports && a.sameInputs {
@@ -157,24 +153,5 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 	return changes, err
 }
 
-func (r *Recovery) showChanges(ctx context.Context, wanted func(at string) bool) (changes map[string]object.Change, err error) {
-	err = r.Steps.Read(ctx, step.Reading{Name: step.Show, Args: runtime.Args{}.Show(r.Dir.Plan())}, func(plan io.Reader) (err error) {
-		changes, err = object.ReadChanges(plan, wanted)
-		return err
-	})
-	return changes, err
-}
-
-// refused tells an error about the root or an object from one that ends the run as it is. A provider's
-// error about an import names no resource, so it can read like one of the backend. But a runtime saves
-// a plan only if the backend has worked.
-func (r *Recovery) refused(out *runtime.Output) bool {
-	switch runtime.Classify(runtime.Exit{Code: 1}, out, false) {
-	case runtime.FailureConfig, runtime.FailureProvider:
-		return true
-	case runtime.FailureRBAC, runtime.FailureQuota:
-		saved, _ := workdir.Exists(r.Dir.Plan())
-		return saved && !out.LeftLock()
-	}
-	return false
-}
+// refused excuses the errors of a command that are about the root or an object.
+func (r *Recovery) refused(out *runtime.Output) bool { return command.Refused(out, r.Dir.Plan()) }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
@@ -35,7 +35,7 @@ type lookout struct {
 
 func newLookout(r *Recovery, steps []*openStep, run step.RunFunc) *lookout {
 	l := &lookout{Recovery: r, run: run, steps: steps, addresses: map[string]bool{}, began: time.Now()}
-	l.finder = &search.Search{Dir: r.Dir, Steps: r.Steps, Types: map[string]bool{}}
+	l.finder = &search.Search{Dir: r.Dir, Steps: r.Steps, Runtime: r.Runtime, Types: map[string]bool{}}
 	for _, s := range steps {
 		l.addresses[s.address] = true
 		l.finder.Types[s.kind()] = true
@@ -55,11 +55,9 @@ func (l *lookout) look(ctx context.Context) (p importPlan, err error) {
 	if err != nil && !l.mayBeFailedRead(out) {
 		return p, err
 	}
-	if saved, _ := workdir.Exists(l.Dir.Plan()); saved {
-		p.changes, err = l.showChanges(ctx, func(at string) bool { return l.addresses[at] })
-		if err != nil {
-			return p, err
-		}
+	p.changes, err = command.Changes(ctx, l.Runtime, l.Dir.Plan(), func(at string) bool { return l.addresses[at] })
+	if err != nil {
+		return p, err
 	}
 	p.statuses = map[string]provider.Status{}
 	l.relevant = nil
@@ -97,7 +95,7 @@ func (l *lookout) planArgs(a runtime.Args) []string {
 
 // mayBeFailedRead reports whether a provider has failed a plan, as it does if its cloud gives no answer.
 func (l *lookout) mayBeFailedRead(out step.Outcome) bool {
-	return out.Output != nil && out.Exit.Code == 1 && l.Steps.Stop.Cause() == nil && out.Class != runtime.FailureConfig && l.refused(out.Output)
+	return out.Output != nil && out.Exit.Code == 1 && l.Steps.Stop.Cause() == nil && out.Class != runtime.FailureConfig && command.Refused(out.Output, l.Dir.Plan())
 }
 
 // matters reports whether the run has to wait for a step before it makes the planned changes.
@@ -112,10 +110,11 @@ func (l *lookout) matters(ctx context.Context, s *openStep, planned []runtime.Ch
 		return s.resumed, nil
 	}
 	if l.graph == nil {
-		if err := l.readGraph(ctx); err != nil {
+		g, err := command.GraphOrWarn(ctx, l.Runtime, l.Steps)
+		if err != nil {
 			return false, err
 		}
-		l.graph = &l.worklist.graph
+		l.graph = &g
 	}
 	return s.holdsUp(changed, *l.graph), nil
 }

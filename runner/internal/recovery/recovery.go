@@ -28,6 +28,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
@@ -46,6 +47,7 @@ type Parts struct {
 	Root       *input.Root
 	Backend    backend.Backend
 	Steps      *step.Runner
+	Runtime    command.Runtime
 	Locks      *locking.Tracker
 	Saver      *rescue.Saver
 	Recorder   *recorder.Recorder

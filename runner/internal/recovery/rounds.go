@@ -2,13 +2,13 @@ package recovery
 
 import (
 	"context"
-	"io"
 	"runtime/debug"
 	"slices"
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -42,8 +42,9 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.RunFunc) (err error) {
 	defer debug.FreeOSMemory() // the runtime needs the memory more
 	w := &r.worklist
-	finder := &search.Search{Dir: r.Dir, Steps: r.Steps, NotBefore: time.Now().Add(r.SearchDelay), Types: map[string]bool{}}
-	if err := r.readGraph(ctx); err != nil {
+	finder := &search.Search{Dir: r.Dir, Steps: r.Steps, Runtime: r.Runtime, NotBefore: time.Now().Add(r.SearchDelay), Types: map[string]bool{}}
+	w.graph, err = command.GraphOrWarn(ctx, r.Runtime, r.Steps)
+	if err != nil {
 		return err
 	}
 	for _, a := range w.attempts {
@@ -92,24 +93,8 @@ func (w *worklist) readStored(state tfstate.File, types map[string]bool) (stored
 }
 
 // Graph asks the runtime what depends on what.
-func (r *Recovery) Graph(ctx context.Context) (g graph.Graph, err error) {
-	err = r.Steps.Read(ctx, step.Reading{Name: step.Graph, Args: []string{"graph", "-type=plan"}}, func(dot io.Reader) (err error) {
-		g, err = graph.Read(dot)
-		return err
-	})
-	return g, err
-}
-
-// readGraph goes on without the graph if the runtime prints none. The plan that follows says better
-// what is wrong with a root.
-func (r *Recovery) readGraph(ctx context.Context) (err error) {
-	r.worklist.graph, err = r.Graph(ctx)
-	if err != nil && r.Steps.Stop.Cause() == nil {
-		r.worklist.graph = graph.Graph{}
-		r.Steps.Console.Warn("recovery goes on without knowing which resources depend on which", "error", err)
-		return nil
-	}
-	return err
+func (r *Recovery) Graph(ctx context.Context) (graph.Graph, error) {
+	return command.Graph(ctx, r.Runtime)
 }
 
 // search looks for the objects of the attempts whose arguments the plan shows.

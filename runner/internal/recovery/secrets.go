@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -111,7 +112,7 @@ func (r *Recovery) planCreates(ctx context.Context, wanted []*attempt, run step.
 	}
 	p.errors = out.Output.Errors
 	listed := addresses(wanted, func(*attempt) bool { return true })
-	p.changes, err = r.showChanges(ctx, func(at string) bool { return listed[at] })
+	p.changes, err = command.Changes(ctx, r.Runtime, r.Dir.Plan(), func(at string) bool { return listed[at] })
 	return p, err
 }
 

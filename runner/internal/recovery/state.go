@@ -21,7 +21,7 @@ func (r *Recovery) Pull(ctx context.Context) (tfstate.File, error) {
 	defer cancel()
 	ctx, cancelPull := context.WithTimeout(ctx, pullTime)
 	defer cancelPull()
-	data, exit, err := r.Steps.Runtime.PullState(ctx)
+	data, exit, err := r.Runtime.Pull(ctx)
 	r.Steps.Report.Step(step.StatePull, exit, 1)
 	state, _ := tfstate.Parse(data)
 	if err == nil && state.Instances == nil && len(bytes.TrimSpace(data)) > 0 {
@@ -63,7 +63,7 @@ func (r *Recovery) pushRescued(ctx context.Context, j journal.Journal) error {
 }
 
 func (r *Recovery) push(ctx context.Context, state tfstate.File) error {
-	return r.withStateCopy(ctx, func() error { return r.Saver.Push(ctx, state) })
+	return r.withStateCopy(ctx, func() error { return r.Runtime.Push(ctx, state) })
 }
 
 // edit changes the state in the backend.

@@ -60,7 +60,7 @@ func (r *Recovery) resumesApply() bool {
 
 // awaitWorkloads waits until each workload is ready or has failed, as far as its status can be read.
 func (r *Recovery) awaitWorkloads(ctx context.Context, workloads []*workload) error {
-	finder := &search.Search{Dir: r.Dir, Steps: r.Steps}
+	finder := &search.Search{Dir: r.Dir, Steps: r.Steps, Runtime: r.Runtime}
 	look := func() (importPlan, error) {
 		open := slices.DeleteFunc(slices.Clone(workloads), func(w *workload) bool { return !w.isOpen() })
 		var changes []object.Change

@@ -152,7 +152,7 @@ func (s *Search) planLookups(ctx context.Context, files map[string][]byte) (foun
 	defer os.Remove(s.Dir.Plan())
 	// Without the lock, the plan can be killed at its time limit.
 	args := append(runtime.Args{Parallelism: s.Steps.Args.Parallelism}.Plan(s.Dir.Plan(), false), "-lock=false")
-	err = s.Steps.Read(ctx, step.Reading{Name: step.Lookup, Args: args, Env: env, Limit: commandTime, MayFail: true}, func(out io.Reader) error {
+	err = s.Runtime.Read(ctx, step.Reading{Name: step.Lookup, Args: args, Env: env, Limit: commandTime, MayFail: true}, func(out io.Reader) error {
 		found = readLookups(out)
 		return nil // the saved plan shows how far it got
 	})
@@ -178,7 +178,7 @@ func (s *Search) lookedUp(ctx context.Context, env []string) (objects []object.S
 		return nil, err
 	}
 	show := step.Reading{Name: step.Show, Args: runtime.Args{}.Show(s.Dir.Plan()), Env: env, Limit: commandTime}
-	err = s.Steps.Read(ctx, show, func(plan io.Reader) (err error) {
+	err = s.Runtime.Read(ctx, show, func(plan io.Reader) (err error) {
 		objects, err = object.ReadPriorState(plan, isGenerated)
 		return err
 	})

@@ -51,7 +51,7 @@ func (s *Search) schemaOf(ctx context.Context, c Create) (schema, error) {
 		listing, _ := provider.ListingOf(kind)
 		wanted[kind], wanted[listing.Source] = true, true
 	}
-	err := s.Steps.Read(ctx, step.Reading{Name: step.Schema, Args: []string{"providers", "schema", "-json"}, Limit: commandTime}, func(out io.Reader) error {
+	err := s.Runtime.Read(ctx, step.Reading{Name: step.Schema, Args: []string{"providers", "schema", "-json"}, Limit: commandTime}, func(out io.Reader) error {
 		return readSchemas(out, wanted, s.schemas)
 	})
 	return s.schemas[c.Provider.Source], err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -89,8 +90,9 @@ var ways = []way{composed{}, query{}, dataSource{}, byName{}}
 
 // Search looks for objects with the root in a working directory, after init.
 type Search struct {
-	Dir   *workdir.Dir
-	Steps *step.Runner
+	Dir     *workdir.Dir
+	Steps   *step.Runner
+	Runtime command.Runtime
 	// NotBefore is when a cloud can be expected to show what was being created.
 	NotBefore time.Time
 	// Types are those of all creates that may be asked about, so that the schema is read only once.
