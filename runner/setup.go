@@ -20,6 +20,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
@@ -52,6 +53,7 @@ type setup struct {
 	recorder    recorder.Recorder
 	recovery    recovery.Recovery
 	resumption  resume.Tracker
+	waits       wait.Waiter
 	places      rescue.Places
 	reviews     operation.Reviews
 	handover    operation.HandoverStore

@@ -6,6 +6,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 )
@@ -35,10 +36,21 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	s.resumption.Backend = s.backend
 	s.resumption.Steps = s.steps
 
-	s.recovery.Parts = s.parts()
+	parts := s.parts()
+	s.waits = wait.Waiter{
+		Dir:        s.dir,
+		Steps:      s.steps,
+		Runtime:    parts.Runtime,
+		Recorder:   &s.recorder,
+		Resumption: &s.resumption,
+		Op:         s.request.Op,
+		ExpectPlan: s.request.Approval.ExpectPlan,
+	}
+
+	s.recovery.Parts = parts
 	s.operation = &operation.Operation{
 		Request:   s.request,
-		Parts:     s.parts(),
+		Parts:     parts,
 		Recovery:  &s.recovery,
 		Reviews:   s.reviews,
 		Handover:  s.handover,
@@ -58,6 +70,7 @@ func (s *setup) parts() recovery.Parts {
 		Saver:      s.saver,
 		Recorder:   &s.recorder,
 		Resumption: &s.resumption,
+		Waits:      &s.waits,
 	}
 }
 

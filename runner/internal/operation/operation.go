@@ -74,7 +74,6 @@ func (o *Operation) Recover(ctx context.Context) error {
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
 	o.Recovery.Op = o.Op
 	o.Recovery.Destroys = o.Destroys()
-	o.Recovery.ExpectPlan = o.Approval.ExpectPlan
 	return o.Recovery.Recover(ctx, imports, o.run)
 }
 
@@ -153,7 +152,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	recorded(out, ending)
 	watched(out, err == nil, ending.Stored())
 	settled(out, ending.Stored())
-	o.Recovery.WarnOfFailedUpdates(out)
+	o.Waits.WarnOfFailedUpdates(out)
 	if err != nil || out.TooLarge() {
 		return out, err
 	}

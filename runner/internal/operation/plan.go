@@ -84,7 +84,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 		diff = "This is what an earlier run has left of the approved plan " + r.Hash + ".\n\n" + diff
 		r.Hash = ""
 	}
-	r.Diff = withLosses(o.Recovery.Notes()+diff, r.Changes)
+	r.Diff = withLosses(o.Waits.Notes()+diff, r.Changes)
 	doc.Review = o.publish(ctx, r)
 	o.Steps.Report.Plan(doc)
 	if asks {

@@ -2,9 +2,9 @@ package recovery
 
 import (
 	"github.com/captf/captf-runner/internal/state/address"
-	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
 // defect says why only a new create finishes the object of a create that was cut off, or nothing if an update does.
@@ -41,11 +41,7 @@ func undeletable(kind, defect string, stored object.Attributes) string {
 
 // adviceOnUndeletable returns the obstacle of such an object.
 func (f finding) adviceOnUndeletable() string {
-	return f.Undeletable + ": finish it by hand, and run " + untaintCommand(f.Address)
-}
-
-func untaintCommand(at string) string {
-	return "`captf launch exec STACK -- untaint " + shell.Quote(at) + "`"
+	return f.Undeletable + ": finish it by hand, and run " + failure.UntaintCommand(f.Address)
 }
 
 // endangersPredecessor reports whether an apply would delete the old object of a create_before_destroy, although

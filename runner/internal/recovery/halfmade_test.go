@@ -2,13 +2,11 @@ package recovery
 
 import (
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/plan"
 )
 
 func TestWhenAPredecessorIsKept(t *testing.T) {
@@ -61,19 +59,5 @@ func TestWhichStoppedObjectsHoldARun(t *testing.T) {
 		if s.tainted != tt.tainted || (s.obstacle != "") != tt.holds {
 			t.Errorf("%s: tainted %t, obstacle %q", name, s.tainted, s.obstacle)
 		}
-	}
-}
-
-func TestOnlyAStatusThatWasReadTimesOut(t *testing.T) {
-	planned := attributes{"wait_for_completion": "true", "timeouts.create": "1h"}
-	w := newWorkload(object.Change{Type: "kubernetes_job_v1", Before: planned, After: planned}, plan.Create, began)
-	w.see(provider.Status{Phase: provider.Busy}, began)
-	w.see(provider.Status{Phase: provider.Unanswered}, began.Add(61*time.Minute))
-	if !w.isOpen() {
-		t.Errorf("after a failed read: %+v", w.status)
-	}
-	w.see(provider.Status{Phase: provider.Busy}, began.Add(62*time.Minute))
-	if w.status.Phase != provider.Failed {
-		t.Errorf("after the timeout: %+v", w.status)
 	}
 }

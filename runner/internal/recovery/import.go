@@ -64,7 +64,7 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 	if err != nil || len(passed()) == 0 {
 		return err
 	}
-	if err := r.recordFailedCreates(ctx); err != nil {
+	if err := r.Waits.RecordFailedCreates(ctx); err != nil {
 		return err
 	}
 	in := r.worklist.accept(passed(), p)

@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
@@ -33,6 +34,16 @@ func (p importPlan) missing(at string) bool {
 	return p.notFound[at] || slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
 		return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
 	})
+}
+
+// lookAt returns what the plan tells a wait for the objects at these addresses.
+func (p importPlan) lookAt(addresses map[string]bool) wait.Look {
+	look := wait.Look{Statuses: p.statuses, Errors: p.errors, Missed: map[string]bool{}}
+	for at := range addresses {
+		_, shown := p.changes[at]
+		look.Missed[at] = !shown && len(p.errors) > 0 && !p.missing(at)
+	}
+	return look
 }
 
 // saidMissing returns the addresses of the failed imports for which the provider has said that the object does not
@@ -73,7 +84,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	})
 	unfinished := addresses(offers, (*attempt).cutOff)
 	maps.Copy(unfinished, r.worklist.undecidedStops())
-	log, closeLog := r.readStatuses(ctx, &c, unfinished)
+	log, closeLog := r.Waits.ReadStatuses(ctx, &c, unfinished)
 	out, err := run(ctx, c)
 	closeLog()
 	if err != nil {
@@ -94,9 +105,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	for at, change := range p.changes {
 		p.statuses[at] = r.statusOfCreate(log, change)
 	}
-	for at, w := range r.workloads {
-		p.statuses[at] = w.status
-	}
+	maps.Copy(p.statuses, r.Waits.WorkloadStatuses())
 	return p, err
 }
 
@@ -113,22 +122,6 @@ func (r *Recovery) planCommand(offers []*attempt) step.Command {
 		return a.Plan(r.Dir.Plan(), refresh)
 	}
 	return step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true, Excused: r.refused}
-}
-
-// readStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
-// the log, only a status that the resource itself shows is known.
-func (r *Recovery) readStatuses(ctx context.Context, c *step.Command, unfinished map[string]bool) (log *provider.Log, end func()) {
-	log = provider.NewStatusLog()
-	hasStatus := func(at string) bool { return provider.HasStatus(address.Type(at)) }
-	if r.Recorder.NoReceipts || !slices.ContainsFunc(slices.Collect(maps.Keys(unfinished)), hasStatus) {
-		return log, func() {}
-	}
-	end, err := r.Recorder.ReadLog(ctx, c, log)
-	if err != nil {
-		r.Steps.Console.Warn("the providers' log cannot be read, so the run may not notice that an object is still busy", "error", err)
-		return log, func() {}
-	}
-	return log, end
 }
 
 // readChanges returns what the saved plan says about the worklist.

@@ -6,13 +6,13 @@
 //  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
 //  5. One plan imports all the offers. That plan is never applied (import.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
-//  7. Once it is ready (slowcreate.go, workloads.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
+//  7. Once it is ready (slowcreate.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
 //  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
 //
 // An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
 //
-// The cloud may also still be working on an update or a delete that was cut off. An apply waits for that (cutoff.go).
+// The cloud may also still be working on an update or a delete that was cut off. Package wait deals with that.
 package recovery
 
 import (
@@ -30,6 +30,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
@@ -52,6 +53,7 @@ type Parts struct {
 	Saver      *rescue.Saver
 	Recorder   *recorder.Recorder
 	Resumption *resume.Tracker
+	Waits      *wait.Waiter
 }
 
 // Recovery is the part of one run that uses the journal.
@@ -61,9 +63,8 @@ type Recovery struct {
 	StopOnUnknown bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
 	SearchDelay time.Duration
-	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
-	Op         naming.Op
-	ExpectPlan string
+	// Op is the operation of the run.
+	Op naming.Op
 	// Destroys is true for a destroy, and for the plan of one.
 	Destroys bool
 
@@ -78,8 +79,6 @@ type Recovery struct {
 	hasDestroyOnly bool // the journal keeps an entry that is [journal.Entry.DestroyOnly]
 
 	withoutImport []string // the types of which a provider has said that it cannot import them
-
-	workloads map[string]*workload // that this run has waited for, by address
 }
 
 // NameJournal sets the flags by which captf state recover finds the journal.
@@ -101,8 +100,7 @@ func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) 
 	if err != nil {
 		return err
 	}
-	r.nameCutOff()
-	return r.awaitCutOff(ctx, run)
+	return r.Waits.AwaitCutOff(ctx, run)
 }
 
 func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.RunFunc) error {
@@ -161,7 +159,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if !changes || r.worklist.onlyRemakesSettings(r.Steps.Args.Targets) {
 		return nil
 	}
-	if err := r.workloadFailure(); err != nil {
+	if err := r.Waits.WorkloadFailure(); err != nil {
 		return err
 	}
 	return r.blocked(stuck)

@@ -12,13 +12,11 @@ import (
 
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/result"
 )
-
-// maxNamed is how many resources an event names. The log names all.
-const maxNamed = 5
 
 // byUrgency orders the resources of a result, because one that is too large drops the last ones.
 var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateFound, result.FateImported}
@@ -67,7 +65,7 @@ func (r *Recovery) report(found []finding, changes bool) {
 			send = con.Alert
 		}
 		con.Log(context.Background(), level, text, "resources", strings.Join(all, ", "))
-		send(reason, text+": "+some(all))
+		send(reason, text+": "+console.Some(all))
 	}
 	say(result.FateImported, slog.LevelInfo, "Recovered", "imported what an earlier run had created")
 	say(result.FateFound, slog.LevelInfo, "Recovered", "found what an earlier run was creating, and the state has it now")
@@ -119,13 +117,6 @@ func begunFirst(found []finding) []finding {
 	begun := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.Unseen })
 	unseen := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return !f.Unseen })
 	return append(begun, unseen...)
-}
-
-func some(names []string) string {
-	if more := len(names) - maxNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
-	}
-	return strings.Join(names, ", ")
 }
 
 // blocked returns the failure for objects that only a person can account for, or nil if there are none.

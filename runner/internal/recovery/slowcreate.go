@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -51,6 +52,26 @@ func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string
 	return ids
 }
 
+// awaitReady repeats a plan until the cloud is no longer busy with an object at one of these addresses, and
+// returns the last plan. Before that a new object lacks values such as its address, and its dependents would get null.
+func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	err := r.Waits.AwaitReady(ctx, addresses, p.lookAt(addresses), func() (_ wait.Look, err error) {
+		p, err = again()
+		return p.lookAt(addresses), err
+	})
+	return p, err
+}
+
+// awaitCreates waits for the workloads among the creates of a plan, which began at these times. It returns a plan
+// that shows them as they have ended.
+func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+	waited, err := r.Waits.AwaitCreates(ctx, began, p.changes)
+	if err != nil || !waited {
+		return p, err
+	}
+	return again()
+}
+
 // awaitUnreadable waits for those of these objects that are still being created.
 func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p importPlan, again func() (importPlan, error)) (importPlan, error) {
 	unreadable := map[string]bool{}
@@ -80,7 +101,7 @@ func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first im
 		switch {
 		case err != nil || !now.Imports || (a.cutOff() && isAnother):
 			a.stage = offered // the next round judges it again
-			delete(r.workloads, a.Address)
+			r.Waits.ForgetWorkload(a.Address)
 		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.Address]):
 			a.stage = doubtful
 			a.why = unconfirmedSuccessor + " and accept it, or delete it and reject it"

@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -73,7 +74,7 @@ func (s *stoppedCreate) concludeProven(change object.Change, status provider.Sta
 	case provider.SucceedsAtStop(change.Type):
 		s.obstacle = unconfirmedSuccessor + ", and dismiss the resource"
 	default:
-		s.obstacle = unconfirmedSuccessor + ", and run " + untaintCommand(s.Address) + "; if you dismiss the resource instead, an apply replaces the new object"
+		s.obstacle = unconfirmedSuccessor + ", and run " + failure.UntaintCommand(s.Address) + "; if you dismiss the resource instead, an apply replaces the new object"
 	}
 }
 
@@ -117,11 +118,11 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	for _, s := range stopped {
 		s.toBeDestroyed = r.Op == naming.Destroy
 		s.conclude(p)
-		if w := r.workloads[s.Address]; w != nil && s.Failed && w.isOpen() {
-			w.status = provider.Status{Phase: provider.Failed, Text: "its create has failed"}
+		if s.Failed {
+			r.Waits.FailWorkload(s.Address)
 		}
 	}
-	if err := r.recordFailedCreates(ctx); err != nil {
+	if err := r.Waits.RecordFailedCreates(ctx); err != nil {
 		return state, err
 	}
 	found := addresses(stopped, func(s *stoppedCreate) bool { return s.fate == result.FateFound || s.tainted })

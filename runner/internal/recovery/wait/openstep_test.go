@@ -1,4 +1,4 @@
-package recovery
+package wait
 
 import (
 	"maps"

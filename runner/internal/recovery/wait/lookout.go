@@ -1,4 +1,4 @@
-package recovery
+package wait
 
 import (
 	"context"
@@ -21,7 +21,7 @@ const deleteWait = 10 * time.Minute
 
 // lookout looks at the objects of open steps. Each look is a plan, which sends nothing.
 type lookout struct {
-	*Recovery
+	*Waiter
 	run       step.RunFunc
 	steps     []*openStep
 	addresses map[string]bool
@@ -33,9 +33,9 @@ type lookout struct {
 	failure  error       // of the last look's plan
 }
 
-func newLookout(r *Recovery, steps []*openStep, run step.RunFunc) *lookout {
-	l := &lookout{Recovery: r, run: run, steps: steps, addresses: map[string]bool{}, began: time.Now()}
-	l.finder = &search.Search{Dir: r.Dir, Steps: r.Steps, Runtime: r.Runtime, Types: map[string]bool{}}
+func newLookout(w *Waiter, steps []*openStep, run step.RunFunc) *lookout {
+	l := &lookout{Waiter: w, run: run, steps: steps, addresses: map[string]bool{}, began: time.Now()}
+	l.finder = &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime, Types: map[string]bool{}}
 	for _, s := range steps {
 		l.addresses[s.address] = true
 		l.finder.Types[s.kind()] = true
@@ -44,36 +44,36 @@ func newLookout(r *Recovery, steps []*openStep, run step.RunFunc) *lookout {
 }
 
 // look returns the statuses that the run has to wait for.
-func (l *lookout) look(ctx context.Context) (p importPlan, err error) {
+func (l *lookout) look(ctx context.Context) (p Look, err error) {
 	defer os.Remove(l.Dir.Plan())
 	_ = os.Remove(l.Dir.Plan()) // if this plan fails, that of a killed run must not stand in for it
 	c := step.Command{Name: step.ImportPlan, Args: l.planArgs, Locks: true, Quiet: true}
-	log, closeLog := l.readStatuses(ctx, &c, l.addresses)
+	log, closeLog := l.ReadStatuses(ctx, &c, l.addresses)
 	out, err := l.run(ctx, c)
 	closeLog()
 	l.failure = err
 	if err != nil && !l.mayBeFailedRead(out) {
 		return p, err
 	}
-	p.changes, err = command.Changes(ctx, l.Runtime, l.Dir.Plan(), func(at string) bool { return l.addresses[at] })
+	changes, err := command.Changes(ctx, l.Runtime, l.Dir.Plan(), func(at string) bool { return l.addresses[at] })
 	if err != nil {
 		return p, err
 	}
-	p.statuses = map[string]provider.Status{}
+	p.Statuses = map[string]provider.Status{}
 	l.relevant = nil
 	for _, s := range l.steps {
-		s.change = p.changes[s.address]
+		s.change = changes[s.address]
 		matters, err := l.matters(ctx, s, out.Output.Planned)
 		if err == nil && matters {
 			l.relevant = append(l.relevant, s)
 			s.status, err = l.statusOf(ctx, s, log)
-			p.statuses[s.address] = s.status
+			p.Statuses[s.address] = s.status
 		}
 		if err != nil {
 			return p, err
 		}
-		if l.failure != nil && p.statuses[s.address].Phase != provider.Busy {
-			p.statuses[s.address] = provider.Status{Phase: provider.Unanswered}
+		if l.failure != nil && p.Statuses[s.address].Phase != provider.Busy {
+			p.Statuses[s.address] = provider.Status{Phase: provider.Unanswered}
 		}
 	}
 	return p, nil

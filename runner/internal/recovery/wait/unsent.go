@@ -1,4 +1,4 @@
-package recovery
+package wait
 
 import (
 	"maps"
@@ -20,25 +20,25 @@ const (
 )
 
 // nameCutOff warns a plan and an apply of the updates that approved applies have not finished.
-func (r *Recovery) nameCutOff() {
-	if r.Op != naming.Plan && r.Op != naming.Apply {
+func (w *Waiter) nameCutOff() {
+	if w.Op != naming.Plan && w.Op != naming.Apply {
 		return
 	}
-	cutOff, unsent := r.unfinishedUpdates()
-	if !r.resumesApply() { // which finds out more
-		r.alert("UpdateUnconfirmed", cutOffText, cutOff)
+	cutOff, unsent := w.unfinishedUpdates()
+	if !w.resumesApply() { // which finds out more
+		w.alert("UpdateUnconfirmed", cutOffText, cutOff)
 	}
-	r.alert("ArgumentsUnsent", unsentText, unsent)
+	w.alert("ArgumentsUnsent", unsentText, unsent)
 }
 
 // Notes returns the same for the start of a plan's diff, because a reviewer may never see the log.
-func (r *Recovery) Notes() (notes string) {
+func (w *Waiter) Notes() (notes string) {
 	add := func(text string, resources []string) {
 		if len(resources) > 0 {
-			notes += "Note: " + text + ": " + r.Steps.Console.Safe(strings.Join(resources, ", ")) + "\n\n"
+			notes += "Note: " + text + ": " + w.Steps.Console.Safe(strings.Join(resources, ", ")) + "\n\n"
 		}
 	}
-	cutOff, unsent := r.unfinishedUpdates()
+	cutOff, unsent := w.unfinishedUpdates()
 	add(cutOffText, cutOff)
 	add(unsentText, unsent)
 	return notes
@@ -46,8 +46,8 @@ func (r *Recovery) Notes() (notes string) {
 
 // unfinishedUpdates returns the addresses of the updates that were cut off, and of those that may have saved more
 // than they have sent.
-func (r *Recovery) unfinishedUpdates() (cutOff, unsent []string) {
-	updates := r.Resumption.CutOff()
+func (w *Waiter) unfinishedUpdates() (cutOff, unsent []string) {
+	updates := w.Resumption.CutOff()
 	for _, at := range slices.Sorted(maps.Keys(updates)) {
 		stage := updates[at].Stage
 		if stage != approval.Failed && !(journal.Entry{Address: at}).StateOnly() {
@@ -62,7 +62,7 @@ func (r *Recovery) unfinishedUpdates() (cutOff, unsent []string) {
 
 // WarnOfFailedUpdates names the updates of a command that have ended with an error. Only an approved apply leaves
 // a record of them for the next run.
-func (r *Recovery) WarnOfFailedUpdates(out step.Outcome) {
+func (w *Waiter) WarnOfFailedUpdates(out step.Outcome) {
 	if out.Output == nil {
 		return
 	}
@@ -73,5 +73,5 @@ func (r *Recovery) WarnOfFailedUpdates(out step.Outcome) {
 			unsent = append(unsent, c.Address)
 		}
 	}
-	r.alert("ArgumentsUnsent", unsentText, unsent)
+	w.alert("ArgumentsUnsent", unsentText, unsent)
 }

@@ -1,4 +1,4 @@
-package recovery
+package wait
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
@@ -21,41 +22,42 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// awaitCutOff waits until the cloud has finished the steps of approved applies that were cut off. It returns an
+// AwaitCutOff waits until the cloud has finished the steps of approved applies that were cut off. It returns an
 // error unless the run may plan and go on.
-func (r *Recovery) awaitCutOff(ctx context.Context, run step.RunFunc) error {
-	steps, err := r.openSteps(ctx)
+func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
+	w.nameCutOff()
+	steps, err := w.openSteps(ctx)
 	if err != nil || len(steps) == 0 {
 		return err
 	}
-	l := newLookout(r, steps, run)
-	if err := r.awaitClouds(ctx, l); err != nil {
+	l := newLookout(w, steps, run)
+	if err := w.awaitClouds(ctx, l); err != nil {
 		return err
 	}
-	if err := r.reportDoubts(ctx, l.relevant); err != nil {
+	if err := w.reportDoubts(ctx, l.relevant); err != nil {
 		return err
 	}
-	return r.awaitRollouts(ctx, l.relevant)
+	return w.awaitRollouts(ctx, l.relevant)
 }
 
 // openSteps returns those that this run may have to wait for: the steps of the plan that it resumes, and for an apply
 // also the updates of earlier plans.
-func (r *Recovery) openSteps(ctx context.Context) ([]*openStep, error) {
-	if r.Op != naming.Apply && r.Op != naming.Destroy {
+func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
+	if w.Op != naming.Apply && w.Op != naming.Destroy {
 		return nil, nil
 	}
-	resumes := r.Resumption.Resumes(r.ExpectPlan)
-	if !resumes && r.Resumption.WhyUsed(r.ExpectPlan) != "" { // the run is going to be refused
+	resumes := w.Resumption.Resumes(w.ExpectPlan)
+	if !resumes && w.Resumption.WhyUsed(w.ExpectPlan) != "" { // the run is going to be refused
 		return nil, nil
 	}
 	all := map[string]*openStep{}
-	for at, update := range r.Resumption.CutOff() {
-		if r.Op == naming.Apply && update.Stage != approval.Failed && update.Wait != approval.GivenUp {
+	for at, update := range w.Resumption.CutOff() {
+		if w.Op == naming.Apply && update.Stage != approval.Failed && update.Wait != approval.GivenUp {
 			all[at] = &openStep{address: at, Step: resume.Step{Action: plan.Update, Stage: update.Stage}}
 		}
 	}
 	if resumes {
-		own, err := r.Resumption.Unconfirmed(ctx)
+		own, err := w.Resumption.Unconfirmed(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -65,7 +67,7 @@ func (r *Recovery) openSteps(ctx context.Context) ([]*openStep, error) {
 	}
 	var steps []*openStep
 	for _, at := range slices.Sorted(maps.Keys(all)) {
-		if all[at].needsLook() && r.workloads[at] == nil {
+		if all[at].needsLook() && w.workloads[at] == nil {
 			steps = append(steps, all[at])
 		}
 	}
@@ -73,29 +75,28 @@ func (r *Recovery) openSteps(ctx context.Context) ([]*openStep, error) {
 }
 
 // awaitClouds waits while a plan shows that an object is busy.
-func (r *Recovery) awaitClouds(ctx context.Context, l *lookout) error {
-	look := func() (importPlan, error) { return l.look(ctx) }
+func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) error {
+	look := func() (Look, error) { return l.look(ctx) }
 	first, err := look()
 	if err != nil {
 		return err
 	}
 	var open []string
-	for at, status := range first.statuses {
+	for at, status := range first.Statuses {
 		if status.Phase == provider.Busy || status.Phase == provider.Unanswered {
 			open = append(open, at)
 		}
 	}
-	waiting := newWait(l.addresses, time.Now().Add(cloudWait))
-	err = r.recordingWait(ctx, open, func() error {
-		_, err := r.await(ctx, waiting, first, look)
-		return err
+	waiting := newPoll(l.addresses, time.Now().Add(cloudWait))
+	err = w.recordingWait(ctx, open, func() error {
+		return w.await(ctx, waiting, first, look)
 	})
 	hasNeverWorked := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0
 	switch {
 	case !hasNeverWorked:
 		return err
-	case r.Steps.Args.SkipRefresh && !r.Resumption.Resumes(r.ExpectPlan): // the flag may be there because of that failure
-		r.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were cut off")
+	case w.Steps.Args.SkipRefresh && !w.Resumption.Resumes(w.ExpectPlan): // the flag may be there because of that failure
+		w.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were cut off")
 		l.relevant = nil
 		return nil
 	}
@@ -103,41 +104,41 @@ func (r *Recovery) awaitClouds(ctx context.Context, l *lookout) error {
 }
 
 // recordingWait runs a wait for cut-off updates, and records how it ends.
-func (r *Recovery) recordingWait(ctx context.Context, addresses []string, wait func() error) error {
-	addresses = r.stillAwaited(addresses)
+func (w *Waiter) recordingWait(ctx context.Context, addresses []string, wait func() error) error {
+	addresses = w.stillAwaited(addresses)
 	if len(addresses) == 0 {
 		return wait()
 	}
-	if err := r.Resumption.NoteWait(ctx, addresses, approval.Awaited); err != nil {
+	if err := w.Resumption.NoteWait(ctx, addresses, approval.Awaited); err != nil {
 		return err
 	}
 	err := wait()
 	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, errRolloutFailed) || errors.Is(err, failure.ErrDeadline)
 	switch {
-	case err != nil && (timedOut || failure.ByCtrlC(r.Steps.Stop)):
-		return r.giveUpWait(ctx, addresses, err)
-	case err != nil && r.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
+	case err != nil && (timedOut || failure.ByCtrlC(w.Steps.Stop)):
+		return w.giveUpWait(ctx, addresses, err)
+	case err != nil && w.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
 		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
 	}
-	return cmp.Or(err, r.Resumption.NoteWait(ctx, addresses, approval.NotAwaited))
+	return cmp.Or(err, w.Resumption.NoteWait(ctx, addresses, approval.NotAwaited))
 }
 
 // stillAwaited returns those of the addresses whose cut-off updates may hold up a new plan.
-func (r *Recovery) stillAwaited(addresses []string) []string {
+func (w *Waiter) stillAwaited(addresses []string) []string {
 	return slices.DeleteFunc(slices.Clone(addresses), func(at string) bool {
-		update, isCutOff := r.Resumption.CutOff()[at]
+		update, isCutOff := w.Resumption.CutOff()[at]
 		return !isCutOff || update.Wait == approval.GivenUp
 	})
 }
 
 // giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It
 // adds that to the error with which the wait has ended.
-func (r *Recovery) giveUpWait(ctx context.Context, addresses []string, err error) error {
-	if unrecorded := r.Resumption.NoteWait(ctx, addresses, approval.GivenUp); unrecorded != nil {
-		r.Steps.Console.Warn("the end of the wait could not be recorded, so the next apply may wait again", "error", unrecorded)
+func (w *Waiter) giveUpWait(ctx context.Context, addresses []string, err error) error {
+	if unrecorded := w.Resumption.NoteWait(ctx, addresses, approval.GivenUp); unrecorded != nil {
+		w.Steps.Console.Warn("the end of the wait could not be recorded, so the next apply may wait again", "error", unrecorded)
 		return err
 	}
-	if r.resumesApply() {
+	if w.resumesApply() {
 		return withAdvice(err, "the apply of a new plan does not wait for that, and only warns")
 	}
 	return withAdvice(err, "from now on any apply, even this command, only warns of that and changes its dependents")
@@ -151,7 +152,7 @@ func withAdvice(err error, advice string) error {
 }
 
 // reportDoubts names the updates that nothing shows to have succeeded, and stops for those that had to be waited for.
-func (r *Recovery) reportDoubts(ctx context.Context, steps []*openStep) error {
+func (w *Waiter) reportDoubts(ctx context.Context, steps []*openStep) error {
 	var doubtful, stopping, addresses []string
 	f := failure.New(result.ReasonRecovery, step.Recover, nil)
 	f.Cause.NeedsPlan = true
@@ -167,19 +168,19 @@ func (r *Recovery) reportDoubts(ctx context.Context, steps []*openStep) error {
 			doubtful = append(doubtful, s.address+" ("+why+")")
 		}
 	}
-	r.alert("UpdateUnconfirmed", "an earlier run has not finished the updates of these, and nothing shows that they are ready, so check them", doubtful)
+	w.alert("UpdateUnconfirmed", "an earlier run has not finished the updates of these, and nothing shows that they are ready, so check them", doubtful)
 	if len(stopping) == 0 {
 		return nil
 	}
 	f.Err = fmt.Errorf("no resource was changed, because nothing shows that an update of an earlier run has succeeded: %s; "+
-		"check the object, plan again, and approve that plan", some(stopping))
-	return r.giveUpWait(ctx, addresses, f)
+		"check the object, plan again, and approve that plan", console.Some(stopping))
+	return w.giveUpWait(ctx, addresses, f)
 }
 
 // alert warns of some resources in the log and in an event, if there are any.
-func (r *Recovery) alert(reason, text string, resources []string) {
+func (w *Waiter) alert(reason, text string, resources []string) {
 	if len(resources) > 0 {
-		r.Steps.Console.Warn(text, "resources", strings.Join(resources, ", "))
-		r.Steps.Console.Alert(reason, text+": "+some(resources))
+		w.Steps.Console.Warn(text, "resources", strings.Join(resources, ", "))
+		w.Steps.Console.Alert(reason, text+": "+console.Some(resources))
 	}
 }

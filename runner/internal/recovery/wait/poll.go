@@ -1,4 +1,4 @@
-package recovery
+package wait
 
 import (
 	"context"
@@ -11,10 +11,12 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 const (
@@ -35,8 +37,16 @@ var (
 	errReadsFail     = errors.New("the reads of a status keep failing")
 )
 
-// wait follows the statuses of some objects until none of them is busy.
-type wait struct {
+// Look is what one plan has shown of some objects.
+type Look struct {
+	Statuses map[string]provider.Status // by address
+	// Missed has the addresses that the plan has not reached because of its Errors.
+	Missed map[string]bool
+	Errors []runtime.Diagnostic
+}
+
+// poll follows the statuses of some objects until none of them is busy.
+type poll struct {
 	addresses map[string]bool
 	deadline  time.Time // zero if the looks keep the time themselves
 
@@ -46,98 +56,91 @@ type wait struct {
 	saidAt      time.Time
 }
 
-func newWait(addresses map[string]bool, deadline time.Time) *wait {
-	return &wait{addresses: addresses, deadline: deadline, wasBusy: map[string]bool{}}
+func newPoll(addresses map[string]bool, deadline time.Time) *poll {
+	return &poll{addresses: addresses, deadline: deadline, wasBusy: map[string]bool{}}
 }
 
 // see takes in a look, and returns the objects that are still to be waited for, each with its status. The error says
 // why the wait ends although there are some.
-func (w *wait) see(p importPlan, now time.Time) (open []string, err error) {
+func (p *poll) see(look Look, now time.Time) (open []string, err error) {
 	anyBusy := false
-	for _, at := range slices.Sorted(maps.Keys(w.addresses)) {
-		status := p.statuses[at]
+	for _, at := range slices.Sorted(maps.Keys(p.addresses)) {
+		status := look.Statuses[at]
 		switch {
 		case status.Phase == provider.Busy:
 			anyBusy = true
-			w.wasBusy[at] = true
+			p.wasBusy[at] = true
 			open = append(open, at+" ("+status.Text+")")
-		case status.Phase == provider.Unanswered, status.Phase == provider.Unread && w.wasBusy[at] && p.failedToRead(at):
+		case status.Phase == provider.Unanswered, status.Phase == provider.Unread && p.wasBusy[at] && look.Missed[at]:
 			open = append(open, at+" (it could not be read)")
 		}
 	}
-	w.failedReads++
+	p.failedReads++
 	if anyBusy || len(open) == 0 { // a busy cluster may be why another object cannot be read
-		w.failedReads = 0
+		p.failedReads = 0
 	}
 	switch {
-	case w.failedReads >= maxFailedReads:
+	case p.failedReads >= maxFailedReads:
 		return open, errReadsFail
-	case anyBusy && !w.deadline.IsZero() && now.After(w.deadline):
+	case anyBusy && !p.deadline.IsZero() && now.After(p.deadline):
 		return open, errWaitedTooLong
 	}
 	return open, nil
 }
 
 // isNews reports whether a line about the open objects is due.
-func (w *wait) isNews(open string, now time.Time) bool {
-	if open == w.said && now.Sub(w.saidAt) < reminder {
+func (p *poll) isNews(open string, now time.Time) bool {
+	if open == p.said && now.Sub(p.saidAt) < reminder {
 		return false
 	}
-	w.said = open
-	w.saidAt = now
+	p.said = open
+	p.saidAt = now
 	return true
 }
 
-// failedToRead reports whether a plan has failed before it could show an object, or that there is none.
-func (p importPlan) failedToRead(at string) bool {
-	_, shown := p.changes[at]
-	return !shown && len(p.errors) > 0 && !p.missing(at)
+// AwaitReady looks again until the cloud is no longer busy with an object at one of these addresses.
+func (w *Waiter) AwaitReady(ctx context.Context, addresses map[string]bool, first Look, again func() (Look, error)) error {
+	return w.await(ctx, newPoll(addresses, time.Now().Add(cloudWait)), first, again)
 }
 
-// awaitReady repeats a plan until the cloud is no longer busy with an object at one of these addresses, and
-// returns the last plan. Before that a new object lacks values such as its address, and its dependents would get null.
-func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p importPlan, again func() (importPlan, error)) (importPlan, error) {
-	return r.await(ctx, newWait(addresses, time.Now().Add(cloudWait)), p, again)
-}
-
-// await looks again until a wait is over, and returns the last look.
-func (r *Recovery) await(ctx context.Context, w *wait, p importPlan, again func() (importPlan, error)) (importPlan, error) {
+// await looks again until a wait is over.
+func (w *Waiter) await(ctx context.Context, p *poll, look Look, again func() (Look, error)) error {
 	pauses := timeout.Backoff(firstPoll, longestPoll)
-	forgetPolls := r.Steps.Report.MarkSteps()
+	forgetPolls := w.Steps.Report.MarkSteps()
 	for {
-		open, err := w.see(p, time.Now())
+		open, err := p.see(look, time.Now())
 		if err != nil {
-			return p, r.gaveUp(err, open, p)
+			return w.gaveUp(err, open, look)
 		}
 		if len(open) == 0 {
-			return p, nil
+			return nil
 		}
 		names := strings.Join(open, ", ")
-		if w.isNews(names, time.Now()) {
+		if p.isNews(names, time.Now()) {
 			const text = "waiting for objects that are not ready yet"
-			r.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it in its cloud, or delete it if the earlier run was creating it")
-			r.Steps.Console.Notify("Progress", text+": "+some(open))
+			w.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it in its cloud, or delete it if the earlier run was creating it")
+			w.Steps.Console.Notify("Progress", text+": "+console.Some(open))
 		}
-		if !timeout.Pause(ctx, r.Steps.Stop, pauses.NextBackOff()) {
-			return p, failure.Interrupted(r.Steps.Stop, step.Recover, "no resource was changed, because the run was still waiting for "+some(open))
+		if !timeout.Pause(ctx, w.Steps.Stop, pauses.NextBackOff()) {
+			return failure.Interrupted(w.Steps.Stop, step.Recover, "no resource was changed, because the run was still waiting for "+console.Some(open))
 		}
 		forgetPolls()
-		p, err = again()
+		look, err = again()
 		if err != nil {
-			return p, err
+			return err
 		}
 	}
 }
 
 // gaveUp returns the failure of a wait that may succeed when it is repeated, and shows the errors of its last look.
-func (r *Recovery) gaveUp(why error, open []string, last importPlan) error {
+func (w *Waiter) gaveUp(why error, open []string, last Look) error {
 	var texts []string
 	var stop cause.Stop
-	for _, d := range last.errors {
+	for _, d := range last.Errors {
 		texts = append(texts, d.Text())
 	}
-	for _, at := range slices.Sorted(maps.Keys(last.statuses)) {
-		status := last.statuses[at]
+	for _, at := range slices.Sorted(maps.Keys(last.Statuses)) {
+		status := last.Statuses[at]
 		if status.Phase == provider.Unanswered && status.Text != "" {
 			texts = append(texts, status.Text)
 		}
@@ -146,8 +149,8 @@ func (r *Recovery) gaveUp(why error, open []string, last importPlan) error {
 		}
 	}
 	for _, text := range texts {
-		r.Steps.Console.Print(text)
+		w.Steps.Console.Print(text)
 	}
-	err := fmt.Errorf("no resource was changed, because %w: %s; try again later", why, some(open))
+	err := fmt.Errorf("no resource was changed, because %w: %s; try again later", why, console.Some(open))
 	return &failure.Error{Kind: result.KindInterrupted, Step: step.Recover, Err: err, Cause: stop, Tail: strings.Join(append([]string{err.Error()}, texts...), "\n")}
 }

@@ -1,0 +1,52 @@
+// Package wait takes up the waits that a killed or stopped run has left: for a cloud that is still busy with an
+// object, and for a Kubernetes workload. It changes neither infrastructure nor the state.
+package wait
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Waiter is the part of one run that waits.
+type Waiter struct {
+	Dir        *workdir.Dir
+	Steps      *step.Runner
+	Runtime    command.Runtime
+	Recorder   *recorder.Recorder
+	Resumption *resume.Tracker
+	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
+	Op         naming.Op
+	ExpectPlan string
+
+	workloads map[string]*workload // that this run has waited for, by address
+}
+
+func (w *Waiter) resumesApply() bool {
+	return w.Op == naming.Apply && w.Resumption.Resumes(w.ExpectPlan)
+}
+
+// ReadStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
+// the log, only a status that the resource itself shows is known.
+func (w *Waiter) ReadStatuses(ctx context.Context, c *step.Command, unfinished map[string]bool) (log *provider.Log, end func()) {
+	log = provider.NewStatusLog()
+	hasStatus := func(at string) bool { return provider.HasStatus(address.Type(at)) }
+	if w.Recorder.NoReceipts || !slices.ContainsFunc(slices.Collect(maps.Keys(unfinished)), hasStatus) {
+		return log, func() {}
+	}
+	end, err := w.Recorder.ReadLog(ctx, c, log)
+	if err != nil {
+		w.Steps.Console.Warn("the providers' log cannot be read, so the run may not notice that an object is still busy", "error", err)
+		return log, func() {}
+	}
+	return log, end
+}

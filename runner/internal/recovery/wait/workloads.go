@@ -1,0 +1,236 @@
+package wait
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// workload is a Kubernetes object for which the provider was waiting when its run ended, such as a Deployment or a
+// volume claim. A recovery takes that wait up.
+type workload struct {
+	object.Change
+	wait     provider.Wait
+	action   string // that was waiting
+	deadline time.Time
+	status   provider.Status
+	timedOut bool
+}
+
+// newWorkload returns nil unless the resource waits in an action that began at this time.
+func newWorkload(c object.Change, action string, began time.Time) *workload {
+	wait, _ := provider.WaitOf(c.Type)
+	if !wait.IsOn(c.After) || len(c.Before) == 0 {
+		return nil
+	}
+	return &workload{Change: c, wait: wait, action: action, deadline: began.Add(wait.Timeout(action, c.After))}
+}
+
+// see takes in a status that was read at this time. Only a status that was read lets the timeout count.
+func (w *workload) see(status provider.Status, now time.Time) {
+	w.status = status
+	if status.Phase == provider.Busy && now.After(w.deadline) {
+		w.timedOut = true
+		w.status = provider.Status{Phase: provider.Failed, Text: "its timeout has passed, and " + status.Text}
+	}
+}
+
+func (w *workload) isUnread() bool {
+	return w.status.Phase == provider.Unread || w.status.Phase == provider.Unanswered
+}
+
+func (w *workload) isOpen() bool { return w.isUnread() || w.status.Phase == provider.Busy }
+
+// awaitWorkloads waits until each workload is ready or has failed, as far as its status can be read.
+func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) error {
+	finder := &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime}
+	look := func() (Look, error) {
+		open := slices.DeleteFunc(slices.Clone(workloads), func(load *workload) bool { return !load.isOpen() })
+		var changes []object.Change
+		for _, load := range open {
+			changes = append(changes, load.Change)
+		}
+		now := time.Now()
+		statuses, err := finder.Statuses(ctx, changes)
+		if err != nil {
+			return Look{}, err
+		}
+		for _, load := range open {
+			load.see(statuses[load.Address], now)
+			statuses[load.Address] = load.status
+		}
+		return Look{Statuses: statuses}, nil
+	}
+	if w.workloads == nil {
+		w.workloads = map[string]*workload{}
+	}
+	all := map[string]bool{}
+	for _, load := range workloads {
+		w.workloads[load.Address] = load
+		all[load.Address] = true
+	}
+	first, err := look()
+	if err != nil {
+		return err
+	}
+	waiting := newPoll(all, time.Time{})
+	err = w.await(ctx, waiting, first, look)
+	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
+	if mayNeverBeReadable && w.resumesApply() {
+		return withAdvice(err, "if that does not help, check the object, run the operation recover and approve a new plan")
+	}
+	if err != nil && !mayNeverBeReadable {
+		return err
+	}
+	return w.reportUnread(workloads)
+}
+
+// reportUnread stops a resumed apply for a workload whose status is not known. Any other run only warns.
+func (w *Waiter) reportUnread(workloads []*workload) error {
+	for _, load := range workloads {
+		if !load.isUnread() {
+			continue
+		}
+		text := "the status of " + load.Address + " cannot be read, so its " + load.action + " may not have succeeded"
+		if load.status.Phase == provider.Unread {
+			text += ": the provider needs the rights to get that " + load.wait.Kind + ", and to list customresourcedefinitions.apiextensions.k8s.io"
+		}
+		w.Steps.Console.Warn(text, "error", load.status.Text)
+		if w.resumesApply() {
+			return failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %s; "+
+				"grant them and repeat this command, or check the object, run the operation recover and approve a new plan", text))
+		}
+	}
+	return nil
+}
+
+// AwaitCreates waits for the workloads among the creates that began at these times, and reports whether there were any.
+func (w *Waiter) AwaitCreates(ctx context.Context, began map[string]time.Time, changes map[string]object.Change) (waited bool, err error) {
+	var workloads []*workload
+	for _, at := range slices.Sorted(maps.Keys(began)) {
+		if load := newWorkload(changes[at], plan.Create, began[at]); load != nil {
+			workloads = append(workloads, load)
+		}
+	}
+	if len(workloads) == 0 || w.Op == naming.Destroy {
+		return false, nil
+	}
+	return true, w.awaitWorkloads(ctx, workloads)
+}
+
+// WorkloadStatuses returns the last status of each workload that this run has waited for, by address.
+func (w *Waiter) WorkloadStatuses() map[string]provider.Status {
+	statuses := map[string]provider.Status{}
+	for at, load := range w.workloads {
+		statuses[at] = load.status
+	}
+	return statuses
+}
+
+// ForgetWorkload drops the result of a wait for an object that does not enter the state after all.
+func (w *Waiter) ForgetWorkload(at string) { delete(w.workloads, at) }
+
+// FailWorkload notes that the provider has reported a create as failed. A status that has ended the wait counts for more.
+func (w *Waiter) FailWorkload(at string) {
+	if load := w.workloads[at]; load != nil && load.isOpen() {
+		load.status = provider.Status{Phase: provider.Failed, Text: "its create has failed"}
+	}
+}
+
+// RecordFailedCreates notes in the approval's progress that the creates of the failed workloads have failed. Call it
+// before their objects enter the state, so that no resumed apply replaces such an object without a new approval.
+func (w *Waiter) RecordFailedCreates(ctx context.Context) error {
+	for _, load := range w.failedWorkloads() {
+		if err := w.Resumption.FailCreate(ctx, load.Address); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitRollouts waits for the workloads that the journal does not name: those of updates, and those that an earlier
+// recovery may have imported without a wait.
+func (w *Waiter) awaitRollouts(ctx context.Context, steps []*openStep) error {
+	var workloads []*workload
+	var names []string
+	for _, s := range steps {
+		load := newWorkload(s.change, s.Action, time.Now())
+		if load != nil && s.Action != plan.Delete && !load.isAwaitedByApply() && !load.Alters("spec") {
+			workloads = append(workloads, load)
+			names = append(names, load.Address)
+		}
+	}
+	if len(workloads) == 0 {
+		return nil
+	}
+	return w.recordingWait(ctx, names, func() error {
+		if err := w.awaitWorkloads(ctx, workloads); err != nil {
+			return err
+		}
+		return w.WorkloadFailure()
+	})
+}
+
+// isAwaitedByApply reports whether the planned change makes the provider itself wait.
+func (w *workload) isAwaitedByApply() bool {
+	return w.Actions.Replace() || (w.Actions.Update() && w.wait.InUpdates)
+}
+
+func (w *Waiter) failedWorkloads() (failed []*workload) {
+	for _, at := range slices.Sorted(maps.Keys(w.workloads)) {
+		if load := w.workloads[at]; load.status.Phase == provider.Failed {
+			failed = append(failed, load)
+		}
+	}
+	return failed
+}
+
+// WorkloadFailure returns the error with which a failed workload ends an apply. A resumed apply fails as the
+// undisturbed one would have, and so does any apply that has waited for an update. After a create, any other apply
+// goes on to replace the object, unless that would run a Job again.
+func (w *Waiter) WorkloadFailure() error {
+	if w.Op != naming.Apply {
+		return nil
+	}
+	resumes := w.resumesApply()
+	f := failure.New(result.ReasonProvider, step.Recover, nil)
+	f.Cause.NeedsPlan = true
+	next := "correct the cause, plan again, and approve that plan"
+	var names []string
+	for _, load := range w.failedWorkloads() {
+		wouldRunAgain := load.wait.RunsOnce && load.action == plan.Create
+		if !resumes && !wouldRunAgain && load.action == plan.Create {
+			continue
+		}
+		names = append(names, load.Address+" ("+load.status.Text+")")
+		f.Resources = append(f.Resources, result.ErrorResource{Address: load.Address, Summary: load.status.Text})
+		kind := cause.Stuck
+		if wouldRunAgain && (!resumes || !load.timedOut) {
+			kind = cause.RanOnce
+			f.Reason = result.ReasonRecovery
+			next = "check what the " + load.wait.Kind + " has done: the apply of a new plan runs it again, unless you first run " + failure.UntaintCommand(load.Address)
+		}
+		f.Cause.Objects = append(f.Cause.Objects, cause.Object{Kind: kind, Address: load.Address})
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	f.Err = fmt.Errorf("no resource was changed, because %w: %s; %s", errRolloutFailed, console.Some(names), next)
+	return f
+}
+
+var errRolloutFailed = errors.New("what an earlier run was waiting for has not succeeded")

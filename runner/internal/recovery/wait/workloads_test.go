@@ -1,0 +1,24 @@
+package wait
+
+import (
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+func TestOnlyAStatusThatWasReadTimesOut(t *testing.T) {
+	planned := attributes{"wait_for_completion": "true", "timeouts.create": "1h"}
+	w := newWorkload(object.Change{Type: "kubernetes_job_v1", Before: planned, After: planned}, plan.Create, began)
+	w.see(provider.Status{Phase: provider.Busy}, began)
+	w.see(provider.Status{Phase: provider.Unanswered}, began.Add(61*time.Minute))
+	if !w.isOpen() {
+		t.Errorf("after a failed read: %+v", w.status)
+	}
+	w.see(provider.Status{Phase: provider.Busy}, began.Add(62*time.Minute))
+	if w.status.Phase != provider.Failed {
+		t.Errorf("after the timeout: %+v", w.status)
+	}
+}
