@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates lint generate bench demo tools image release publish vulncheck e2e browser clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates recordings lint generate bench demo tools image release publish vulncheck e2e browser clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -76,6 +76,10 @@ torture: tools ## kill, stop and starve runs at every moment, and check that not
 rates: tools ## interrupt approved applies at random moments, and count those that finish (about an hour)
 	scripts/tools/conda.sh providers aws clouds services
 	. scripts/env.sh && go test -tags matrix,torture -count=1 -v -timeout 3h -run TestTortureRates ./e2e/cloud
+
+recordings: tools ## record the plans that the unit tests of package operation replay
+	scripts/tools/conda.sh providers aws clouds
+	. scripts/env.sh && go test -tags matrix,torture -count=1 ./runner/internal/recovery/replay
 
 lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, and the API against the releases
 	scripts/lint.sh

@@ -168,10 +168,8 @@ func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen
 		seen.Stopped, seen.Unread = cl.factsOf(ctx, stack, *next.Alone(*last), seen.Runs)
 	}
 	hasAskedForApprovals := st.stopped != nil && !st.stopped.Managed()
-	if hasAskedForApprovals {
-		return nil
-	}
-	if _, err := cl.readerOf(stack).Approvals(ctx); err != nil { // the next run would fail to read them too
+	seen.Approvals, err = cl.readerOf(stack).Approvals(ctx)
+	if err != nil && !hasAskedForApprovals { // the next run would fail to read them too
 		seen.Unread = append(seen.Unread, err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
@@ -121,6 +122,26 @@ func TestDoctorShowsTheJobsIfTheApprovalsCannotBeRead(t *testing.T) {
 	putJob(t, c, naming.Destroy, 2, batchv1.JobFailed)
 	p.run(t, "doctor", "tm/worker-0").want(t, 1, unread, "The destroy lost its pod", "-> captf launch destroy")
 	p.run(t, "status").want(t, 0, "the approvals could not be read")
+}
+
+func TestUpdateInDoubtIsNamedUntilItIsDismissed(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	p := operator(t, c)
+	c.Put(t, statetest.Gzip([]byte(document(7))))
+	putJob(t, c, naming.Apply, 1, batchv1.JobComplete)
+	var record approval.Ledger
+	record.NoteDoubt("vm.a", approval.Unchecked)
+	meta := metav1.ObjectMeta{Name: approval.SecretName(c.Suffix), Labels: map[string]string{approval.CutOffLabel: c.Suffix}}
+	_, err := c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: meta, Data: map[string][]byte{approval.DataKey: record.Stored()}}, metav1.CreateOptions{})
+	check(t, err)
+	p.run(t, "doctor", "tm/worker-0").want(t, 0, "--dismiss vm.a")
+	p.run(t, "status").want(t, 0, "IN DOUBT", "vm.a")
+	answerer := program{kubeconfig: kubetest.Shared(t).Kubeconfig(t, c.Object.Namespace, rules("secrets get,update,delete"))}
+	answerer.run(t, "state", "recover", "tm/worker-0", "--dismiss", "vm.a").want(t, 0)
+	if _, err := c.Secrets.Get(t.Context(), meta.Name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+		t.Errorf("an empty record is left: %v", err)
+	}
 }
 
 // A state that is too large for a Secret cannot be restored either.

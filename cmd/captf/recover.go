@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/journal"
 )
@@ -24,7 +25,7 @@ func (a *app) newRecoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover STACK", Short: "Show what killed runs have left outside the state; give an import ID, or dismiss it",
 		Long: `Show the journal: what runs have created, or may have, that is in no saved state. The next apply or destroy recovers
-from it. This command changes only the journal, never the state or a resource.`,
+from it. --dismiss also forgets an update that was cut off. This command never changes the state or a resource.`,
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if file != "" {
@@ -33,9 +34,9 @@ from it. This command changes only the journal, never the state or a resource.`,
 			return which.args(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			h, err := a.journalOf(c.Context(), file, which, args)
+			h, updates, err := a.recordsOf(c.Context(), file, which, args)
 			if err == nil && (len(edits.imports)+len(edits.dismiss) > 0 || edits.dismissUnknown) {
-				if err = h.Update(c.Context(), edits.apply); err == nil {
+				if err = edits.record(c.Context(), h, updates); err == nil {
 					fmt.Fprintln(a.streams.ErrOut, "Your answer is recorded.")
 				}
 			}
@@ -54,34 +55,65 @@ from it. This command changes only the journal, never the state or a resource.`,
 	out.listFlags(c)
 	c.Flags().StringVar(&file, "file", "", "the journal of a run with --local or --rescue-dir, instead of STACK")
 	c.Flags().StringArrayVar(&edits.imports, "import", nil, "ADDRESS=ID by which the next apply or destroy imports it; repeatable")
-	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this ADDRESS, because its object does not exist or is taken care of; repeatable")
+	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this ADDRESS, because its object does not exist or is taken care of, or its update was checked; repeatable")
 	c.Flags().BoolVar(&edits.dismissUnknown, "dismiss-unknown", false, "forget every address whose status is unknown")
 	return c
 }
 
-func (a *app) journalOf(ctx context.Context, file string, which *objectFlags, args []string) (*journal.Handle, error) {
+func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (*journal.Handle, updateRecord, error) {
 	if file != "" {
-		return &journal.Handle{Store: journal.File(file)}, nil
+		return &journal.Handle{Store: journal.File(file)}, updatesBeside(file), nil
 	}
 	cl, suffix, err := a.suffix(ctx, which, args)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return cl.Journal(suffix), nil
+	return cl.Journal(suffix), updatesInCluster{store.Store{Secrets: cl.Secrets}, suffix}, nil
 }
 
-func (e *recoverEdits) apply(j *journal.Journal) error {
+// record stores the answers, unless one of them is wrong.
+func (e *recoverEdits) record(ctx context.Context, h *journal.Handle, updates updateRecord) error {
+	var notInJournal []string
+	err := h.Update(ctx, func(j *journal.Journal) (err error) {
+		notInJournal, err = e.apply(j)
+		if err != nil || len(notInJournal) == 0 {
+			return err
+		}
+		return checkCutOff(ctx, updates, notInJournal)
+	})
+	if err != nil || len(notInJournal) == 0 {
+		return err
+	}
+	return updates.dismiss(ctx, notInJournal)
+}
+
+// apply edits the journal, and returns the addresses of --dismiss that it does not have.
+func (e *recoverEdits) apply(j *journal.Journal) (notInJournal []string, err error) {
 	for _, pair := range e.imports {
 		if !setImport(j, pair) {
-			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
+			return nil, cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
 		}
 	}
 	for _, address := range e.dismiss {
 		if j.Dismiss(func(entry journal.Entry) bool { return entry.Address == address }) == 0 {
-			return cmdline.Usagef("--dismiss %q: the journal has no such address; nothing was changed", address)
+			notInJournal = append(notInJournal, address)
 		}
 	}
 	j.Dismiss(func(entry journal.Entry) bool { return e.dismissUnknown && entry.Status == journal.Unknown })
+	return notInJournal, nil
+}
+
+// checkCutOff returns an error unless each address has a cut-off update.
+func checkCutOff(ctx context.Context, updates updateRecord, addresses []string) error {
+	record, err := updates.read(ctx)
+	if err != nil {
+		return err
+	}
+	for _, address := range addresses {
+		if _, isCutOff := record.CutOff[address]; !isCutOff {
+			return cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record; nothing was changed", address)
+		}
+	}
 	return nil
 }
 

@@ -14,6 +14,8 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/naming"
@@ -32,6 +34,8 @@ type statusView struct {
 	// Unfinished is an apply that has begun to change resources, and Applied the last one that succeeded.
 	Unfinished *runView `json:"unfinished,omitempty"`
 	Applied    *runView `json:"applied,omitempty"`
+	// InDoubt has the resources whose updates were cut off, and that a person has to check.
+	InDoubt []string `json:"updatesInDoubt,omitempty"`
 	// Problem says why the history cannot be read. The other fields then go by the Jobs alone.
 	Problem string `json:"problem,omitempty"`
 
@@ -70,8 +74,8 @@ func (a *app) newStatusCommand() *cobra.Command {
 	return c
 }
 
-// status makes two lists, a third if a run may be waiting for an answer, and more for each stack
-// whose Job runs or has ended unwatched, or whose apply or destroy has stopped.
+// status makes three lists, a fourth if a run may be waiting for an answer, and more for each stack
+// whose Job runs or has ended unwatched, whose apply or destroy has stopped, or that has a cut-off update.
 func (cl *cluster) status(ctx context.Context) ([]statusView, error) {
 	stacks, err := cl.inventory().Stacks(ctx)
 	if err != nil {
@@ -105,6 +109,9 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 		}
 		views = append(views, viewStatus(s, st))
 	}
+	if err := cl.addDoubts(ctx, views); err != nil {
+		return nil, err
+	}
 	if !slices.ContainsFunc(views, statusView.mayAsk) {
 		return views, nil
 	}
@@ -122,6 +129,30 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 		}
 	}
 	return views, nil
+}
+
+// addDoubts sets InDoubt. It reads only the records that are marked as having cut-off updates.
+func (cl *cluster) addDoubts(ctx context.Context, views []statusView) error {
+	marked, err := cl.inventory().Secrets(ctx, approval.CutOffLabel)
+	if err != nil {
+		return err
+	}
+	for _, secret := range marked {
+		i := slices.IndexFunc(views, func(v statusView) bool {
+			return v.Namespace == secret.Namespace && approval.SecretName(v.Suffix) == secret.Name
+		})
+		if i < 0 || !views[i].Destroyed.IsZero() {
+			continue
+		}
+		v := &views[i]
+		record, err := next.Reader{Client: cl.client, Namespace: v.Namespace, Suffix: v.Suffix}.Approvals(ctx)
+		if err != nil {
+			v.Problem = cmp.Or(v.Problem, err.Error())
+			continue
+		}
+		v.InDoubt = record.Updates(approval.Update.InDoubt)
+	}
+	return nil
 }
 
 func (v statusView) mayAsk() bool {
@@ -153,6 +184,10 @@ func (a *app) statusTable(out *output, views []statusView, all bool) error {
 	if anyUnfinished {
 		heading = append(heading, "UNFINISHED", "LAST APPLIED")
 	}
+	anyInDoubt := slices.ContainsFunc(views, func(v statusView) bool { return len(v.InDoubt) > 0 })
+	if anyInDoubt {
+		heading = append(heading, "IN DOUBT")
+	}
 	var objects []naming.Object
 	for _, v := range views {
 		objects = append(objects, v.object)
@@ -166,6 +201,9 @@ func (a *app) statusTable(out *output, views []statusView, all bool) error {
 		}
 		if anyUnfinished {
 			row = append(row, v.Unfinished.commitAndAge(a.now()), v.Applied.commitAndAge(a.now()))
+		}
+		if anyInDoubt {
+			row = append(row, next.Some(v.InDoubt))
 		}
 		rows = append(rows, row)
 		if v.Problem != "" {

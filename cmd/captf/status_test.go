@@ -190,7 +190,7 @@ func TestRequestsOfLists(t *testing.T) {
 		}
 	}
 	stacks, err := cl.status(t.Context())
-	if err != nil || len(stacks) != n || len(m.Calls()) != 2 {
+	if err != nil || len(stacks) != n || len(m.Calls()) != 3 {
 		t.Errorf("%d stacks, error %v, requests %q", len(stacks), err, m.Calls())
 	}
 
@@ -200,7 +200,7 @@ func TestRequestsOfLists(t *testing.T) {
 	}
 	states, err := cl.list(t.Context(), true)
 	check(t, err)
-	requests := m.Calls()[2:]
+	requests := m.Calls()[3:]
 	if len(requests) != 3+n || states[0].State.Reason != "StateLost" || *states[n-1].State.Summary.Resources != 10 {
 		t.Errorf("state ls -o wide has %+v, after the requests %q", states, requests)
 	}

@@ -75,7 +75,14 @@ func TestNewPlanWaitsForACutOffRolloutUntilAPersonCancels(t *testing.T) {
 		t.Errorf("the apply does not warn\n%s", o)
 	}
 	s.wantConverged(t, 1)
-	if o := s.Must(t, 0, "plan", flags...); strings.Contains(o.Stderr, mayNotBeReady) {
+	if o := s.Must(t, 0, "plan", flags...); !strings.Contains(o.Stderr, mayNotBeReady) {
+		t.Errorf("the rollout is still stuck, and is no longer named\n%s", o)
+	}
+	if labels := s.kube.Read(t, approval.SecretName(s.kube.Suffix)).Labels; labels[approval.CutOffLabel] == "" {
+		t.Errorf("captf status would not read a record with the labels %v", labels)
+	}
+	s.setStatus(t, deployment, "one", podsReady)
+	if o := s.Must(t, 0, "apply"); strings.Contains(o.Stderr, mayNotBeReady) {
 		t.Errorf("the update is still named\n%s", o)
 	}
 }

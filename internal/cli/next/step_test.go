@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -65,6 +66,24 @@ func TestStep(t *testing.T) {
 		"a newer plan beside a valid approval": {
 			func(f *Facts) { f.plan(naming.Scope{}, relaunch.Flag{Name: "file", Value: "other"}) },
 			history.Approval, []string{"--approve p3:old", "(bob, commit b0b)", "plan show prod --hash p3:new", "apply prod -f other --approve p3:new"}, "--destroy",
+		},
+		"an unapproved apply in an update": {
+			func(f *Facts) {
+				f.Run.Approved = ""
+				f.Run.Started = time.Unix(100, 0)
+				f.Approvals.CutOff = map[string]approval.Update{"vm.new": {Began: 101}, "vm.old": {Began: 99}}
+			},
+			history.Apply, []string{"has not finished the update of vm.new"}, "vm.old",
+		},
+		"a missing later step": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Unconfirmed, Address: "vm.a"})
+				f.Retry.Cause.NeedsPlan = true
+				f.Retry.Plan = nil
+				stop := &result.Error{Resources: []result.ErrorResource{{Address: "vm.a", Summary: "start it"}}}
+				f.Judged = []launch.Run{{UID: "retry", Job: naming.Job{Op: naming.Apply}, Outcome: &launch.Outcome{Result: &result.Result{Error: stop}}}}
+			},
+			history.Plan, []string{"vm.a works (start it)", "launch plan prod"}, "p3:old",
 		},
 		"a plan of a destroy":       {func(f *Facts) { f.plan(naming.Scope{Destroy: true}) }, history.Apply, nil, "p3:new"},
 		"a plan with targets":       {func(f *Facts) { f.plan(naming.Scope{}); f.Plan.Targets = "x" }, history.Apply, nil, "p3:new"},

@@ -3,12 +3,12 @@ package next
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
@@ -178,9 +178,13 @@ func (f Facts) progress(r *history.Run) string {
 	return fmt.Sprintf(", with %d of %d changes left", left, all)
 }
 
+// cutOffUpdates returns those that the run has left. The record may also have older ones.
 func (f Facts) cutOffUpdates() []string {
-	if f.Approvals == nil || !f.Run.CutOff() || !f.Approvals.Last.ApprovedBy(f.approved(f.Run)) {
+	if f.Approvals == nil || !f.Run.CutOff() {
 		return nil
 	}
-	return slices.Sorted(maps.Keys(f.Approvals.CutOff))
+	hasLastApproval := f.Approvals.Last.ApprovedBy(f.approved(f.Run))
+	return f.Approvals.Updates(func(u approval.Update) bool {
+		return u.Began >= f.Run.Started.Unix() || (hasLastApproval && !u.InDoubt())
+	})
 }

@@ -1,7 +1,7 @@
 // Package approval is the stored format of what has become of a stack's approvals: which are used up, and how
 // far the apply of the last one has got. It makes no requests.
 //
-// The runner writes the record, and captf only ends an approval or a wait in it. Like the history, it outlives a destroy.
+// The runner writes the record, and captf only ends an approval, a wait or a doubt in it. Like the history, it outlives a destroy.
 package approval
 
 import (
@@ -21,8 +21,8 @@ type Ledger struct {
 	Generation int `json:"generation,omitempty"`
 	// Last is nil until an approved apply has begun.
 	Last *Apply `json:"last,omitempty"`
-	// CutOff has the updates of approved applies that were not seen to succeed, by address. They outlive their
-	// approval, until an apply succeeds.
+	// CutOff has the updates that were not seen to succeed, by address, also those of applies without an approval.
+	// They stay until an apply succeeds, and longer if they are [Update.InDoubt].
 	CutOff map[string]Update `json:"cutOff,omitempty"`
 }
 

@@ -12,12 +12,18 @@ import (
 const (
 	// Label marks both Secrets. Its value is the suffix of the state.
 	Label = "captf.io/approvals"
+	// CutOffLabel marks the Secret of a [Ledger] that may have cut-off updates, so that a list need not read the
+	// others. Its value is the suffix too. Older runners do not set it.
+	CutOffLabel = "captf.io/cut-off"
 	// DataKey is the key of the document in either Secret.
 	DataKey = "json.gz"
 )
 
 // SecretName returns the name of the Secret with a state's [Ledger].
 func SecretName(suffix string) string { return "captf-approvals-" + suffix }
+
+// FileName returns the file with the [Ledger] of a run outside a cluster. base is the path of its journal, without the extension.
+func FileName(base string) string { return base + ".approvals" }
 
 // PlanSecretName returns the name of the Secret with the digests of the plan whose apply is unfinished.
 func PlanSecretName(suffix string) string { return "captf-approved-plan-" + suffix }
@@ -43,6 +49,20 @@ func Encode[T any](content T) []byte {
 	_ = json.NewEncoder(z).Encode(document[T]{version, content}) // cannot fail in memory, for these types
 	_ = z.Close()
 	return compressed.Bytes()
+}
+
+// Stored returns the stored form of the record, or nil if it is empty and needs no Secret.
+func (r *Ledger) Stored() []byte {
+	if len(r.Used) == 0 && r.Generation == 0 && r.Last == nil && len(r.CutOff) == 0 {
+		return nil
+	}
+	return Encode(r)
+}
+
+// HasCutOff reports whether a stored record has cut-off updates. It skips the progress, which can be large.
+func HasCutOff(data []byte) bool {
+	record, _ := Decode[struct{ CutOff map[string]Update }](data)
+	return len(record.CutOff) > 0
 }
 
 // Decode is the inverse of [Encode]. Empty data gives the zero value. The error matches [ErrUnreadable].

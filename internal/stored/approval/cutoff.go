@@ -1,12 +1,32 @@
 package approval
 
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
 // Update is an update that was begun, and not seen to succeed.
 type Update struct {
 	Stage Stage `json:"stage"`
 	// Began is [Steps.UpdateBegan].
 	Began int64 `json:"began,omitempty"`
 	Wait  Wait  `json:"wait,omitempty"`
+	// Doubt is lost if an older program writes the record.
+	Doubt Doubt `json:"doubt,omitempty"`
 }
+
+// Doubt says why an [Update] stays on record although applies succeed.
+type Doubt string
+
+// The doubts. A later change of the resource that succeeds ends each of them.
+const (
+	Unready   Doubt = "unready"   // it also ends once an apply sees the object ready
+	Unchecked Doubt = "unchecked" // no status shows what may be missing, so a person has to check
+)
+
+// InDoubt reports whether the update stays on record after an apply has succeeded.
+func (u Update) InDoubt() bool { return u.Doubt != "" || u.Wait == GivenUp }
 
 // Wait says what has become of the last wait for the object of an [Update].
 type Wait string
@@ -15,7 +35,7 @@ type Wait string
 const (
 	NotAwaited Wait = ""
 	Awaited    Wait = "begun"    // a run is waiting, or was evicted or killed while it waited
-	GivenUp    Wait = "given-up" // the wait has timed out, or a person has cancelled it
+	GivenUp    Wait = "given-up" // the wait has timed out or was cancelled, or the update has stopped a run
 )
 
 // NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply.
@@ -23,16 +43,47 @@ func (r *Ledger) NoteUpdates(resources map[string]Steps) {
 	for at, steps := range resources {
 		known := r.CutOff[at]
 		isNews := known.Stage != steps.Update || known.Began != steps.UpdateBegan
+		isNewObject := steps.Create == Ended && steps.Update == Waiting
 		switch {
-		case steps.Update == Ended || steps.Delete == Ended:
+		case steps.Update == Ended || steps.Delete == Ended || isNewObject:
 			delete(r.CutOff, at)
 		case steps.Update != Waiting && isNews:
-			if r.CutOff == nil {
-				r.CutOff = map[string]Update{}
+			update := Update{Stage: steps.Update, Began: steps.UpdateBegan}
+			if known.InDoubt() {
+				update.Doubt = cmp.Or(known.Doubt, Unready)
 			}
-			r.CutOff[at] = Update{Stage: steps.Update, Began: steps.UpdateBegan}
+			r.put(at, update)
 		}
 	}
+}
+
+func (r *Ledger) put(at string, update Update) {
+	if r.CutOff == nil {
+		r.CutOff = map[string]Update{}
+	}
+	r.CutOff[at] = update
+}
+
+// NoteDoubt keeps an update on record. It adds one that was dismissed, or not seen to begin, because a resumed apply
+// judges those too.
+func (r *Ledger) NoteDoubt(at string, doubt Doubt) {
+	update := cmp.Or(r.CutOff[at], Update{Stage: Begun})
+	if update.Doubt != Unchecked {
+		update.Doubt = doubt
+	}
+	r.put(at, update)
+}
+
+// Dismiss forgets the updates at these addresses.
+func (r *Ledger) Dismiss(addresses ...string) {
+	for _, at := range addresses {
+		delete(r.CutOff, at)
+	}
+}
+
+// Updates returns the sorted addresses of the cut-off updates that match.
+func (r *Ledger) Updates(match func(Update) bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.CutOff)), func(at string) bool { return !match(r.CutOff[at]) })
 }
 
 // NoteWait sets the wait of a cut-off update, if there is one at this address.

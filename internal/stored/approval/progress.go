@@ -65,3 +65,6 @@ const (
 	Failed  Stage = "failed"  // it has failed by itself
 	Ended   Stage = "ended"   // it has succeeded
 )
+
+// WasCutOff reports whether a kill or a stop has ended a step that was seen to begin.
+func (s Stage) WasCutOff() bool { return s == Begun || s == Stopped }

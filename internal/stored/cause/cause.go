@@ -34,7 +34,7 @@ const (
 	Deleting    Kind = "deleting"     // its delete was started, and it still exists
 	Stuck       Kind = "stuck"        // its rollout has failed or timed out
 	RanOnce     Kind = "ran-once"     // as Stuck, for an object that the next apply would run again
-	Unconfirmed Kind = "unconfirmed"  // it asks to wait for its update, and nothing shows that this has ended
+	Unconfirmed Kind = "unconfirmed"  // its change was cut off, and nothing shows that this has succeeded
 	Unsent      Kind = "unsent"       // the state has a value for its Attribute that may never have been sent
 	StaleSecret Kind = "stale-secret" // its Attribute keeps a secret that Source makes anew
 )

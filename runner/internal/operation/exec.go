@@ -30,6 +30,9 @@ func (o *Operation) exec(ctx context.Context, c step.Command) error {
 		}
 	}
 	_, err := o.run(ctx, c)
+	if err == nil && o.Exec.Edits {
+		o.Waits.ForgetRemoved(ctx)
+	}
 	if err != nil || o.Exec.Name != statecmd.Import {
 		return err
 	}

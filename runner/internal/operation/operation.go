@@ -118,7 +118,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 	}
 	o.Recovery.Converged(ctx)
 	if o.Op == naming.Apply || o.Op == naming.Destroy {
-		o.Resumption.Converged(ctx)
+		o.Waits.Converged(ctx)
 	}
 	return nil
 }

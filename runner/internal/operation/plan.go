@@ -97,6 +97,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	case refusal.Kind != result.KindPlanChanged:
 	case len(v.differences) > 0:
 		refusal.Cause, refusal.Err = o.whyNotTheRest(ctx, v.differences)
+		o.Waits.RecordUnsent(ctx, refusal.Cause)
 	default:
 		refusal.Err = o.whyRefused(ctx, r)
 	}

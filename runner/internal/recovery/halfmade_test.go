@@ -61,3 +61,10 @@ func TestWhichStoppedObjectsHoldARun(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusOfAFailedUpdateTaintsNothing(t *testing.T) {
+	status := provider.NewStatusLog().Status("aws_db_instance", attributes{"status": "incompatible-parameters"})
+	if defect := (finding{}).defect(object.Change{}, status); defect != "" {
+		t.Errorf("the object is tainted, because %s", defect)
+	}
+}

@@ -16,7 +16,7 @@ import (
 // plans have left to do.
 func (s Observed) ofJobs() []Finding {
 	if len(s.Runs) == 0 {
-		return append([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork()...)
+		return slices.Concat([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork(), s.ofUpdates())
 	}
 	later := s.ofGoneSuccess()
 	var all []Finding
@@ -37,7 +37,7 @@ func (s Observed) ofJobs() []Finding {
 			all = append(all, s.ended(r))
 		}
 	}
-	return slices.Concat(all, later, s.ofOpenWork())
+	return slices.Concat(all, later, s.ofOpenWork(), s.ofUpdates())
 }
 
 // running is the finding for an unfinished Job.

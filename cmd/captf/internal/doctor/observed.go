@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
@@ -41,11 +42,12 @@ type Observed struct {
 	LeasesErr  error
 	Runs       []launch.Run // oldest first
 	RunsErr    error
-	Summary    history.Summary // the same as for captf status
-	Stopping   map[string]bool // by the name of a Job: its pod has been told to stop
-	Stopped    *next.Facts     // nil if there is no incident
-	Unread     []error         // says which of those facts could not be read
-	Copies     []backup.Set    // newest first
+	Summary    history.Summary  // the same as for captf status
+	Stopping   map[string]bool  // by the name of a Job: its pod has been told to stop
+	Stopped    *next.Facts      // nil if there is no incident
+	Unread     []error          // says which of those facts could not be read
+	Approvals  *approval.Ledger // nil if it was not read
+	Copies     []backup.Set     // newest first
 	CopiesErr  error
 	Journal    journal.Journal
 	JournalErr error

@@ -16,7 +16,7 @@ import (
 // EndApproval ends the approval with this hash, even if its apply has not begun yet. With an empty hash, it ends the
 // approval of whichever apply is unfinished. cause is a noun for a later run's message, such as "a cancel".
 func (s Store) EndApproval(ctx context.Context, o naming.Object, cause, hash string) error {
-	return s.changeApprovals(ctx, o, "end the approval", func(record *approval.Ledger) bool {
+	return s.changeApprovals(ctx, naming.Suffix(o), "end the approval", func(record *approval.Ledger) bool {
 		if hash == "" && !record.Last.Unfinished() {
 			return false
 		}
@@ -30,12 +30,29 @@ func (s Store) EndApproval(ctx context.Context, o naming.Object, cause, hash str
 
 // CancelWaits records that a person has cancelled an apply's wait for updates that were cut off, if there was one.
 func (s Store) CancelWaits(ctx context.Context, o naming.Object) error {
-	return s.changeApprovals(ctx, o, "end the wait for an update", (*approval.Ledger).CancelWaits)
+	return s.changeApprovals(ctx, naming.Suffix(o), "end the wait for an update", (*approval.Ledger).CancelWaits)
+}
+
+// Approvals returns the record of a state, which is zero if there is none.
+func (s Store) Approvals(ctx context.Context, suffix string) (record approval.Ledger, err error) {
+	err = s.changeApprovals(ctx, suffix, "read the record", func(stored *approval.Ledger) bool {
+		record = *stored
+		return false
+	})
+	return record, err
+}
+
+// DismissUpdates forgets the cut-off updates at these addresses.
+func (s Store) DismissUpdates(ctx context.Context, suffix string, addresses []string) error {
+	return s.changeApprovals(ctx, suffix, "dismiss an update", func(record *approval.Ledger) bool {
+		before := len(record.CutOff)
+		record.Dismiss(addresses...)
+		return len(record.CutOff) < before
+	})
 }
 
 // changeApprovals stores the record if change reports that it has changed it. purpose begins the text of an error.
-func (s Store) changeApprovals(ctx context.Context, o naming.Object, purpose string, change func(*approval.Ledger) bool) error {
-	suffix := naming.Suffix(o)
+func (s Store) changeApprovals(ctx context.Context, suffix, purpose string, change func(*approval.Ledger) bool) error {
 	for {
 		err := s.swapApprovals(ctx, suffix, change)
 		if err == nil {
@@ -60,7 +77,11 @@ func (s Store) swapApprovals(ctx context.Context, suffix string, change func(*ap
 	if err != nil || !change(&record) {
 		return err
 	}
-	secret.Data = map[string][]byte{approval.DataKey: approval.Encode(record)}
+	data := record.Stored()
+	if data == nil {
+		return s.Secrets.Delete(ctx, name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &secret.ResourceVersion}})
+	}
+	secret.Data = map[string][]byte{approval.DataKey: data}
 	if isNew {
 		_, err = s.Secrets.Create(ctx, secret, metav1.CreateOptions{})
 		return err

@@ -41,10 +41,11 @@ func (t *Tracker) Summary() string { return t.record.Last.Summary }
 // StepsOf returns what the apply that this run resumes has done to a resource.
 func (t *Tracker) StepsOf(at string) approval.Steps { return t.record.Last.Progress.Resources[at] }
 
-// UnfinishedWith returns the hash of the unfinished apply if its plan had this content, and otherwise "".
+// UnfinishedWith returns the hash of the unfinished apply if its plan had this content, and otherwise "". It also
+// returns "" if that hash would stop at an update again, so that a new plan can be approved.
 func (t *Tracker) UnfinishedWith(content planhash.Hash) string {
 	last := t.record.Last
-	if !last.Unfinished() || last.Content != content.P3 || last.Scope != t.scope {
+	if !last.Unfinished() || last.Content != content.P3 || last.Scope != t.scope || t.hasGivenUp() {
 		return ""
 	}
 	return last.Hashes[0]

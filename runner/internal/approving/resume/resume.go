@@ -5,6 +5,8 @@
 //  3. Every later run notes what it does to the state, and ends the approval if that is more than a refresh or a
 //     recovery with the same root, or if something else has written the state (this file).
 //  4. A run with the same hash asks package remainder whether its plan is what is left, and goes on with step 2.
+//
+// An apply without an approval records only its open updates (cutoff.go).
 package resume
 
 import (

@@ -19,7 +19,7 @@ import (
 
 // InFiles returns stores whose paths begin with this one.
 func InFiles(path string) backend.ApprovalStores {
-	return backend.ApprovalStores{Record: journal.File(path + ".approvals"), Plan: journal.File(path + ".approved-plan")}
+	return backend.ApprovalStores{Record: journal.File(approval.FileName(path)), Plan: journal.File(path + ".approved-plan")}
 }
 
 // storedPlan is the content of [backend.ApprovalStores.Plan].
@@ -64,7 +64,11 @@ func (t *Tracker) update(ctx context.Context, change func(*approval.Ledger) erro
 		if err := change(&next); err != nil {
 			return err
 		}
-		version, err := t.Record.Swap(ctx, t.version, approval.Encode(next))
+		data := next.Stored()
+		if data == nil && t.version == "" {
+			return nil
+		}
+		version, err := t.Record.Swap(ctx, t.version, data)
 		if err == nil {
 			t.record = next
 			t.version = version

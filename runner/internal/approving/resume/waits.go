@@ -8,10 +8,11 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// Step is a change of an approved plan that was not seen to succeed.
+// Step is a change that was not seen to succeed.
 type Step struct {
 	Action string         // [plan.Create], [plan.Update] or [plan.Delete]
 	Stage  approval.Stage // [approval.Waiting] for one that may have begun unseen
+	Began  int64          // [approval.Steps.UpdateBegan]
 	// BeforeCreate is true for the delete with which a replacement begins.
 	BeforeCreate bool
 }
@@ -38,36 +39,12 @@ func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]Step, error) {
 		createWasCutOff := steps.Create == approval.Stopped || (steps.Recovered && steps.Create != approval.Ended)
 		switch {
 		case approved.Actions.Update() && updateMayHaveBegun && steps.Update != approval.Ended:
-			open[at] = Step{Action: plan.Update, Stage: steps.Update}
+			open[at] = Step{Action: plan.Update, Stage: steps.Update, Began: steps.UpdateBegan}
 		case createWasCutOff:
 			open[at] = Step{Action: plan.Create, Stage: steps.Create}
 		}
 	}
 	return open, nil
-}
-
-// CutOff returns [approval.Ledger.CutOff].
-func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
-
-// NoteWait records what has become of the wait for some cut-off updates.
-func (t *Tracker) NoteWait(ctx context.Context, addresses []string, wait approval.Wait) error {
-	return t.failure(t.update(ctx, func(r *approval.Ledger) error {
-		for _, at := range addresses {
-			r.NoteWait(at, wait)
-		}
-		return nil
-	}))
-}
-
-// Converged forgets the cut-off updates, once an apply or a destroy of the whole root has succeeded.
-func (t *Tracker) Converged(ctx context.Context) {
-	if len(t.record.CutOff) == 0 || len(t.Steps.Args.Targets) > 0 {
-		return
-	}
-	_ = t.update(ctx, func(r *approval.Ledger) error { // otherwise the next run names them once more
-		r.CutOff = nil
-		return nil
-	})
 }
 
 // FailCreate records that a create which was cut off has failed since. No approval covers the replacement of its object.

@@ -27,6 +27,12 @@ type watcher struct {
 	revisions map[string]int // [Tracker.Revisions]
 }
 
+func newWatcher(sofar resources, revisions map[string]int) *watcher {
+	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1), revisions: revisions}
+	maps.Copy(w.steps, sofar)
+	return w
+}
+
 func (w *watcher) see(e runtime.Event, cancelled bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -58,31 +64,53 @@ func (w *watcher) writeSoon() {
 	}
 }
 
+// keepWriting calls write in the background whenever there is news. stop returns once the last call has ended.
+func (w *watcher) keepWriting(write func() (retry bool)) (stop func()) {
+	running, cancel := context.WithCancel(context.Background())
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		for running.Err() == nil {
+			select {
+			case <-running.Done():
+				return
+			case <-w.changed:
+			}
+			if write() {
+				w.writeSoon()
+			}
+			timeout.Sleep(running, writePause)
+		}
+	})
+	return func() {
+		cancel()
+		writing.Wait()
+	}
+}
+
 func (w *watcher) progress(exact bool) approval.Progress {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return approval.Progress{Resources: maps.Clone(w.steps), Exact: exact}
 }
 
-// Watch makes c record its progress, if it applies an approved plan. Call end once c has run and been cleaned up
+// Watch makes c record its progress, if it changes resources. Call end once c has run and been cleaned up
 // after. stored is true if the backend has the last state that c wrote.
 func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step.Outcome, succeeded, stored bool)) {
-	if !c.Changes || !t.Applies() {
+	if !c.Changes || t.Record == nil {
 		return t.noteState
 	}
-	w := &watcher{steps: resources{}, stopped: map[string]bool{}, changed: make(chan struct{}, 1), revisions: t.Revisions}
-	maps.Copy(w.steps, t.record.Last.Progress.Resources)
+	if !t.Applies() {
+		return t.watchUpdates(ctx, c)
+	}
+	w := newWatcher(t.record.Last.Progress.Resources, t.Revisions)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 		if e.ChangesResource() || e.Provisions() {
 			w.see(e, t.Steps.CutOff(e))
 		}
 	})
-	running, stop := context.WithCancel(context.WithoutCancel(ctx))
-	var writing sync.WaitGroup
-	writing.Go(func() { t.keepWriting(running, w) })
+	stop := w.keepWriting(func() bool { return t.writeProgress(ctx, w.progress(false)) != nil })
 	return func(out step.Outcome, succeeded, stored bool) {
 		stop()
-		writing.Wait()
 		w.reopen(out.Abandoned())
 		t.noteState(out, succeeded, stored)
 		if err := t.writeEnd(ctx, w, out, succeeded, stored); err != nil {
@@ -100,20 +128,6 @@ func (t *Tracker) noteState(out step.Outcome, succeeded, stored bool) {
 	}
 	hadLock := succeeded || len(out.Output.Changes) > 0
 	t.stateAtRest = hadLock && stored
-}
-
-func (t *Tracker) keepWriting(running context.Context, w *watcher) {
-	for running.Err() == nil {
-		select {
-		case <-running.Done():
-			return
-		case <-w.changed:
-		}
-		if err := t.writeProgress(running, w.progress(false)); err != nil {
-			w.writeSoon()
-		}
-		timeout.Sleep(running, writePause)
-	}
 }
 
 func (t *Tracker) writeEnd(ctx context.Context, w *watcher, out step.Outcome, succeeded, stored bool) error {

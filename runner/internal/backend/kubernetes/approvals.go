@@ -12,11 +12,21 @@ import (
 func (b *Backend) Approvals() backend.ApprovalStores {
 	labels := map[string]string{approval.Label: b.suffix}
 	return backend.ApprovalStores{
-		Record:     secretStore{b, approval.SecretName(b.suffix), approval.DataKey, labels},
+		Record:     ledgerStore{secretStore{b, approval.SecretName(b.suffix), approval.DataKey, labels}},
 		Plan:       secretStore{b, approval.PlanSecretName(b.suffix), approval.DataKey, labels},
 		UsedBefore: b.fromHistory(history.History.AppliedHashes),
 		Started:    b.fromHistory(history.History.StartedHashes),
 	}
+}
+
+// ledgerStore keeps [approval.CutOffLabel] up to date.
+type ledgerStore struct{ secretStore }
+
+func (s ledgerStore) Swap(ctx context.Context, version string, data []byte) (string, error) {
+	if approval.HasCutOff(data) {
+		s.marks = map[string]string{approval.Label: s.suffix, approval.CutOffLabel: s.suffix}
+	}
+	return s.secretStore.Swap(ctx, version, data)
 }
 
 // fromHistory returns a function that reads these hashes from the history.

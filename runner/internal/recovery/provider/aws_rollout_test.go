@@ -14,9 +14,12 @@ const (
 	fullGroup = "<R><R><AutoScalingGroups><member><AutoScalingGroupARN>arn:s</AutoScalingGroupARN><DesiredCapacity>2</DesiredCapacity>" +
 		"<Instances>" + healthy + healthy + "</Instances></member></AutoScalingGroups></R></R>"
 	functionAfterUpdate = `{"Configuration": {"FunctionArn": "arn:s", "State": "Active", "LastUpdateStatus": "Successful"}}`
+	activeTable         = `{"Table": {"TableArn": "arn:s", "TableStatus": "ACTIVE", "GlobalSecondaryIndexes": [{"IndexStatus": "ACTIVE"}], "Replicas": []}}`
 )
 
-var readyAnswers = map[string]string{"aws_ecs_service": steadyService, "aws_autoscaling_group": fullGroup, "aws_lambda_function": functionAfterUpdate}
+var readyAnswers = map[string]string{
+	"aws_ecs_service": steadyService, "aws_autoscaling_group": fullGroup, "aws_lambda_function": functionAfterUpdate, "aws_dynamodb_table": activeTable,
+}
 
 func statusIn(kind, answer string, planned provider.Attributes) provider.Status {
 	read := provider.Attributes{"arn": "arn:s", "task_definition": "shop:2"}
@@ -45,6 +48,11 @@ func TestStatusOfAnUpdateOnAWS(t *testing.T) {
 		{kind: "aws_autoscaling_group", old: healthy + "<member>", new: "<member><WeightedCapacity>2</WeightedCapacity>", want: provider.Ready},
 		{kind: "aws_lambda_function", want: provider.Ready},
 		{kind: "aws_lambda_function", old: "Successful", new: "InProgress", want: provider.Busy},
+		{kind: "aws_lambda_function", old: "Successful", new: "Failed", want: provider.Degraded},
+		{kind: "aws_dynamodb_table", want: provider.Ready},
+		{kind: "aws_dynamodb_table", old: "}]", new: `}, {"IndexStatus": "CREATING"}]`, want: provider.Busy},
+		{kind: "aws_dynamodb_table", old: "[]", new: `[{"ReplicaStatus": "DELETING"}]`, want: provider.Busy},
+		{kind: "aws_dynamodb_table", old: "[]", new: `[{"ReplicaStatus": "CREATION_FAILED"}]`, want: provider.Degraded},
 	} {
 		planned := provider.Attributes{"task_definition": "arn:task-definition/shop:2"}
 		if name, value, isSet := strings.Cut(tt.argument, "="); isSet {

@@ -12,14 +12,21 @@ const (
 		"backtracking failing-over promoting"
 	rdsReady  = "available storage-optimization"
 	rdsFailed = "failed incompatible-create incompatible-restore restore-error cloning-failed migration-failed"
+
+	// The provider also waits through storage-full, but only an update ends that.
+	dbInstanceBusy     = rdsBusy + " stopping storage-initialization"
+	dbInstanceDegraded = "incompatible-parameters incompatible-network insufficient-capacity"
 )
 
 var (
-	eksStatus = statusRule{attributes: []statusField{{"status", "CREATING PENDING UPDATING", "ACTIVE", "FAILED CREATE_FAILED"}}}
+	eksStatus = statusRule{
+		attributes: []statusField{{"status", "CREATING PENDING UPDATING", "ACTIVE", "FAILED CREATE_FAILED", ""}},
+		exclusive:  true, late: true,
+	}
 
 	loadBalancerStatus = statusRule{
 		object: "*.*.LoadBalancers.member", key: "LoadBalancerArn", name: "LoadBalancerName",
-		member: statusField{"State.Code", "provisioning", "active", "failed"},
+		member: statusField{"State.Code", "provisioning", "active", "failed", ""},
 	}
 )
 
@@ -30,13 +37,20 @@ var awsStatuses = map[string]statusRule{
 		rollout: autoscalingStatus, waitsIf: "wait_for_capacity_timeout",
 	},
 	"aws_cloudfront_distribution": {
-		attributes: []statusField{{"status", "InProgress", "Deployed", ""}},
+		attributes: []statusField{{"status", "InProgress", "Deployed", "", ""}},
 		waitsIf:    "wait_for_deployment",
 	},
-	"aws_db_instance": {attributes: []statusField{{"status", rdsBusy, rdsReady, rdsFailed}}},
+	"aws_db_instance": {
+		attributes: []statusField{{"status", dbInstanceBusy, rdsReady, rdsFailed, dbInstanceDegraded}},
+		exclusive:  true, late: true,
+	},
 	"aws_dynamodb_table": {
 		object: "Table", key: "TableArn", name: "TableName",
-		member: statusField{"TableStatus", "CREATING UPDATING", "ACTIVE", ""},
+		member: statusField{"TableStatus", "CREATING UPDATING", "ACTIVE", "", ""},
+		updating: []statusField{
+			{path: "GlobalSecondaryIndexes.*.IndexStatus", busy: "CREATING UPDATING DELETING"},
+			{path: "Replicas.*.ReplicaStatus", busy: "CREATING UPDATING DELETING", degraded: "CREATION_FAILED"},
+		},
 	},
 	ecsService: {
 		object: "services.*", key: "serviceArn", name: "serviceName",
@@ -47,40 +61,42 @@ var awsStatuses = map[string]statusRule{
 	"aws_eks_node_group":      eksStatus,
 	"aws_elasticache_cluster": {
 		object: "*.*.CacheClusters.*", key: "ARN", name: "CacheClusterId",
-		member: statusField{"CacheClusterStatus", "creating modifying snapshotting rebooting-cluster-nodes rebooting-cache-cluster-nodes", "available", "create-failed restore-failed"},
+		member: statusField{"CacheClusterStatus", "creating modifying snapshotting rebooting-cluster-nodes rebooting-cache-cluster-nodes", "available", "create-failed restore-failed", ""},
 	},
 	"aws_elasticache_replication_group": {
 		object: "*.*.ReplicationGroups.*", key: "ARN", name: "ReplicationGroupId",
-		member: statusField{"Status", "creating modifying snapshotting", "available", "create-failed"},
+		member: statusField{"Status", "creating modifying snapshotting", "available", "create-failed", ""},
 	},
-	"aws_instance": {attributes: []statusField{{"instance_state", "pending stopping", "running", ""}}},
+	"aws_instance": {attributes: []statusField{{"instance_state", "pending stopping", "running", "", ""}}},
 	"aws_lambda_function": {
 		object: "Configuration", key: "FunctionArn", name: "FunctionName",
-		member:   statusField{"State", "Pending", "Active", "Failed"},
-		updating: statusField{path: "LastUpdateStatus", busy: "InProgress"},
+		member:   statusField{"State", "Pending", "Active", "Failed", ""},
+		updating: []statusField{{path: "LastUpdateStatus", busy: "InProgress", degraded: "Failed"}},
 	},
 	"aws_lb": loadBalancerStatus,
 	"aws_msk_cluster": {
 		object: "clusterInfo", key: "clusterArn", name: "clusterName",
-		member: statusField{"state", "CREATING UPDATING MAINTENANCE REBOOTING_BROKER HEALING", "ACTIVE", "FAILED"},
+		member: statusField{"state", "CREATING UPDATING MAINTENANCE REBOOTING_BROKER HEALING", "ACTIVE", "FAILED", ""},
 	},
 	"aws_nat_gateway": {
 		object: "*.natGatewaySet.item", key: "natGatewayId",
-		member: statusField{"state", "pending", "available", "failed"},
+		member: statusField{"state", "pending", "available", "failed", ""},
 	},
 	"aws_opensearch_domain": {
 		object: "DomainStatus", key: "ARN", name: "DomainName",
-		member:   statusField{"Processing", "true", "false", ""},
-		updating: statusField{path: "UpgradeProcessing", busy: "true"},
+		member:   statusField{"Processing", "true", "false", "", ""},
+		updating: []statusField{{path: "UpgradeProcessing", busy: "true"}},
 		awaited:  []string{"Endpoint", "EndpointV2", "Endpoints.*"},
 	},
 	"aws_rds_cluster": {
 		object: "*.*.DBClusters.DBCluster", key: "DBClusterArn", name: "DBClusterIdentifier",
-		member: statusField{"Status", rdsBusy, rdsReady, rdsFailed},
+		member:    statusField{"Status", rdsBusy, rdsReady, rdsFailed, ""},
+		exclusive: true, late: true,
 	},
 	"aws_rds_cluster_instance": {
 		object: "*.*.DBInstances.DBInstance", key: "DBInstanceArn", name: "DBInstanceIdentifier",
-		member: statusField{"DBInstanceStatus", rdsBusy, rdsReady, rdsFailed},
+		member:    statusField{"DBInstanceStatus", dbInstanceBusy, rdsReady, rdsFailed, dbInstanceDegraded},
+		exclusive: true, late: true,
 	},
 }
 

@@ -9,19 +9,20 @@ import (
 var provisioningState = statusField{
 	path: "properties.provisioningState",
 	busy: "Accepted Activating Creating InProgress Migrating Pending Provisioning ResolvingDNS Scaling Starting Stopping Updating " +
-		"Upgrading UpgradingNodeImageVersion Waiting",
-	ready:  "Succeeded",
-	failed: "Failed Canceled",
+		"Upgrading UpgradingNodeImageVersion Waiting ConfiguringAAD UpgradingRedisServerVersion UpdatingManagedIdentity",
+	ready:    "Succeeded",
+	failed:   "Failed Canceled",
+	degraded: "Cancelled",
 }
 
-var azureServerState = statusField{"properties.state", "Creating Provisioning Restarting Starting Updating", "Ready", ""}
+var azureServerState = statusField{"properties.state", "Creating Provisioning Restarting Starting Updating", "Ready", "", ""}
 
 // azureOwnStatuses has the types without a provisioningState, in lower case.
 var azureOwnStatuses = map[string]statusField{
 	"microsoft.dbformysql/flexibleservers":      azureServerState,
 	"microsoft.dbforpostgresql/flexibleservers": azureServerState,
 	"microsoft.sql/servers":                     azureServerState,
-	"microsoft.sql/servers/databases":           {"properties.status", "Creating Copying Restoring Resuming Scaling", "Online", ""},
+	"microsoft.sql/servers/databases":           {"properties.status", "Creating Copying Restoring Resuming Scaling Recovering Starting OnlineChangingDwPerformanceTiers", "Online", "", ""},
 }
 
 func azureStatusOf(object *element) Status {

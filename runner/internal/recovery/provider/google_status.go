@@ -2,27 +2,27 @@ package provider
 
 import "cmp"
 
-var gkeStatus = statusField{"status", "PROVISIONING RECONCILING", "RUNNING", "ERROR DEGRADED RUNNING_WITH_ERROR"}
+var gkeStatus = statusField{"status", "PROVISIONING RECONCILING", "RUNNING", "ERROR DEGRADED RUNNING_WITH_ERROR", ""}
 
 var googleStatuses = map[string]statusRule{
 	"google_cloud_run_v2_service": {attributes: []statusField{
-		{"reconciling", "true", "", ""},
-		{"terminal_condition.0.state", "CONDITION_PENDING CONDITION_RECONCILING", "CONDITION_SUCCEEDED", "CONDITION_FAILED"},
+		{"reconciling", "true", "", "", ""},
+		{"terminal_condition.0.state", "CONDITION_PENDING CONDITION_RECONCILING", "CONDITION_SUCCEEDED", "CONDITION_FAILED", ""},
 	}},
-	"google_compute_instance":    {attributes: []statusField{{"current_status", "PENDING PROVISIONING STAGING PENDING_STOP STOPPING SUSPENDING REPAIRING", "RUNNING", ""}}},
+	"google_compute_instance":    {attributes: []statusField{{"current_status", "PENDING PROVISIONING STAGING PENDING_STOP STOPPING SUSPENDING REPAIRING", "RUNNING", "", ""}}},
 	"google_container_cluster":   {key: "selfLink", member: gkeStatus},
 	"google_container_node_pool": {object: "nodePools.*", key: "selfLink", member: gkeStatus},
 	"google_filestore_instance": {
-		key: "name", marker: "fileShares",
-		member: statusField{"state", "CREATING REPAIRING RESTORING REVERTING PROMOTING", "READY", ""},
+		key: "name", marker: "fileShares", hidesUpdates: true,
+		member: statusField{"state", "CREATING REPAIRING RESTORING REVERTING PROMOTING RESUMING", "READY", "", "ERROR"},
 	},
 	"google_redis_instance": {
 		key: "name", marker: "memorySizeGb",
-		member: statusField{"state", "CREATING UPDATING MAINTENANCE REPAIRING IMPORTING FAILING_OVER", "READY", ""},
+		member: statusField{"state", "CREATING UPDATING MAINTENANCE REPAIRING IMPORTING FAILING_OVER", "READY", "", ""},
 	},
 	"google_sql_database_instance": {
-		key: "selfLink", marker: "databaseVersion",
-		member: statusField{"state", "PENDING_CREATE MAINTENANCE ONLINE_MAINTENANCE", "RUNNABLE", "FAILED"},
+		key: "selfLink", marker: "databaseVersion", hidesUpdates: true,
+		member: statusField{"state", "PENDING_CREATE MAINTENANCE ONLINE_MAINTENANCE", "RUNNABLE", "FAILED", ""},
 	},
 }
 

@@ -193,11 +193,11 @@ func podStatus(o liveObject, planned Attributes) Status {
 	if slices.Contains(targets, phase) {
 		return Status{Ready, "phase is " + phase}
 	}
-	return statusField{"phase", "Pending Running Unknown", "", "Succeeded Failed"}.status(phase)
+	return statusField{"phase", "Pending Running Unknown", "", "Succeeded Failed", ""}.status(phase)
 }
 
 func claimStatus(o liveObject) Status {
-	return statusField{"phase", "Pending", "Bound", "Lost"}.status(o["status.phase"])
+	return statusField{"phase", "Pending", "Bound", "Lost", ""}.status(o["status.phase"])
 }
 
 func balancerStatus(o liveObject) Status {

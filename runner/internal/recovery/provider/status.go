@@ -18,6 +18,7 @@ const (
 	Ready                   // the change would have succeeded
 	Failed                  // the change would have failed
 	Unanswered              // a read has failed, and another may succeed
+	Degraded                // an update would have failed, but that is no reason to replace a new object
 )
 
 // Status is what the cloud says about an object.
@@ -36,8 +37,8 @@ func (s Status) NeverReady() bool {
 // statusField is a field that holds a status. Each phase has its values, with spaces between them. A value
 // that says nothing about a create or an update, such as "stopped" or "deleting", is not listed.
 type statusField struct {
-	path                string
-	busy, ready, failed string
+	path                          string
+	busy, ready, failed, degraded string
 }
 
 // plainWord matches a value that may be shown although it comes from a log.
@@ -46,7 +47,7 @@ var plainWord = lazyregexp.New(`^[A-Za-z_-]{1,32}$`)
 // status returns what a value means. Only the text tells of a value that is not listed.
 func (f statusField) status(value string) Status {
 	value = strings.ReplaceAll(value, " ", "-")
-	for phase, values := range []string{Busy: f.busy, Ready: f.ready, Failed: f.failed} {
+	for phase, values := range []string{Busy: f.busy, Ready: f.ready, Failed: f.failed, Degraded: f.degraded} {
 		for listed := range strings.FieldsSeq(values) {
 			if strings.EqualFold(listed, value) {
 				return Status{Phase(phase), f.path + " is " + listed}
@@ -64,13 +65,17 @@ type statusRule struct {
 	attributes []statusField // the first with a listed value counts
 	waitsIf    string        // an argument with which, if it is false or no time, the provider does not wait
 
-	object   string      // the path of the object in an answer
-	member   statusField // within that object, as the following are
-	updating statusField // a second member, for a type that stays ready during an update
-	key      string      // the member that names the object in the whole world
-	marker   string      // a member that a namesake in another service lacks, if the key does not name the service
-	name     string      // the member that is the resource's ID or name, for when the log hides the key
-	awaited  []string    // members of which the object has one once it is ready
+	exclusive    bool // a busy object refuses a second update
+	late         bool // the object may still be ready for a while after an update has begun
+	hidesUpdates bool // the object stays ready throughout an update
+
+	object   string        // the path of the object in an answer
+	member   statusField   // within that object, as the following are
+	updating []statusField // further members, for a type that stays ready during an update
+	key      string        // the member that names the object in the whole world
+	marker   string        // a member that a namesake in another service lacks, if the key does not name the service
+	name     string        // the member that is the resource's ID or name, for when the log hides the key
+	awaited  []string      // members of which the object has one once it is ready
 	// rollout takes the place of member for a type that is ready once enough of its tasks or machines run.
 	rollout func(object *element) Status
 }
@@ -90,9 +95,16 @@ func (r statusRule) statusOf(object *element) Status {
 	if len(r.awaited) > 0 && !slices.ContainsFunc(r.awaited, isSet) {
 		return Status{Busy, r.awaited[0] + " is missing"}
 	}
-	update := r.updating.status(object.get(r.updating.path))
-	if update.Phase == Busy {
-		return update
+	for _, field := range r.updating {
+		for _, member := range object.all(field.path) {
+			update := field.status(member.text)
+			switch update.Phase {
+			case Busy:
+				return update
+			case Degraded:
+				status = update
+			}
+		}
 	}
 	return status
 }
@@ -122,6 +134,12 @@ func RollsOut(kind string) bool {
 	return rule.rollout != nil
 }
 
+// RefusesSecondUpdate reports whether an update of this type fails while its object is busy.
+func RefusesSecondUpdate(kind string) bool {
+	rule, _ := statusRuleOf(kind)
+	return rule.exclusive
+}
+
 // maxStatuses limits the objects whose status is held.
 const maxStatuses = 1 << 14
 
@@ -132,7 +150,7 @@ type statuses map[string]Status
 // object is busy or has failed.
 func (s statuses) put(key string, status Status) {
 	_, held := s[key]
-	needed := status.Phase == Busy || status.Phase == Failed
+	needed := status.Phase == Busy || status.Phase == Failed || status.Phase == Degraded
 	hasRoom := len(s) < maxStatuses/2 || (needed && len(s) < maxStatuses)
 	if held || (hasRoom && len(key) <= maxIdentifier) {
 		s[strings.Clone(key)] = status
@@ -178,6 +196,23 @@ func (l *Log) Awaited(kind string, o, planned Attributes) Status {
 		return Status{Unread, "it does not have the planned task definition"}
 	}
 	return l.Status(kind, o)
+}
+
+// lateStatus is how long RDS and EKS may take to turn busy. The provider's own wait for a database lasts about that long.
+const lateStatus = 90 * time.Second
+
+// OfUpdate returns what the status of an object of this type says about an update that began so long ago.
+func (s Status) OfUpdate(kind string, age time.Duration) Status {
+	rule, _ := statusRuleOf(kind)
+	switch {
+	case s.Phase == Degraded:
+		return Status{Failed, s.Text}
+	case s.Phase == Ready && rule.hidesUpdates:
+		return Status{}
+	case s.Phase == Ready && rule.late && age < lateStatus:
+		return Status{Busy, "its status may not show the update yet"}
+	}
+	return s
 }
 
 // NeverReturned returns the paths of the arguments and blocks that an import cannot read, and for which it

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -126,6 +127,8 @@ func TestStatusWithoutALog(t *testing.T) {
 	}{
 		{"aws_db_instance", a{"status": "modifying"}, provider.Busy},
 		{"aws_db_instance", a{"status": "stopped"}, provider.Unread},
+		{"aws_db_instance", a{"status": "storage-full"}, provider.Unread},
+		{"aws_db_instance", a{"status": "insufficient-capacity"}, provider.Degraded},
 		{"aws_eks_cluster", a{"status": "UPDATING"}, provider.Busy},
 		{"aws_eks_node_group", a{"status": "CREATE_FAILED"}, provider.Failed},
 		{"aws_cloudfront_distribution", a{"status": "InProgress", "wait_for_deployment": "true"}, provider.Busy},
@@ -136,6 +139,25 @@ func TestStatusWithoutALog(t *testing.T) {
 	} {
 		if got := provider.NewStatusLog().Awaited(tt.kind, tt.object, nil); got.Phase != tt.want {
 			t.Errorf("%s %v: %+v, want phase %d", tt.kind, tt.object, got, tt.want)
+		}
+	}
+}
+
+func TestWhatReadySaysAboutAnUpdate(t *testing.T) {
+	for _, tt := range []struct {
+		kind    string
+		seconds time.Duration
+		want    provider.Phase
+	}{
+		{"aws_eks_cluster", 89, provider.Busy},
+		{"aws_eks_cluster", 90, provider.Ready},
+		{"aws_rds_cluster", 0, provider.Busy},
+		{"aws_instance", 0, provider.Ready},
+		{"google_sql_database_instance", 900, provider.Unread},
+		{"google_filestore_instance", 900, provider.Unread},
+	} {
+		if got := (provider.Status{Phase: provider.Ready}).OfUpdate(tt.kind, tt.seconds*time.Second); got.Phase != tt.want {
+			t.Errorf("%+v: %+v", tt, got)
 		}
 	}
 }

@@ -24,19 +24,24 @@ func UpdateMayLast(kind string) bool {
 }
 
 // WaitArgument returns an argument such as wait_for_deployment by which a resource asks to wait, or "" if there is none.
-func WaitArgument(planned Attributes) string {
+func WaitArgument(kind string, planned Attributes) string {
 	for _, path := range slices.Sorted(maps.Keys(planned)) {
-		if strings.HasPrefix(path, "wait_for_") && planned[path] == "true" {
+		switch {
+		case kind == manifestType && strings.HasPrefix(path, "wait") && planned[path] != "false":
+			return "a wait block"
+		case strings.HasPrefix(path, "wait_for_") && planned[path] == "true":
 			return path
 		}
 	}
 	return ""
 }
 
-// IsPlainManifest reports whether a resource is a kubernetes_manifest that waits for nothing.
-func IsPlainManifest(kind string, planned Attributes) bool {
-	isWait := func(path string) bool { return strings.HasPrefix(path, "wait") }
-	return kind == manifestType && !slices.ContainsFunc(slices.Collect(maps.Keys(planned)), isWait)
+// WaitsForNothing reports whether a Kubernetes resource that could wait for its object does not ask for that.
+func WaitsForNothing(kind string, planned Attributes) bool {
+	if wait, isWorkload := WaitOf(kind); isWorkload {
+		return !wait.IsOn(planned)
+	}
+	return kind == manifestType && WaitArgument(kind, planned) == ""
 }
 
 // IsNotBeingDeleted reports whether a Kubernetes object shows that no delete of it has arrived.

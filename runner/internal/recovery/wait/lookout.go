@@ -8,6 +8,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -27,10 +28,10 @@ type lookout struct {
 	addresses map[string]bool
 	began     time.Time
 	finder    *search.Search
-	graph     *graph.Graph // nil until it is needed
+	graph     *graph.Graph                 // nil until it is needed
+	stored    map[string]object.Attributes // the objects in the state; nil until they are needed
 
-	relevant []*openStep // the steps that the last look has shown to matter to this run
-	failure  error       // of the last look's plan
+	failure error // of the last look's plan
 }
 
 func newLookout(w *Waiter, steps []*openStep, run step.RunFunc) *lookout {
@@ -43,41 +44,49 @@ func newLookout(w *Waiter, steps []*openStep, run step.RunFunc) *lookout {
 	return l
 }
 
-// look returns the statuses that the run has to wait for.
-func (l *lookout) look(ctx context.Context) (p Look, err error) {
+// look brings the steps up to date, and returns the statuses that the run has to wait for.
+func (l *lookout) look(ctx context.Context) (Look, error) {
 	defer os.Remove(l.Dir.Plan())
 	_ = os.Remove(l.Dir.Plan()) // if this plan fails, that of a killed run must not stand in for it
 	c := step.Command{Name: step.ImportPlan, Args: l.planArgs, Locks: true, Quiet: true}
 	log, closeLog := l.ReadStatuses(ctx, &c, l.addresses)
+	now := time.Now() // no status of this plan is older
 	out, err := l.run(ctx, c)
 	closeLog()
 	l.failure = err
 	if err != nil && !l.mayBeFailedRead(out) {
-		return p, err
+		return Look{}, err
 	}
-	changes, err := command.Changes(ctx, l.Runtime, l.Dir.Plan(), func(at string) bool { return l.addresses[at] })
+	changes, err := command.Changes(ctx, l.Runtime, l.Dir.Plan(), l.isOpen)
 	if err != nil {
-		return p, err
+		return Look{}, err
 	}
-	p.Statuses = map[string]provider.Status{}
-	l.relevant = nil
+	changed := changedBy(out.Output.Planned)
+	awaited := map[string]provider.Status{}
 	for _, s := range l.steps {
 		s.change = changes[s.address]
-		matters, err := l.matters(ctx, s, out.Output.Planned)
-		if err == nil && matters {
-			l.relevant = append(l.relevant, s)
-			s.status, err = l.statusOf(ctx, s, log)
-			p.Statuses[s.address] = s.status
+		s.status = provider.Status{}
+		switch {
+		case s.Action == plan.Delete:
+			s.status, err = l.statusOfDelete(ctx, s, log)
+		case s.updatesObject():
+			s.status = s.statusOfUpdate(log, now)
+			err = l.examineUpdate(ctx, s, changed)
 		}
 		if err != nil {
-			return p, err
+			return Look{}, err
 		}
-		if l.failure != nil && p.Statuses[s.address].Phase != provider.Busy {
-			p.Statuses[s.address] = provider.Status{Phase: provider.Unanswered}
+		switch {
+		case decide(s.facts()) == await:
+			awaited[s.address] = s.status
+		case l.failure != nil && s.run != warnedApply:
+			awaited[s.address] = provider.Status{Phase: provider.Unanswered}
 		}
 	}
-	return p, nil
+	return Look{Statuses: awaited}, nil
 }
+
+func (l *lookout) isOpen(at string) bool { return l.addresses[at] }
 
 func (l *lookout) planArgs(a runtime.Args) []string {
 	if l.Resumption.Resumes(l.ExpectPlan) {
@@ -98,31 +107,60 @@ func (l *lookout) mayBeFailedRead(out step.Outcome) bool {
 	return out.Output != nil && out.Exit.Code == 1 && l.Steps.Stop.Cause() == nil && out.Class != runtime.FailureConfig && command.Refused(out.Output, l.Dir.Plan())
 }
 
-// matters reports whether the run has to wait for a step before it makes the planned changes.
-func (l *lookout) matters(ctx context.Context, s *openStep, planned []runtime.Change) (bool, error) {
-	var changed []string
+// changedBy returns the addresses whose objects a plan changes.
+func changedBy(planned []runtime.Change) (changed []string) {
 	for _, c := range planned {
 		if slices.Contains([]string{plan.Create, plan.Update, plan.Replace, plan.Delete}, c.Action) {
 			changed = append(changed, c.Resource.Addr)
 		}
 	}
-	if s.resumed || len(changed) == 0 {
-		return s.resumed, nil
+	return changed
+}
+
+// examineUpdate finds the facts about an update that need the state or the graph.
+func (l *lookout) examineUpdate(ctx context.Context, s *openStep, changed []string) (err error) {
+	s.missing, err = l.missingStep(ctx, s)
+	if err != nil || s.run != otherApply {
+		return err
 	}
 	if l.graph == nil {
 		g, err := command.GraphOrWarn(ctx, l.Runtime, l.Steps)
 		if err != nil {
-			return false, err
+			return err
 		}
 		l.graph = &g
 	}
-	return s.holdsUp(changed, *l.graph), nil
+	s.reliedOn = s.isReliedOn(changed, *l.graph)
+	return nil
 }
 
-func (l *lookout) statusOf(ctx context.Context, s *openStep, log *provider.Log) (provider.Status, error) {
-	if s.Action != plan.Delete {
-		return s.statusOfUpdate(log), nil
+// missingStep returns the later step that an update may lack, or nil.
+func (l *lookout) missingStep(ctx context.Context, s *openStep) (_ *provider.LaterStep, err error) {
+	later, hasOne := provider.LaterStepOf(s.kind(), s.change.After)
+	if !hasOne || !s.Stage.WasCutOff() {
+		return nil, nil
 	}
+	if l.stored == nil {
+		l.stored, err = l.storedObjects(ctx, l.isOpen)
+		if err != nil {
+			return nil, err
+		}
+	}
+	update := provider.Update{
+		Stored:     l.stored[s.address],
+		Read:       s.change.Before,
+		Planned:    s.change.After,
+		Configured: s.change.Configured,
+		IsPlanned:  s.change.Actions.Update(),
+		Status:     s.status,
+	}
+	if !later.MayBeMissing(update) {
+		return nil, nil
+	}
+	return &later, nil
+}
+
+func (l *lookout) statusOfDelete(ctx context.Context, s *openStep, log *provider.Log) (provider.Status, error) {
 	if !s.mayBeGoing(log) || time.Since(l.began) > deleteWait { // then the check of the run's own plan refuses it
 		return provider.Status{}, nil
 	}

@@ -3,6 +3,7 @@ package wait
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/stored/approval"
@@ -14,15 +15,17 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// openStep is a change of an approved apply that was not seen to succeed. It counts as done only on evidence.
+// openStep is a change that was not seen to succeed. It counts as done only on evidence.
 type openStep struct {
 	resume.Step
 	address string
-	resumed bool // it belongs to the plan that this run resumes
+	run     runKind
 
-	// change and status are what the last look has shown.
-	change object.Change
-	status provider.Status
+	// These are what the last look has shown.
+	change   object.Change
+	status   provider.Status
+	reliedOn bool
+	missing  *provider.LaterStep // nil unless it may be missing
 }
 
 func (s *openStep) kind() string { return address.Type(s.address) }
@@ -40,17 +43,29 @@ func (s *openStep) needsLook() bool {
 	case s.Action == plan.Create: // the journal has it
 		return false
 	}
-	mayLackEvidence := s.resumed && s.Stage != approval.Waiting && provider.UpdateMayLast(s.kind())
+	mayLackEvidence := s.run == resumedApply && s.Stage != approval.Waiting && provider.UpdateMayLast(s.kind())
 	return mayLackEvidence || provider.HasStatus(s.kind())
 }
 
+// updatesObject reports whether the step is an update, and the last look has shown an object that the plan keeps.
+func (s *openStep) updatesObject() bool {
+	return s.Action == plan.Update && (s.change.Actions.NoOp() || s.change.Actions.Update())
+}
+
 // statusOfUpdate returns the status of the updated object, as far as the run has to wait for it.
-func (s *openStep) statusOfUpdate(log *provider.Log) provider.Status {
+func (s *openStep) statusOfUpdate(log *provider.Log, now time.Time) provider.Status {
 	mayBeTheFix := provider.RollsOut(s.kind()) && s.Stage == approval.Waiting && !s.change.Actions.NoOp()
-	if len(s.change.Before) == 0 || mayBeTheFix {
+	switch {
+	case mayBeTheFix:
 		return provider.Status{}
+	case provider.WaitsForNothing(s.kind(), s.change.After):
+		return provider.Status{Phase: provider.Ready}
 	}
-	return log.Awaited(s.kind(), s.change.Before, s.change.After)
+	var began time.Time // long ago, for an update that has ended by itself
+	if s.Stage.WasCutOff() {
+		began = time.Unix(s.Began, 0)
+	}
+	return log.Awaited(s.kind(), s.change.Before, s.change.After).OfUpdate(s.kind(), now.Sub(began))
 }
 
 // mayBeGoing reports whether the object of a delete is still there, and nothing shows that the cloud is not deleting
@@ -64,34 +79,74 @@ func (s *openStep) mayBeGoing(log *provider.Log) bool {
 	return len(old) > 0 && provider.Identity(s.kind(), old) == "" && !isStaying
 }
 
-// holdsUp reports whether a new plan with changes at these addresses has to wait for the update. It has to if it
-// changes a dependent. It must not if it changes the object or a dependency, because that may be the fix.
-func (s *openStep) holdsUp(changed []string, dependencies graph.Graph) bool {
+// isReliedOn reports whether a plan with changes at these addresses needs the update to have ended. A plan that
+// changes the object or one of its dependencies usually does not, because that may be the fix.
+func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 	isDependent := func(at string) bool {
 		return slices.Contains(dependencies.Dependencies(at), address.WithoutKeys(s.address))
 	}
-	mayBeFix := func(at string) bool {
-		return at == s.address || slices.Contains(dependencies.Dependencies(s.address), address.WithoutKeys(at))
+	isDependency := func(at string) bool {
+		return slices.Contains(dependencies.Dependencies(s.address), address.WithoutKeys(at))
 	}
-	return slices.ContainsFunc(changed, isDependent) && !slices.ContainsFunc(changed, mayBeFix)
+	isBusy := s.status.Phase == provider.Busy
+	mayBeStuck := isBusy && provider.RollsOut(s.kind())
+	switch {
+	case len(changed) == 0: // its success would say that all is done
+		return true
+	case s.missing != nil && !mayBeStuck: // no plan is the fix for that
+		return true
+	case slices.ContainsFunc(changed, isDependency):
+		return false
+	case slices.Contains(changed, s.address):
+		return isBusy && provider.RefusesSecondUpdate(s.kind())
+	}
+	return slices.ContainsFunc(changed, isDependent)
 }
 
-// doubt says why an update may not have succeeded although the wait is over, or nothing. stops is true if the
-// resource has asked to wait, and no later step would. A new plan stops only if the cloud reports a failure.
-func (s *openStep) doubt() (why string, stops bool) {
-	_, isWorkload := provider.WaitOf(s.kind())
-	wasSeenToBegin := s.Action == plan.Update && s.Stage != approval.Waiting
-	if !wasSeenToBegin || isWorkload || s.status.Phase == provider.Ready {
-		return "", false
+func (s *openStep) facts() facts {
+	return facts{
+		run:        s.run,
+		stage:      s.Stage,
+		status:     s.status,
+		planned:    !s.change.Actions.NoOp(),
+		reliedOn:   s.reliedOn,
+		asksToWait: s.waitArgument() != "",
+		lacksStep:  s.missing != nil,
 	}
-	needsEvidence := s.change.Actions.NoOp() && !provider.IsPlainManifest(s.kind(), s.change.After)
-	if !needsEvidence || (!s.resumed && s.status.Phase != provider.Failed) {
-		return s.status.Text, false
+}
+
+func (s *openStep) stopsRun() bool { return s.updatesObject() && decide(s.facts()) == stop }
+
+// waitArgument is empty for a workload, because the run takes that wait up itself.
+func (s *openStep) waitArgument() string {
+	if _, isWorkload := provider.WaitOf(s.kind()); isWorkload {
+		return ""
 	}
-	why = cmp.Or(s.status.Text, "the plan no longer shows its update, and no status says that the update has ended")
-	argument := provider.WaitArgument(s.change.After)
-	if argument == "" {
-		return why, false
+	return provider.WaitArgument(s.kind(), s.change.After)
+}
+
+// why says what is wrong with an update that a run warns of, or stops for.
+func (s *openStep) why() string {
+	switch {
+	case s.missing != nil && s.status.Phase == provider.Failed:
+		return s.status.Text + ", and " + s.missing.Advice
+	case s.missing != nil:
+		return s.missing.Advice
 	}
-	return why + ", although it has " + argument, true
+	why := cmp.Or(s.status.Text, "the plan no longer shows its update, and no status says that the update has ended")
+	if argument := s.waitArgument(); argument != "" {
+		why += ", although it has " + argument
+	}
+	return why
+}
+
+// doubt returns why the update has to stay on record, or "" if nothing speaks against it.
+func (s *openStep) doubt() approval.Doubt {
+	switch {
+	case s.missing != nil && !s.missing.ShowsInStatus():
+		return approval.Unchecked
+	case s.missing != nil, s.status.Phase == provider.Busy, s.status.Phase == provider.Failed, s.stopsRun():
+		return approval.Unready
+	}
+	return ""
 }

@@ -16,39 +16,37 @@ import (
 )
 
 func TestDoubtAboutACutOffUpdate(t *testing.T) {
-	const (
-		silent = iota
-		warns
-		stops
-	)
 	asksToWait := attributes{"wait_for_it": "true"}
 	for name, tt := range map[string]struct {
 		kind                    string
 		o                       attributes
 		failed                  bool // says the cloud
 		planned, unseen, byPlan bool // still in the plan; not seen to begin; the run has a new plan
-		want                    int
+		want                    decision
 	}{
-		"in no table":            {kind: "other_thing", want: warns},
-		"asks to wait":           {kind: "other_thing", o: asksToWait, want: stops},
-		"asks not to wait":       {kind: "other_thing", o: attributes{"wait_for_it": "false"}, want: warns},
+		"in no table":            {kind: "other_thing", want: warn},
+		"asks to wait":           {kind: "other_thing", o: asksToWait, want: stop},
+		"asks not to wait":       {kind: "other_thing", o: attributes{"wait_for_it": "false"}, want: warn},
 		"still planned":          {kind: "other_thing", o: asksToWait, planned: true},
 		"not seen to begin":      {kind: "other_thing", o: asksToWait, unseen: true},
 		"a new plan":             {kind: "other_thing", o: asksToWait, byPlan: true},
-		"ready":                  {kind: "aws_instance", o: attributes{"instance_state": "running"}},
-		"left stopped":           {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, want: warns},
-		"stopped, and planned":   {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, planned: true, want: warns},
-		"no status was read":     {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, want: stops},
-		"the same, a new plan":   {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true},
-		"failed, and a new plan": {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true, failed: true, want: stops},
+		"ready":                  {kind: "aws_instance", o: attributes{"instance_state": "running"}, want: inform},
+		"left stopped":           {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, want: warn},
+		"stopped, and planned":   {kind: "aws_instance", o: attributes{"instance_state": "stopped"}, planned: true, want: warn},
+		"no status was read":     {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, want: stop},
+		"the same, a new plan":   {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true, want: warn},
+		"failed, and a new plan": {kind: "aws_ecs_service", o: attributes{"wait_for_steady_state": "true"}, byPlan: true, failed: true, want: stop},
 		"has no wait":            {kind: "aws_ssm_parameter"},
 		"a Secret":               {kind: "kubernetes_secret_v1", o: attributes{"wait_for_service_account_token": "true"}},
-		"a workload":             {kind: "kubernetes_deployment", o: attributes{"wait_for_rollout": "true"}},
-		"a manifest":             {kind: "kubernetes_manifest"},
-		"a manifest that waits":  {kind: "kubernetes_manifest", o: attributes{"wait.0.rollout": "true"}, want: warns},
+		"a workload":             {kind: "kubernetes_deployment", o: attributes{"wait_for_rollout": "false"}, want: inform},
+		"a manifest":             {kind: "kubernetes_manifest", want: inform},
+		"a manifest that waits":  {kind: "kubernetes_manifest", o: attributes{"wait.0.rollout": "true"}, want: stop},
 		"only in the state":      {kind: "terraform_data"},
 	} {
-		s := &openStep{address: tt.kind + ".a", resumed: !tt.byPlan, Step: resume.Step{Action: plan.Update, Stage: approval.Begun}}
+		s := &openStep{address: tt.kind + ".a", reliedOn: true, Step: resume.Step{Action: plan.Update, Stage: approval.Begun}}
+		if tt.byPlan {
+			s.run = otherApply
+		}
 		if tt.unseen {
 			s.Stage = approval.Waiting
 		}
@@ -58,17 +56,16 @@ func TestDoubtAboutACutOffUpdate(t *testing.T) {
 		if tt.planned {
 			s.change.Actions = tfjson.Actions{tfjson.ActionUpdate}
 		}
-		s.status = s.statusOfUpdate(provider.NewStatusLog())
+		s.status = s.statusOfUpdate(provider.NewStatusLog(), began)
 		if tt.failed {
 			s.status = provider.Status{Phase: provider.Failed}
 		}
-		why, mustStop := s.doubt()
-		got := silent
-		if s.needsLook() && why != "" {
-			got = map[bool]int{false: warns, true: stops}[mustStop]
+		got := goOn
+		if s.needsLook() {
+			got = decide(s.facts())
 		}
 		if got != tt.want {
-			t.Errorf("%s: %q, stops %t", name, why, mustStop)
+			t.Errorf("%s: got %s, want %s", name, words[got], words[tt.want])
 		}
 	}
 }
@@ -81,6 +78,7 @@ func TestWhichNewPlanACutOffUpdateHoldsUp(t *testing.T) {
 "[root] t.route (expand)" -> "[root] local.name (expand)"
 "[root] local.name (expand)" -> "[root] t.app (expand)"`))
 	for changed, want := range map[string]bool{
+		"":                    true,
 		"t.route[0]":          true,
 		"t.route t.other":     true,
 		"t.route t.app[1]":    true,
@@ -88,7 +86,7 @@ func TestWhichNewPlanACutOffUpdateHoldsUp(t *testing.T) {
 		"t.route t.app[0]":    false,
 		"t.route t.config[0]": false,
 	} {
-		if got := (&openStep{address: "t.app[0]"}).holdsUp(strings.Fields(changed), g); got != want {
+		if got := (&openStep{address: "t.app[0]"}).isReliedOn(strings.Fields(changed), g); got != want {
 			t.Errorf("%s: %t", changed, got)
 		}
 	}

@@ -1,5 +1,12 @@
 // Package wait takes up the waits that a killed or stopped run has left: for a cloud that is still busy with an
 // object, and for a Kubernetes workload. It changes neither infrastructure nor the state.
+//
+// An update that was cut off takes these steps:
+//
+//  1. The record of approvals names it, and the next apply makes an open step of it (cutoff.go).
+//  2. A plan that is never applied shows its object and the object's status (lookout.go, workloads.go).
+//  3. One pure function decides whether the run goes on, waits, warns or stops (decide.go).
+//  4. A doubt stays on record (doubts.go), and plans and applies name it (warnings.go).
 package wait
 
 import (
@@ -8,9 +15,11 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -24,6 +33,8 @@ type Waiter struct {
 	Runtime    command.Runtime
 	Recorder   *recorder.Recorder
 	Resumption *resume.Tracker
+	// Pull returns the state in the backend.
+	Pull func(context.Context) (tfstate.File, error)
 	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
 	Op         naming.Op
 	ExpectPlan string
@@ -49,4 +60,18 @@ func (w *Waiter) ReadStatuses(ctx context.Context, c *step.Command, unfinished m
 		return log, func() {}
 	}
 	return log, end
+}
+
+// storedObjects returns the objects that the state has at the wanted addresses.
+func (w *Waiter) storedObjects(ctx context.Context, wanted func(at string) bool) (map[string]object.Attributes, error) {
+	objects := map[string]object.Attributes{}
+	state, err := w.Pull(ctx)
+	if err != nil || len(state.Instances) == 0 {
+		return objects, err
+	}
+	stored, err := object.ReadState(state.Bytes, wanted)
+	for _, o := range stored {
+		objects[o.Address] = o.Attributes
+	}
+	return objects, err
 }

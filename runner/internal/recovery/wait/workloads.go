@@ -11,7 +11,6 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
-	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -57,24 +56,7 @@ func (w *workload) isOpen() bool { return w.isUnread() || w.status.Phase == prov
 
 // awaitWorkloads waits until each workload is ready or has failed, as far as its status can be read.
 func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) error {
-	finder := &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime}
-	look := func() (Look, error) {
-		open := slices.DeleteFunc(slices.Clone(workloads), func(load *workload) bool { return !load.isOpen() })
-		var changes []object.Change
-		for _, load := range open {
-			changes = append(changes, load.Change)
-		}
-		now := time.Now()
-		statuses, err := finder.Statuses(ctx, changes)
-		if err != nil {
-			return Look{}, err
-		}
-		for _, load := range open {
-			load.see(statuses[load.Address], now)
-			statuses[load.Address] = load.status
-		}
-		return Look{Statuses: statuses}, nil
-	}
+	look := func() (Look, error) { return w.lookAtWorkloads(ctx, workloads) }
 	if w.workloads == nil {
 		w.workloads = map[string]*workload{}
 	}
@@ -162,27 +144,40 @@ func (w *Waiter) RecordFailedCreates(ctx context.Context) error {
 	return nil
 }
 
-// awaitRollouts waits for the workloads that the journal does not name: those of updates, and those that an earlier
-// recovery may have imported without a wait.
+// awaitRollouts gives the steps of workloads their statuses, and waits for those that hold up the run. The journal does
+// not name these workloads: they belong to updates, or an earlier recovery may have imported them without a wait.
 func (w *Waiter) awaitRollouts(ctx context.Context, steps []*openStep) error {
-	var workloads []*workload
+	var awaited, others []*workload
 	var names []string
+	loads := map[*openStep]*workload{}
 	for _, s := range steps {
 		load := newWorkload(s.change, s.Action, time.Now())
-		if load != nil && s.Action != plan.Delete && !load.isAwaitedByApply() && !load.Alters("spec") {
-			workloads = append(workloads, load)
-			names = append(names, load.Address)
+		if load == nil || s.Action == plan.Delete || load.isAwaitedByApply() || load.Alters("spec") {
+			continue
+		}
+		loads[s] = load
+		if s.facts().holdsUpRun() {
+			awaited = append(awaited, load)
+			names = append(names, s.address)
+		} else {
+			others = append(others, load)
 		}
 	}
-	if len(workloads) == 0 {
-		return nil
+	_, err := w.lookAtWorkloads(ctx, others)
+	if err == nil && len(awaited) > 0 {
+		err = w.recordingWait(ctx, names, func() error {
+			if err := w.awaitWorkloads(ctx, awaited); err != nil {
+				return err
+			}
+			return w.WorkloadFailure()
+		})
 	}
-	return w.recordingWait(ctx, names, func() error {
-		if err := w.awaitWorkloads(ctx, workloads); err != nil {
-			return err
+	for s, load := range loads {
+		if !load.isUnread() {
+			s.status = load.status
 		}
-		return w.WorkloadFailure()
-	})
+	}
+	return err
 }
 
 // isAwaitedByApply reports whether the planned change makes the provider itself wait.
@@ -210,6 +205,9 @@ func (w *Waiter) WorkloadFailure() error {
 	f := failure.New(result.ReasonProvider, step.Recover, nil)
 	f.Cause.NeedsPlan = true
 	next := "correct the cause, plan again, and approve that plan"
+	if w.ExpectPlan == "" {
+		next = "correct the cause, and apply again"
+	}
 	var names []string
 	for _, load := range w.failedWorkloads() {
 		wouldRunAgain := load.wait.RunsOnce && load.action == plan.Create

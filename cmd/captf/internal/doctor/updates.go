@@ -1,0 +1,43 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// ofUpdates names the cut-off updates that an apply waits for, and those that stay in doubt.
+func (s Observed) ofUpdates() (all []Finding) {
+	if s.Approvals == nil || s.gone() {
+		return nil
+	}
+	awaited := s.Approvals.Updates(func(u approval.Update) bool { return u.Wait == approval.Awaited })
+	if len(awaited) > 0 {
+		all = append(all, s.ofWait(next.Some(awaited)))
+	}
+	for _, at := range s.Approvals.Updates(approval.Update.InDoubt) {
+		f := Finding{Level: Note, Text: "the update of " + at + " was cut off, and nothing shows that it has succeeded"}
+		if !s.hasIncident() { // which has the one way on
+			f = f.with(do("once you have checked it:", s.command("state recover", "--dismiss", shell.Quote(at))))
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+func (s Observed) ofWait(resources string) Finding {
+	const why = ", whose update was cut off"
+	i := slices.IndexFunc(s.Runs, func(r launch.Run) bool { return !r.Finished && r.Op == naming.Apply })
+	if i < 0 { // it is no launcher's Job, or has been evicted since
+		return Finding{Level: Note, Text: "an apply has begun to wait for " + resources + why}
+	}
+	f := Finding{Level: Note, Text: s.Runs[i].Name + " waits for " + resources + why}
+	if s.Runs[i].Owner.UID != "" { // a controller's Job
+		return f
+	}
+	return f.with(do("to give up that wait:", s.command("launch cancel")))
+}

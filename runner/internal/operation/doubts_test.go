@@ -1,0 +1,79 @@
+package operation
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func TestWaitThatWasGivenUpStaysOnRecordAndBlocksNothing(t *testing.T) {
+	for name, end := range map[string]func(*stack){
+		"timed out": func(*stack) { time.Sleep(time.Hour) },
+		"cancelled": func(s *stack) {
+			s.editRecord(func(r *approval.Ledger) { r.CancelWaits() })
+			s.Steps.Stop.Request(errors.New("terminated"))
+		},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			s := newStack(t, "aws", dependent)
+			s.cutOff(database)
+			s.set(database, "status", "modifying")
+			began := time.Now()
+			s.BeforeCommand = func(string) {
+				if time.Since(began) > time.Minute {
+					end(s)
+				}
+			}
+			s.apply(result.ExitRetry, waiting)
+			s.BeforeCommand = nil
+			s.apply(0, doubting, database, "--dismiss")
+			s.PlanError = "throttled"
+			s.apply(0, doubting, database)
+			s.wantOnRecord(database)
+		})
+	}
+}
+
+func TestWhatEndsADoubtThatNoStatusSettles(t *testing.T) {
+	for name, end := range map[string]func(*stack){
+		"a later change": func(s *stack) {
+			s.Pending = []string{function}
+			s.apply(0)
+		},
+		"an apply that removes it": func(s *stack) {
+			s.State = nil
+			s.apply(0)
+		},
+		"an edit that removes it": func(s *stack) {
+			s.State = nil
+			s.adjust = func(o *Operation) { o.Exec.Edits = true }
+			s.run(naming.Exec, 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStack(t, "aws", dependent)
+			s.cutOff(function)
+			s.wantStop(function, "publish")
+			s.fail(function)
+			s.apply(0, doubting, function)
+			s.wantOnRecord(function)
+			end(s)
+			s.wantOnRecord()
+		})
+	}
+}
+
+func TestUnsentSecretOutlivesAnEmptyApply(t *testing.T) {
+	s := newStack(t, "aws", secret)
+	s.approve()
+	s.fail(secret)
+	s.Arrive(secret) // in the state only
+	s.apply(result.ExitPerson, "may never have been sent")
+	s.approve()
+	s.apply(0)
+	s.run(naming.Plan, 0, "never sent", secret)
+}

@@ -1,0 +1,237 @@
+package operation
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/replay"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/report"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// The resources of the recordings.
+const (
+	database   = "aws_db_instance.shop"
+	machine    = "aws_instance.shop"
+	function   = "aws_lambda_function.shop"
+	secret     = "aws_ssm_parameter.secret"
+	manifest   = "kubernetes_manifest.shop"
+	dependency = "aws_iam_role.dependency"
+	dependent  = "terraform_data.dependent"
+	unrelated  = "terraform_data.unrelated"
+)
+
+// stack is a recorded root on which a test runs one operation after the other. Only the runtime is replayed.
+type stack struct {
+	*replay.Runtime
+	t      *testing.T
+	dir    *workdir.Dir
+	stores backend.ApprovalStores
+	hash   string // that approves the applies, if any
+	// adjust, if not nil, gets each operation before it runs.
+	adjust func(*Operation)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// newStack returns a stack whose plan updates the pending resources.
+func newStack(t *testing.T, recording string, pending ...string) *stack {
+	s := &stack{t: t, dir: workdir.At(t.TempDir()), stores: resume.InFiles(filepath.Join(t.TempDir(), "state"))}
+	s.Runtime = &replay.Runtime{
+		Recording: replay.Load(t, recording), TB: t, PlanFile: s.dir.Plan(), Pending: pending, Edits: map[string]map[string]string{},
+	}
+	must(t, os.MkdirAll(s.dir.Root, 0o700))
+	must(t, os.MkdirAll(s.dir.Data(), 0o700))
+	must(t, os.WriteFile(filepath.Join(s.dir.Root, "main.tf"), []byte(s.Root), 0o600))
+	return s
+}
+
+// inBubble runs a subtest whose waits take no time.
+func inBubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+}
+
+// eitherWay runs a test with an approval, and without one.
+func eitherWay(t *testing.T, recording string, pending []string, test func(*testing.T, *stack)) {
+	inBubble(t, "unapproved", func(t *testing.T) { test(t, newStack(t, recording, pending...)) })
+	inBubble(t, "approved", func(t *testing.T) {
+		s := newStack(t, recording, pending...)
+		s.approve()
+		test(t, s)
+	})
+}
+
+// wire connects the parts of a new run, as package runner does.
+func (s *stack) wire(op naming.Op, log io.Writer) *Operation {
+	con, stop := console.New(log, false, slog.NewTextHandler(log, nil)), runtime.NewStop(time.Minute)
+	s.Steps = &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop), Budget: &timeout.LockBudget{}}
+	root, err := input.Read(s.t.Context(), input.Sources{Bin: []string{"false"}, Vars: []string{"day=2"}}, s.dir, con, stop)
+	must(s.t, err)
+	s.Steps.Runtime, err = root.Runtime("", nil)
+	must(s.t, err)
+
+	request := Request{Op: op, Stack: func() string { return "shop" }, PlanKey: bytes.Repeat([]byte("k"), 32)}
+	if op == naming.Apply {
+		request.Approval.ExpectPlan = s.hash
+	}
+	recovering := &recovery.Recovery{}
+	p := recovery.Parts{Dir: s.dir, Root: root, Backend: backend.Opaque{}, Steps: s.Steps, Runtime: s.Runtime}
+	p.Locks = locking.New(p.Backend, p.Steps, "")
+	p.Saver = rescue.New(p.Steps, p.Locks, p.Dir, rescue.Places{})
+	p.Recorder = &recorder.Recorder{Dir: p.Dir, Root: root, Backend: p.Backend, Steps: p.Steps, Saver: p.Saver, NoReceipts: true}
+	p.Recorder.Journal = &journal.Handle{Store: journal.File(filepath.Join(s.dir.Path, "journal"))}
+	p.Resumption = &resume.Tracker{Root: root, Backend: p.Backend, Steps: p.Steps, ApprovalStores: s.stores, Once: true}
+	p.Waits = &wait.Waiter{
+		Dir: p.Dir, Steps: p.Steps, Runtime: p.Runtime, Recorder: p.Recorder, Resumption: p.Resumption, Pull: recovering.Pull,
+		Op: op, ExpectPlan: request.Approval.ExpectPlan,
+	}
+	recovering.Parts = p
+	return &Operation{Request: request, Parts: p, Recovery: recovering}
+}
+
+// outcome is how a run has ended.
+type outcome struct {
+	*result.Result
+	log string
+}
+
+// run checks the exit code of an operation, and that its log has these texts.
+func (s *stack) run(op naming.Op, code int, texts ...string) outcome {
+	s.t.Helper()
+	var log strings.Builder
+	o := s.wire(op, &log)
+	defer o.Root.Remove()
+	defer s.Steps.Report.Close()
+	if s.adjust != nil {
+		s.adjust(o)
+	}
+	err := o.Recover(s.t.Context())
+	if err == nil {
+		err = o.Run(s.t.Context())
+	}
+	err = s.Steps.Report.End(err, "", "")
+	res, unwritten := s.Steps.Report.Finish()
+	must(s.t, unwritten)
+	out := outcome{res, fmt.Sprint(&log, err)}
+	if res.ExitCode() != code {
+		s.t.Fatalf("%s exits with %d, want %d:\n%s", op, res.ExitCode(), code, out.log)
+	}
+	for _, text := range texts {
+		if !strings.Contains(out.log, text) {
+			s.t.Errorf("the log of the %s lacks %q:\n%s", op, text, out.log)
+		}
+	}
+	return out
+}
+
+func (s *stack) apply(code int, texts ...string) outcome {
+	s.t.Helper()
+	return s.run(naming.Apply, code, texts...)
+}
+
+// applyCalmly checks that an apply succeeds without a warning.
+func (s *stack) applyCalmly(texts ...string) {
+	s.t.Helper()
+	if out := s.apply(0, texts...); strings.Contains(out.log, "level=WARN") {
+		s.t.Errorf("the apply warns:\n%s", out.log)
+	}
+}
+
+func (s *stack) approve() { s.hash = s.run(naming.Plan, 0).Plan.Hash }
+
+// kill runs an apply whose runtime is killed after these events.
+func (s *stack) kill(events ...runtime.Event) {
+	s.t.Helper()
+	s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+		return events, runtime.Exit{Code: 137, Signal: syscall.SIGKILL}
+	}
+	s.apply(result.ExitFailed, "SIGKILL")
+}
+
+func (s *stack) cutOff(at string) {
+	s.t.Helper()
+	s.kill(replay.Update(at, "apply_start")...)
+}
+
+// fail runs an apply in which an update fails by itself.
+func (s *stack) fail(at string) {
+	s.t.Helper()
+	refusal := runtime.Event{Diagnostic: &tfjson.Diagnostic{Summary: "refused", Address: at}}
+	s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+		return append(replay.Update(at, "apply_start", "apply_errored"), refusal), runtime.Exit{Code: 1}
+	}
+	s.apply(result.ExitFailed)
+}
+
+// set gives one attribute of an object a text.
+func (s *stack) set(at, attribute, text string) {
+	s.Edits[at] = map[string]string{attribute: strconv.Quote(text)}
+}
+
+func (s *stack) wantApplied(addresses ...string) {
+	s.t.Helper()
+	if !slices.Equal(s.Applied, addresses) {
+		s.t.Errorf("the applies have changed %q, want %q", s.Applied, addresses)
+	}
+}
+
+func (s *stack) record() (record approval.Ledger, version string) {
+	data, version, err := s.stores.Record.Load(s.t.Context())
+	must(s.t, err)
+	record, err = approval.Decode[approval.Ledger](data)
+	must(s.t, err)
+	return record, version
+}
+
+func (s *stack) editRecord(edit func(*approval.Ledger)) {
+	record, version := s.record()
+	edit(&record)
+	_, err := s.stores.Record.Swap(s.t.Context(), version, approval.Encode(record))
+	must(s.t, err)
+}
+
+func (s *stack) wantOnRecord(addresses ...string) {
+	s.t.Helper()
+	record, version := s.record()
+	if got := slices.Sorted(maps.Keys(record.CutOff)); !slices.Equal(got, addresses) {
+		s.t.Errorf("the record has %+v, want %q", record.CutOff, addresses)
+	}
+	if record.Last == nil && len(addresses) == 0 && version != "" {
+		s.t.Error("an empty record is left")
+	}
+}

@@ -1,0 +1,136 @@
+package provider
+
+import (
+	"slices"
+	"strings"
+)
+
+// LaterStep is a step that a provider takes late in an update. If the update is cut off before it, neither a plan nor
+// a status shows that the step is missing.
+type LaterStep struct {
+	// Advice says what may be missing, and what to do.
+	Advice string
+
+	// The update has the step if the resource sets option, or if it changes one of the arguments in restartsFor.
+	option      string
+	restartsFor []string
+	// repeated is true if an update that is planned again takes the step too.
+	repeated bool
+	// setsPower, for a machine whose status shows whether it runs, reports whether the root decides on that.
+	setsPower func(Update) bool
+}
+
+var azureRestart = LaterStep{
+	restartsFor: []string{"size", "os_disk", "network_interface_ids"},
+	Advice:      "the provider may have switched the machine off, and no apply starts it: check that it runs",
+}
+
+const leftOff = "the provider has switched the machine off for a resize, and no apply starts it: start it"
+
+var laterSteps = map[string]LaterStep{
+	"aws_autoscaling_group": {
+		option: "instance_refresh", repeated: true,
+		Advice: "its instance refresh may not have been started: check that, and start one if it is missing",
+	},
+	"aws_db_instance": {
+		option: "blue_green_update",
+		Advice: "its blue/green deployment may be unfinished: check which database is in use and in the state, and whether a second one is left",
+	},
+	"aws_instance": {
+		restartsFor: []string{"instance_type"},
+		setsPower:   func(u Update) bool { return u.Read["instance_type"] != u.Planned["instance_type"] }, // a resize ends with a start
+		Advice:      leftOff,
+	},
+	"aws_lambda_function": {
+		option: "publish", repeated: true,
+		Advice: "its new version may not have been published, so an alias would keep the old one: publish a version",
+	},
+	"azurerm_kubernetes_cluster_node_pool": {
+		option: "temporary_name_for_rotation", repeated: true,
+		Advice: "its rotation may be unfinished: check whether the temporary node pool is left",
+	},
+	"azurerm_linux_virtual_machine":   azureRestart,
+	"azurerm_windows_virtual_machine": azureRestart,
+	"google_compute_instance": {
+		restartsFor: []string{"machine_type"},
+		setsPower: func(u Update) bool {
+			desired := u.Planned["desired_status"]
+			return desired != "" && (u.IsPlanned || desired == u.Read["current_status"])
+		},
+		Advice: leftOff,
+	},
+}
+
+// Update is what is known about an update that was cut off.
+type Update struct {
+	// Stored is the object in the state, Read is what a plan's refresh has found, and Planned is what that plan leads to.
+	Stored, Read, Planned Attributes
+	Configured            map[string]bool // the arguments that the root sets, apart from dynamic blocks
+	IsPlanned             bool            // the plan has an update of the object
+	Status                Status
+}
+
+// LaterStepOf returns the later step that an update of a resource with these arguments may have.
+func LaterStepOf(kind string, planned Attributes) (LaterStep, bool) {
+	step, listed := laterSteps[kind]
+	return step, listed && (step.option == "" || slices.Contains(differing(nil, planned), step.option))
+}
+
+// ShowsInStatus reports whether an object that is ready has had the step.
+func (s LaterStep) ShowsInStatus() bool { return s.setsPower != nil }
+
+// MayBeMissing reports whether an update may have been cut off before the step, and no apply would make up for it.
+func (s LaterStep) MayBeMissing(u Update) bool {
+	switch {
+	case s.repeated && u.IsPlanned:
+		return false
+	case s.ShowsInStatus() && (u.Status.Phase == Ready || s.setsPower(u)):
+		return false
+	}
+	return !s.wasNeedless(u)
+}
+
+// wasNeedless reports whether the state shows that the update was about something else. A state without any
+// difference shows nothing, because a refresh or the cancelled update itself may have saved the new values.
+func (s LaterStep) wasNeedless(u Update) bool {
+	hasOtherCause := false
+	for _, name := range differing(u.Stored, u.Planned) {
+		switch {
+		case isPlainTag(name, u.Planned):
+			hasOtherCause = true
+		case slices.Contains(volatile, name):
+		case s.option != "" || slices.Contains(s.restartsFor, name):
+			return false
+		case u.Configured[name]:
+			hasOtherCause = true
+		}
+	}
+	return hasOtherCause
+}
+
+// isPlainTag reports whether an argument holds tags that start nothing. Those of an autoscaling group can trigger its refresh.
+func isPlainTag(name string, planned Attributes) bool {
+	for path, trigger := range planned {
+		if trigger == name && strings.HasPrefix(path, "instance_refresh.0.triggers.") {
+			return false
+		}
+	}
+	return name == "tags" || name == "tags_all" || name == "tag"
+}
+
+// volatile has the attributes of a database that change without any update.
+var volatile = []string{"status", "latest_restorable_time"}
+
+// differing returns the arguments and blocks in which two objects differ. One of them may leave out a zero.
+func differing(a, b Attributes) (names []string) {
+	for _, side := range []Attributes{a, b} {
+		for path, value := range side {
+			if a[path] != b[path] && value != "false" && value != "0" {
+				name, _, _ := strings.Cut(path, ".")
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

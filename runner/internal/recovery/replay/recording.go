@@ -1,0 +1,63 @@
+// Package replay lets unit tests answer the runtime's commands with what real runtimes and providers have printed.
+// Only tests import it. `make recordings` records the roots in testdata again.
+package replay
+
+import (
+	"bytes"
+	"compress/gzip"
+	"embed"
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+//go:embed testdata
+var files embed.FS
+
+// Recording has the second day of a root.
+type Recording struct {
+	Root string `json:"-"`
+	// State is what the first day has left.
+	State json.RawMessage
+	Graph string
+	// Before and After are the plans from before and after the second day's apply.
+	Before, After json.RawMessage
+	// Events is the output of the command that the recording is about.
+	Events string `json:",omitempty"`
+	// Locked is the plan for a Helm release whose upgrade is pending, and Revisions has its Secrets, oldest first.
+	Locked    json.RawMessage `json:",omitempty"`
+	Revisions json.RawMessage `json:",omitempty"`
+}
+
+// Load returns the recording of testdata/NAME.tf.
+func Load(tb testing.TB, name string) Recording {
+	tb.Helper()
+	root, err := files.ReadFile("testdata/" + name + ".tf")
+	must(tb, err)
+	packed, err := files.ReadFile("testdata/" + name + ".json.gz")
+	must(tb, err)
+	text, err := gzip.NewReader(bytes.NewReader(packed))
+	must(tb, err)
+	r := Recording{Root: string(root)}
+	must(tb, json.NewDecoder(text).Decode(&r))
+	return r
+}
+
+// Decoded returns [Recording.Events].
+func (r Recording) Decoded() (events []runtime.Event) {
+	for line := range strings.Lines(r.Events) {
+		var e runtime.Event
+		_ = json.Unmarshal([]byte(line), &e) // the hook of an action has other types, as for the runner
+		events = append(events, e)
+	}
+	return events
+}
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}

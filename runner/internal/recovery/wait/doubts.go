@@ -1,0 +1,131 @@
+package wait
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+)
+
+// recordingWait runs a wait for cut-off updates, and records how it ends.
+func (w *Waiter) recordingWait(ctx context.Context, addresses []string, wait func() error) error {
+	addresses = w.stillAwaited(addresses)
+	if len(addresses) == 0 {
+		return wait()
+	}
+	w.noteWait(ctx, addresses, approval.Awaited)
+	err := wait()
+	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, errRolloutFailed) || errors.Is(err, failure.ErrDeadline)
+	switch {
+	case err != nil && (timedOut || failure.ByCtrlC(w.Steps.Stop)):
+		return w.giveUpWait(ctx, addresses, err)
+	case err != nil && w.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
+		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
+	}
+	w.noteWait(ctx, addresses, approval.NotAwaited)
+	return err
+}
+
+// stillAwaited returns those of the addresses whose cut-off updates may hold up a new plan.
+func (w *Waiter) stillAwaited(addresses []string) []string {
+	return slices.DeleteFunc(slices.Clone(addresses), func(at string) bool {
+		update, isCutOff := w.Resumption.CutOff()[at]
+		return !isCutOff || update.Wait == approval.GivenUp
+	})
+}
+
+// giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It
+// adds that to the error with which the wait has ended.
+func (w *Waiter) giveUpWait(ctx context.Context, addresses []string, err error) error {
+	if !w.noteWait(ctx, addresses, approval.GivenUp) {
+		return err
+	}
+	if w.resumesApply() {
+		return withAdvice(err, "the apply of a new plan does not wait for that, and only warns")
+	}
+	return withAdvice(err, "from now on any apply, even this command, only warns of that and changes its dependents")
+}
+
+func withAdvice(err error, advice string) error {
+	if f, ok := errors.AsType[*failure.Error](err); ok {
+		f.Err = fmt.Errorf("%w; %s", f.Err, advice)
+	}
+	return err
+}
+
+func (w *Waiter) noteWait(ctx context.Context, addresses []string, wait approval.Wait) (recorded bool) {
+	return w.record(ctx, func(r *approval.Ledger) {
+		for _, at := range addresses {
+			r.NoteWait(at, wait)
+		}
+	})
+}
+
+// record edits the record of cut-off updates. A run goes on if that fails.
+func (w *Waiter) record(ctx context.Context, edit func(*approval.Ledger)) (recorded bool) {
+	err := w.Resumption.EditCutOff(ctx, edit)
+	if err != nil {
+		w.Steps.Console.Warn("the record of cut-off updates could not be written, so the next apply may wait, stop or warn again", "error", err)
+	}
+	return err == nil
+}
+
+// recordDoubts keeps the updates on record that something speaks against, and ends the doubts that a status has settled.
+func (w *Waiter) recordDoubts(ctx context.Context, updates []*openStep) {
+	w.record(ctx, func(r *approval.Ledger) {
+		for _, s := range updates {
+			known := r.CutOff[s.address]
+			switch {
+			case s.doubt() != "":
+				r.NoteDoubt(s.address, s.doubt())
+			case s.status.Phase == provider.Ready && known.InDoubt() && known.Doubt != approval.Unchecked:
+				r.Dismiss(s.address)
+			}
+		}
+	})
+}
+
+// RecordUnsent keeps the updates on record whose unsent secrets have stopped a run.
+func (w *Waiter) RecordUnsent(ctx context.Context, stop cause.Stop) {
+	w.record(ctx, func(r *approval.Ledger) {
+		for _, o := range stop.Objects {
+			if o.Kind == cause.Unsent {
+				r.NoteDoubt(o.Address, approval.Unchecked)
+			}
+		}
+	})
+}
+
+// Converged is called once an apply or a destroy has succeeded. It forgets the updates that are not in doubt, unless
+// the run had targets.
+func (w *Waiter) Converged(ctx context.Context) {
+	if len(w.Steps.Args.Targets) == 0 {
+		w.record(ctx, func(r *approval.Ledger) {
+			maps.DeleteFunc(r.CutOff, func(_ string, u approval.Update) bool { return !u.InDoubt() })
+		})
+	}
+	w.ForgetRemoved(ctx)
+}
+
+// ForgetRemoved forgets the updates of the resources that have left the state.
+func (w *Waiter) ForgetRemoved(ctx context.Context) {
+	if len(w.Resumption.CutOff()) == 0 {
+		return
+	}
+	state, err := w.Pull(ctx)
+	if err != nil {
+		return // they stay until the next apply
+	}
+	w.record(ctx, func(r *approval.Ledger) {
+		maps.DeleteFunc(r.CutOff, func(at string, _ approval.Update) bool {
+			_, isInState := state.Current(at)
+			return !isInState
+		})
+	})
+}

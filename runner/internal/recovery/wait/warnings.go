@@ -1,0 +1,118 @@
+package wait
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+const (
+	cutOffText  = "an apply was cut off while it was updating these, and nothing shows that they are ready, so check them"
+	dismissText = "; `captf state recover` with --dismiss ends this warning"
+	unsentText  = "the updates of these were cancelled or have failed, so the state may have arguments that were never sent; " +
+		"if the next plan lacks the change of a value that the cloud does not return, such as a password, change that value again or set it by hand"
+)
+
+// warnOfUnsent warns a plan and an apply of the updates that may have saved more than they have sent.
+func (w *Waiter) warnOfUnsent() {
+	if w.Op != naming.Destroy {
+		_, unsent := w.unfinishedUpdates()
+		w.alert("ArgumentsUnsent", unsentText, unsent)
+	}
+}
+
+// nameUpdates tells a plan and an apply of the updates that do not stop it: those that it has judged, and the others on record.
+func (w *Waiter) nameUpdates(judged []*openStep) {
+	if w.Op == naming.Destroy {
+		return
+	}
+	var ready, doubtful []string
+	decisions := map[string]decision{}
+	for _, s := range judged {
+		decisions[s.address] = decide(s.facts())
+		switch decisions[s.address] {
+		case inform:
+			ready = append(ready, s.address)
+		case warn:
+			doubtful = append(doubtful, s.address+" ("+s.why()+")")
+		}
+	}
+	text := cutOffText
+	cutOff, _ := w.unfinishedUpdates()
+	for _, at := range cutOff {
+		d, isJudged := decisions[at]
+		isNamed := d == warn || d == stop
+		inDoubt := w.Resumption.CutOff()[at].InDoubt()
+		isUnknown := !isJudged && !w.resumesApply() // a resumed apply has looked at each update that can last
+		if isUnknown || (inDoubt && !isNamed) {
+			doubtful = append(doubtful, at)
+		}
+		if inDoubt {
+			text = cutOffText + dismissText
+		}
+	}
+	if len(ready) > 0 {
+		w.Steps.Console.Info("the provider had not finished the updates of these, but they are ready and the plan shows no change", "resources", strings.Join(ready, ", "))
+	}
+	w.alert("UpdateUnconfirmed", text, doubtful)
+}
+
+// Notes names the unfinished updates at the start of a plan's diff, because a reviewer may never see the log.
+func (w *Waiter) Notes() (notes string) {
+	add := func(text string, resources []string) {
+		if len(resources) > 0 {
+			notes += "Note: " + text + ": " + w.Steps.Console.Safe(strings.Join(resources, ", ")) + "\n\n"
+		}
+	}
+	cutOff, unsent := w.unfinishedUpdates()
+	add(cutOffText, cutOff)
+	add(unsentText, unsent)
+	return notes
+}
+
+// unfinishedUpdates returns the addresses of the updates that were cut off, and of those that may have saved more
+// than they have sent.
+func (w *Waiter) unfinishedUpdates() (cutOff, unsent []string) {
+	updates := w.Resumption.CutOff()
+	for _, at := range slices.Sorted(maps.Keys(updates)) {
+		stage := updates[at].Stage
+		if (stage.WasCutOff() || updates[at].InDoubt()) && !(journal.Entry{Address: at}).StateOnly() {
+			cutOff = append(cutOff, at)
+		}
+		if stage != approval.Begun && provider.MaySaveUnsent(at) {
+			unsent = append(unsent, at)
+		}
+	}
+	return cutOff, unsent
+}
+
+// WarnOfFailedUpdates names the updates of a command that have ended with an error.
+func (w *Waiter) WarnOfFailedUpdates(out step.Outcome) {
+	if out.Output == nil {
+		return
+	}
+	var unsent []string
+	abandoned := out.Abandoned()
+	for _, c := range out.Output.Changes {
+		if c.Action == plan.Update && c.Failed && provider.MaySaveUnsent(c.Address) && !slices.Contains(abandoned, c) {
+			unsent = append(unsent, c.Address)
+		}
+	}
+	w.alert("ArgumentsUnsent", unsentText, unsent)
+}
+
+// alert warns of some resources in the log and in an event, if there are any.
+func (w *Waiter) alert(reason, text string, resources []string) {
+	if len(resources) > 0 {
+		w.Steps.Console.Warn(text, "resources", strings.Join(resources, ", "))
+		w.Steps.Console.Alert(reason, text+": "+console.Some(resources))
+	}
+}
