@@ -206,6 +206,17 @@ func TestBlueGreenUpdateStopsAlthoughItIsPlannedAgain(t *testing.T) {
 	})
 }
 
+func TestResizeThatAwaitsItsMaintenanceWindowIsNotBlamedOnAColleague(t *testing.T) {
+	for immediately, want := range map[string]string{"false": "(instance_class) until its maintenance window", "true": "somebody has changed it"} {
+		s := newStack(t, "aws", database, dependent)
+		s.Edits[database] = map[string]string{"apply_immediately": immediately}
+		s.approve()
+		s.kill(replay.Update(database, "apply_start", "apply_complete")...)
+		s.Pending = []string{database, dependent}
+		s.apply(result.ExitPerson, want)
+	}
+}
+
 func TestFailedReadIsNoEvidence(t *testing.T) {
 	eitherWay(t, "aws", []string{database, dependent}, func(t *testing.T, s *stack) {
 		s.cutOff(database)

@@ -179,12 +179,23 @@ func (c comparison) checkCreate() string {
 
 func (c comparison) checkUpdate() string {
 	if c.steps.Update == approval.Ended && !c.lostWithState() {
-		return c.differsAgain("updated")
+		return cmp.Or(c.awaitsMaintenance(), c.differsAgain("updated"))
 	}
 	if !c.looksOld() {
 		return anotherObject
 	}
 	return otherValues("update", c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments()))
+}
+
+// awaitsMaintenance returns the refusal for an update that has ended, and is planned again as it was approved because
+// the cloud has put it off.
+func (c comparison) awaitsMaintenance() string {
+	isAsApproved := len(c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments())) == 0
+	if !isAsApproved || !provider.DefersUpdates(c.kind(), flattened(c.after())) {
+		return ""
+	}
+	return "it has been updated once, but without apply_immediately RDS keeps the old values " +
+		listed(changedArguments(c.before(), c.after(), c.arguments())) + " until its maintenance window"
 }
 
 // differsAgain returns the refusal for a change that has ended and is planned again. The text names both possible

@@ -48,3 +48,9 @@ func WaitsForNothing(kind string, planned Attributes) bool {
 func IsNotBeingDeleted(kind string, o Attributes) bool {
 	return kind == manifestType && o["object.metadata.deletionTimestamp"] == ""
 }
+
+// DefersUpdates reports whether the cloud may keep the old values of an updated resource until its maintenance window.
+func DefersUpdates(kind string, planned Attributes) bool {
+	isRDS := kind == "aws_db_instance" || kind == "aws_rds_cluster" || kind == "aws_rds_cluster_instance"
+	return isRDS && planned["apply_immediately"] != "true"
+}
