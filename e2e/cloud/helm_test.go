@@ -61,7 +61,10 @@ func newHelmSite(t *testing.T, runtime string, elsewhere bool, releases ...strin
 		s.Write(t, folder+"/templates/all.yaml", slowChart)
 	}
 	s.Write(t, "main.tf", fmt.Sprintf(`
-variable "day" { default = 1 }
+variable "day" {
+  type    = number # as a string, it would change the values of every release
+  default = 1
+}
 provider "helm" { kubernetes = { config_path = %q } }
 resource "helm_release" "a" {
   for_each  = toset(split(" ", %q))

@@ -11,18 +11,18 @@ import (
 )
 
 // apply runs the command that applies, and names what an earlier, unfinished apply has left that no recovery repairs.
-func (o *Operation) apply(ctx context.Context, c step.Command) error {
+func (o *Operation) apply(ctx context.Context, c step.Command) (step.Outcome, error) {
 	var before writeonly.Versions
 	if o.Root.Mentions(writeonly.Generator()) {
 		state, err := o.Recovery.Pull(ctx)
 		if err != nil {
-			return err
+			return step.Outcome{}, err
 		}
 		before = writeonly.Read(state.Bytes)
 	}
 	out, err := o.Recorder.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
 	if out.Output == nil || o.Steps.Stop.Cause() != nil {
-		return err
+		return out, err
 	}
 	if len(before) > 0 && len(out.Output.Changes) > 0 {
 		if err := o.warnOfDivergedSecrets(ctx, before, out.Output); err != nil {
@@ -32,7 +32,7 @@ func (o *Operation) apply(ctx context.Context, c step.Command) error {
 	if out.Failure != nil {
 		o.adviseRollback(ctx, out)
 	}
-	return err
+	return out, err
 }
 
 func (o *Operation) warnOfDivergedSecrets(ctx context.Context, before writeonly.Versions, out *runtime.Output) error {

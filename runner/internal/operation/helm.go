@@ -67,6 +67,7 @@ func (o *Operation) releaseHelmLocks(ctx context.Context) error {
 		if err != nil {
 			return o.helmFailure(u, err)
 		}
+		o.helmUnlocked = append(o.helmUnlocked, u.Address)
 		o.Steps.Console.Info("marked the Helm revision that an earlier run has left pending as failed, so that the upgrade can run again",
 			"resource", u.Address, "revision", u.Release.Revision)
 	}

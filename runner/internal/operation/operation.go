@@ -40,7 +40,9 @@ type Operation struct {
 	handoverErr  error    // of the last write of that record
 	secretWrites []string // the resources to which the saved plan sends write-only arguments
 
-	helmLocks []helm.Upgrade // those of the saved plan that Helm would refuse
+	helmLocks    []helm.Upgrade       // those of the saved plan that Helm would refuse
+	helmUnlocked []string             // the releases whose locks this run has released
+	misreported  *misreportedUpgrades // nil unless the run plans for the second time
 
 	approved     plan.Summary // of the saved plan that is applied
 	started      time.Time    // of the first command after the recovery
@@ -105,7 +107,10 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 				return o.applyWithoutDiff(ctx, err)
 			}
 		case c.Name == step.Apply:
-			err = o.apply(ctx, c)
+			done[c.Name], err = o.apply(ctx, c)
+			if first := o.findMisreported(done[c.Name]); first != nil && o.misreported == nil {
+				return o.planOnceMore(ctx, first)
+			}
 		case c.Name != step.StatePush || !o.noPush:
 			done[c.Name], err = o.run(ctx, c)
 		}
@@ -157,7 +162,9 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 		return out, err
 	}
 	if c.Changes {
-		o.Steps.Report.Changed(changesMade(out.Output, o.approved), out.Output.Outputs)
+		made := changesMade(out.Output, o.approved)
+		o.misreported.addTo(made)
+		o.Steps.Report.Changed(made, out.Output.Outputs)
 	}
 	ranChecks := c.Changes || c.Name == step.Plan || (c.Name == step.Refresh && out.Exit.Code == 0)
 	if ranChecks {

@@ -31,6 +31,9 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	if err != nil {
 		return plan.Summary{}, err
 	}
+	if err := o.misreported.check(saved.summary); err != nil {
+		return saved.summary, err
+	}
 	if o.Handover != nil && o.Op == naming.Apply && o.Root.Mentions(writeonly.Generator()) {
 		o.secretWrites = writeonly.Planned(saved.hashed())
 	}

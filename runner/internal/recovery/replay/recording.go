@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -45,15 +46,21 @@ func Load(tb testing.TB, name string) Recording {
 	return r
 }
 
-// Decoded returns [Recording.Events].
-func (r Recording) Decoded() (events []runtime.Event) {
-	for line := range strings.Lines(r.Events) {
-		var e runtime.Event
-		_ = json.Unmarshal([]byte(line), &e) // the hook of an action has other types, as for the runner
-		events = append(events, e)
-	}
+// Decoded returns [Recording.Events] as the runner reads them.
+func (r Recording) Decoded(tb testing.TB) []runtime.Event {
+	tb.Helper()
+	cat, err := runtime.New([]string{"cat"}, tb.TempDir(), runtime.Environ{}, runtime.NewStop(time.Minute))
+	must(tb, err)
+	var events eventList
+	_, _, err = cat.RunInput(tb.Context(), nil, strings.NewReader(r.Events), &events)
+	must(tb, err)
 	return events
 }
+
+type eventList []runtime.Event
+
+func (l *eventList) Event(e runtime.Event, _ *runtime.Output) { *l = append(*l, e) }
+func (*eventList) Text(string)                                {}
 
 func must(tb testing.TB, err error) {
 	tb.Helper()

@@ -113,10 +113,12 @@ func (r *Runtime) apply(out *step.Outcome) {
 		case e.Changes != nil:
 			out.Output.Counts = e.Changes
 		case e.Completes():
-			at := e.Hook.Resource.Addr
-			r.Arrive(at)
-			r.Applied = append(r.Applied, at)
-			out.Output.Changes = append(out.Output.Changes, runtime.Started{Address: at, Action: e.Hook.Action, Ended: true})
+			r.Arrive(e.Hook.Resource.Addr)
+			r.Applied = append(r.Applied, e.Hook.Resource.Addr)
+		}
+		if e.Completes() || e.Fails() {
+			ended := runtime.Started{Address: e.Hook.Resource.Addr, Action: e.Hook.Action, Ended: true, Failed: e.Fails()}
+			out.Output.Changes = append(out.Output.Changes, ended)
 		}
 		for _, watch := range out.Watch {
 			watch(e, out.Output)

@@ -1,0 +1,82 @@
+package operation
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// misreportedUpgrades is an apply that has failed although its Helm upgrades have succeeded.
+//
+// A refresh takes the chart's version from the newest revision, even from one that this run has marked as failed. If
+// the upgrade changes nothing else, the provider plans the release's metadata as unchanged. The runtime then calls
+// the new revision an inconsistent result, saves it all the same, and skips the dependents.
+type misreportedUpgrades struct {
+	releases []string
+	changes  []runtime.Started // all of that apply
+	failure  error
+}
+
+// findMisreported returns nil unless an apply has no other errors than those, about releases that this run has unlocked.
+func (o *Operation) findMisreported(out step.Outcome) *misreportedUpgrades {
+	if out.Failure == nil || !out.Concluded() || len(out.Output.Errors) == 0 {
+		return nil
+	}
+	found := &misreportedUpgrades{changes: out.Output.Changes, failure: out.Failure}
+	for _, d := range out.Output.Errors {
+		i := slices.IndexFunc(o.helmUnlocked, func(at string) bool { return isInconsistentResult(d, at) })
+		if i < 0 {
+			return nil
+		}
+		found.releases = append(found.releases, o.helmUnlocked[i])
+	}
+	failedOtherwise := func(c runtime.Started) bool { return c.Failed && !slices.Contains(found.releases, c.Address) }
+	if slices.ContainsFunc(found.changes, failedOtherwise) { // the output keeps only the first errors
+		return nil
+	}
+	return found
+}
+
+// isInconsistentResult goes by the text, because such an error has no address.
+func isInconsistentResult(d runtime.Diagnostic, at string) bool {
+	return d.Summary == "Provider produced inconsistent result after apply" && strings.HasPrefix(d.Detail, "When applying changes to "+at+", ")
+}
+
+// planOnceMore goes on after such an apply, as the same command would.
+func (o *Operation) planOnceMore(ctx context.Context, first *misreportedUpgrades) error {
+	o.Steps.Console.Info("the helm provider reports an inconsistent result after the release of a lock, so the run plans once more")
+	o.misreported = first
+	o.helmLocks = nil
+	o.Steps.Args.Replace = o.givenReplace
+	return o.Run(ctx)
+}
+
+// check returns the failure of the first apply, unless the second plan leaves its releases unchanged. m may be nil.
+func (m *misreportedUpgrades) check(second plan.Summary) error {
+	if m != nil && slices.ContainsFunc(second.Resources, func(c plan.Change) bool { return slices.Contains(m.releases, c.Address) }) {
+		return m.failure
+	}
+	return nil
+}
+
+// addTo adds the changes of the first apply to the counts of the second. Either may be nil.
+func (m *misreportedUpgrades) addTo(made *result.Changes) {
+	if m == nil || made == nil {
+		return
+	}
+	for _, c := range m.changes {
+		switch c.Action {
+		case plan.Create:
+			made.Add++
+		case plan.Update:
+			made.Change++
+		case plan.Delete:
+			made.Destroy++
+		}
+	}
+}
