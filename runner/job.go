@@ -121,6 +121,7 @@ func connect(s *setup, o Options) error {
 	s.useJournal(cluster.Journal(), "-n", cluster.Namespace(), "--suffix", place.Values["secret_suffix"])
 	s.resumption.ApprovalStores = cluster.Approvals()
 	s.cluster = cluster.SecretsIn
+	s.getObject = cluster.GetObject
 	if o.JobName != "" && o.JobUID != "" {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
 		s.reviews = cluster.Reviews(o.JobName, o.JobUID)

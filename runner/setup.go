@@ -58,6 +58,7 @@ type setup struct {
 	reviews     operation.Reviews
 	handover    operation.HandoverStore
 	cluster     helm.Cluster
+	getObject   wait.GetObject
 	attachments *kubernetes.Attachments // nil outside a Job
 	request     operation.Request
 	tail        *logtail.Tail // nil without KeepLog

@@ -43,6 +43,7 @@ func (s *setup) wire(ctx context.Context, o Options) {
 		Runtime:    parts.Runtime,
 		Recorder:   &s.recorder,
 		Resumption: &s.resumption,
+		GetObject:  s.getObject,
 		Pull:       s.recovery.Pull,
 		Op:         s.request.Op,
 		ExpectPlan: s.request.Approval.ExpectPlan,

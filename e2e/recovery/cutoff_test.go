@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -100,6 +102,41 @@ func TestCutOffRolloutHoldsUpNoFix(t *testing.T) {
 	s := cutOffRollout(t, "")
 	s.rollOut(t, s.Start(t, "apply", s.approve(t, "--var", "image=good")...), "one", 3)
 	s.wantConverged(t, 1)
+}
+
+// The Job's account has the shipped Role, and the rights that the undisturbed apply needs.
+func TestUnapprovedApplyWaitsWithOnlyNamespacedRights(t *testing.T) {
+	t.Parallel()
+	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare(""))
+	edit := rbacv1.PolicyRule{APIGroups: []string{"", "apps"}, Resources: []string{"configmaps", "deployments"}, Verbs: []string{"*"}}
+	s.kube.Kubeconfig = s.kube.Server.Kubeconfig(t, s.kube.Object.Namespace, append(s.kube.Server.RunnerRules(), edit))
+	s.Write(t, "site_override.tf", fmt.Sprintf(`provider "kubernetes" { config_path = %q }`, s.kube.Kubeconfig))
+	hasRecord := func() bool {
+		_, err := s.kube.Server.Clientset().CoreV1().Secrets(s.kube.Object.Namespace).Get(t.Context(), approval.SecretName(s.kube.Suffix), metav1.GetOptions{})
+		return err == nil
+	}
+	repeat := func(generation int64) {
+		l := s.Start(t, "apply", s.nextJob(t)...)
+		awaitLog(t, l, "its rollout has not begun")
+		s.wantNoDependent(t)
+		s.rollOut(t, l, "one", generation)
+	}
+	s.startWaiting(t, 1).KillPod(t)
+	repeat(1)
+
+	s.Write(t, "after.tf", dependent(deployment))
+	s.Write(t, "terraform.tfvars.json", `{"image": "second"}`)
+	l := s.Start(t, "apply")
+	l.AwaitLong(t, "the update waits", func() bool {
+		isBusy := slices.ContainsFunc(s.kube.Journal(t).Runs, func(r journal.Run) bool { return r.Busy })
+		return s.metaOf(t, deployment, "one").Generation == 2 && hasRecord() && !isBusy
+	})
+	l.KillPod(t)
+	repeat(2)
+	s.wantConverged(t, 1)
+	if hasRecord() {
+		t.Error("an empty record is left")
+	}
 }
 
 // failStatusReads makes the cluster answer 503 to so many reads of a status. It returns the number that is left.

@@ -23,7 +23,7 @@ func describe(o cause.Object) string {
 	case cause.Stuck, cause.RanOnce:
 		return o.Address + " has not become ready"
 	case cause.Unconfirmed:
-		return "nothing shows that the update of " + o.Address + " has succeeded"
+		return "nothing shows that the change of " + o.Address + " has succeeded"
 	case cause.Unsent:
 		return "the new " + o.Attribute + " of " + o.Address + " may never have been sent"
 	case cause.StaleSecret:

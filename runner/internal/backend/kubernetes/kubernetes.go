@@ -4,6 +4,7 @@ package kubernetes
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,6 +70,11 @@ func Open(s *backend.Settings, root string) (*Backend, error) {
 
 // SecretsIn returns a client for the Secrets of any namespace, with the backend's account.
 func (b *Backend) SecretsIn(namespace string) kube.Secrets { return b.client.Secrets(namespace) }
+
+// GetObject reads any object with the backend's account.
+func (b *Backend) GetObject(ctx context.Context, path, plural, namespace, name string) ([]byte, error) {
+	return b.client.GetRaw(ctx, path, plural, namespace, name)
+}
 
 // configOf returns the configuration of the kubernetes backend for the runner's own client.
 func configOf(s map[string]string, root string) (kube.Config, error) {

@@ -63,6 +63,21 @@ func WaitOf(kind string) (Wait, bool) {
 	return w, listed
 }
 
+// Resource returns the path of the kind's API group, and its name there.
+func (w Wait) Resource() (path, plural string) {
+	path = "/apis/" + w.APIVersion
+	if w.APIVersion == "v1" {
+		path = "/api/v1"
+	}
+	if w.Kind == "Ingress" {
+		return path, "ingresses"
+	}
+	return path, strings.ToLower(w.Kind) + "s"
+}
+
+// IsLiveObject reports whether what an API server has under a resource's name is that resource's object.
+func IsLiveObject(resource, live Attributes) bool { return live["metadata.uid"] == resource[kubeUID] }
+
 // IsOn reports whether a resource with these arguments waits. It is false for the zero Wait.
 func (w Wait) IsOn(planned Attributes) bool {
 	lacksBalancer := w.Kind == "Service" && planned["spec.0.type"] != "LoadBalancer"
@@ -80,7 +95,7 @@ func (w Wait) Timeout(action string, planned Attributes) time.Duration {
 
 // Status returns the status of a resource's object. live is what the API server now has under its name.
 func (w Wait) Status(resource, planned, live Attributes) Status {
-	if live["metadata.uid"] != resource[kubeUID] {
+	if !IsLiveObject(resource, live) {
 		return Status{Failed, "it has been deleted"}
 	}
 	if w.Kind == "Pod" {

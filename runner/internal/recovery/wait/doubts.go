@@ -21,9 +21,10 @@ func (w *Waiter) recordingWait(ctx context.Context, addresses []string, wait fun
 	}
 	w.noteWait(ctx, addresses, approval.Awaited)
 	err := wait()
-	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, errRolloutFailed) || errors.Is(err, failure.ErrDeadline)
+	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, failure.ErrDeadline)
+	isHopeless := errors.Is(err, errRolloutFailed) || errors.Is(err, errUnreadable)
 	switch {
-	case err != nil && (timedOut || failure.ByCtrlC(w.Steps.Stop)):
+	case err != nil && (timedOut || isHopeless || failure.ByCtrlC(w.Steps.Stop)):
 		return w.giveUpWait(ctx, addresses, err)
 	case err != nil && w.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
 		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")

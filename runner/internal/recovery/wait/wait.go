@@ -33,6 +33,7 @@ type Waiter struct {
 	Runtime    command.Runtime
 	Recorder   *recorder.Recorder
 	Resumption *resume.Tracker
+	GetObject  GetObject // nil if the runner has no client
 	// Pull returns the state in the backend.
 	Pull func(context.Context) (tfstate.File, error)
 	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.

@@ -28,6 +28,8 @@ type workload struct {
 	deadline time.Time
 	status   provider.Status
 	timedOut bool
+	// inOwnCluster is true once the runner's own client has found the object.
+	inOwnCluster bool
 }
 
 // newWorkload returns nil unless the resource waits in an action that began at this time.
@@ -69,6 +71,10 @@ func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) erro
 	if err != nil {
 		return err
 	}
+	isForbidden := func(load *workload) bool { return load.status.Phase == provider.Unread }
+	if w.resumesApply() && slices.ContainsFunc(workloads, isForbidden) { // no wait for the others would help
+		return w.reportUnread(workloads)
+	}
 	waiting := newPoll(all, time.Time{})
 	err = w.await(ctx, waiting, first, look)
 	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
@@ -87,14 +93,17 @@ func (w *Waiter) reportUnread(workloads []*workload) error {
 		if !load.isUnread() {
 			continue
 		}
-		text := "the status of " + load.Address + " cannot be read, so its " + load.action + " may not have succeeded"
+		why := fmt.Errorf("the status of %s %w, so its %s may not have succeeded", load.Address, errUnreadable, load.action)
 		if load.status.Phase == provider.Unread {
-			text += ": the provider needs the rights to get that " + load.wait.Kind + ", and to list customresourcedefinitions.apiextensions.k8s.io"
+			why = fmt.Errorf("%w: the provider needs the rights to get that %s, and to list customresourcedefinitions.apiextensions.k8s.io", why, load.wait.Kind)
 		}
-		w.Steps.Console.Warn(text, "error", load.status.Text)
+		w.Steps.Console.Warn(why.Error(), "error", load.status.Text)
 		if w.resumesApply() {
-			return failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %s; "+
-				"grant them and repeat this command, or check the object, run the operation recover and approve a new plan", text))
+			f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %w; "+
+				"grant them and repeat this command, or check the object, run the operation recover and approve a new plan", why))
+			f.Resources = []result.ErrorResource{{Address: load.Address, Summary: why.Error()}}
+			f.Cause = cause.Stop{NeedsPlan: true, Objects: []cause.Object{{Kind: cause.Unconfirmed, Address: load.Address}}}
+			return f
 		}
 	}
 	return nil
@@ -231,4 +240,8 @@ func (w *Waiter) WorkloadFailure() error {
 	return f
 }
 
-var errRolloutFailed = errors.New("what an earlier run was waiting for has not succeeded")
+// The causes with which the wait for a workload ends a run.
+var (
+	errRolloutFailed = errors.New("what an earlier run was waiting for has not succeeded")
+	errUnreadable    = errors.New("cannot be read")
+)

@@ -1,33 +1,80 @@
 package wait
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
+
+// GetObject returns the JSON of an object in the cluster that has the state. The provider may use another cluster
+// or account.
+type GetObject func(ctx context.Context, path, plural, namespace, name string) ([]byte, error)
 
 // lookAtWorkloads reads the statuses of those of the workloads that are still open.
 func (w *Waiter) lookAtWorkloads(ctx context.Context, workloads []*workload) (Look, error) {
 	open := slices.DeleteFunc(slices.Clone(workloads), func(load *workload) bool { return !load.isOpen() })
-	if len(open) == 0 {
-		return Look{}, nil
-	}
-	var changes []object.Change
-	for _, load := range open {
-		changes = append(changes, load.Change)
-	}
 	now := time.Now()
-	finder := &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime}
-	statuses, err := finder.Statuses(ctx, changes)
+	statuses, err := w.askProvider(ctx, open)
 	if err != nil {
 		return Look{}, err
 	}
 	for _, load := range open {
-		load.see(statuses[load.Address], now)
+		status := statuses[load.Address]
+		if status.Phase == provider.Unread && w.GetObject != nil {
+			status = cmp.Or(w.askOwnCluster(ctx, load), status)
+		}
+		load.see(status, now)
 		statuses[load.Address] = load.status
 	}
 	return Look{Statuses: statuses}, nil
+}
+
+// askProvider makes a plan with a data source for each workload that the runner cannot read itself.
+func (w *Waiter) askProvider(ctx context.Context, workloads []*workload) (map[string]provider.Status, error) {
+	var changes []object.Change
+	for _, load := range workloads {
+		if !load.inOwnCluster {
+			changes = append(changes, load.Change)
+		}
+	}
+	if len(changes) == 0 {
+		return map[string]provider.Status{}, nil
+	}
+	finder := &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime}
+	return finder.Statuses(ctx, changes)
+}
+
+// askOwnCluster stands in for that data source, which needs a cluster-wide right that no apply needs. It returns no
+// status until a UID has shown that the workload is in this cluster.
+func (w *Waiter) askOwnCluster(ctx context.Context, load *workload) provider.Status {
+	ctx, cancel := timeout.BeforeStep(ctx, w.Steps.Stop)
+	defer cancel()
+	path, plural := load.wait.Resource()
+	data, err := w.GetObject(ctx, path, plural, load.Before["metadata.0.namespace"], load.Before["metadata.0.name"])
+	var live object.Attributes
+	if err == nil {
+		err = json.Unmarshal(data, &live)
+	}
+	switch {
+	case apierrors.IsForbidden(err):
+		return provider.Status{}
+	case err != nil && !absent.Is(err):
+		return provider.Status{Phase: provider.Unanswered, Text: err.Error()}
+	case err == nil && provider.IsLiveObject(load.Before, live):
+		load.inOwnCluster = true
+	}
+	if !load.inOwnCluster {
+		return provider.Status{}
+	}
+	return load.wait.Status(load.Before, load.After, live)
 }
