@@ -41,7 +41,10 @@ func refuseUnsafeResume(ctx context.Context, s *setup, o Options) error {
 // refuseHazards returns nil if there are none.
 func refuseHazards(h handover.Hazards) error {
 	var checks []string
-	if h.Provisioners != "" {
+	if h.Actions != "" {
+		checks = append(checks, h.Actions+" may have been cut off, and the next apply may skip it, so check what it has done")
+	}
+	if h.HasProvisioners() {
 		checks = append(checks, "a provisioner of "+h.Provisioners+" may have been cut off, so check that it can run again")
 	}
 	if h.WriteOnly != "" {

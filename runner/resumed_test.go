@@ -23,6 +23,7 @@ func TestSecondPodGoesByHandoverOfFirst(t *testing.T) {
 	}{
 		"a provisioner":        {http.StatusOK, "uid", `{"provisioners":"a.b"}`, result.ExitPerson},
 		"write-only arguments": {http.StatusOK, "uid", `{"writeOnly":"a.b, a.c"}`, result.ExitPerson},
+		"an action":            {http.StatusOK, "uid", `{"provisioners":"action.a.b","actions":"action.a.b"}`, result.ExitPerson},
 		"no hazard":            {http.StatusOK, "uid", `{"commit":"c0ffee"}`, goesOn},
 		"of another Job":       {http.StatusOK, "other", `{"provisioners":"a.b"}`, goesOn},
 		"damaged":              {http.StatusOK, "uid", `{`, result.ExitRetry},

@@ -29,7 +29,8 @@ type Event struct {
 	Terraform  string             `json:"terraform"`
 }
 
-// Hook is the content of an apply_*, refresh_* or provision_* line.
+// Hook is the content of an apply_*, refresh_*, provision_* or action_* line. In the last, Action is the address
+// of a Terraform action.
 type Hook struct {
 	Resource Resource `json:"resource"`
 	Action   string   `json:"action"`
@@ -153,7 +154,17 @@ func parseEvent(line []byte) (e Event, ok bool) {
 	if err := json.Unmarshal(line, &e); err != nil && (e.Message == "" || !errors.As(err, new(*json.UnmarshalTypeError))) {
 		return Event{}, false
 	}
+	if e.Hook != nil && strings.HasPrefix(e.Type, "action_") {
+		e.Hook.Action = actionAddress(line)
+	}
 	return e, e.Message != "" || e.Type != "" || e.Diagnostic != nil
+}
+
+// actionAddress returns the Terraform action that an action_* line is about.
+func actionAddress(line []byte) string {
+	var e struct{ Hook struct{ Action Resource } }
+	_ = json.Unmarshal(line, &e) // without the address, the line still counts
+	return e.Hook.Action.Addr
 }
 
 // startOfEvent returns an event for a line that was too long to be kept whole. The event has only

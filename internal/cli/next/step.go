@@ -145,7 +145,7 @@ func (f Facts) whyNewPlan() string {
 		return "The run may have gone on after the backup."
 	case f.Overtaken != "":
 		return "The later job " + f.Overtaken + " has changed the stack."
-	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "":
+	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "" || f.hazards().Actions != "":
 		return "The same command would not finish it."
 	case len(madeOnce) > 0:
 		return "The approval does not cover a second create of " + Some(madeOnce) + "."
@@ -239,7 +239,10 @@ func (f Facts) hazardChecks() (parts []Part) {
 		return []Part{say("If the root has provisioners, first check that they can run again.")}
 	}
 	h := f.hazards()
-	if h.Provisioners != "" {
+	if h.Actions != "" {
+		parts = append(parts, say("First check what "+h.Actions+" has done: it may have been cut off, and the next apply may skip it."))
+	}
+	if h.HasProvisioners() {
 		parts = append(parts, say("A provisioner of "+h.Provisioners+" may have been cut off, so first check that it can run again."))
 	}
 	if h.WriteOnly != "" {

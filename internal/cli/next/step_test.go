@@ -75,6 +75,10 @@ func TestStep(t *testing.T) {
 			},
 			history.Apply, []string{"has not finished the update of vm.new"}, "vm.old",
 		},
+		"an action": {
+			func(f *Facts) { f.Jobs["first"].Handover.Hazards = handover.Hazards{}.WithActions("action.a.b") },
+			history.Plan, []string{"what action.a.b has done", "launch plan prod"}, "provisioner",
+		},
 		"a missing later step": {
 			func(f *Facts) {
 				f.refuse(cause.Object{Kind: cause.Unconfirmed, Address: "vm.a"})

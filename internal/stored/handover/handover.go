@@ -5,6 +5,8 @@
 // that Secret if the run ends undisturbed.
 package handover
 
+import "cmp"
+
 // DataKey is the key of the JSON in the Secret. A format that today's reader would misunderstand needs another key.
 const DataKey = "handover.json"
 
@@ -29,4 +31,16 @@ type Hazards struct {
 	Provisioners string `json:"provisioners,omitempty"`
 	// WriteOnly names the resources that share a generated secret, which only some of them may have got.
 	WriteOnly string `json:"writeOnly,omitempty"`
+	// Actions names the Terraform actions that may have been cut off. Set it with [Hazards.WithActions].
+	Actions string `json:"actions,omitempty"`
 }
+
+// WithActions sets Actions. An older launcher does not know that field, so Provisioners has to stop it.
+func (h Hazards) WithActions(actions string) Hazards {
+	h.Actions = actions
+	h.Provisioners = cmp.Or(h.Provisioners, actions)
+	return h
+}
+
+// HasProvisioners reports whether Provisioners does more than stand in for Actions.
+func (h Hazards) HasProvisioners() bool { return h.Provisioners != "" && h.Provisioners != h.Actions }

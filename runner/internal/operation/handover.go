@@ -46,12 +46,15 @@ func (o *Operation) CloseHandover(ctx context.Context) {
 // watchHazards records the worst that a kill during c could leave. It does so before c starts, because a pod that
 // has lost the API server goes on working. Call end once c has run and been cleaned up after; stored is true if the
 // backend has the last state that c wrote.
-func (o *Operation) watchHazards(ctx context.Context, c *step.Command) (end func(out step.Outcome, stored bool), err error) {
+func (o *Operation) watchHazards(ctx context.Context, c *step.Command, invoked *actions) (end func(out step.Outcome, stored bool), err error) {
 	if o.Handover == nil || !c.Changes {
 		return func(step.Outcome, bool) {}, nil
 	}
 	h := o.findHazards(ctx)
 	o.handover.Hazards = h.afterKill()
+	if o.mayInvokeActions() {
+		o.handover.Hazards = o.handover.WithActions(unnamedAction)
+	}
 	isRecorded := o.handover.Hazards == (handover.Hazards{}) && o.handoverErr == nil
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) { h.see(e, o.Steps.Stop.Cause() != nil) })
 	end = func(out step.Outcome, stored bool) {
@@ -60,7 +63,7 @@ func (o *Operation) watchHazards(ctx context.Context, c *step.Command) (end func
 		o.handover.SaveFailed = allSaved && !stopped && rescue.OnlySaveFailed(out)
 		mayHaveFewerHazards := allSaved && stopped && !isRecorded
 		if mayHaveFewerHazards || o.handover.SaveFailed {
-			o.handover.Hazards = h.afterStop()
+			o.handover.Hazards = h.afterStop().WithActions(h.name(invoked.unfinished()))
 			o.saveHandover(ctx) // if that fails, the earlier record assumes the worst
 		}
 	}

@@ -146,7 +146,8 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 		defer remove()
 		c.Override = slices.Concat(c.Override, env)
 	}
-	settled, err := o.watchHazards(ctx, &c)
+	invoked := o.watchActions(&c)
+	settled, err := o.watchHazards(ctx, &c, invoked)
 	if err != nil {
 		return step.Outcome{}, err
 	}
@@ -154,6 +155,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	watched := o.Resumption.Watch(ctx, &c)
 	out, err := o.Runtime.Run(ctx, c)
 	ending := o.cleanUp(ctx, out)
+	err = invoked.orCutOff(o.Steps.Stop, c.Name, err)
 	recorded(out, ending)
 	watched(out, err == nil, ending.Stored())
 	settled(out, ending.Stored())

@@ -148,6 +148,8 @@ func refuseHazards(f facts) *Refusal {
 		return &Refusal{Why: "its runner, which may be an older one, has not recorded whether that is safe"}
 	case f.handover.WriteOnly != "":
 		return &Refusal{Why: f.handover.WriteOnly + " share a generated secret in write-only arguments"}
+	case f.handover.Actions != "":
+		return &Refusal{Why: f.handover.Actions + " may have been cut off"}
 	case f.handover.Provisioners != "":
 		return &Refusal{Why: "a provisioner of " + f.handover.Provisioners + " may have been cut off"}
 	}
