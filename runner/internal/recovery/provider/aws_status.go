@@ -61,11 +61,13 @@ var awsStatuses = map[string]statusRule{
 	"aws_eks_node_group":      eksStatus,
 	"aws_elasticache_cluster": {
 		object: "*.*.CacheClusters.*", key: "ARN", name: "CacheClusterId",
-		member: statusField{"CacheClusterStatus", "creating modifying snapshotting rebooting-cluster-nodes rebooting-cache-cluster-nodes", "available", "create-failed restore-failed", ""},
+		member:    statusField{"CacheClusterStatus", "creating modifying snapshotting rebooting-cluster-nodes rebooting-cache-cluster-nodes", "available", "create-failed restore-failed", ""},
+		exclusive: true,
 	},
 	"aws_elasticache_replication_group": {
 		object: "*.*.ReplicationGroups.*", key: "ARN", name: "ReplicationGroupId",
-		member: statusField{"Status", "creating modifying snapshotting", "available", "create-failed", ""},
+		member:    statusField{"Status", "creating modifying snapshotting", "available", "create-failed", ""},
+		exclusive: true,
 	},
 	"aws_instance": {attributes: []statusField{{"instance_state", "pending stopping", "running", "", ""}}},
 	"aws_lambda_function": {

@@ -117,3 +117,12 @@ func TestWhichDeleteMayBeGoingOn(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnUpdateThatWouldBeRefusedWaitsForItsBusyObject(t *testing.T) {
+	for at, want := range map[string]bool{"aws_eks_cluster.a": true, "aws_elasticache_replication_group.a": true, "aws_ecs_service.a": false} {
+		s := &openStep{address: at, status: provider.Status{Phase: provider.Busy}}
+		if got := s.isReliedOn([]string{at}, graph.Graph{}); got != want {
+			t.Errorf("%s: %t", at, got)
+		}
+	}
+}
