@@ -62,6 +62,26 @@ func TestLiveStackOnAWS(t *testing.T) {
 	})
 }
 
+func TestUnapprovedApplyWaitsForAnECSRollout(t *testing.T) {
+	s := newSite(t, tools.EitherRuntime(t)[0].Name, provider+liveAWSRoot)
+	cloud := &busyAWS{}
+	defer s.cloud.Intercept(cloud.decide)()
+	flags := []string{"--target", "aws_ssm_parameter.dependent"}
+	s.Must(t, 0, "apply", flags...)
+	flags = append(flags, "--var", "release=2")
+	cloud.setPhase(cutOff)
+	l := s.Start(t, "apply", flags...)
+	l.AwaitLong(t, "the updates are sent", func() bool { return cloud.hasAll("UpdateTable", "UpdateService", "UpdateAutoScalingGroup") })
+	l.Signal(t, syscall.SIGTERM)
+	l.Finish(t)
+
+	l = s.Start(t, "apply", flags...)
+	awaitWaiting(t, l, cloud, "aws_ecs_service.shop")
+	cloud.setPhase(settled)
+	wantExitCode(t, l, 0)
+	wantWrites(t, cloud, map[string]int{"UpdateService": 1, "PutParameter": 2})
+}
+
 // Without the log the run can read no status. That is all that it knows of a type in no table.
 func TestUpdateWithoutAStatusThatAskedToWait(t *testing.T) {
 	s := newSite(t, "terraform", provider+liveAWSRoot)
