@@ -73,7 +73,7 @@ torture: tools ## kill, stop and starve runs at every moment, and check that not
 	scripts/tools/conda.sh providers aws clouds services
 	scripts/torture.sh
 
-rates: tools ## interrupt approved applies at random moments, and count those that finish (about an hour)
+rates: tools ## interrupt applies at random moments, and count those that finish (about an hour)
 	scripts/tools/conda.sh providers aws clouds services
 	. scripts/env.sh && go test -tags matrix,torture -count=1 -v -timeout 3h -run TestTortureRates ./e2e/cloud
 

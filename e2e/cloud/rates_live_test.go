@@ -25,7 +25,7 @@ const (
 	notice = 15 * time.Second
 	// spotStopTimeout is what a launcher gives a run on a spot node. It refuses a grace period as short as the notice.
 	spotStopTimeout = "60s"
-	// maxAskingEvictions is how many of the 40 evictions may need a person.
+	// maxAskingEvictions is how many of the evictions may need a person.
 	maxAskingEvictions = 2
 )
 
@@ -45,15 +45,18 @@ type liveWorld interface {
 type liveStack struct {
 	name             string
 	evictions, kills int
+	// halfUnapproved leaves the approval out of every second trial with each runtime.
+	halfUnapproved bool
 	// worlds starts what all sites share, and returns the function that gives a site its world.
 	worlds func(*testing.T) func(*testing.T, *site) liveWorld
 }
 
 // A trial costs four times as much with the aws provider as with the others, so its stack has fewer trials.
 var liveStacks = []liveStack{
-	{"databases", 8, 3, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
-	{"release", 16, 8, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
-	{"credentials", 16, 9, shareServices},
+	{"databases", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startDatabases }},
+	{"release", 16, 8, false, func(*testing.T) func(*testing.T, *site) liveWorld { return startRelease }},
+	{"rollout", 8, 4, true, func(*testing.T) func(*testing.T, *site) liveWorld { return startRollout }},
+	{"credentials", 16, 9, false, shareServices},
 }
 
 // liveRates runs all trials at once, because they mostly sleep.
@@ -152,22 +155,27 @@ func (r *liveSeries) measure(t *testing.T) {
 func (r *liveSeries) try(t *testing.T, signal syscall.Signal, i, n int) {
 	random := rand.New(rand.NewPCG(uint64(signal), uint64(i)))
 	share := (float64(i) + random.Float64()) / float64(n)
-	for !r.interrupt(t, runtimes[i%2], signal, share) {
+	isApproved := !r.halfUnapproved || i/2%2 == 0
+	for !r.interrupt(t, runtimes[i%2], isApproved, signal, share) {
 		share *= 0.9
 	}
 }
 
 // interrupt runs one trial, and reports whether the signal has come in time.
-func (r *liveSeries) interrupt(t *testing.T, runtime string, signal syscall.Signal, share float64) (inTime bool) {
+func (r *liveSeries) interrupt(t *testing.T, runtime string, isApproved bool, signal syscall.Signal, share float64) (inTime bool) {
 	s := r.firstDay(t, runtime, r.inTurn)
-	var approved []string
-	r.inTurn(func() { approved = s.approve(t, "--var", days[1], "--stop-timeout", spotStopTimeout) })
+	flags := []string{"--var", days[1], "--stop-timeout", spotStopTimeout}
+	row := r.name + ", unapproved"
+	if isApproved {
+		row = r.name
+		r.inTurn(func() { flags = s.approve(t, flags...) })
+	}
 	<-r.measured
 	if r.want == nil {
 		t.Skip("the undisturbed apply has failed")
 	}
 	var l *harness.Live
-	r.inTurn(func() { l = s.begin(t, approved...) })
+	r.inTurn(func() { l = s.begin(t, flags...) })
 	moment := time.Duration(share * float64(r.took)).Round(time.Millisecond)
 	time.Sleep(moment)
 	if isComplete(l) {
@@ -185,12 +193,12 @@ func (r *liveSeries) interrupt(t *testing.T, runtime string, signal syscall.Sign
 	time.Sleep(writeTime) // for the requests that are under way
 
 	writes := s.writeCount()
-	o := s.Run(t, "apply", s.nextJob(t, approved...)...)
+	o := s.Run(t, "apply", s.nextJob(t, flags...)...)
 	if o.Code == result.ExitPerson && s.writeCount() > writes {
 		t.Errorf("the run has stopped for a person after %d writes", s.writeCount()-writes)
 	}
 	end := r.judge(t, s, o)
-	r.board.add(r.name, signal, end, o)
+	r.board.add(row, signal, end, o)
 	t.Logf("%s, %s after %s: %s\n%s", runtime, signal, moment, end, strings.Join(warningsOf(o), "\n"))
 	if t.Failed() || end != finishedAlone {
 		t.Logf("the first run:\n%s%s\nthe second run: %s", l.Stdout, l.Stderr, o)
@@ -198,7 +206,7 @@ func (r *liveSeries) interrupt(t *testing.T, runtime string, signal syscall.Sign
 	return true
 }
 
-// judge fails the test if a run has exited with 0, and has named in no warning a resource that is wrong.
+// judge fails the test if a run has exited with 0, and has left a fault.
 func (r *liveSeries) judge(t *testing.T, s liveSite, o harness.Outcome) ending {
 	if o.Code == result.ExitPerson {
 		return stoppedToAsk
@@ -213,9 +221,8 @@ func (r *liveSeries) judge(t *testing.T, s liveSite, o harness.Outcome) ending {
 	end := wrongButSaid
 	warnings := strings.Join(warningsOf(o), "\n")
 	for _, resource := range slices.Sorted(maps.Keys(faults)) {
-		t.Logf("%s: %s", resource, faults[resource])
+		t.Errorf("exit 0 with a fault in %s: %s", resource, faults[resource])
 		if !strings.Contains(warnings, resource) {
-			t.Errorf("exit 0, and no warning names %s", resource)
 			end = wrongUnsaid
 		}
 	}
