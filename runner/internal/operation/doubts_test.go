@@ -77,3 +77,29 @@ func TestUnsentSecretOutlivesAnEmptyApply(t *testing.T) {
 	s.apply(0)
 	s.run(naming.Plan, 0, "never sent", secret)
 }
+
+func TestWaitOfAnEvictedRunIsNotLeftOnRecord(t *testing.T) {
+	s := newStack(t, "aws", unrelated)
+	s.cutOff(database)
+	s.set(database, "status", "modifying")
+	s.editRecord(func(r *approval.Ledger) { r.NoteWait(database, approval.Awaited) })
+	s.apply(0, doubting)
+	if record, _ := s.record(); record.CancelWaits() {
+		t.Error("the doctor would say that an apply still waits")
+	}
+}
+
+func TestFailureThatAnUnbegunUpdateMayCorrectIsNoDoubt(t *testing.T) {
+	s := newStack(t, "aws", database)
+	s.set(database, "status", "incompatible-parameters")
+	s.approve()
+	s.kill()
+	s.applyCalmly()
+}
+
+func TestReadyStatusSettlesNoUnsentSecret(t *testing.T) {
+	s := newStack(t, "aws")
+	s.editRecord(func(r *approval.Ledger) { r.NoteDoubt(database, approval.Unchecked) })
+	s.apply(0, doubting, database)
+	s.wantOnRecord(database)
+}

@@ -82,6 +82,9 @@ func (w *Waiter) recordDoubts(ctx context.Context, updates []*openStep) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for _, s := range updates {
 			known := r.CutOff[s.address]
+			if known.Wait == approval.Awaited { // an evicted run has left that
+				r.NoteWait(s.address, approval.NotAwaited)
+			}
 			switch {
 			case s.doubt() != "":
 				r.NoteDoubt(s.address, s.doubt())

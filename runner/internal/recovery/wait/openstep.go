@@ -143,6 +143,8 @@ func (s *openStep) why() string {
 // doubt returns why the update has to stay on record, or "" if nothing speaks against it.
 func (s *openStep) doubt() approval.Doubt {
 	switch {
+	case decide(s.facts()) == goOn:
+		return ""
 	case s.missing != nil && !s.missing.ShowsInStatus():
 		return approval.Unchecked
 	case s.missing != nil, s.status.Phase == provider.Busy, s.status.Phase == provider.Failed, s.stopsRun():
