@@ -121,7 +121,7 @@ func (s *helmSite) evict(t *testing.T, revision int) {
 }
 
 // finish lets the approved apply succeed with this revision.
-func (s *helmSite) finish(t *testing.T, revision int) {
+func (s *helmSite) finish(t *testing.T, revision int) harness.Outcome {
 	t.Helper()
 	l := s.startUpgrade(t, revision)
 	if strings.Contains(l.Stdout.String()+l.Stderr.String(), "dependent[0]: Creating") {
@@ -140,6 +140,7 @@ func (s *helmSite) finish(t *testing.T, revision int) {
 	if !bytes.Contains(s.kube.State(t), []byte(`"dependent"`)) {
 		t.Errorf("the dependent was not created\n%s", o)
 	}
+	return o
 }
 
 // wantRefused checks that the approved apply stops with these words, and touches no release.
@@ -192,7 +193,7 @@ func TestHelmUpgradeFinishesAfterTwoEvictions(t *testing.T) {
 		s := newHelmSite(t, runtime.Name, false, "values", "version")
 		s.evict(t, 2)
 		s.evict(t, 3)
-		s.finish(t, 4)
+		wantInLog(t, s.finish(t, 4), "plans once more")
 
 		all := s.revisions(t)
 		var statuses []string
