@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/recovery/replay"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -102,4 +103,38 @@ func TestReadyStatusSettlesNoUnsentSecret(t *testing.T) {
 	s.editRecord(func(r *approval.Ledger) { r.NoteDoubt(database, approval.Unchecked) })
 	s.apply(0, doubting, database)
 	s.wantOnRecord(database)
+}
+
+func TestTimeoutOfOneUpdateUsesUpNoStopOfAnother(t *testing.T) {
+	inBubble(t, "unapproved", func(t *testing.T) {
+		s := newStack(t, "aws", dependent)
+		s.kill(append(replay.Update(database, "apply_start"), replay.Update(machine, "apply_start")...)...)
+		s.set(database, "status", "modifying")
+		s.set(machine, "instance_state", "stopping")
+		began := time.Now()
+		s.BeforeCommand = func(string) {
+			if time.Since(began) > time.Second {
+				s.set(machine, "instance_state", "stopped")
+				time.Sleep(time.Hour)
+			}
+		}
+		s.apply(result.ExitRetry, waiting)
+		s.BeforeCommand = nil
+		s.wantStop(machine, "start")
+	})
+}
+
+func TestFailedUpdateStopsAnUnrelatedChangeToo(t *testing.T) {
+	s := newStack(t, "aws", unrelated)
+	s.cutOff(database)
+	s.set(database, "status", "incompatible-parameters")
+	s.wantStop(database, "incompatible-parameters")
+}
+
+func TestApplyWarnsIfItCannotReadTheRecord(t *testing.T) {
+	s := newStack(t, "aws", database)
+	_, err := s.stores.Record.Swap(t.Context(), "", []byte("damaged"))
+	must(t, err)
+	s.adjust = func(o *Operation) { o.PlanKey = nil }
+	s.apply(0, "could not be recorded")
 }

@@ -52,9 +52,7 @@ func (t *Tracker) watchUpdates(ctx context.Context, c *step.Command) (end func(o
 		if err == nil {
 			return false
 		}
-		warning.Do(func() {
-			t.Steps.Console.Warn("the open updates could not be recorded: if one is cut off, the next apply may not wait for it", "error", err)
-		})
+		warning.Do(func() { t.warnOfUnrecorded(err) })
 		reason := failure.ReasonOf(err)
 		return reason != result.ReasonRBAC && reason != result.ReasonQuota
 	}
@@ -65,6 +63,10 @@ func (t *Tracker) watchUpdates(ctx context.Context, c *step.Command) (end func(o
 		t.noteState(out, succeeded, stored)
 		write()
 	}
+}
+
+func (t *Tracker) warnOfUnrecorded(err error) {
+	t.Steps.Console.Warn("the open updates could not be recorded: if one is cut off, the next apply may not wait for it", "error", err)
 }
 
 // hasGivenUp reports whether an update of the unfinished apply has stopped a run, or has outlasted a wait.

@@ -44,6 +44,7 @@ type Tracker struct {
 	Revisions map[string]int
 
 	record  approval.Ledger
+	unread  error  // why the run goes without the record
 	version string // of the record in its store
 	run     string // [approval.Apply.Run], once this run has begun to apply
 	scope   string // [approval.Apply.Scope] of this run
@@ -69,6 +70,7 @@ func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
 	isUnreadable := errors.Is(err, approval.ErrUnreadable)
 	if (isDenied && !t.Once) || (isUnreadable && !hashes) {
 		t.ApprovalStores = backend.ApprovalStores{}
+		t.unread = err
 		return nil
 	}
 	if err != nil {

@@ -96,6 +96,9 @@ func (w *watcher) progress(exact bool) approval.Progress {
 // Watch makes c record its progress, if it changes resources. Call end once c has run and been cleaned up
 // after. stored is true if the backend has the last state that c wrote.
 func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step.Outcome, succeeded, stored bool)) {
+	if c.Name == step.Apply && t.unread != nil {
+		t.warnOfUnrecorded(t.unread)
+	}
 	if !c.Changes || t.Record == nil {
 		return t.noteState
 	}

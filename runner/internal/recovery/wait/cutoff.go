@@ -83,13 +83,19 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 
 // awaitClouds waits while a plan shows that an object is busy. It returns the steps, unless no plan could show them.
 func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) ([]*openStep, error) {
-	look := func() (Look, error) { return l.look(ctx) }
+	look := func() (Look, error) {
+		seen, err := l.look(ctx)
+		if err == nil {
+			w.noteAwaited(ctx, slices.Collect(maps.Keys(seen.Statuses)))
+		}
+		return seen, err
+	}
 	first, err := look()
 	if err != nil {
 		return nil, err
 	}
 	waiting := newPoll(l.addresses, time.Now().Add(cloudWait))
-	err = w.recordingWait(ctx, slices.Collect(maps.Keys(first.Statuses)), func() error { return w.await(ctx, waiting, first, look) })
+	err = w.recordingWait(ctx, func() error { return w.await(ctx, waiting, first, look) })
 	hasNeverWorked := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0
 	switch {
 	case hasNeverWorked && w.Steps.Args.SkipRefresh && !w.Resumption.Resumes(w.ExpectPlan): // the flag may be there because of that failure

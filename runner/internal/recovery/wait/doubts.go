@@ -9,18 +9,17 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
-	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// recordingWait runs a wait for cut-off updates, and records how it ends.
-func (w *Waiter) recordingWait(ctx context.Context, addresses []string, wait func() error) error {
-	addresses = w.stillAwaited(addresses)
-	if len(addresses) == 0 {
-		return wait()
-	}
-	w.noteWait(ctx, addresses, approval.Awaited)
+// recordingWait runs a wait for the cut-off updates that [Waiter.noteAwaited] has last named, and records how it ends.
+func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 	err := wait()
+	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
+	addresses := record.Updates(func(u approval.Update) bool { return u.Wait == approval.Awaited })
+	if len(addresses) == 0 {
+		return err
+	}
 	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, failure.ErrDeadline)
 	isHopeless := errors.Is(err, errRolloutFailed) || errors.Is(err, errUnreadable)
 	switch {
@@ -29,22 +28,35 @@ func (w *Waiter) recordingWait(ctx context.Context, addresses []string, wait fun
 	case err != nil && w.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
 		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
 	}
-	w.noteWait(ctx, addresses, approval.NotAwaited)
+	w.noteAwaited(ctx, nil)
 	return err
 }
 
-// stillAwaited returns those of the addresses whose cut-off updates may hold up a new plan.
-func (w *Waiter) stillAwaited(addresses []string) []string {
-	return slices.DeleteFunc(slices.Clone(addresses), func(at string) bool {
-		update, isCutOff := w.Resumption.CutOff()[at]
-		return !isCutOff || update.Wait == approval.GivenUp
+// noteAwaited records that the run now waits for these updates, and for no others. A timeout or a cancel gives up
+// only these, so an update that has settled meanwhile can still stop the next run.
+func (w *Waiter) noteAwaited(ctx context.Context, addresses []string) {
+	w.record(ctx, func(r *approval.Ledger) {
+		for at, update := range r.CutOff {
+			switch {
+			case update.Wait == approval.GivenUp:
+			case slices.Contains(addresses, at):
+				r.NoteWait(at, approval.Awaited)
+			default:
+				r.NoteWait(at, approval.NotAwaited)
+			}
+		}
 	})
 }
 
 // giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It
 // adds that to the error with which the wait has ended.
 func (w *Waiter) giveUpWait(ctx context.Context, addresses []string, err error) error {
-	if !w.noteWait(ctx, addresses, approval.GivenUp) {
+	recorded := w.record(ctx, func(r *approval.Ledger) {
+		for _, at := range addresses {
+			r.NoteWait(at, approval.GivenUp)
+		}
+	})
+	if !recorded {
 		return err
 	}
 	if w.resumesApply() {
@@ -58,14 +70,6 @@ func withAdvice(err error, advice string) error {
 		f.Err = fmt.Errorf("%w; %s", f.Err, advice)
 	}
 	return err
-}
-
-func (w *Waiter) noteWait(ctx context.Context, addresses []string, wait approval.Wait) (recorded bool) {
-	return w.record(ctx, func(r *approval.Ledger) {
-		for _, at := range addresses {
-			r.NoteWait(at, wait)
-		}
-	})
 }
 
 // record edits the record of cut-off updates. A run goes on if that fails.
@@ -82,13 +86,10 @@ func (w *Waiter) recordDoubts(ctx context.Context, updates []*openStep) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for _, s := range updates {
 			known := r.CutOff[s.address]
-			if known.Wait == approval.Awaited { // an evicted run has left that
-				r.NoteWait(s.address, approval.NotAwaited)
-			}
 			switch {
 			case s.doubt() != "":
 				r.NoteDoubt(s.address, s.doubt())
-			case s.status.Phase == provider.Ready && known.InDoubt() && known.Doubt != approval.Unchecked:
+			case s.isSeenReady() && known.InDoubt() && known.Doubt != approval.Unchecked:
 				r.Dismiss(s.address)
 			}
 		}

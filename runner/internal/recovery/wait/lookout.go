@@ -71,6 +71,7 @@ func (l *lookout) look(ctx context.Context) (Look, error) {
 			s.status, err = l.statusOfDelete(ctx, s, log)
 		case s.updatesObject():
 			s.status = s.statusOfUpdate(log, now)
+			s.healthy = log.Awaited(s.kind(), s.change.Before, s.change.After).Phase == provider.Ready
 			err = l.examineUpdate(ctx, s, changed)
 		}
 		if err != nil {

@@ -24,6 +24,7 @@ type openStep struct {
 	// These are what the last look has shown.
 	change   object.Change
 	status   provider.Status
+	healthy  bool // the cloud calls the object ready, even if that says nothing about its update
 	reliedOn bool
 	missing  *provider.LaterStep // nil unless it may be missing
 }
@@ -100,7 +101,7 @@ func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 	case slices.Contains(changed, s.address):
 		return isBusy && provider.RefusesSecondUpdate(s.kind())
 	}
-	return slices.ContainsFunc(changed, isDependent)
+	return s.status.Phase == provider.Failed || slices.ContainsFunc(changed, isDependent)
 }
 
 func (s *openStep) facts() facts {
@@ -114,6 +115,8 @@ func (s *openStep) facts() facts {
 		lacksStep:  s.missing != nil,
 	}
 }
+
+func (s *openStep) isSeenReady() bool { return s.healthy || s.status.Phase == provider.Ready }
 
 func (s *openStep) stopsRun() bool { return s.updatesObject() && decide(s.facts()) == stop }
 

@@ -174,7 +174,8 @@ func (w *Waiter) awaitRollouts(ctx context.Context, steps []*openStep) error {
 	}
 	_, err := w.lookAtWorkloads(ctx, others)
 	if err == nil && len(awaited) > 0 {
-		err = w.recordingWait(ctx, names, func() error {
+		w.noteAwaited(ctx, names)
+		err = w.recordingWait(ctx, func() error {
 			if err := w.awaitWorkloads(ctx, awaited); err != nil {
 				return err
 			}
