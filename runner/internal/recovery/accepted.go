@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
 )
 
@@ -22,31 +24,43 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 	in := acceptedImports{attempts: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}, replaced: map[string]string{}}
 	in.settings = map[string]map[string]json.RawMessage{}
 	for _, a := range passed {
-		imported := p.changes[a.Address]
-		a.Provisioning = a.Provisioning || (a.cutOff() && imported.Provisioned)
-		if a.Provisioning || a.cutOff() {
-			defect := a.defect(imported, p.statuses[a.Address])
-			// Only a destroy takes such a successor. The taint protects the predecessor if an apply follows after all.
-			a.tainted = defect != "" || a.endangersPredecessor(imported, p.statuses[a.Address])
-			a.Undeletable = undeletable(a.kind(), defect, imported.After) // its settings enter the state
+		change := p.changes[a.address]
+		made := a.describe(change, p.statuses[a.address])
+		a.become(outcome{kind: imported, object: made})
+		in.dependencies[a.address] = a.parents
+		in.tainted[a.address] = made.tainted
+		in.settings[a.address] = change.Settings
+		if len(change.Replacing) > 0 {
+			in.replaced[a.address] = change.Replacing[0]
 		}
-		a.unfinished = a.cutOff() && !a.tainted
-		in.dependencies[a.Address] = a.parents
-		in.tainted[a.Address] = a.tainted
-		in.settings[a.Address] = imported.Settings
-		if len(imported.Replacing) > 0 {
-			in.replaced[a.Address] = imported.Replacing[0]
-		}
-		id := imported.Before.ID()
 		if a.inFlight() {
-			a.made[a.Address] = id
+			a.made[a.address] = made.id
 		}
-		if id != "" && (id != a.ID || a.Undeletable != "" || a.DestroyOnly) {
-			a.ID = id
+		isNews := made.id != a.entry.ID || made.undeletable != "" || made.lostSecret != ""
+		if made.id != "" && isNews {
 			in.renamed = append(in.renamed, a)
 		}
 	}
 	return in
+}
+
+// describe returns what a plan shows about the object that it has imported for the attempt.
+func (a *attempt) describe(change object.Change, status provider.Status) provenObject {
+	made := a.outcome.object
+	made.id = change.Before.ID()
+	made.found = a.searched() || a.inFlight()
+	made.provisioning = a.entry.Provisioning || (a.cutOff() && change.Provisioned)
+	if made.provisioning || a.cutOff() {
+		defect := a.defect(change, status)
+		// Only a destroy takes such a successor. The taint protects the predecessor if an apply follows after all.
+		made.tainted = defect != "" || a.endangersPredecessor(change, status)
+		made.undeletable = undeletable(a.kind(), defect, change.After) // its settings enter the state
+	}
+	if a.cutOff() {
+		made.cutOffAt = a.earliest()
+		made.unfinished = !made.tainted
+	}
+	return made
 }
 
 // recordIDs writes the IDs to the journal before the push. If this run is killed, the next one then knows the
@@ -54,19 +68,12 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 func (in acceptedImports) recordIDs(j *journal.Journal) {
 	for _, a := range in.renamed {
 		for _, run := range j.Runs {
-			for i := range run.Entries {
-				e := &run.Entries[i]
-				if run.ID == a.run && e.Address == a.Address {
-					e.Status = journal.Created
-					e.ID = a.ID
-					e.Provisioning = a.Provisioning
-					e.Search = false
-					e.Unseen = false
-					e.Undeletable = a.Undeletable
-					e.LostSecret = a.LostSecret
-					if a.inFlight() {
-						e.Began = a.earliest() // a start time marks the create as cut off
-					}
+			for i, e := range run.Entries {
+				if run.ID == a.run && e.Address == a.address {
+					f := a.finding
+					f.entry = e // a person may have answered meanwhile
+					run.Entries[i] = f.encode()
+					run.Entries[i].DestroyOnly = false // if the push fails, that mark would say that the object is destroyed
 				}
 			}
 		}

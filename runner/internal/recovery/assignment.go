@@ -5,6 +5,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/recovery/matching"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 )
 
 // group has the unspent receipts of one run and type, and the creates in flight that may have made those
@@ -32,8 +33,8 @@ func (w *worklist) groups() []*group {
 	}
 	open := w.resources((*attempt).open)
 	for _, a := range w.attempts {
-		mayHaveBegun := !a.Unseen || (a.open() && !w.dependsOn(a.Address, open))
-		if a.stage == inState || !mayHaveBegun {
+		mayHaveBegun := !a.unseen || (a.open() && !w.dependsOn(a.address, open))
+		if a.inState() || !mayHaveBegun {
 			continue
 		}
 		for _, g := range all {
@@ -60,7 +61,7 @@ func (g *group) toPreview() []*attempt {
 // needs the finished objects that the create depends on.
 func (w *worklist) previewable() func(*attempt) bool {
 	missing := w.resources((*attempt).finishedButMissing)
-	return func(a *attempt) bool { return !w.dependsOn(a.Address, missing) && w.lostSetting(a) == nil }
+	return func(a *attempt) bool { return !w.dependsOn(a.address, missing) && w.lostSetting(a) == nil }
 }
 
 // needsPreview reports whether a plan without imports would let a group go on.
@@ -77,7 +78,7 @@ func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bo
 		if !a.inFlight() || slices.Contains(offers, a) || !previewable(a) {
 			continue
 		}
-		change := p.changes[a.Address]
+		change := p.changes[a.address]
 		switch {
 		case len(change.After)+len(change.Unknown) > 0:
 			a.create = &change
@@ -101,8 +102,8 @@ func (w *worklist) offerable() func(*receipt, *attempt) bool {
 // objects that is a guess, which [worklist.checkAssignment] corrects.
 func (w *worklist) offerReceipts() {
 	for _, a := range w.attempts {
-		if a.stage == offered && a.receipt != nil {
-			a.stage = unsearched // the last plan has not judged its offer
+		if a.is(offered) && a.receipt != nil {
+			a.become(outcome{kind: sought}) // the last plan has not judged its offer
 		}
 	}
 	for _, g := range w.groups() {
@@ -111,8 +112,9 @@ func (w *worklist) offerReceipts() {
 		}
 		columns, _ := g.weights(w.offerable()).Best()
 		for row, column := range columns {
-			if column != matching.None && g.creates[column].stage == unsearched {
-				g.creates[column].offerReceipt(g.receipts[row])
+			if column != matching.None && g.creates[column].is(sought) {
+				a, r := g.creates[column], g.receipts[row]
+				a.makeOffer(search.Candidate{ImportID: r.nextID(a)}, r)
 			}
 		}
 	}
@@ -157,8 +159,8 @@ func (g *group) missingFact(r *receipt) string {
 		return "the cloud has accepted more creates of this type than were in flight, so an object may be another root's"
 	}
 	for _, a := range g.creates {
-		if a.create == nil && !a.Unseen && r.mayBelongTo(a) {
-			return "the object may belong to " + a.Address + ", which the plan does not show"
+		if a.create == nil && !a.unseen && r.mayBelongTo(a) {
+			return "the object may belong to " + a.address + ", which the plan does not show"
 		}
 	}
 	return ""

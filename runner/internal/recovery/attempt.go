@@ -15,8 +15,8 @@ import (
 // and do no I/O.
 type attempt struct {
 	finding
-	stage stage
-	why   string // why the object was not imported
+	refusal      string // why the last offer was not imported
+	importFailed bool   // the runtime has failed to import the present offer
 
 	made       map[string]string // the IDs of what the killed run has created, by address
 	parents    []string          // the resources that it depends on
@@ -36,52 +36,38 @@ type attempt struct {
 	offer   search.Candidate
 }
 
-type stage int
-
-const (
-	offered    stage = iota // the next plan imports the offer
-	unsearched              // it waits for the search
-	inState                 // the state has the object
-	absent                  // the object does not exist
-	repeatable              // a second create makes no second object
-	doubtful                // there are candidates, and only a person may choose
-	secretless              // the object is the one, but an import loses its secret
-	unanswered              // nothing more is known
-)
-
-func (a *attempt) kind() string { return address.Type(a.Address) }
+func (a *attempt) kind() string { return address.Type(a.address) }
 
 // earliest returns when the create can have begun.
-func (a *attempt) earliest() time.Time { return cmp.Or(a.Began, a.started) }
+func (a *attempt) earliest() time.Time { return cmp.Or(a.entry.Began, a.started) }
 
-func (a *attempt) offerReceipt(r *receipt) {
-	a.stage = offered
-	a.offer = search.Candidate{ImportID: r.nextID(a)}
-	a.receipt = r
+// makeOffer lets the next plan import a candidate. from is the receipt that names it, or nil.
+func (a *attempt) makeOffer(c search.Candidate, from *receipt) {
+	a.offer = c
+	a.receipt = from
+	a.become(outcome{kind: offered})
 }
 
 func (a *attempt) searched() bool { return a.planned.Address != "" }
 
 // inFlight reports whether nobody knows that the object exists.
-func (a *attempt) inFlight() bool { return a.Search }
+func (a *attempt) inFlight() bool { return a.known == mayExist }
 
 // cutOff reports whether the provider was not seen to finish the create.
-func (a *attempt) cutOff() bool { return a.inFlight() || !a.Began.IsZero() }
+func (a *attempt) cutOff() bool { return a.inFlight() || !a.entry.Began.IsZero() }
 
-func (a *attempt) finishedButMissing() bool { return !a.inFlight() && a.stage != inState }
+func (a *attempt) finishedButMissing() bool { return !a.inFlight() && !a.inState() }
 
 // isSettled reports whether no later run has to look for the object.
 func (a *attempt) isSettled() bool {
-	return a.stage == inState || a.stage == absent || a.stage == repeatable
+	return a.inState() || a.is(absent) || a.is(madeAgain)
 }
-
-func (a *attempt) open() bool { return a.stage == offered || a.stage == unsearched }
 
 // holder returns the address under which an object is already managed, or "" if it is not.
 func (a *attempt) holder(o object.Attributes, stored []object.Stored) string {
 	for _, s := range stored {
 		// A replacement may have the ID of the old object, but only once that is gone.
-		replaced := s.Address == a.Address && (!a.inFlight() || a.DeletesFirst)
+		replaced := s.Address == a.address && (!a.inFlight() || a.entry.DeletesFirst)
 		if !replaced && address.Type(s.Address) == a.kind() && object.Same(a.kind(), s.Attributes, o) {
 			return s.Address
 		}
@@ -111,7 +97,7 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 		}
 		match := a.planned.Match(found.Attributes)
 		switch {
-		case a.Unseen && !match.Named && len(a.inside(found.Attributes)) == 0:
+		case a.unseen && !match.Named && len(a.inside(found.Attributes)) == 0:
 			answer.Complete = false // too little to stop a run for a create that probably never began
 		case len(match.Lacks) == 0:
 			whole = append(whole, found)
@@ -124,15 +110,14 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 		answer.Candidates = partial
 	}
 	a.answer = answer
+	a.importFailed = false
 	switch {
 	case len(answer.Candidates) == 1 && !answer.More:
-		a.stage = offered
-		a.offer = answer.Candidates[0]
-		a.receipt = nil
+		a.makeOffer(answer.Candidates[0], nil)
 	case len(answer.Candidates) == 0 && !answer.More:
 		a.notThere()
-	case len(answer.Candidates) == 0 && a.Unseen:
-		a.stage = unanswered
+	case len(answer.Candidates) == 0 && a.unseen:
+		a.end(unknown)
 	case len(answer.Candidates) == 0:
 		a.refuse("several objects match, and the provider does not name them")
 	default:
@@ -143,29 +128,34 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 // notThere ends an attempt for which the search has found no object. That proves nothing if the root has
 // changed, since the object has the arguments of the old one.
 func (a *attempt) notThere() {
-	a.stage = unanswered
 	searchWasConclusive := a.answer.Complete && a.sameInputs && a.planned.Identified()
-	if a.inFlight() && searchWasConclusive {
-		a.stage = absent
+	if searchWasConclusive {
+		a.end(absent)
+	} else {
+		a.end(unknown)
 	}
 }
 
+// end ends an attempt that has no object to show.
+func (a *attempt) end(kind outcomeKind) { a.become(outcome{kind: kind, why: a.refusal}) }
+
 // refuse records that an object which exists was not taken.
 func (a *attempt) refuse(why string) {
-	a.why = why
+	a.refusal = why
 	switch {
 	case a.inFlight():
-		a.stage = doubtful
-	case a.searched() || a.ImportID != "":
-		a.stage = unanswered
+		a.askToChoose(why, a.answer.Candidates...)
+	case a.searched() || a.entry.ImportID != "":
+		a.become(question(unimportable, why))
 	default:
-		a.stage = unsearched
+		a.become(outcome{kind: sought})
 	}
 }
 
 // verdict is the judgement on one import.
 type verdict struct {
 	why     string // why the object must not enter the state; empty if it may
+	failed  bool   // the import itself has failed
 	missing bool   // there is no such object
 	foreign bool   // the object is known not to be the one
 	later   bool   // another plan may judge it otherwise
@@ -175,53 +165,54 @@ const notImported = "an import does not yield it"
 
 // unimported is the verdict on an import that has failed. missing is true if there is no such object.
 func (a *attempt) unimported(missing bool) verdict {
-	return verdict{why: notImported, missing: missing, foreign: a.offer.Attributes == nil}
+	return verdict{why: notImported, failed: true, missing: missing, foreign: a.offer.Attributes == nil}
 }
 
 // conclude moves an attempt on after the verdict on its offer.
 func (a *attempt) conclude(v verdict) {
+	a.importFailed = v.failed
 	switch {
 	case v.why == "":
-		a.stage = inState
+		a.become(outcome{kind: imported})
 	case a.receipt != nil:
-		a.stage = unsearched
-		a.why = v.why
+		a.become(outcome{kind: sought})
+		a.refusal = v.why
 		a.tried[a.offer.ImportID] = !v.later
 	case a.inFlight() && v.missing && a.offer.Attributes == nil: // a listed object may only be slow to show
 		a.notThere()
 	case a.inFlight() && v.foreign:
-		a.stage = unanswered
+		a.end(unknown)
 	case a.searched() && !a.inFlight() && (v.missing || v.foreign):
-		a.stage = unanswered // keep the reason why the import by its own ID failed, which is more useful
+		a.end(unknown) // keep the reason why the import by its own ID failed, which is more useful
 	default:
 		a.refuse(v.why)
 	}
 }
 
 // check judges an object that a plan has imported for the attempt.
-func (a *attempt) check(imported object.Change, p proof, stored []object.Stored) verdict {
-	o := imported.Before
+func (a *attempt) check(change object.Change, p proof, stored []object.Stored) verdict {
+	o := change.Before
 	if p.later {
 		return verdict{why: cmp.Or(p.doubt, "the object may be that of another resource"), later: true}
 	}
 	if holder := a.holder(o, stored); holder != "" {
 		return verdict{why: "the import yields the object of " + holder, foreign: true}
 	}
-	if argument := imported.Misplaced(o); argument != "" && a.ImportID == "" {
+	if argument := change.Misplaced(o); argument != "" && a.entry.ImportID == "" {
 		return verdict{why: "the import yields an object with another " + argument + " than the root plans", foreign: true}
 	}
 	differs := a.planned.Match(o).Differs
 	if a.inFlight() && !p.holds && len(differs) > 0 {
 		return verdict{why: "it has another " + differs[0] + " than the root plans", foreign: true}
 	}
-	if argument := imported.ReplacedFor(); argument != "" {
+	if argument := change.ReplacedFor(); argument != "" {
 		return verdict{why: "the import yields an object that the root would replace, because of " + argument}
 	}
 	switch {
 	case p.holds && !o.Created().IsZero() && o.Created().Before(a.started.Add(-clockSkew)):
 		return verdict{why: "it is older than the killed run"}
-	case p.holds && a.sameInputs && imported.OtherTag() != "": // a released runner also took receipts from a runtime in a provisioner
-		return verdict{why: "it has another " + imported.OtherTag() + " than the root plans"}
+	case p.holds && a.sameInputs && change.OtherTag() != "": // a released runner also took receipts from a runtime in a provisioner
+		return verdict{why: "it has another " + change.OtherTag() + " than the root plans"}
 	case p.holds:
 		return verdict{}
 	case p.doubt != "":
@@ -229,8 +220,8 @@ func (a *attempt) check(imported object.Change, p proof, stored []object.Stored)
 	case a.receipt != nil:
 		return verdict{why: "the import yields another object than the cloud has accepted"}
 	case a.inFlight():
-		return verdict{why: a.unproven(o)}
-	case a.ImportID != "", a.ID != "" && o.ID() == a.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
+		return verdict{why: a.whyUnproven(o)}
+	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
 		return verdict{}
 	}
 	return verdict{why: "the import yields an object with another ID", foreign: true}
@@ -247,10 +238,10 @@ const (
 	stampDelay = 10 * time.Minute
 )
 
-// unproven says why an object without a receipt may be somebody else's, or nothing if it is the killed
+// whyUnproven says why an object without a receipt may be somebody else's, or nothing if it is the killed
 // run's. A name, tags and a creation time prove nothing: a create can run for minutes without an error and
 // without having made anything, while a foreign object has all three.
-func (a *attempt) unproven(o object.Attributes) string {
+func (a *attempt) whyUnproven(o object.Attributes) string {
 	match := a.planned.Match(o)
 	parents := a.inside(o)
 	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.
@@ -258,7 +249,7 @@ func (a *attempt) unproven(o object.Attributes) string {
 		return !a.planned.IsPlace(path) && !slices.Contains(parents, path)
 	})
 	switch {
-	case a.Failed:
+	case a.entry.Failed:
 		return "the create had failed, perhaps because this object was there before"
 	case len(parents) == 0:
 		return "nothing proves that the killed run made it"
@@ -285,13 +276,13 @@ type candidate struct {
 	failed   bool   // an import by this ID has failed
 }
 
-// candidates returns the objects among which a person has to choose.
-func (a *attempt) candidates() (all []candidate) {
-	for _, found := range a.answer.Candidates {
-		remark := a.remarkOnAge(found.Attributes.Created())
-		all = append(all, candidate{importID: found.ImportID, remark: remark, failed: a.why == notImported})
+// askToChoose leaves the choice among some objects to a person.
+func (a *attempt) askToChoose(why string, among ...search.Candidate) {
+	q := question(unproven, why)
+	for _, found := range among {
+		q.candidates = append(q.candidates, candidate{importID: found.ImportID, remark: a.remarkOnAge(found.Attributes.Created()), failed: a.importFailed})
 	}
-	return all
+	a.become(q)
 }
 
 func (a *attempt) remarkOnAge(created time.Time) string {

@@ -12,17 +12,31 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 type attributes = object.Attributes
 
 var began = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
+// findingOf decodes an entry that the state lacks. Its create was in flight if it has Search, and has otherwise ended.
+func findingOf(e journal.Entry) finding {
+	e.Status = journal.Created
+	if e.Search {
+		e.Status = journal.Unknown
+	}
+	f, _ := decode(journal.Run{}, e, tfstate.File{})
+	return f
+}
+
+func concluded(w *worklist, found []finding) []finding {
+	w.conclude()
+	return w.withOutcomes(found)
+}
+
 // inFlight returns the attempt of a create with these arguments, in a run that has made vpc-new.
 func inFlight(planned attributes) *attempt {
 	c := &attempt{
-		finding: finding{Entry: journal.Entry{Address: "aws_vm.a", Search: true}}, stage: unsearched, sameInputs: true, started: began,
+		finding: findingOf(journal.Entry{Address: "aws_vm.a", Search: true}), sameInputs: true, started: began,
 		parents: []string{"aws_vpc.main", "aws_default_vpc.main"},
 		made:    map[string]string{"aws_vpc.main": "vpc-new", "aws_iam_role.node": "node"},
 		planned: object.Change{Address: "aws_vm.a", Type: "aws_vm", After: planned, Configured: map[string]bool{}},
@@ -47,32 +61,32 @@ func TestAdoption(t *testing.T) {
 	at := func(o attributes, d time.Duration) attributes {
 		return with(o, "created_at", began.Add(d).Format(time.RFC3339))
 	}
-	lasted := func(c *attempt) { _ = json.Unmarshal([]byte(`{"lasted": true}`), &c.Entry) } // as in a stored journal
+	lasted := func(c *attempt) { _ = json.Unmarshal([]byte(`{"lasted": true}`), &c.entry) } // as in a stored journal
 	takenOver := func(c *attempt) { c.made = map[string]string{"aws_default_vpc.main": "vpc-new"} }
 	for name, tt := range map[string]struct {
 		planned attributes
 		listed  []attributes
 		prepare func(*attempt)
-		want    stage
+		want    outcomeKind
 	}{
-		"a name alone":                           {named, []attributes{named}, nil, doubtful},
-		"a name, and the create has lasted":      {named, []attributes{named}, lasted, doubtful},
-		"a name, and made when the create began": {named, []attributes{at(named, time.Second)}, lasted, doubtful},
-		"tags, and made when the create began":   {tagged, []attributes{at(tagged, time.Second)}, lasted, doubtful},
-		"inside a new object":                    {inside, []attributes{inside}, nil, inState},
-		"inside one that was taken over":         {inside, []attributes{inside}, takenOver, doubtful},
-		"inside one that it does not depend on":  {inside, []attributes{inside}, func(c *attempt) { c.parents = nil }, doubtful},
-		"inside, but the create has failed":      {inside, []attributes{inside}, func(c *attempt) { c.Failed = true }, doubtful},
-		"inside, but made before":                {inside, []attributes{at(inside, -time.Minute)}, nil, doubtful},
-		"inside, but made a day later":           {inside, []attributes{at(inside, 24*time.Hour)}, nil, doubtful},
-		"inside, but the cloud may have made it": {bare, []attributes{bare}, lasted, doubtful},
-		"half made":                              {bare, []attributes{{}}, lasted, doubtful},
-		"two matches":                            {inside, []attributes{inside, inside}, nil, doubtful},
-		"one of two is in the state":             {inside, []attributes{inside, with(inside, "id", "held")}, nil, inState},
+		"a name alone":                           {named, []attributes{named}, nil, asked},
+		"a name, and the create has lasted":      {named, []attributes{named}, lasted, asked},
+		"a name, and made when the create began": {named, []attributes{at(named, time.Second)}, lasted, asked},
+		"tags, and made when the create began":   {tagged, []attributes{at(tagged, time.Second)}, lasted, asked},
+		"inside a new object":                    {inside, []attributes{inside}, nil, imported},
+		"inside one that was taken over":         {inside, []attributes{inside}, takenOver, asked},
+		"inside one that it does not depend on":  {inside, []attributes{inside}, func(c *attempt) { c.parents = nil }, asked},
+		"inside, but the create has failed":      {inside, []attributes{inside}, func(c *attempt) { c.entry.Failed = true }, asked},
+		"inside, but made before":                {inside, []attributes{at(inside, -time.Minute)}, nil, asked},
+		"inside, but made a day later":           {inside, []attributes{at(inside, 24*time.Hour)}, nil, asked},
+		"inside, but the cloud may have made it": {bare, []attributes{bare}, lasted, asked},
+		"half made":                              {bare, []attributes{{}}, lasted, asked},
+		"two matches":                            {inside, []attributes{inside, inside}, nil, asked},
+		"one of two is in the state":             {inside, []attributes{inside, with(inside, "id", "held")}, nil, imported},
 		"nothing":                                {named, nil, nil, absent},
-		"nothing, with another root":             {named, nil, func(c *attempt) { c.sameInputs = false }, unanswered},
-		"nothing, and the name is not known":     {named, nil, func(c *attempt) { c.planned.Unknown = []string{"name"} }, unanswered},
-		"never seen to begin, and a weak match":  {bare, []attributes{{}}, func(c *attempt) { c.Unseen = true }, unanswered},
+		"nothing, with another root":             {named, nil, func(c *attempt) { c.sameInputs = false }, unknown},
+		"nothing, and the name is not known":     {named, nil, func(c *attempt) { c.planned.Unknown = []string{"name"} }, unknown},
+		"never seen to begin, and a weak match":  {bare, []attributes{{}}, func(c *attempt) { c.unseen = true }, unknown},
 	} {
 		c, answer := inFlight(tt.planned), search.Answer{Complete: true}
 		if tt.prepare != nil {
@@ -82,24 +96,24 @@ func TestAdoption(t *testing.T) {
 			answer.Candidates = append(answer.Candidates, search.Candidate{ImportID: "x", Attributes: o})
 		}
 		stored := []object.Stored{{Address: "aws_vm.b", Attributes: attributes{"id": "held"}}}
-		if c.useSearch(answer, stored); c.stage == offered {
+		if c.useSearch(answer, stored); c.is(offered) {
 			imported := c.planned
 			imported.Before = c.offer.Attributes
 			c.conclude(c.check(imported, proof{}, stored))
 		}
-		if c.stage != tt.want {
-			t.Errorf("%s: stage %d (%s), want %d", name, c.stage, c.why, tt.want)
+		if c.outcome.kind != tt.want {
+			t.Errorf("%s: outcome %d (%s), want %d", name, c.outcome.kind, c.refusal, tt.want)
 		}
 	}
 }
 
 func TestListedObjectThatDoesNotImportIsNotForgotten(t *testing.T) {
 	named := attributes{"name": "node"}
-	for want, offer := range map[stage]search.Candidate{doubtful: {Attributes: named}, absent: {ImportID: "composed"}} {
+	for want, offer := range map[outcomeKind]search.Candidate{asked: {Attributes: named}, absent: {ImportID: "composed"}} {
 		c := inFlight(named)
 		c.useSearch(search.Answer{Candidates: []search.Candidate{offer}, Complete: true}, nil)
-		if c.conclude(c.unimported(true)); c.stage != want {
-			t.Errorf("%+v: stage %d, want %d", offer, c.stage, want)
+		if c.conclude(c.unimported(true)); c.outcome.kind != want {
+			t.Errorf("%+v: outcome %d, want %d", offer, c.outcome.kind, want)
 		}
 	}
 }
@@ -107,9 +121,9 @@ func TestListedObjectThatDoesNotImportIsNotForgotten(t *testing.T) {
 // A kill may come between the push and the end of the recovery.
 func TestJournalKnowsAFoundObjectBeforeThePush(t *testing.T) {
 	c := inFlight(nil)
-	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: c.Address, Status: journal.Unknown, Search: true}}}}}
-	new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.Address: {Before: attributes{"id": "1"}}}}).recordIDs(&j)
-	pushed := tfstate.File{Instances: map[string][]tfstate.Instance{c.Address: {{ID: "1"}}}}
+	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: c.address, Status: journal.Unknown, Search: true}}}}}
+	new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.address: {Before: attributes{"id": "1"}}}}).recordIDs(&j)
+	pushed := tfstate.File{Instances: map[string][]tfstate.Instance{c.address: {{ID: "1"}}}}
 	if before, after := triage(j, tfstate.File{}), triage(j, pushed); len(before) != 1 || !before[0].importable() || len(after) != 0 {
 		t.Errorf("before the push %+v, after it %+v", before, after)
 	}
@@ -135,7 +149,7 @@ func TestCheckOfAFinishedObject(t *testing.T) {
 		"another ID":                     {imported: object.Change{Before: with(east, "id", "x"), After: east}, says: "another ID"},
 		"another ID, which a person set": {imported: object.Change{Before: with(east, "id", "x"), After: east}, importID: "x"},
 	} {
-		c := &attempt{finding: finding{Entry: journal.Entry{Address: "t.new", ID: "orders", ImportID: tt.importID}}}
+		c := &attempt{finding: findingOf(journal.Entry{Address: "t.new", ID: "orders", ImportID: tt.importID})}
 		if got := c.check(tt.imported, proof{}, []object.Stored{{Address: "t.other", Attributes: tt.stored}}).why; !strings.Contains(got, tt.says) || (got == "") != (tt.says == "") {
 			t.Errorf("%s: %q, want %q", name, got, tt.says)
 		}
@@ -148,17 +162,18 @@ func TestJudgeARound(t *testing.T) {
 "[root] t.child (expand)" -> "[root] t.parent (expand)"`))
 	d := worklist{graph: g, byAddress: map[string]*attempt{}}
 	for _, at := range []string{"t.parent", "t.child", "t.twin[0]", "t.twin[1]", "t.fine"} {
-		d.byAddress[at] = &attempt{finding: finding{Entry: journal.Entry{Address: at, ID: at[:6]}, fate: result.FatePending}}
+		d.byAddress[at] = &attempt{finding: findingOf(journal.Entry{Address: at, ID: at[:6]})}
+		d.byAddress[at].makeOffer(search.Candidate{}, nil)
 		d.attempts = append(d.attempts, d.byAddress[at])
 	}
 	imported := func(id string) object.Change { return object.Change{Imports: true, Before: attributes{"id": id}} }
 	d.judge(d.offers(), importPlan{changes: map[string]object.Change{"t.twin[0]": imported("t.twin"), "t.twin[1]": imported("t.twin"), "t.fine": imported("t.fine")}}, nil)
 	for at, says := range map[string]string{"t.parent": "does not yield", "t.child": "not tried", "t.twin[0]": "also fits t.twin[1]", "t.twin[1]": "also fits t.twin[0]"} {
-		if f := d.outcome(d.byAddress[at].finding, nil); f.fate != result.FatePending || !strings.Contains(f.obstacle, says) {
-			t.Errorf("%s is %s: %q, want %q", at, f.fate, f.obstacle, says)
+		if last := d.lastOutcome(d.byAddress[at], nil); last.kind != asked || !strings.Contains(last.why, says) {
+			t.Errorf("%s ends as %+v, want %q", at, last, says)
 		}
 	}
-	if offers := d.offers(); len(offers) != 1 || offers[0].Address != "t.child" || d.byAddress["t.fine"].stage != inState {
+	if offers := d.offers(); len(offers) != 1 || offers[0].address != "t.child" || !d.byAddress["t.fine"].inState() {
 		t.Errorf("offers %v", offers)
 	}
 }

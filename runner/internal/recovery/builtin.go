@@ -24,10 +24,10 @@ func (a *attempt) useParent(stored []object.Stored, madeEarlier func(at string) 
 	}
 	parent := stored[i]
 	isNew := a.made[parent.Address] == parent.Attributes.ID() || madeEarlier(parent.Address)
-	hasProvisioners := a.planned.Provisioned || a.Provisioning
+	hasProvisioners := a.planned.Provisioned || a.entry.Provisioning
 	switch {
 	case a.inFlight() && isNew && !hasProvisioners:
-		a.stage = repeatable
+		a.end(madeAgain)
 	case !a.inFlight() && builtIn.ImportsByParent:
 		id := provider.InPlace(a.kind(), parent.Attributes.ID(), a.planned.Arguments())
 		a.useSearch(search.Answer{Candidates: []search.Candidate{{ImportID: id}}}, stored)

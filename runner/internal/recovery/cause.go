@@ -15,21 +15,22 @@ const maxCandidates = 3
 // questions returns what a person has to answer. An object that only waits for another is no question.
 func (r *Recovery) questions(stuck []finding) (all []cause.Object) {
 	for _, f := range stuck {
-		a := r.worklist.attemptOf(f)
-		if a != nil && a.open() && len(f.candidates) == 0 && a.why == "" {
+		if f.outcome.cause == postponed {
 			continue
 		}
-		o := cause.Object{Kind: cause.Question, Address: f.Address, Answered: cause.Mark(f.ImportID), NoImport: r.cannotImport(f)}
-		switch {
-		case f.withheld != "":
+		o := cause.Object{Kind: cause.Question, Address: f.address, Answered: cause.Mark(f.entry.ImportID), NoImport: r.cannotImport(f)}
+		switch made := f.outcome.object; f.outcome.cause {
+		case secretLost:
 			o.Kind = cause.LostSecret
-			o.Attribute = f.LostSecret
-			o.Candidates = []string{f.withheld}
-		case f.Undeletable != "" || f.savedAtStop:
+			o.Attribute = made.lostSecret
+			if made.importID != "" {
+				o.Candidates = []string{made.importID}
+			}
+		case halfMade:
 			o.Kind = cause.HalfMade
-			o.Tainted = f.Undeletable != "" || !provider.SucceedsAtStop(address.Type(f.Address))
+			o.Tainted = made.undeletable != "" || !provider.SucceedsAtStop(address.Type(f.address))
 		}
-		for _, c := range f.candidates {
+		for _, c := range f.outcome.candidates {
 			if !c.failed && len(o.Candidates) < maxCandidates {
 				o.Candidates = append(o.Candidates, c.importID)
 			}
@@ -40,7 +41,7 @@ func (r *Recovery) questions(stuck []finding) (all []cause.Object) {
 }
 
 func (r *Recovery) cannotImport(f finding) bool {
-	return slices.Contains(r.withoutImport, address.Type(f.Address))
+	return slices.Contains(r.withoutImport, address.Type(f.address))
 }
 
 // typesWithoutImport returns the types of which a provider has said that it cannot import them. The plugin SDK names
@@ -48,7 +49,7 @@ func (r *Recovery) cannotImport(f finding) bool {
 func (p importPlan) typesWithoutImport(offers []*attempt) (types []string) {
 	var failed []string
 	for _, a := range offers {
-		if !p.changes[a.Address].Imports {
+		if !p.changes[a.address].Imports {
 			failed = append(failed, a.kind())
 		}
 	}

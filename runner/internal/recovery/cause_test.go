@@ -21,7 +21,7 @@ func TestOnlyTheProvidersWordSaysThatATypeHasNoImport(t *testing.T) {
 	} {
 		var offers []*attempt
 		for _, at := range tt.offers {
-			offers = append(offers, &attempt{finding: finding{Entry: journal.Entry{Address: at}}})
+			offers = append(offers, &attempt{finding: findingOf(journal.Entry{Address: at})})
 		}
 		p := importPlan{errors: []runtime.Diagnostic{{Summary: tt.summary}}}
 		if got := p.typesWithoutImport(offers); !slices.Equal(got, tt.want) {

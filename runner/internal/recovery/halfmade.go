@@ -10,20 +10,20 @@ import (
 // defect says why only a new create finishes the object of a create that was cut off, or nothing if an update does.
 // An object that a person has named may be an old one that is in use, so it has to show that itself.
 func (f finding) defect(change object.Change, status provider.Status) string {
-	kind := address.Type(f.Address)
+	kind := address.Type(f.address)
 	hiddenStep := provider.HiddenStep(kind, change.After)
 	switch {
-	case f.Provisioning || change.Provisioned:
+	case f.entry.Provisioning || change.Provisioned:
 		return "its provisioners have not ended"
 	case provider.CutOff(kind, change.Before):
 		return "its create has not ended"
-	case f.ImportID != "":
+	case f.entry.ImportID != "":
 		return ""
-	case f.Failed || status.Phase == provider.Failed:
+	case f.entry.Failed || status.Phase == provider.Failed:
 		return "its create has failed"
 	case hiddenStep != "":
 		return "its create may not have " + hiddenStep
-	case !f.savedAtStop && len(change.Replacing) > 0:
+	case f.known != unfinished && len(change.Replacing) > 0:
 		return "an import cannot read its " + change.Replacing[0]
 	}
 	return ""
@@ -39,16 +39,15 @@ func undeletable(kind, defect string, stored object.Attributes) string {
 	return defect + ", and it cannot be replaced because " + protection
 }
 
-// adviceOnUndeletable returns the obstacle of such an object.
-func (f finding) adviceOnUndeletable() string {
-	return f.Undeletable + ": finish it by hand, and run " + failure.UntaintCommand(f.Address)
+func askAboutUndeletable(at string, made provenObject) outcome {
+	return question(halfMade, made.undeletable+": finish it by hand, and run "+failure.UntaintCommand(at)).about(made)
 }
 
 // endangersPredecessor reports whether an apply would delete the old object of a create_before_destroy, although
 // nothing shows that the object of the create that was cut off works. A tainted successor is made again first.
 func (f finding) endangersPredecessor(change object.Change, status provider.Status) bool {
 	works := status.Phase == provider.Ready || provider.HasNoWait(change.Type, change.After)
-	isVouchedFor := f.ImportID != "" && status.Phase != provider.Failed
+	isVouchedFor := f.entry.ImportID != "" && status.Phase != provider.Failed
 	return f.hasPredecessor && !works && !isVouchedFor && f.defect(change, status) == ""
 }
 

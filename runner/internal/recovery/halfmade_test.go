@@ -33,7 +33,7 @@ func TestWhenAPredecessorIsKept(t *testing.T) {
 		e.Status = journal.Started
 		e.Replaces = true
 		e.OldID = "old"
-		f := judge(journal.Run{}, e, tfstate.File{Instances: map[string][]tfstate.Instance{e.Address: {{ID: "old"}}}})
+		f, _ := decode(journal.Run{}, e, tfstate.File{Instances: map[string][]tfstate.Instance{e.Address: {{ID: "old"}}}})
 		if kept := f.endangersPredecessor(object.Change{Type: tt.kind, After: tt.planned}, provider.Status{Phase: tt.phase}); kept != tt.kept {
 			t.Errorf("%s: kept %t", name, kept)
 		}
@@ -54,10 +54,10 @@ func TestWhichStoppedObjectsHoldARun(t *testing.T) {
 		"a successor":                   {hasPredecessor: true, holds: true},
 		"a successor in a destroy":      {hasPredecessor: true, destroys: true, tainted: true},
 	} {
-		s := &stoppedCreate{finding: finding{Entry: journal.Entry{Address: "aws_db_instance.a"}, hasPredecessor: tt.hasPredecessor}, toBeDestroyed: tt.destroys}
-		s.concludeProven(object.Change{Type: "aws_db_instance", Before: tt.object, After: tt.object}, provider.Status{})
-		if s.tainted != tt.tainted || (s.obstacle != "") != tt.holds {
-			t.Errorf("%s: tainted %t, obstacle %q", name, s.tainted, s.obstacle)
+		s := &stoppedCreate{finding: finding{address: "aws_db_instance.a", known: unfinished, hasPredecessor: tt.hasPredecessor}, toBeDestroyed: tt.destroys}
+		s.become(s.judgeProven(object.Change{Type: "aws_db_instance", Before: tt.object, After: tt.object}, provider.Status{}))
+		if s.outcome.object.tainted != tt.tainted || s.is(asked) != tt.holds {
+			t.Errorf("%s: tainted %t, obstacle %q", name, s.outcome.object.tainted, s.outcome.why)
 		}
 	}
 }

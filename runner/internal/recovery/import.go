@@ -28,7 +28,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 	occupied := addresses(offers, func(a *attempt) bool { return a.occupied })
 	if len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
-			doc.Remove(addresses(offers, func(a *attempt) bool { return a.DeletesFirst }))
+			doc.Remove(addresses(offers, func(a *attempt) bool { return a.entry.DeletesFirst }))
 			doc.SetAside(occupied)
 		})
 		if err == nil {
@@ -45,7 +45,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		failed = r.worklist.judge(offers, p, stored)
 		err = r.importPassed(ctx, state, offers, p, run)
 	}
-	pushed := slices.ContainsFunc(offers, func(a *attempt) bool { return a.stage == inState })
+	pushed := slices.ContainsFunc(offers, func(a *attempt) bool { return a.inState() })
 	if state.HasAside() && !pushed {
 		err = cmp.Or(err, r.edit(ctx, (*tfstate.Document).PutBack))
 	}
@@ -55,7 +55,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 // importPassed adds the offers that have passed the check to the state, once their objects are ready.
 func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
 	passed := func() []*attempt {
-		return slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return a.stage != inState })
+		return slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return !a.inState() })
 	}
 	p, err := r.awaitImports(ctx, passed(), p, run)
 	if err == nil {
@@ -113,7 +113,7 @@ func withImports(stored tfstate.File, inPlan []byte, in acceptedImports) (next t
 	planned, _ := tfstate.Parse(inPlan)
 	unwanted := added(stored, planned)
 	for _, a := range in.attempts {
-		delete(unwanted, a.Address)
+		delete(unwanted, a.address)
 	}
 	doc.Remove(unwanted)
 	in.mark(doc)
@@ -147,14 +147,14 @@ func added(earlier, later tfstate.File) map[string]bool {
 // importEach is for a runtime that encrypts its plans. It starts every provider again for each object.
 func (r *Recovery) importEach(ctx context.Context, in acceptedImports, run step.RunFunc) error {
 	for _, a := range in.attempts {
-		args := func(args runtime.Args) []string { return args.Import(a.Address, a.offer.ImportID) }
+		args := func(args runtime.Args) []string { return args.Import(a.address, a.offer.ImportID) }
 		out, err := run(ctx, step.Command{Name: step.Import, Args: args, Locks: true, Quiet: true, Excused: r.refused})
 		if err != nil {
 			return err
 		}
 		if out.Exit.Code != 0 {
 			r.refusals = append(r.refusals, out.Output.Tail())
-			a.conclude(verdict{why: notImported})
+			a.conclude(verdict{why: notImported, failed: true})
 		}
 	}
 	return r.edit(ctx, in.mark)

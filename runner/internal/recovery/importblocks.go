@@ -23,12 +23,12 @@ func importFiles(offers []*attempt, declared, installed []string) map[string][]b
 	var blocks []block
 	required := map[string]requirement{}
 	for _, a := range offers {
-		b := block{To: a.Address, Identity: json.RawMessage(address.Literal(string(a.offer.Identity)))}
+		b := block{To: a.address, Identity: json.RawMessage(address.Literal(string(a.offer.Identity)))}
 		if len(b.Identity) == 0 {
 			b.ID = address.Literal(a.offer.ImportID)
 		}
 		blocks = append(blocks, b)
-		name, _, _ := strings.Cut(address.Type(a.Address), "_")
+		name, _, _ := strings.Cut(address.Type(a.address), "_")
 		if !slices.Contains(declared, name) && sourceFor(name, installed) != "" {
 			required[name] = requirement{sourceFor(name, installed)}
 		}

@@ -49,7 +49,7 @@ func (p importPlan) lookAt(addresses map[string]bool) wait.Look {
 // saidMissing returns the addresses of the failed imports for which the provider has said that the object does not
 // exist. If an error's text fits several failed imports, it counts only if there are as many such errors as imports.
 func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
-	failed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return p.changes[a.Address].Imports })
+	failed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return p.changes[a.address].Imports })
 	fitting := map[string]int{} // errors, by address
 	needed := map[string]int{}
 	for _, d := range p.errors {
@@ -59,7 +59,7 @@ func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
 			needed[at] = len(namesakes)
 		}
 	}
-	return addresses(failed, func(a *attempt) bool { return fitting[a.Address] >= max(needed[a.Address], 1) })
+	return addresses(failed, func(a *attempt) bool { return fitting[a.address] >= max(needed[a.address], 1) })
 }
 
 // planImports saves a plan that imports the offers. The plan is never applied, since that would change
@@ -82,9 +82,9 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 			p.read[e.Hook.Resource.Addr] = true
 		}
 	})
-	unfinished := addresses(offers, (*attempt).cutOff)
-	maps.Copy(unfinished, r.worklist.undecidedStops())
-	log, closeLog := r.Waits.ReadStatuses(ctx, &c, unfinished)
+	cutOff := addresses(offers, (*attempt).cutOff)
+	maps.Copy(cutOff, r.worklist.undecidedStops())
+	log, closeLog := r.Waits.ReadStatuses(ctx, &c, cutOff)
 	out, err := run(ctx, c)
 	closeLog()
 	if err != nil {
@@ -137,10 +137,10 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 	}
 	changes, err = command.Changes(ctx, r.Runtime, r.Dir.Plan(), wanted)
 	for _, a := range offers {
-		change := changes[a.Address]
+		change := changes[a.address]
 		if change.Imports && a.sameInputs {
 			change.AssumePlanned()
-			changes[a.Address] = change
+			changes[a.address] = change
 		}
 	}
 	return changes, err

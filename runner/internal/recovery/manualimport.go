@@ -32,7 +32,7 @@ func (r *Recovery) Imported(ctx context.Context, address string, run step.RunFun
 // object. An earlier one may have made another.
 func answered(found []finding, address string) []finding {
 	for i, f := range slices.Backward(found) {
-		if f.Address == address && f.fate == result.FateUnknown && f.ID == "" {
+		if f.address == address && f.fate() == result.FateUnknown && f.entry.ID == "" {
 			return slices.Delete(found, i, i+1)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -20,28 +19,28 @@ func TestOnlyTheDefaultsOfANewVPCAreRepeated(t *testing.T) {
 	for _, tt := range []struct {
 		kind, vpc   string
 		provisioned bool
-		want        stage
+		want        outcomeKind
 	}{
-		{"aws_default_security_group", "vpc-new", false, repeatable},
-		{"aws_default_security_group", "vpc-earlier", false, repeatable},
-		{"aws_default_security_group", "vpc-new", true, unsearched},
-		{"aws_default_security_group", "vpc-old", false, unsearched},
-		{"aws_default_security_group", "", false, unsearched},
-		{"aws_security_group", "vpc-new", false, unsearched},
+		{"aws_default_security_group", "vpc-new", false, madeAgain},
+		{"aws_default_security_group", "vpc-earlier", false, madeAgain},
+		{"aws_default_security_group", "vpc-new", true, sought},
+		{"aws_default_security_group", "vpc-old", false, sought},
+		{"aws_default_security_group", "", false, sought},
+		{"aws_security_group", "vpc-new", false, sought},
 	} {
 		a := inFlight(attributes{"vpc_id": tt.vpc})
-		a.Address = tt.kind + ".a"
+		a.address = tt.kind + ".a"
 		a.planned.Provisioned = tt.provisioned
 		a.useParent(stored, func(at string) bool { return at == "aws_vpc.earlier" })
-		if a.stage != tt.want {
-			t.Errorf("%+v: stage %d", tt, a.stage)
+		if a.outcome.kind != tt.want {
+			t.Errorf("%+v: outcome %d", tt, a.outcome.kind)
 		}
 	}
 }
 
 func releaseInFlight(name, namespace string) *attempt {
 	a := inFlight(attributes{"name": name, "namespace": namespace})
-	a.Address = "helm_release." + name + "_in_" + namespace
+	a.address = "helm_release." + name + "_in_" + namespace
 	a.planned.Type = "helm_release"
 	a.arguments = a.planned.After
 	a.made = map[string]string{"kubernetes_namespace_v1.a": "new"}
@@ -52,7 +51,7 @@ func releaseInFlight(name, namespace string) *attempt {
 func TestWhenANewNamespaceProvesARelease(t *testing.T) {
 	after := func(d time.Duration) string { return fmt.Sprint(began.Add(d).Unix()) }
 	ours := attributes{"name": "shop", "namespace": "new", "status": "pending-install", "metadata.revision": "1", "metadata.first_deployed": after(time.Second)}
-	if why := releaseInFlight("shop", "new").unproven(ours); why != "" {
+	if why := releaseInFlight("shop", "new").whyUnproven(ours); why != "" {
 		t.Error(why)
 	}
 	for _, other := range [][]string{
@@ -64,13 +63,13 @@ func TestWhenANewNamespaceProvesARelease(t *testing.T) {
 		{"metadata.first_deployed", after(time.Hour)},
 	} {
 		o := with(ours, other...)
-		if releaseInFlight("shop", o["namespace"]).unproven(o) == "" {
+		if releaseInFlight("shop", o["namespace"]).whyUnproven(o) == "" {
 			t.Errorf("a release with %q is proven", other)
 		}
 	}
 	independent := releaseInFlight("shop", "new")
 	independent.parents = nil
-	if independent.unproven(ours) == "" {
+	if independent.whyUnproven(ours) == "" {
 		t.Error("a release that does not depend on the namespace is proven")
 	}
 }
@@ -98,8 +97,8 @@ func TestNotFoundCountsOnlyForItsOwnImport(t *testing.T) {
 
 func TestCreatesInFlightAreNamedFirst(t *testing.T) {
 	found := []finding{
-		{Entry: journal.Entry{Address: "aws_vm.a", Unseen: true}, fate: result.FateUnknown},
-		{Entry: journal.Entry{Address: "aws_vm.b"}, fate: result.FateUnknown},
+		findingOf(journal.Entry{Address: "aws_vm.a", Search: true, Unseen: true}),
+		findingOf(journal.Entry{Address: "aws_vm.b", Search: true}),
 	}
 	if got := fmt.Sprint(begunFirst(found)); got != "[aws_vm.b aws_vm.a (not seen to begin)]" {
 		t.Error(got)

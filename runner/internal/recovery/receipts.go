@@ -9,19 +9,21 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/result"
 )
 
-// receipt is a call of a dead run that the cloud has accepted, with what the import plans have shown about it.
+// receipt is the record that a cloud has accepted a create call of a dead run.
+//
+// It comes from the provider's log, which names the new object but not the resource that the call was made for. So the
+// recovery has to work out which resource each receipt belongs to. One receipt proves only one object.
 type receipt struct {
 	provider.Receipt
 	run      string
-	object   object.Attributes // once an import has shown it
-	importID string            // of that import
-	spent    bool              // the state has its object, so it proves no other
+	object   object.Attributes // the object that it names; nil until a plan has imported that
+	importID string            // the ID with which that plan has imported the object
+	spent    bool              // the state has the object already, so the receipt proves nothing more
 
-	unreachable map[*attempt]bool // the creates whose provider has not found its object
-	ambiguity   string            // why only a person can say whose object it is
+	unreachable map[*attempt]bool // the attempts whose provider could not find the object, as in another account
+	ambiguity   string            // why only a person can say which resource the object belongs to
 }
 
 func receiptsOf(run journal.Run) (all []*receipt) {
@@ -31,25 +33,28 @@ func receiptsOf(run journal.Run) (all []*receipt) {
 	return all
 }
 
-// isFor reports whether a receipt is from the run of a create in flight, and has its type.
+// isFor reports whether the attempt's create was in flight in the run of the receipt, and has the receipt's type.
 func (r *receipt) isFor(a *attempt) bool {
 	return r.run == a.run && a.inFlight() && r.IsOf(a.kind(), a.arguments)
 }
 
 func (r *receipt) names(kind string, o object.Attributes) bool { return r.IsOf(kind, o) && r.Names(o) }
 
-// spend marks one receipt for each object in the state. Those are of finished creates, and of updates that
-// use the same call as a create.
+// spend marks the receipts that belong to objects in the state, at most one for each object. A create that has
+// ended leaves such a receipt, and so does an update that uses the same call as a create.
+//
+// A log may hide the name of an object. Such receipts are matched by their number instead: each finished create
+// that no receipt names uses up one of them.
 func (w *worklist) spend(stored []object.Stored) {
 	for _, r := range w.receipts {
 		r.spent = false
 	}
-	unproven := map[[2]string]int{} // finished creates whose receipt names nothing, by run and type
+	nameless := map[[2]string]int{} // how many finished creates no receipt names, by run and type
 	for _, s := range stored {
 		a := w.byAddress[s.Address]
-		isOldObject := a != nil && a.inFlight() && a.DeletesFirst && a.stage != inState
+		isOldObject := a != nil && a.inFlight() && a.entry.DeletesFirst && !a.inState()
 		if isOldObject {
-			continue // it is gone, and its replacement may have its name
+			continue // this object was deleted, so a receipt with its name is that of its replacement
 		}
 		kind := address.Type(s.Address)
 		i := slices.IndexFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.names(kind, s.Attributes) })
@@ -59,20 +64,20 @@ func (w *worklist) spend(stored []object.Stored) {
 		}
 		for run, made := range w.made {
 			if made[s.Address] != "" {
-				unproven[[2]string{run, kind}]++
+				nameless[[2]string{run, kind}]++
 			}
 		}
 	}
 	for _, r := range w.receipts {
 		key := [2]string{r.run, r.Type}
-		if len(r.Identifiers) == 0 && unproven[key] > 0 {
+		if len(r.Identifiers) == 0 && nameless[key] > 0 {
 			r.spent = true
-			unproven[key]--
+			nameless[key]--
 		}
 	}
 }
 
-// fits reports whether a create may have made the call, going by its type, name and place.
+// fits reports whether the type, the name and the place in the receipt agree with what the attempt's resource plans.
 func (r *receipt) fits(a *attempt) bool {
 	if !r.isFor(a) || !r.Fits(a.arguments) {
 		return false
@@ -80,8 +85,8 @@ func (r *receipt) fits(a *attempt) bool {
 	return a.create == nil || a.create.Misplaced(r.object) == ""
 }
 
-// mayBelongTo reports whether nothing rules out that a create has made the object. An import that was
-// refused does not: the object would then go to the next best create.
+// mayBelongTo reports whether the attempt's create may have made the receipt's object. That stays true after the
+// recovery has refused to import the object for this attempt. Otherwise a resource that fits less well would get it.
 func (r *receipt) mayBelongTo(a *attempt) bool {
 	return r.fits(a) && (!r.unreachable[a] || r.untriedID(a) != "")
 }
@@ -93,7 +98,8 @@ func (r *receipt) traits() object.Traits {
 	return r.object.Traits()
 }
 
-// nextID returns the import ID of a receipt that an attempt has not tried yet, or "" if it has no use for it.
+// nextID returns the next import ID under which the attempt should look for the receipt's object. It returns ""
+// if the attempt has tried them all, or if the receipt cannot prove its object.
 func (r *receipt) nextID(a *attempt) string {
 	if r.spent || r.ambiguity != "" || !r.fits(a) {
 		return ""
@@ -106,23 +112,23 @@ func (r *receipt) untriedID(a *attempt) string {
 	return cmp.Or(slices.DeleteFunc(ids, func(id string) bool { return a.tried[id] })...)
 }
 
-// hasReceiptToTry reports whether an attempt waits for a receipt, and not for the search.
+// hasReceiptToTry reports whether a receipt may still lead to the attempt's object. The search comes only after that.
 func (w *worklist) hasReceiptToTry(a *attempt) bool {
 	return slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.nextID(a) != "" })
 }
 
-// learn keeps what a plan shows about the arguments of the attempts, and the objects of the receipts.
+// learn records two things from a plan: the arguments of each attempt's resource, and the objects that receipts name.
 func (w *worklist) learn(p importPlan, offers []*attempt) {
 	for _, a := range w.attempts {
-		change := p.changes[a.Address]
+		change := p.changes[a.address]
 		if len(change.After) > 0 && (!change.Imports || a.arguments == nil) {
 			a.arguments = change.Arguments()
 		}
 	}
 	for _, a := range offers {
-		change := p.changes[a.Address]
-		if a.receipt != nil && (change.Imports || p.missing(a.Address)) {
-			a.receipt.unreachable[a] = true // unless the import has yielded its object
+		change := p.changes[a.address]
+		if a.receipt != nil && (change.Imports || p.missing(a.address)) {
+			a.receipt.unreachable[a] = true // the loop below takes this back if the import has found the object
 		}
 		for _, r := range w.receipts {
 			if change.Imports && r.names(change.Type, change.Before) {
@@ -136,19 +142,20 @@ func (w *worklist) learn(p importPlan, offers []*attempt) {
 
 // proof is what the receipts say about an imported object.
 type proof struct {
-	holds bool   // the killed run has made it
-	doubt string // why a receipt that names it is no proof
-	later bool   // another plan may settle whose it is
+	holds bool   // the killed run has made the object for this resource
+	doubt string // why a receipt proves nothing although it names the object
+	later bool   // a further plan may show which resource the object belongs to
 
-	ambiguous *receipt // no plan can settle whose this is
+	ambiguous *receipt // set if no plan can show that
 }
 
-// prove looks for the receipt of the object that a plan has imported for a create in flight.
+// prove decides whether receipts prove the object that a plan has imported for a create in flight. It asks first
+// whether the dead run has made that object, and then whether it has made it for this resource.
 func (w *worklist) prove(a *attempt, p importPlan, groups []*group) proof {
 	if !a.inFlight() {
 		return proof{}
 	}
-	o := p.changes[a.Address].Before
+	o := p.changes[a.address].Before
 	naming := slices.DeleteFunc(slices.Clone(w.receipts), func(r *receipt) bool { return r.run != a.run || !r.names(a.kind(), o) })
 	i := slices.IndexFunc(naming, func(r *receipt) bool { return !r.spent })
 	if i < 0 {
@@ -159,16 +166,17 @@ func (w *worklist) prove(a *attempt, p importPlan, groups []*group) proof {
 		return proof{doubt: r.ambiguity}
 	}
 	made := w.proveMade(a, r, len(naming), p)
-	if !made.holds || len(naming) > 1 { // with one receipt for each account, each provider finds its own object
+	// Several receipts with one name come from several accounts. Each provider then finds only its own object.
+	if !made.holds || len(naming) > 1 {
 		return made
 	}
 	own := slices.IndexFunc(groups, func(g *group) bool { return slices.Contains(g.receipts, r) })
 	return w.checkAssignment(a, r, groups[own])
 }
 
-// proveMade says whether the dead run has made an imported object, which this many receipts such as r name.
+// proveMade decides whether the dead run has made an imported object. receipts counts those that name it, r among them.
 func (w *worklist) proveMade(a *attempt, r *receipt, receipts int, p importPlan) proof {
-	if r.Singles(p.changes[a.Address].Before) {
+	if r.Singles(p.changes[a.address].Before) {
 		return proof{holds: true}
 	}
 	if !a.sameInputs {
@@ -183,45 +191,48 @@ func (w *worklist) proveMade(a *attempt, r *receipt, receipts int, p importPlan)
 	return proof{doubt: "the cloud has accepted a create of this name, but it may have been that of " + namesakes[0], later: unseen}
 }
 
-// namesakes returns the other resources whose provider may have made the call of a receipt. unseen is true
-// if that is only because no plan has shown the arguments of one yet.
+// namesakes returns the addresses of the other resources that the receipt fits as well. unseen is true if one of
+// them is listed only because no plan has shown its arguments yet.
 func (w *worklist) namesakes(a *attempt, r *receipt, p importPlan) (all []string, unseen bool) {
 	for _, at := range slices.Sorted(maps.Keys(p.changes)) {
 		change := p.changes[at]
 		begun := len(change.Before) > 0 || w.byAddress[at] != nil
-		alsoFits := at != a.Address && change.Type == a.kind() && r.Fits(change.After)
-		if alsoFits && (begun || r.Names(change.After)) { // a person may have dismissed it
+		alsoFits := at != a.address && change.Type == a.kind() && r.Fits(change.After)
+		if alsoFits && (begun || r.Names(change.After)) { // it may lack an attempt because a person has dismissed its entry
 			all = append(all, at)
 		}
 	}
 	for _, other := range w.attempts {
-		_, shown := p.changes[other.Address]
+		_, shown := p.changes[other.address]
 		if !shown && other.kind() == a.kind() && r.Fits(other.arguments) {
-			all = append(all, other.Address)
+			all = append(all, other.address)
 			unseen = unseen || (other.open() && other.arguments == nil)
 		}
 	}
 	return all, unseen
 }
 
-// unmatchedReceipts returns the attempts that have no object, although a receipt shows that the cloud has made one.
-// Where several may be the one, it returns those that are the likeliest.
+// unmatchedReceipts finds the receipts whose objects are still outside the state, and returns them by the attempts
+// that they probably belong to. A run must not go on with such an attempt, because it would create a second object.
+//
+// The first choice is a create that fits the receipt and was seen to begin. The second is any create that fits, and
+// the third is any create of that type which was seen to begin.
 func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
 	all := map[*attempt]*receipt{}
 	for _, r := range w.receipts {
 		var fitting, unseen, begun []*attempt
 		for _, a := range w.attempts {
-			mayMatch := !r.spent && a.stage != inState && r.isFor(a)
+			mayMatch := !r.spent && !a.inState() && r.isFor(a)
 			if !mayMatch {
 				continue
 			}
 			fits := r.Fits(a.arguments)
 			switch {
-			case fits && !a.Unseen:
+			case fits && !a.unseen:
 				fitting = append(fitting, a)
 			case fits:
 				unseen = append(unseen, a)
-			case !a.Unseen: // the root may have changed since
+			case !a.unseen: // the root may have changed since
 				begun = append(begun, a)
 			}
 		}
@@ -237,11 +248,13 @@ func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
 	return all
 }
 
-// withoutSpent returns a run without the receipts whose objects are in the state. Once such an object is
-// deleted, its receipt would prove whatever gets its name. But all receipts of a type stay while one that
-// names nothing is left over, because only their number shows that.
+// withoutSpent returns the run without its spent receipts, for the journal. If such a receipt stayed and its object
+// were deleted, it would later prove a foreign object of the same name.
+//
+// Spent receipts stay in two cases. A stopped create that is still undecided needs its receipt again. And receipts
+// without a name are matched by their number, so all of a type stay while one of those is unmatched.
 func (w *worklist) withoutSpent(run journal.Run) journal.Run {
-	stillNeeded := slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.run == run.ID && s.fate == result.FatePending })
+	stillNeeded := slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.run == run.ID && s.stopsRun(false) })
 	if w.made[run.ID] == nil || len(run.Receipts) == 0 || stillNeeded {
 		return run
 	}

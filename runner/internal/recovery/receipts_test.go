@@ -13,7 +13,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 // resource is one that a killed run was creating, with the objects that its provider reaches by import ID.
@@ -34,7 +33,7 @@ func planOf(resources []resource, offers []*attempt) importPlan {
 		for path := range r.arguments {
 			change.Configured[strings.Split(path, ".")[0]] = true
 		}
-		if i := slices.IndexFunc(offers, func(c *attempt) bool { return c.Address == r.address }); i >= 0 {
+		if i := slices.IndexFunc(offers, func(c *attempt) bool { return c.address == r.address }); i >= 0 {
 			change.Before, change.Imports = r.reaches[offers[i].offer.ImportID]
 			if !change.Imports {
 				continue
@@ -74,16 +73,16 @@ func recoverByReceipts(resources []resource, receipts []attributes, stored []obj
 		t := planOf(resources, offers)
 		d.judge(offers, t, stored)
 		for _, c := range offers {
-			if o := t.changes[c.Address].Before; c.stage == inState {
-				stored, got[c.Address] = append(stored, object.Stored{Address: c.Address, Attributes: o}), o["owner"]
+			if o := t.changes[c.address].Before; c.inState() {
+				stored, got[c.address] = append(stored, object.Stored{Address: c.address, Attributes: o}), o["owner"]
 			}
 		}
 	}
-	for _, f := range d.outcomes(found) {
+	for _, f := range concluded(&d, found) {
 		if len(stuck([]finding{f}, false)) > 0 {
-			got[f.Address] = "stop"
+			got[f.address] = "stop"
 		}
-		owners = append(owners, got[f.Address])
+		owners = append(owners, got[f.address])
 	}
 	return owners
 }
@@ -138,10 +137,10 @@ func TestOneReceiptProvesOneObject(t *testing.T) {
 // The stored state may still have the object that the killed run had deleted.
 func TestReplacedObjectSpendsNoReceipt(t *testing.T) {
 	for deleted, offers := range map[bool]int{true: 1, false: 0} {
-		c := &attempt{finding: finding{Entry: journal.Entry{Address: "aws_vm.a", Search: true, DeletesFirst: deleted}}, stage: unsearched}
-		d := worklist{attempts: []*attempt{c}, byAddress: map[string]*attempt{c.Address: c}}
+		c := &attempt{finding: findingOf(journal.Entry{Address: "aws_vm.a", Search: true, DeletesFirst: deleted})}
+		d := worklist{attempts: []*attempt{c}, byAddress: map[string]*attempt{c.address: c}}
 		d.receipts = receiptsOf(journal.Run{Receipts: []journal.Receipt{{Provider: "aws", Type: "aws_vm", Identifiers: attributes{"name": "a"}}}})
-		d.spend([]object.Stored{{Address: c.Address, Attributes: attributes{"name": "a"}}})
+		d.spend([]object.Stored{{Address: c.address, Attributes: attributes{"name": "a"}}})
 		d.offerReceipts()
 		if got := len(d.offers()); got != offers {
 			t.Errorf("deleted %t: %d offers", deleted, got)
@@ -173,7 +172,7 @@ func TestEveryRetryStopsForAnObjectThatTheLogHides(t *testing.T) {
 		found := triage(j, tfstate.File{})
 		d := newWorklist(j, found, tfstate.File{}, func(string) string { return "" })
 		d.spend([]object.Stored{{Address: "aws_key.a"}})
-		found = d.outcomes(found)
+		found = concluded(&d, found)
 		if len(stuck(found, false)) != 1 {
 			t.Fatalf("try %d goes on", try+1)
 		}
@@ -199,10 +198,10 @@ func TestWhatOnlyANewCreateFinishesIsTainted(t *testing.T) {
 		"a network":                   {entry: journal.Entry{Address: "google_compute_network.a", Search: true}},
 		"one without its routes":      {journal.Entry{Address: "google_compute_network.a", Search: true}, object.Change{After: attributes{"delete_default_routes_on_create": "true"}}, true},
 	} {
-		c := &attempt{finding: finding{Entry: tt.entry, fate: result.FateUnknown}, made: map[string]string{}}
-		in := new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.Address: tt.imported}})
-		if in.tainted[c.Address] != tt.tainted || c.unfinished != (tt.entry.ID == "" && !tt.tainted) {
-			t.Errorf("%s: tainted %v, unfinished %t", name, in.tainted, c.unfinished)
+		c := &attempt{finding: findingOf(tt.entry), made: map[string]string{}}
+		in := new(worklist).accept([]*attempt{c}, importPlan{changes: map[string]object.Change{c.address: tt.imported}})
+		if in.tainted[c.address] != tt.tainted || c.outcome.object.unfinished != (tt.entry.ID == "" && !tt.tainted) {
+			t.Errorf("%s: tainted %v, unfinished %t", name, in.tainted, c.outcome.object.unfinished)
 		}
 	}
 }

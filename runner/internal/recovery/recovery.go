@@ -1,7 +1,7 @@
 // Package recovery brings into the state the objects that killed or stopped runs have left. It changes no infrastructure.
 //
 //  1. Package recorder has left an entry in the journal for each create, and a receipt for each that a cloud accepted.
-//  2. Once the lock is free, each entry is compared with the state. What the state lacks is a finding (triage.go).
+//  2. Once the lock is free, each entry is compared with the state. What the state lacks is a finding (finding.go).
 //  3. A finding that may have an object gets an import attempt on the worklist (worklist.go).
 //  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
 //  5. One plan imports all the offers. That plan is never applied (import.go).
@@ -9,6 +9,8 @@
 //  7. Once it is ready (slowcreate.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
 //  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
+//
+// Each step moves a finding from one outcome to the next (outcome.go). docs/architecture.md has a diagram of those.
 //
 // An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
 //
@@ -141,9 +143,9 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			}
 		}
 	}
-	findings := func(j journal.Journal) []finding { return r.worklist.outcomes(triage(j, state)) }
+	findings := func(j journal.Journal) []finding { return r.worklist.withOutcomes(triage(j, state)) }
 	found := findings(j)
-	r.hasDestroyOnly = slices.ContainsFunc(found, func(f finding) bool { return f.DestroyOnly })
+	r.hasDestroyOnly = slices.ContainsFunc(found, finding.destroyOnly)
 	found = r.inTheWay(found)
 	stuck := stuck(found, r.StopOnUnknown)
 	changesNow := changes && len(stuck) == 0
@@ -171,8 +173,8 @@ func (r *Recovery) Due() bool { return r.due }
 // Unknown returns the creates whose objects may exist outside the state, after [Recovery.Recover].
 func (r *Recovery) Unknown() (entries []journal.Entry) {
 	for _, f := range r.findings {
-		if f.fate == result.FateUnknown {
-			entries = append(entries, f.Entry)
+		if f.fate() == result.FateUnknown {
+			entries = append(entries, f.encode())
 		}
 	}
 	return entries
@@ -212,13 +214,7 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 	if err != nil {
 		return err
 	}
-	findings := func(j journal.Journal) []finding {
-		found := slices.DeleteFunc(triage(j, state), func(f finding) bool { return f.savedAtStop })
-		for i, f := range found {
-			found[i] = f.abandoned()
-		}
-		return found
-	}
+	findings := func(j journal.Journal) []finding { return abandoned(triage(j, state)) }
 	r.report(findings(j), true)
 	return r.settle(ctx, findings, true)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -29,11 +30,12 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 	r.due = !changes && slices.ContainsFunc(found, finding.due)
 	doc.Due = r.due
 	for _, f := range begunFirst(found) {
-		if f.fate == result.FateRemade && !changes {
-			f.fate = result.FatePending
+		fate, made := f.fate(), f.outcome.object
+		if fate == result.FateRemade && !changes {
+			fate = result.FatePending
 		}
-		doc.Resources = append(doc.Resources, result.RecoveredResource{Address: f.Address, ID: f.PublicID(), Fate: f.fate, Tainted: f.tainted, Unfinished: f.unfinished})
-		names[f.fate] = append(names[f.fate], f.String())
+		doc.Resources = append(doc.Resources, result.RecoveredResource{Address: f.address, ID: f.entry.PublicID(), Fate: fate, Tainted: made.tainted, Unfinished: made.unfinished})
+		names[fate] = append(names[fate], f.String())
 	}
 	slices.SortStableFunc(doc.Resources, func(a, b result.RecoveredResource) int {
 		return slices.Index(byUrgency, a.Fate) - slices.Index(byUrgency, b.Fate)
@@ -74,14 +76,13 @@ func (r *Recovery) report(found []finding, changes bool) {
 			con.Warn(text, "resources", strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 		}
 	}
-	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run the command untaint with exec", func(f finding) bool { return f.tainted })
-	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.unfinished })
-	accepted := r.worklist.unmatchedReceipts()
-	missing := addresses(r.worklist.attempts, func(c *attempt) bool { return c.stage == absent && accepted[c] == nil })
+	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run the command untaint with exec", func(f finding) bool { return f.outcome.object.tainted })
+	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.outcome.object.unfinished })
+	missing := addresses(r.worklist.attempts, func(c *attempt) bool { return c.is(absent) })
 	if len(missing) > 0 {
 		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
 	}
-	repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.stage == repeatable })
+	repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.is(madeAgain) })
 	if len(repeated) > 0 {
 		con.Warn("an apply repeats the creates of these, which take over what came with their new VPC: that removes any rule or route that was added by hand meanwhile",
 			"resources", strings.Join(slices.Sorted(maps.Keys(repeated)), ", "))
@@ -96,26 +97,31 @@ func (r *Recovery) report(found []finding, changes bool) {
 		next = "the recovery could not settle it" + byHand
 	case r.due:
 		next = "the next apply, destroy or recover looks for them; `" + r.command + "` lists them"
-	case len(r.worklist.attempts) == 0 && slices.ContainsFunc(found, func(f finding) bool { return f.Search }):
+	case len(r.worklist.attempts) == 0 && slices.ContainsFunc(found, finding.inSearch):
 		next = "an apply creates them again unless its search finds them" + byHand
 	}
 	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and "+next)
 }
 
 func (f finding) String() string {
-	if id := f.PublicID(); id != "" {
-		return f.Address + " (ID " + id + ")"
+	if f.unseen && f.fate() == result.FateUnknown {
+		return f.address + " (not seen to begin)"
 	}
-	if f.Unseen && f.fate == result.FateUnknown {
-		return f.Address + " (not seen to begin)"
+	return withID(f.entry)
+}
+
+// withID returns the address of an entry, and its ID if that may be shown.
+func withID(e journal.Entry) string {
+	if id := e.PublicID(); id != "" {
+		return e.Address + " (ID " + id + ")"
 	}
-	return f.Address
+	return e.Address
 }
 
 // begunFirst moves the creates that were not seen to begin to the end. Most of those have made nothing.
 func begunFirst(found []finding) []finding {
-	begun := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.Unseen })
-	unseen := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return !f.Unseen })
+	begun := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.unseen })
+	unseen := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return !f.unseen })
 	return append(begun, unseen...)
 }
 
@@ -129,18 +135,21 @@ func (r *Recovery) blocked(stuck []finding) error {
 	f.Cause.Objects = r.questions(stuck)
 	var answers []string
 	for _, s := range stuck {
-		why := cmp.Or(s.obstacle, "it may exist, and --on-unknown is stop")
+		why := "it may exist, and --on-unknown is stop"
+		if s.is(asked) {
+			why = s.outcome.why
+		}
 		if r.cannotImport(s) {
 			why = "its provider cannot import this type"
 		}
-		for i, c := range s.candidates {
+		for i, c := range s.outcome.candidates {
 			separator := ", "
 			if i == 0 {
 				separator = "; it may be "
 			}
 			why += separator + c.importID + c.remark
 		}
-		f.Resources = append(f.Resources, result.ErrorResource{Address: s.Address, Summary: why})
+		f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
 		r.Steps.Console.Print(s.String() + ": " + why)
 		for _, line := range r.answersFor(s) {
 			r.Steps.Console.Print("  " + line)
@@ -149,21 +158,21 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	created := "has created"
 	next := "--import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it"
-	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate == result.FateUnknown }) {
+	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate() == result.FateUnknown }) {
 		created = "may have created"
 		next = "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
 	}
 	if r.cannotImport(stuck[0]) {
 		next = "--dismiss ADDRESS, " + dismissingCreates
 	}
-	if stuck[0].withheld != "" {
+	if stuck[0].outcome.cause == secretLost {
 		next = "--dismiss ADDRESS once you have deleted the object, so that an apply makes a new one, or --import ADDRESS=ID to accept it without its secret"
 	}
 	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that could not be recovered: %s: %s; answer with `%s`: %s",
 		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
-	if stuck[0].Undeletable != "" || stuck[0].savedAtStop { // the state has it, so no import helps
+	if stuck[0].outcome.cause == halfMade { // the state has it, so no import helps
 		f.Err = fmt.Errorf("no resource was changed, because an earlier run has left %s unfinished: %s; if you have deleted the object, run `%s --dismiss %s`",
-			stuck[0], stuck[0].obstacle, r.command, shell.Quote(stuck[0].Address))
+			stuck[0], stuck[0].outcome.why, r.command, shell.Quote(stuck[0].address))
 	}
 	refusals := slices.Compact(r.refusals)
 	for _, text := range refusals {
@@ -179,20 +188,20 @@ const dismissingCreates = "which creates it again; if that would make a second o
 
 // answersFor returns the commands that accept each candidate, and the one that rejects them all.
 func (r *Recovery) answersFor(f finding) (lines []string) {
-	if f.withheld != "" {
+	if f.outcome.cause == secretLost {
 		return []string{
-			"to get a new secret, delete the object, and then run: " + r.command + " --dismiss " + shell.Quote(f.Address),
-			"to accept the object without its " + f.LostSecret + ": " + r.command + " --import " + shell.Quote(f.Address+"="+f.withheld),
+			"to get a new secret, delete the object, and then run: " + r.command + " --dismiss " + shell.Quote(f.address),
+			"to accept the object without its " + f.outcome.object.lostSecret + ": " + r.command + " --import " + shell.Quote(f.address+"="+cmp.Or(f.outcome.object.importID, "ID")),
 		}
 	}
 	if r.cannotImport(f) {
-		return []string{"to dismiss it, " + dismissingCreates + ": " + r.command + " --dismiss " + shell.Quote(f.Address)}
+		return []string{"to dismiss it, " + dismissingCreates + ": " + r.command + " --dismiss " + shell.Quote(f.address)}
 	}
 	var ids []string
-	if len(f.candidates) == 0 && f.fate == result.FateUnknown && f.obstacle != "" {
-		lines = append(lines, "to accept an object, with the import ID that its provider documents: "+r.command+" --import "+shell.Quote(f.Address+"=ID"))
+	if len(f.outcome.candidates) == 0 && f.fate() == result.FateUnknown && f.is(asked) {
+		lines = append(lines, "to accept an object, with the import ID that its provider documents: "+r.command+" --import "+shell.Quote(f.address+"=ID"))
 	}
-	for _, c := range f.candidates {
+	for _, c := range f.outcome.candidates {
 		how := ""
 		id := c.importID
 		ids = append(ids, id)
@@ -200,10 +209,10 @@ func (r *Recovery) answersFor(f finding) (lines []string) {
 			how = ", with the import ID that its provider documents"
 			id = "ID"
 		}
-		lines = append(lines, "to accept "+c.importID+how+": "+r.command+" --import "+shell.Quote(f.Address+"="+id))
+		lines = append(lines, "to accept "+c.importID+how+": "+r.command+" --import "+shell.Quote(f.address+"="+id))
 	}
-	if f.fate == result.FateUnknown && f.obstacle != "" {
-		lines = append(lines, "to reject "+cmp.Or(strings.Join(ids, " and "), "all candidates")+": "+r.command+" --dismiss "+shell.Quote(f.Address))
+	if f.fate() == result.FateUnknown && f.is(asked) {
+		lines = append(lines, "to reject "+cmp.Or(strings.Join(ids, " and "), "all candidates")+": "+r.command+" --dismiss "+shell.Quote(f.address))
 	}
 	return lines
 }

@@ -35,6 +35,7 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 		return err
 	}
 	r.worklist.dropUnbegun(j, state)
+	r.worklist.conclude()
 	return nil
 }
 
@@ -49,13 +50,13 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	}
 	for _, a := range w.attempts {
 		finder.Types[a.kind()] = true
-		a.parents = w.graph.Dependencies(a.Address)
+		a.parents = w.graph.Dependencies(a.address)
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
 			finder.Types[builtIn.Parent] = true // so that the parents are read from the state
 		}
-		if w.graph.Lacks(a.Address) {
-			a.stage = unanswered
-			a.why = "the root no longer declares it: put it back for one run"
+		if w.graph.Lacks(a.address) {
+			a.refusal = "the root no longer declares it: put it back for one run"
+			a.end(unknown)
 		}
 	}
 	stored, err := w.readStored(state, finder.Types)
@@ -66,7 +67,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 		if err != nil {
 			break
 		}
-		if !slices.ContainsFunc(w.attempts, func(a *attempt) bool { return a.stage != inState }) {
+		if !slices.ContainsFunc(w.attempts, func(a *attempt) bool { return !a.inState() }) {
 			break
 		}
 		state, err = r.Pull(ctx) // a push picks its own serial
@@ -101,25 +102,25 @@ func (r *Recovery) Graph(ctx context.Context) (graph.Graph, error) {
 func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPlan, failed map[string]bool, stored []object.Stored) error {
 	w := &r.worklist
 	asked := slices.DeleteFunc(w.toSearch(), func(a *attempt) bool {
-		blockedByFailure := failed[address.WithoutKeys(a.Address)] || w.dependsOn(a.Address, failed)
+		blockedByFailure := failed[address.WithoutKeys(a.address)] || w.dependsOn(a.address, failed)
 		planNotSaved := p.changes == nil && len(failed) > 0
 		return blockedByFailure || planNotSaved // the next plan shows them
 	})
 	var creates []search.Create
 	for _, a := range asked {
-		change := p.changes[a.Address]
+		change := p.changes[a.address]
 		if len(change.After) == 0 || change.Imports {
 			continue
 		}
 		a.planned = change
 		if !a.useParent(stored, r.Resumption.HasCreated) {
-			creates = append(creates, search.Create{Change: change, ID: a.ID})
+			creates = append(creates, search.Create{Change: change, ID: a.entry.ID})
 		}
 	}
 	answers, err := finder.Find(ctx, creates)
 	for _, a := range asked {
-		if a.stage == unsearched {
-			a.useSearch(answers[a.Address], stored)
+		if a.is(sought) {
+			a.useSearch(answers[a.address], stored)
 		}
 	}
 	return err

@@ -14,40 +14,37 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 // withholdSecretless keeps out of the state the objects whose secret only the answer to their create had, such as
 // an access key. An apply would pass null on in place of that secret. A taint is no way out, because the secret
 // may be in use already.
 func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, imports importPlan, run step.RunFunc) error {
-	suspects := slices.DeleteFunc(slices.Clone(passed), func(a *attempt) bool { return !r.mayLoseSecret(imports.changes[a.Address]) })
+	suspects := slices.DeleteFunc(slices.Clone(passed), func(a *attempt) bool { return !r.mayLoseSecret(imports.changes[a.address]) })
 	if len(suspects) == 0 {
 		return nil
 	}
 	creates, err := r.planCreates(ctx, suspects, run)
 	if err != nil {
 		for _, a := range passed {
-			a.stage = offered // nothing is pushed
+			a.become(outcome{kind: offered}) // nothing is pushed
 		}
 		return err
 	}
 	for _, a := range suspects {
-		secret := lostSecret(imports.changes[a.Address], creates)
+		secret := lostSecret(imports.changes[a.address], creates)
 		switch {
 		case secret == "":
-		case a.WithoutSecret:
-			r.Steps.Console.Warn("this resource is imported without its secret, so any later apply passes on null in place of that attribute", "resource", a.Address, "attribute", secret)
+		case a.entry.WithoutSecret:
+			r.Steps.Console.Warn("this resource is imported without its secret, so any later apply passes on null in place of that attribute", "resource", a.address, "attribute", secret)
 		case r.Destroys:
-			a.LostSecret = secret
-			a.DestroyOnly = true
+			a.become(outcome{kind: imported, object: provenObject{lostSecret: secret}})
 		default:
-			a.stage = secretless
-			a.LostSecret = secret
-			a.why = "an import cannot read its " + secret + ", so an apply would pass on null in place of that secret"
-			if _, shown := creates.changes[a.Address]; !shown {
-				a.why = "the plan that would show whether an import loses its " + secret + " has failed, so run the command again before you delete anything"
+			why := "an import cannot read its " + secret + ", so an apply would pass on null in place of that secret"
+			if _, shown := creates.changes[a.address]; !shown {
+				why = "the plan that would show whether an import loses its " + secret + " has failed, so run the command again before you delete anything"
 			}
+			a.become(question(secretLost, why).about(provenObject{importID: a.offer.ImportID, lostSecret: secret}))
 		}
 	}
 	return nil
@@ -56,7 +53,7 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 // inTheWay returns the findings that matter to this run. For a destroy or the plan of one, it leaves out the objects
 // that are in the state without their lost secret, because a destroy does not need that secret.
 func (r *Recovery) inTheWay(found []finding) []finding {
-	return slices.DeleteFunc(found, func(f finding) bool { return r.Destroys && f.DestroyOnly && f.fate == result.FatePending })
+	return slices.DeleteFunc(found, func(f finding) bool { return r.Destroys && f.destroyOnly() && f.is(asked) })
 }
 
 // forgetDestroyed ends the questions about lost secrets once a destroy has taken their objects.
@@ -72,19 +69,19 @@ func (r *Recovery) forgetDestroyed(ctx context.Context) {
 // mayLoseSecret reports whether the root may refer to a sensitive attribute that the import has left empty. Only then
 // does the recovery need a further plan. It also searches the root's text, because the import's plan omits a reference
 // if the null value changes no output, or if it makes a resource fail.
-func (r *Recovery) mayLoseSecret(imported object.Change) bool {
-	return slices.ContainsFunc(imported.EmptySecrets(), func(name string) bool {
-		return imported.Uses(name) || r.Root.Mentions(regexp.MustCompile(`[."]`+regexp.QuoteMeta(name)+`\b`))
+func (r *Recovery) mayLoseSecret(change object.Change) bool {
+	return slices.ContainsFunc(change.EmptySecrets(), func(name string) bool {
+		return change.Uses(name) || r.Root.Mentions(regexp.MustCompile(`[."]`+regexp.QuoteMeta(name)+`\b`))
 	})
 }
 
 // lostSecret returns an attribute that the root refers to and that an import has lost, or "" if there is none. What
 // the plan of the creates has failed to rule out counts as lost.
-func lostSecret(imported object.Change, creates importPlan) string {
-	create, shown := creates.changes[imported.Address]
-	lost := imported.EmptySecrets()
+func lostSecret(change object.Change, creates importPlan) string {
+	create, shown := creates.changes[change.Address]
+	lost := change.EmptySecrets()
 	if shown {
-		lost = create.LostSecrets(imported.Before)
+		lost = create.LostSecrets(change.Before)
 	}
 	for _, name := range lost {
 		if create.Uses(name) || !shown || len(creates.errors) > 0 {
@@ -118,7 +115,7 @@ func (r *Recovery) planCreates(ctx context.Context, wanted []*attempt, run step.
 
 // warnOfStaleSecrets names the imports that keep a secret which an apply makes again.
 func (r *Recovery) warnOfStaleSecrets(in acceptedImports, p importPlan) {
-	kept := addresses(in.attempts, func(a *attempt) bool { return !a.tainted })
+	kept := addresses(in.attempts, func(a *attempt) bool { return !a.outcome.object.tainted })
 	for _, stale := range object.StaleSecrets(p.changes, kept) {
 		r.Steps.Console.Warn(stale.String())
 		r.Steps.Console.Alert("SecretsDiffer", stale.String())

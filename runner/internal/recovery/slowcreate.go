@@ -9,7 +9,6 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
-	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
@@ -31,7 +30,7 @@ func (w *worklist) hasOtherInputs(at string) bool {
 	if a := w.byAddress[at]; a != nil {
 		return !a.sameInputs
 	}
-	return slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.Address == at && !s.sameInputs })
+	return slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.address == at && !s.sameInputs })
 }
 
 // unreadable returns the IDs of the cut-off creates whose objects a plan has failed to read, by address. The provider's
@@ -40,13 +39,13 @@ func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string
 	ids := map[string]string{}
 	for _, a := range offers {
 		isOurs := a.receipt != nil || !a.inFlight()
-		if a.cutOff() && isOurs && !p.changes[a.Address].Imports {
-			ids[a.Address], _, _ = strings.Cut(a.offer.ImportID, "@") // without its region
+		if a.cutOff() && isOurs && !p.changes[a.address].Imports {
+			ids[a.address], _, _ = strings.Cut(a.offer.ImportID, "@") // without its region
 		}
 	}
 	for _, s := range w.stopped {
-		if w.undecidedStops()[s.Address] && p.hides(s) {
-			ids[s.Address] = s.storedID
+		if w.undecidedStops()[s.address] && p.hides(s) {
+			ids[s.address] = s.storedID
 		}
 	}
 	return ids
@@ -87,8 +86,8 @@ func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first im
 	again := func() (importPlan, error) { return r.planImports(ctx, passed, run) }
 	began := map[string]time.Time{}
 	for _, a := range passed {
-		if a.cutOff() && !first.changes[a.Address].Alters("spec") { // the new values may be the fix for a stuck workload
-			began[a.Address] = cmp.Or(a.Began, time.Now())
+		if a.cutOff() && !first.changes[a.address].Alters("spec") { // the new values may be the fix for a stuck workload
+			began[a.address] = cmp.Or(a.entry.Began, time.Now())
 		}
 	}
 	last, err := r.awaitCreates(ctx, began, first, again)
@@ -96,18 +95,16 @@ func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first im
 		last, err = r.awaitReady(ctx, addresses(passed, (*attempt).cutOff), last, again)
 	}
 	for _, a := range passed {
-		now := last.changes[a.Address]
-		isAnother := now.Before.ID() != "" && !object.Same(a.kind(), first.changes[a.Address].Before, now.Before)
+		now := last.changes[a.address]
+		isAnother := now.Before.ID() != "" && !object.Same(a.kind(), first.changes[a.address].Before, now.Before)
 		switch {
 		case err != nil || !now.Imports || (a.cutOff() && isAnother):
-			a.stage = offered // the next round judges it again
-			r.Waits.ForgetWorkload(a.Address)
-		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.Address]):
-			a.stage = doubtful
-			a.why = unconfirmedSuccessor + " and accept it, or delete it and reject it"
-			a.answer.Candidates = []search.Candidate{a.offer}
+			a.become(outcome{kind: offered}) // the next round judges it again
+			r.Waits.ForgetWorkload(a.address)
+		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.address]):
+			a.askToChoose(unconfirmedSuccessor+" and accept it, or delete it and reject it", a.offer)
 		}
-		a.neverEnded = a.neverEnded || first.statuses[a.Address].NeverReady()
+		a.neverEnded = a.neverEnded || first.statuses[a.address].NeverReady()
 	}
 	return last, err
 }

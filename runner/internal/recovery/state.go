@@ -9,7 +9,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 // Pull returns the state in the backend.
@@ -83,7 +82,7 @@ func (r *Recovery) edit(ctx context.Context, change func(*tfstate.Document)) err
 // forgetHalfDone removes what lives only in the state and was saved before its provisioners had ended,
 // so that they run again.
 func (r *Recovery) forgetHalfDone(ctx context.Context, found []finding) error {
-	halfDone := addresses(found, func(f finding) bool { return f.fate == result.FateRemade && f.occupied })
+	halfDone := addresses(found, finding.awaitsRemoval)
 	if len(halfDone) == 0 {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -24,11 +23,12 @@ type stoppedCreate struct {
 	receipts      []*receipt // of its run
 	sameInputs    bool       // see [attempt]
 	toBeDestroyed bool       // this run is a destroy
+	waitFailed    bool       // the create has not failed because of the stop
 }
 
 // isProven reports whether the stopped run has provably made the object that a plan has refreshed.
 func (s *stoppedCreate) isProven(p importPlan) bool {
-	change := p.changes[s.Address]
+	change := p.changes[s.address]
 	if provider.SucceedsAtStop(change.Type) { // the provider itself has said so
 		return len(change.Before) > 0
 	}
@@ -37,45 +37,47 @@ func (s *stoppedCreate) isProven(p importPlan) bool {
 
 // hides reports whether a plan has failed before it got to an object.
 func (p importPlan) hides(s *stoppedCreate) bool {
-	_, shown := p.changes[s.Address]
+	_, shown := p.changes[s.address]
 	return !shown && len(p.errors) > 0
 }
 
 // conclude decides from a plan whether the taint goes.
 func (s *stoppedCreate) conclude(p importPlan) {
-	change := p.changes[s.Address]
+	change := p.changes[s.address]
 	switch {
 	case p.hides(s):
-		s.obstacle = "a stop has left it tainted, and the plan that would show whether it is complete has failed: " +
-			"correct that and run again, or keep the object with exec untaint; after --import or --dismiss an apply replaces it"
+		s.become(question(halfMade, "a stop has left it tainted, and the plan that would show whether it is complete has failed: "+
+			"correct that and run again, or keep the object with exec untaint; after --import or --dismiss an apply replaces it"))
 	case !s.isProven(p) || len(change.After)+len(change.Unknown) == 0:
-		s.fate = "" // it is an ordinary tainted object, or the root no longer wants it
+		s.become(outcome{kind: madeAgain}) // it is an ordinary tainted object, or the root no longer wants it
 	default:
-		s.concludeProven(change, p.statuses[s.Address])
+		status := p.statuses[s.address]
+		// The kubernetes provider cancels no wait, so its error was the create's own, although it came after the signal.
+		wait, _ := provider.WaitOf(change.Type)
+		s.waitFailed = wait.IsOn(change.After) && status.Phase != provider.Ready
+		if s.waitFailed {
+			status.Phase = provider.Failed
+		}
+		s.become(s.judgeProven(change, status))
 	}
 }
 
-func (s *stoppedCreate) concludeProven(change object.Change, status provider.Status) {
-	// The kubernetes provider cancels no wait, so its error was the create's own, although it came after the signal.
-	wait, _ := provider.WaitOf(change.Type)
-	s.Failed = wait.IsOn(change.After) && status.Phase != provider.Ready
+func (s *stoppedCreate) judgeProven(change object.Change, status provider.Status) outcome {
 	defect := s.defect(change, status)
-	s.tainted = defect != ""
-	s.Undeletable = undeletable(change.Type, defect, change.Before)
+	made := provenObject{found: true, tainted: defect != "", undeletable: undeletable(change.Type, defect, change.Before)}
 	switch {
-	case s.Undeletable != "":
-		s.obstacle = s.adviceOnUndeletable()
+	case made.undeletable != "":
+		return askAboutUndeletable(s.address, made)
 	case !s.endangersPredecessor(change, status):
-		s.fate = result.FateFound
-		s.unfinished = !s.tainted
+		made.unfinished = !made.tainted
 	case s.toBeDestroyed:
-		s.fate = result.FateFound
-		s.tainted = true
+		made.tainted = true
 	case provider.SucceedsAtStop(change.Type):
-		s.obstacle = unconfirmedSuccessor + ", and dismiss the resource"
+		return question(halfMade, unconfirmedSuccessor+", and dismiss the resource")
 	default:
-		s.obstacle = unconfirmedSuccessor + ", and run " + failure.UntaintCommand(s.Address) + "; if you dismiss the resource instead, an apply replaces the new object"
+		return question(halfMade, unconfirmedSuccessor+", and run "+failure.UntaintCommand(s.address)+"; if you dismiss the resource instead, an apply replaces the new object")
 	}
+	return outcome{kind: imported, object: made}
 }
 
 // keepStopped waits for the objects of the stopped creates, removes the taint from those that are complete, and
@@ -102,9 +104,9 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	began := map[string]time.Time{}
 	for _, s := range stopped {
 		// The plan of a replacement also shows a value as altered that the server only spells differently.
-		isCorrected := !s.sameInputs && p.changes[s.Address].Alters("spec")
-		if proven[s.Address] && !isCorrected {
-			began[s.Address] = s.Began
+		isCorrected := !s.sameInputs && p.changes[s.address].Alters("spec")
+		if proven[s.address] && !isCorrected {
+			began[s.address] = s.entry.Began
 		}
 	}
 	p, err = r.awaitCreates(ctx, began, p, look)
@@ -118,14 +120,14 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	for _, s := range stopped {
 		s.toBeDestroyed = r.Op == naming.Destroy
 		s.conclude(p)
-		if s.Failed {
-			r.Waits.FailWorkload(s.Address)
+		if s.waitFailed {
+			r.Waits.FailWorkload(s.address)
 		}
 	}
 	if err := r.Waits.RecordFailedCreates(ctx); err != nil {
 		return state, err
 	}
-	found := addresses(stopped, func(s *stoppedCreate) bool { return s.fate == result.FateFound || s.tainted })
+	found := addresses(stopped, func(s *stoppedCreate) bool { return s.is(imported) || s.outcome.object.tainted })
 	if len(found) == 0 {
 		return state, nil
 	}
@@ -138,8 +140,8 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	if refreshed, err := tfstate.Edit(inPlan); err == nil {
 		doc.Refresh(found, refreshed)
 	}
-	doc.Taint(addresses(stopped, func(s *stoppedCreate) bool { return s.tainted })) // for [provider.SucceedsAtStop]
-	doc.Untaint(addresses(stopped, func(s *stoppedCreate) bool { return found[s.Address] && !s.tainted }))
+	doc.Taint(addresses(stopped, func(s *stoppedCreate) bool { return s.outcome.object.tainted })) // for [provider.SucceedsAtStop]
+	doc.Untaint(addresses(stopped, func(s *stoppedCreate) bool { return found[s.address] && !s.outcome.object.tainted }))
 	if err := r.push(ctx, doc.After(state)); err != nil {
 		return state, err
 	}
@@ -148,5 +150,5 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 
 // undecidedStops returns the addresses of the stopped creates that no plan has decided on.
 func (w *worklist) undecidedStops() map[string]bool {
-	return addresses(w.stopped, func(s *stoppedCreate) bool { return s.fate == result.FatePending && s.obstacle == "" })
+	return addresses(w.stopped, (*stoppedCreate).open)
 }

@@ -50,7 +50,7 @@ func TestWhichTaintGoes(t *testing.T) {
 		kept := false
 		for _, s := range newWorklist(j, triage(j, state), state, func(string) string { return "" }).stopped {
 			s.conclude(importPlan{changes: map[string]object.Change{at: f.change}, statuses: map[string]provider.Status{at: {Phase: f.phase}}})
-			kept = s.fate == result.FateFound && !s.tainted
+			kept = s.fate() == result.FateFound && !s.outcome.object.tainted
 		}
 		if kept != tt.kept {
 			t.Errorf("%s: kept %t", name, kept)
@@ -69,9 +69,9 @@ func TestAFailedPlanCostsNoReceipt(t *testing.T) {
 	w := newWorklist(j, triage(j, state), state, func(string) string { return "" })
 	w.stopped[0].conclude(importPlan{errors: []runtime.Diagnostic{{}}})
 	w.spend([]object.Stored{{Address: at, Attributes: attributes{"id": "1"}}})
-	found := w.outcomes(triage(j, state))
+	found := concluded(&w, triage(j, state))
 	j.Runs[0] = settled(w.withoutSpent(run), found, false)
-	if len(stuck(found, false)) != 1 || !triage(j, state)[0].savedAtStop {
+	if len(stuck(found, false)) != 1 || !triage(j, state)[0].awaitsUntaint() {
 		t.Errorf("want that the run stops, and the next one looks again: %s", journal.Encode(j))
 	}
 }

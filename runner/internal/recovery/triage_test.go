@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-func TestJudge(t *testing.T) {
+func TestDecode(t *testing.T) {
 	type entry = journal.Entry
 	const created, started, pending, unknown = journal.Created, journal.Started, result.FatePending, result.FateUnknown
 	state := tfstate.File{Lineage: "l", Instances: map[string][]tfstate.Instance{"vm.used": {{ID: "old"}}}}
@@ -40,8 +40,10 @@ func TestJudge(t *testing.T) {
 		"taken by that destroy":      {entry: entry{Address: "vm.free", Status: created, ID: "new", LostSecret: "key", DestroyOnly: true}},
 		"only named like one":        {entry: entry{Address: "module.random_a.vm.random_b", Status: created, ID: "new"}, fate: pending},
 	} {
-		if got := judge(tt.run, tt.entry, state); got.fate != tt.fate || (got.obstacle != "") != tt.blocked {
-			t.Errorf("%s: fate %q, obstacle %q; want %q, %t", name, got.fate, got.obstacle, tt.fate, tt.blocked)
+		got, needsCare := decode(tt.run, tt.entry, state)
+		isRight := got.fate() == tt.fate && got.is(asked) == tt.blocked
+		if needsCare != (tt.fate != "") || (needsCare && !isRight) {
+			t.Errorf("%s: needs care: %t, fate %q, %+v; want %q, %t", name, needsCare, got.fate(), got.outcome, tt.fate, tt.blocked)
 		}
 	}
 }
@@ -49,7 +51,7 @@ func TestJudge(t *testing.T) {
 func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [
 		{"index_key": 0, "attributes": {"id": "right"}}, {"index_key": 1, "attributes": {"id": "somebody else's"}}]}]}`
-	wanted := acceptedImports{attempts: []*attempt{{finding: finding{Entry: journal.Entry{Address: "vm.a[0]"}}}}}
+	wanted := acceptedImports{attempts: []*attempt{{finding: findingOf(journal.Entry{Address: "vm.a[0]"})}}}
 	next, err := withImports(tfstate.File{Lineage: "l", Serial: 3}, []byte(inPlan), wanted)
 	if err != nil || next.Objects() != 1 || !next.Has("vm.a[0]", "right") || next.Serial != 4 || next.Lineage != "l" {
 		t.Errorf("%s, %v", next.Bytes, err)
@@ -64,7 +66,7 @@ func TestImportOfAnotherObjectIsDropped(t *testing.T) {
 func TestImportAndTaintAreOneWrite(t *testing.T) {
 	inPlan := `{"version": 4, "resources": [{"mode": "managed", "type": "vm", "name": "a", "instances": [{"attributes": {"id": "1"}}]}]}`
 	for _, provisioning := range []bool{false, true} {
-		passed := []*attempt{{finding: finding{Entry: journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning}}}}
+		passed := []*attempt{{finding: findingOf(journal.Entry{Address: "vm.a", ID: "1", Provisioning: provisioning})}}
 		next, err := withImports(tfstate.File{}, []byte(inPlan), new(worklist).accept(passed, importPlan{}))
 		if err != nil || strings.Contains(string(next.Bytes), "tainted") != provisioning {
 			t.Errorf("provisioning %t: %s, %v", provisioning, next.Bytes, err)
@@ -74,7 +76,7 @@ func TestImportAndTaintAreOneWrite(t *testing.T) {
 
 func TestObstacleShowsNoGeneratedValue(t *testing.T) {
 	state := tfstate.File{Instances: map[string][]tfstate.Instance{"random_string.a": {{ID: "hunter2"}}}}
-	if text := obstacle(journal.Run{}, journal.Entry{Address: "random_string.a", ImportID: "x"}, state); text == "" || strings.Contains(text, "hunter2") {
+	if text := whyUnimportable(journal.Run{}, journal.Entry{Address: "random_string.a", ImportID: "x"}, state); text == "" || strings.Contains(text, "hunter2") {
 		t.Errorf("obstacle %q", text)
 	}
 }

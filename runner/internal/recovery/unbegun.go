@@ -26,15 +26,15 @@ func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
 	}
 	unmatched := w.unmatchedReceipts()
 	for _, a := range w.attempts {
-		madeNothing := a.stage == absent && unmatched[a] == nil
-		a.neverEnded = a.neverEnded || madeNothing || a.Failed
+		madeNothing := a.is(absent) && unmatched[a] == nil
+		a.neverEnded = a.neverEnded || madeNothing || a.entry.Failed
 	}
 	for dropped := true; dropped; {
 		dropped = false
 		for _, a := range w.attempts {
-			hasNoTrace := a.Unseen && (a.stage == unsearched || a.stage == unanswered) && !w.hasFittingReceipt(a)
+			hasNoTrace := a.unseen && (a.is(sought) || a.is(unknown)) && !w.hasFittingReceipt(a)
 			if hasNoTrace && a.sameInputs && w.waitedInVain(a, instances) {
-				a.stage = absent
+				a.end(absent)
 				a.neverEnded = true
 				dropped = true
 			}
@@ -51,14 +51,14 @@ func (w *worklist) hasFittingReceipt(a *attempt) bool {
 // that instance. A resource without instances passes no dependency on.
 func (w *worklist) waitedInVain(a *attempt, instances map[string][]string) bool {
 	awaited := func(resource string) []string {
-		return slices.DeleteFunc(slices.Clone(instances[resource]), func(at string) bool { return address.InOtherModuleInstance(at, a.Address) })
+		return slices.DeleteFunc(slices.Clone(instances[resource]), func(at string) bool { return address.InOtherModuleInstance(at, a.address) })
 	}
 	exists := func(resource string) bool { return len(awaited(resource)) > 0 }
 	mayHaveEnded := func(at string) bool {
 		other := w.byAddress[at]
 		return other == nil || other.run != a.run || !other.neverEnded
 	}
-	return slices.ContainsFunc(w.graph.DependenciesThrough(a.Address, exists), func(resource string) bool {
+	return slices.ContainsFunc(w.graph.DependenciesThrough(a.address, exists), func(resource string) bool {
 		return exists(resource) && !slices.ContainsFunc(awaited(resource), mayHaveEnded)
 	})
 }

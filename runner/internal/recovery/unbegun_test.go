@@ -19,39 +19,39 @@ func TestWhatCannotHaveBegunIsDropped(t *testing.T) {
 	const vpc, subnet, vm = "module.m[0].aws_vpc.a", "module.m[0].aws_subnet.b", "module.m[0].aws_vm.c"
 	const otherVPC = "module.m[1].aws_vpc.a"
 	for name, tt := range map[string]struct {
-		stages  map[string]stage
-		vary    func(*worklist)
-		dropped bool
+		outcomes map[string]outcomeKind
+		vary     func(*worklist)
+		dropped  bool
 	}{
-		"its parent does not exist":  {stages: map[string]stage{subnet: absent}, dropped: true},
-		"nor its parent's parent":    {stages: map[string]stage{vpc: absent, subnet: unsearched, otherVPC: inState}, dropped: true},
-		"its parent may exist":       {stages: map[string]stage{subnet: unanswered}},
-		"its parent was found":       {stages: map[string]stage{subnet: inState}},
-		"another module instance":    {stages: map[string]stage{otherVPC: absent, subnet: unsearched}},
-		"one of two parents exists":  {stages: map[string]stage{subnet + "[0]": inState, subnet + "[1]": absent}},
-		"a parent without instances": {stages: map[string]stage{vpc: absent}},
-		"it was seen to begin":       {stages: map[string]stage{subnet: absent}, vary: func(w *worklist) { w.byAddress[vm].Unseen = false }},
-		"the root has changed":       {stages: map[string]stage{subnet: absent}, vary: func(w *worklist) { w.byAddress[vm].sameInputs = false }},
-		"a receipt fits": {stages: map[string]stage{subnet: absent}, vary: func(w *worklist) {
+		"its parent does not exist":  {outcomes: map[string]outcomeKind{subnet: absent}, dropped: true},
+		"nor its parent's parent":    {outcomes: map[string]outcomeKind{vpc: absent, subnet: sought, otherVPC: imported}, dropped: true},
+		"its parent may exist":       {outcomes: map[string]outcomeKind{subnet: unknown}},
+		"its parent was found":       {outcomes: map[string]outcomeKind{subnet: imported}},
+		"another module instance":    {outcomes: map[string]outcomeKind{otherVPC: absent, subnet: sought}},
+		"one of two parents exists":  {outcomes: map[string]outcomeKind{subnet + "[0]": imported, subnet + "[1]": absent}},
+		"a parent without instances": {outcomes: map[string]outcomeKind{vpc: absent}},
+		"it was seen to begin":       {outcomes: map[string]outcomeKind{subnet: absent}, vary: func(w *worklist) { w.byAddress[vm].unseen = false }},
+		"the root has changed":       {outcomes: map[string]outcomeKind{subnet: absent}, vary: func(w *worklist) { w.byAddress[vm].sameInputs = false }},
+		"a receipt fits": {outcomes: map[string]outcomeKind{subnet: absent}, vary: func(w *worklist) {
 			w.receipts = receiptsOf(journal.Run{ID: "1", Receipts: []journal.Receipt{{Provider: "aws", Type: "aws_vm"}}})
 		}},
 	} {
 		run := journal.Run{ID: "1", Busy: true, Inputs: "same", Entries: []journal.Entry{{Address: vm, Status: journal.Planned}}}
-		for at := range tt.stages {
+		for at := range tt.outcomes {
 			run.Entries = append(run.Entries, journal.Entry{Address: at, Status: journal.Planned})
 		}
 		j := journal.Journal{Runs: []journal.Run{run}}
 		found := triage(j, tfstate.File{})
 		w := newWorklist(j, found, tfstate.File{}, func(string) string { return "same" })
 		w.graph = g
-		for at, reached := range tt.stages {
-			w.byAddress[at].stage = reached
+		for at, reached := range tt.outcomes {
+			w.byAddress[at].become(outcome{kind: reached})
 		}
 		if tt.vary != nil {
 			tt.vary(&w)
 		}
 		w.dropUnbegun(j, tfstate.File{})
-		named := slices.ContainsFunc(w.outcomes(found), func(f finding) bool { return f.Address == vm })
+		named := slices.ContainsFunc(concluded(&w, found), func(f finding) bool { return f.address == vm })
 		if named == tt.dropped {
 			t.Errorf("%s: named %t", name, named)
 		}

@@ -14,7 +14,7 @@ type likeness [3]int
 // group plans. A value that the object lacks says nothing, since the object may be unfinished.
 func (a *attempt) likeness(planned, traits object.Traits, allAccepted bool) likeness {
 	begun := 1
-	if a.Unseen {
+	if a.unseen {
 		begun = 0
 	}
 	if a.create == nil {
@@ -45,7 +45,7 @@ func (g *group) rate() [][]likeness {
 			planned[i] = a.create.Traits()
 			maps.Copy(plannedByAny, planned[i])
 		}
-		if !a.Unseen {
+		if !a.unseen {
 			begun++
 		}
 	}

@@ -9,25 +9,26 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/journal"
-	"github.com/captf/captf-runner/runner/result"
 )
 
-// worklist has the attempts of a run, and decides in which order they are dealt with. It does no I/O.
+// worklist has all that one recovery tries to import. It decides what the next plan imports and what the next
+// search looks for, and judges what a plan has shown. It does no I/O.
 type worklist struct {
 	attempts  []*attempt
 	byAddress map[string]*attempt
 	graph     graph.Graph
 	receipts  []*receipt
 	stopped   []*stoppedCreate
-	made      map[string]map[string]string // [attempt.made] of each run that has attempts
-	// lost has what killed runs have or may have created and the state lacked, by resource.
+	made      map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
+	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
-	unfinished bool // the rounds were used up
+	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
 }
 
-// newWorklist returns an attempt for each object to import or to look for. inputs returns the
-// [journal.Run.Inputs] that a run would have had with today's root.
+// newWorklist opens an attempt for each finding that has an object to import or to look for. inputs returns the
+// digest of today's root and variables as a given run would have recorded it, to tell whether they have changed.
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
 	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}}
 	for _, run := range j.Runs {
@@ -37,26 +38,20 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 			if f.run != run.ID {
 				continue
 			}
-			if f.savedAtStop {
-				id, _ := state.Current(f.Address)
+			if f.awaitsUntaint() {
+				id, _ := state.Current(f.address)
 				w.stopped = append(w.stopped, &stoppedCreate{finding: f, storedID: id, receipts: receiptsOf(run), sameInputs: sameInputs})
 				continue
 			}
-			_, occupied := state.Current(f.Address)
-			stateLacksIt := !occupied || f.importable() || f.Search
-			if f.Begun() && stateLacksIt {
-				resource := address.WithoutKeys(f.Address)
+			_, occupied := state.Current(f.address)
+			needsAttempt := f.importable() || f.inSearch()
+			wasBegun := f.known != notBegun && !f.unseen
+			if wasBegun && (!occupied || needsAttempt) {
+				resource := address.WithoutKeys(f.address)
 				w.lost[resource] = append(w.lost[resource], f)
 			}
-			a := &attempt{finding: f, stage: unsearched, made: made, sameInputs: sameInputs, started: run.Started, tried: map[string]bool{}}
-			if f.importable() && cmp.Or(f.ImportID, f.ID) != "" {
-				a.stage = offered
-				a.offer.ImportID = cmp.Or(f.ImportID, f.ID)
-			}
-			if f.importable() || f.Search {
-				w.attempts = append(w.attempts, a)
-				w.byAddress[f.Address] = a
-				w.made[run.ID] = made
+			if needsAttempt {
+				w.add(&attempt{finding: f, made: made, sameInputs: sameInputs, started: run.Started, tried: map[string]bool{}})
 			}
 		}
 		if w.made[run.ID] != nil {
@@ -66,8 +61,20 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 	return w
 }
 
+// add opens an attempt. If the journal has the ID of its object, that is the first offer.
+func (w *worklist) add(a *attempt) {
+	w.attempts = append(w.attempts, a)
+	w.byAddress[a.address] = a
+	w.made[a.run] = a.made
+	if id := cmp.Or(a.entry.ImportID, a.entry.ID); a.known == exists && id != "" {
+		a.makeOffer(search.Candidate{ImportID: id}, nil)
+	} else {
+		a.become(outcome{kind: sought})
+	}
+}
+
 func (w *worklist) attemptOf(f finding) *attempt {
-	if a := w.byAddress[f.Address]; a != nil && a.run == f.run {
+	if a := w.byAddress[f.address]; a != nil && a.run == f.run {
 		return a
 	}
 	return nil
@@ -78,7 +85,7 @@ func (w *worklist) resources(match func(*attempt) bool) map[string]bool {
 	all := map[string]bool{}
 	for _, a := range w.attempts {
 		if match(a) {
-			all[address.WithoutKeys(a.Address)] = true
+			all[address.WithoutKeys(a.address)] = true
 		}
 	}
 	return all
@@ -99,12 +106,13 @@ func (w *worklist) dependsOn(at string, resources map[string]bool) bool {
 	return len(resources) > 0 && slices.ContainsFunc(w.graph.Dependencies(at), func(r string) bool { return resources[r] })
 }
 
-// lostSetting returns a resource that the state lacks, and from which the provider of an attempt is
-// configured, or nil. Without its settings a provider may talk to another cluster or account.
+// lostSetting returns a lost resource that the attempt's provider takes its configuration from, such as the cluster of
+// a kubernetes provider, or nil. The attempt has to wait until that resource is recovered, because without those
+// values the provider may talk to another cluster or account.
 func (w *worklist) lostSetting(a *attempt) *finding {
-	for _, resource := range w.graph.ProviderDependencies(a.Address) {
+	for _, resource := range w.graph.ProviderDependencies(a.address) {
 		for _, f := range w.lost[resource] {
-			if own := w.attemptOf(f); own == nil || own.stage != inState {
+			if own := w.attemptOf(f); own == nil || !own.inState() {
 				return &f
 			}
 		}
@@ -114,19 +122,20 @@ func (w *worklist) lostSetting(a *attempt) *finding {
 
 // offers returns the attempts whose offer the next plan imports.
 func (w *worklist) offers() []*attempt {
-	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool { return a.stage != offered || w.lostSetting(a) != nil })
+	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool { return !a.is(offered) || w.lostSetting(a) != nil })
 }
 
-// toSearch returns the attempts to search for now. A plan shows the arguments of a create only once the
-// state has all that it depends on, and a create cannot have begun before that existed.
+// toSearch returns the attempts to search for now. The search needs a resource's arguments, which a plan shows only
+// once the attempts of its dependencies have ended. A create that was not seen to begin is searched for only if the
+// state has all its dependencies, because it cannot have begun without them.
 func (w *worklist) toSearch() []*attempt {
 	open := w.resources((*attempt).open)
-	notInState := w.resources(func(a *attempt) bool { return a.stage != inState })
+	notInState := w.resources(func(a *attempt) bool { return !a.inState() })
 	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool {
-		if a.stage != unsearched || w.hasReceiptToTry(a) || w.lostSetting(a) != nil {
+		if !a.is(sought) || w.hasReceiptToTry(a) || w.lostSetting(a) != nil {
 			return true
 		}
-		awaitsDependency := w.dependsOn(a.Address, open) || (a.Unseen && w.dependsOn(a.Address, notInState))
+		awaitsDependency := w.dependsOn(a.address, open) || (a.unseen && w.dependsOn(a.address, notInState))
 		return awaitsDependency
 	})
 }
@@ -136,16 +145,16 @@ func (w *worklist) hasWork() bool {
 	return len(w.offers()) > 0 || len(w.toSearch()) > 0 || w.needsPreview()
 }
 
-// judge concludes the offers on which a plan has a verdict, and returns the resources with one that
-// was not taken. What depends on those stays offered: the runtime has not tried it, or has compared it
-// with the wrong object's values.
+// judge checks the object that a plan has imported for each offer, and moves the attempt on. It returns the resources
+// for which an offer was refused. An offer that depends on such a resource waits for the next plan, because
+// the runtime has either skipped it or planned it with the values of the wrong object.
 func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored) (failed map[string]bool) {
 	verdicts := map[*attempt]verdict{}
 	var passed []object.Stored
 	w.learn(p, offers)
 	groups := w.groups()
 	for _, a := range offers {
-		change := p.changes[a.Address]
+		change := p.changes[a.address]
 		switch {
 		case change.Imports:
 			proven := w.prove(a, p, groups)
@@ -154,10 +163,10 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 			}
 			verdicts[a] = a.check(change, proven, stored)
 			if verdicts[a].why == "" {
-				passed = append(passed, object.Stored{Address: a.Address, Attributes: change.Before})
+				passed = append(passed, object.Stored{Address: a.address, Attributes: change.Before})
 			}
-		case p.changes != nil || !p.read[a.Address] || p.missing(a.Address):
-			verdicts[a] = a.unimported(p.missing(a.Address))
+		case p.changes != nil || !p.read[a.address] || p.missing(a.address):
+			verdicts[a] = a.unimported(p.missing(a.address))
 		}
 	}
 	if len(verdicts) == 0 { // there is no plan, and no single import is to blame
@@ -171,18 +180,18 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 	}
 	failed = map[string]bool{}
 	for a, v := range verdicts {
-		o := p.changes[a.Address].Before
-		others := slices.DeleteFunc(slices.Clone(byID[o.ID()]), func(s object.Stored) bool { return s.Address == a.Address })
+		o := p.changes[a.address].Before
+		others := slices.DeleteFunc(slices.Clone(byID[o.ID()]), func(s object.Stored) bool { return s.Address == a.address })
 		rival := a.holder(o, others)
 		if v.why == "" && rival != "" {
 			verdicts[a] = verdict{why: "the same object also fits " + rival}
 		}
 		if verdicts[a].why != "" {
-			failed[address.WithoutKeys(a.Address)] = true
+			failed[address.WithoutKeys(a.address)] = true
 		}
 	}
 	for a, v := range verdicts {
-		if !w.dependsOn(a.Address, failed) {
+		if !w.dependsOn(a.address, failed) {
 			a.conclude(v)
 		}
 	}
@@ -190,88 +199,15 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 	return failed
 }
 
-// outcomes returns the findings as their attempts have left them.
-func (w *worklist) outcomes(found []finding) (left []finding) {
-	accepted := w.unmatchedReceipts()
-	for _, f := range found {
-		f = w.outcome(f, accepted[w.attemptOf(f)])
-		if f.fate != "" {
-			left = append(left, f)
-		}
-	}
-	return left
-}
-
-// outcome returns a finding as its attempt has left it. accepted, unless it is nil, shows that its object was made.
-func (w *worklist) outcome(f finding, accepted *receipt) finding {
-	for _, s := range w.stopped {
-		if f.savedAtStop && s.run == f.run && s.Address == f.Address {
-			return s.finding
-		}
-	}
-	a := w.attemptOf(f)
-	if a == nil || a.ImportID != f.ImportID { // a person has answered meanwhile
-		return f
-	}
-	f.tainted = a.tainted
-	f.unfinished = a.unfinished
-	f.Searched = false
-	if a.stage == inState && a.DestroyOnly {
-		f.LostSecret = a.LostSecret
-		f.DestroyOnly = true
-	}
-	setting := w.lostSetting(a)
-	ambiguity, choices := w.ambiguity(a)
-	switch {
-	case a.stage == inState && a.Undeletable != "":
-		f.fate = result.FatePending
-		f.Undeletable = a.Undeletable
-		f.obstacle = a.adviceOnUndeletable()
-	case a.stage == inState && (a.searched() || a.inFlight()):
-		f.fate = result.FateFound
-	case a.stage == inState:
-		f.fate = result.FateImported
-	case a.stage == secretless:
-		f.fate = result.FatePending
-		f.LostSecret = a.LostSecret
-		f.obstacle = a.why
-		f.withheld = a.offer.ImportID
-	case a.stage == absent && accepted == nil, a.stage == repeatable:
-		f.fate = ""
-	case accepted != nil && ambiguity != "":
-		f.obstacle = ambiguity
-		f.candidates = choices
-	case a.stage == doubtful:
-		f.obstacle = a.why
-		f.candidates = a.candidates()
-	case w.unfinished && a.open():
-		f.obstacle = "this run has not reached it: run again"
-	case a.inFlight() && accepted == nil:
-		f.Searched = true
-	case setting != nil && setting.StateOnly():
-		f.obstacle = "its provider is configured from " + setting.Address + ", which was lost with the state: make that again with an apply that has only it as --target"
-	case setting != nil:
-		f.obstacle = "its provider is configured from " + setting.Address + ", which has to be recovered first"
-	case accepted != nil && len(accepted.Identifiers) == 0:
-		f.obstacle = "the cloud has accepted a create of this type, and the provider's log does not name the object"
-	case accepted != nil:
-		f.obstacle = "the cloud has accepted the create of " + accepted.String() + ", but " + cmp.Or(a.why, "it could not be imported")
-	case a.why == "":
-		f.obstacle = "it was not tried, because it depends on a resource that is not recovered yet"
-	default:
-		f.obstacle = a.why
-	}
-	return f
-}
-
-// onlyRemakesSettings reports whether a run with these targets only makes again what providers are
-// configured from. It may go on although objects are pending, since nothing else lets them be imported.
+// onlyRemakesSettings reports whether the targets name only lost state-only resources that providers take their
+// configuration from, such as a generated password. Such a run may go on despite open questions, because those
+// providers cannot import anything until it has made these resources again.
 func (w *worklist) onlyRemakesSettings(targets []string) bool {
 	settings := map[string]bool{}
-	notInState := w.resources(func(a *attempt) bool { return a.stage != inState })
+	notInState := w.resources(func(a *attempt) bool { return !a.inState() })
 	for _, a := range w.attempts {
-		if setting := w.lostSetting(a); setting != nil && setting.StateOnly() {
-			settings[address.WithoutKeys(setting.Address)] = true
+		if setting := w.lostSetting(a); setting != nil && setting.entry.StateOnly() {
+			settings[address.WithoutKeys(setting.address)] = true
 		}
 	}
 	return len(targets) > 0 && !slices.ContainsFunc(targets, func(target string) bool {

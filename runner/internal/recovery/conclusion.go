@@ -1,0 +1,68 @@
+package recovery
+
+import (
+	"cmp"
+	"slices"
+)
+
+// conclude gives each attempt its last outcome, once no further plan follows.
+func (w *worklist) conclude() {
+	accepted := w.unmatchedReceipts()
+	for _, a := range w.attempts {
+		a.become(w.lastOutcome(a, accepted[a]))
+	}
+}
+
+// lastOutcome never returns an open one. accepted, unless it is nil, shows that the cloud has made an object for
+// the attempt, which outweighs a search that has found none.
+func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {
+	ambiguity, choices := w.ambiguity(a)
+	switch {
+	case a.is(imported) && a.outcome.object.undeletable != "":
+		return askAboutUndeletable(a.address, a.outcome.object)
+	case a.is(madeAgain), a.outcome.cause == secretLost, accepted == nil && !a.open():
+		return a.outcome
+	case accepted != nil && ambiguity != "":
+		return outcome{kind: asked, cause: unproven, why: ambiguity, candidates: choices}
+	case a.outcome.cause == unproven:
+		return a.outcome
+	case a.inFlight() && accepted == nil && !w.unfinished:
+		return outcome{kind: unknown}
+	case a.open() && a.refusal == "":
+		return question(postponed, w.whyNotImported(a, accepted))
+	}
+	return question(unimportable, w.whyNotImported(a, accepted))
+}
+
+func (w *worklist) whyNotImported(a *attempt, accepted *receipt) string {
+	setting := w.lostSetting(a)
+	switch {
+	case w.unfinished && a.open():
+		return "this run has not reached it: run again"
+	case setting != nil && setting.entry.StateOnly():
+		return "its provider is configured from " + setting.address + ", which was lost with the state: make that again with an apply that has only it as --target"
+	case setting != nil:
+		return "its provider is configured from " + setting.address + ", which has to be recovered first"
+	case accepted != nil && len(accepted.Identifiers) == 0:
+		return "the cloud has accepted a create of this type, and the provider's log does not name the object"
+	case accepted != nil:
+		return "the cloud has accepted the create of " + accepted.String() + ", but " + cmp.Or(a.refusal, "it could not be imported")
+	}
+	return cmp.Or(a.refusal, "it was not tried, because it depends on a resource that is not recovered yet")
+}
+
+// withOutcomes gives findings the outcomes that the worklist has reached, and drops those that have left nothing.
+// The findings may come from a newer journal. If a person has answered in that, the answer stands.
+func (w *worklist) withOutcomes(found []finding) []finding {
+	for i, f := range found {
+		if a := w.attemptOf(f); a != nil && a.entry.ImportID == f.entry.ImportID {
+			found[i].become(a.outcome)
+		}
+		for _, s := range w.stopped {
+			if f.awaitsUntaint() && s.run == f.run && s.address == f.address {
+				found[i].become(s.outcome)
+			}
+		}
+	}
+	return slices.DeleteFunc(found, func(f finding) bool { return f.fate() == "" })
+}

@@ -1,0 +1,211 @@
+package recovery
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// knowledge is what the journal and the state together say about the object of a create.
+type knowledge int
+
+const (
+	notBegun   knowledge = iota // the create was only planned
+	mayExist                    // the create was in flight, or may have been
+	exists                      // the create has ended, or a person has named its object, and the state lacks that
+	unfinished                  // the state has the object, but not as a finished create would have saved it
+)
+
+// finding is an entry of the journal that the state does not account for. [decode] makes it, and [finding.encode]
+// turns it into an entry again.
+type finding struct {
+	run, address string
+	entry        journal.Entry // nothing changes it after decode
+	known        knowledge
+	outcome      outcome
+
+	unseen         bool // the object may exist although its create was not seen to begin
+	occupied       bool // the state has an object at the address that has to give way
+	hasPredecessor bool // the state has an old object that an apply deletes once this one is complete
+}
+
+// decode compares an entry with the state. It returns false if the entry needs no more care.
+func decode(run journal.Run, e journal.Entry, state tfstate.File) (f finding, needsCare bool) {
+	// The log may be ahead of the events, and no run looks for a replacement that has not begun.
+	if e.Status == journal.Planned && e.Replaces && run.Busy && hasAllReceipts(run, address.Type(e.Address)) {
+		e.Status = journal.Started
+	}
+	f = finding{run: run.ID, address: e.Address, entry: e, hasPredecessor: state.HasDeposed(e.Address)}
+	var first outcome
+	if saved(e, state) {
+		f.known = unfinished
+		first, needsCare = judgeSaved(run, e, state)
+	} else {
+		f.known = knowledgeOfUnsaved(run, e)
+		f.unseen = f.known == mayExist && !e.Begun()
+		f.occupied = state.Has(e.Address, "")
+		f.hasPredecessor = f.hasPredecessor || (f.occupied && !e.DeletesFirst)
+		first, needsCare = judgeUnsaved(f.known, run, e, state)
+	}
+	f.become(first)
+	return f, needsCare
+}
+
+// hasAllReceipts reports whether a run has as many receipts of a type as it has planned creates.
+func hasAllReceipts(run journal.Run, kind string) bool {
+	left := 0
+	for _, r := range run.Receipts {
+		if provider.Receipt(r).IsOf(kind, nil) {
+			left++
+		}
+	}
+	for i := 0; i < len(run.Entries) && left >= 0; i++ {
+		if address.Type(run.Entries[i].Address) == kind {
+			left--
+		}
+	}
+	return left >= 0
+}
+
+func knowledgeOfUnsaved(run journal.Run, e journal.Entry) knowledge {
+	switch {
+	case run.InDoubt(e):
+		return mayExist
+	case e.Status == journal.Planned:
+		return notBegun
+	}
+	return exists
+}
+
+// judgeSaved returns the first outcome for an object that the state has, and false if that may stay as it is.
+func judgeSaved(run journal.Run, e journal.Entry, state tfstate.File) (outcome, bool) {
+	mayBeCutOff := state.Tainted(e.Address) || provider.SucceedsAtStop(address.Type(e.Address))
+	switch {
+	case e.LostSecret != "" && !e.WithoutSecret:
+		id, _ := state.Current(e.Address)
+		why := "the state has it without its " + e.LostSecret + ", which is enough for a destroy, but an apply would pass on null in place of that secret"
+		return question(secretLost, why).about(provenObject{importID: cmp.Or(e.ImportID, id), lostSecret: e.LostSecret}), true
+	case e.Undeletable != "":
+		return askAboutUndeletable(e.Address, provenObject{undeletable: e.Undeletable}), state.Tainted(e.Address)
+	case e.Status != journal.Started:
+		return outcome{}, false
+	case e.Stopped && mayBeCutOff:
+		return outcome{kind: sought}, mayBeKept(run, e, state)
+	case canBeRemade(e):
+		return outcome{kind: madeAgain}, e.Provisioning
+	}
+	return outcome{kind: unknown, givenUp: true}, e.Provisioning
+}
+
+// judgeUnsaved returns the first outcome for an object that the state lacks, and false if nothing was lost.
+func judgeUnsaved(known knowledge, run journal.Run, e journal.Entry, state tfstate.File) (outcome, bool) {
+	isSearchable := run.Searchable(e) && vacant(run, e, state)
+	switch {
+	case e.DestroyOnly: // it has been destroyed
+		return outcome{}, false
+	case canBeRemade(e):
+		return outcome{kind: madeAgain}, known == exists
+	case known == notBegun:
+		return outcome{kind: absent}, true
+	case known == mayExist && (e.Searched || !isSearchable):
+		return outcome{kind: unknown, givenUp: !isSearchable}, true
+	case known == exists && whyUnimportable(run, e, state) != "":
+		return question(unimportable, whyUnimportable(run, e, state)), true
+	}
+	return outcome{kind: sought}, true
+}
+
+// encode returns the entry from which the next run decodes what this one has learnt.
+func (f finding) encode() journal.Entry {
+	e, object := f.entry, f.outcome.object
+	switch {
+	case f.fate() == result.FateUnknown:
+		e.Status = journal.Unknown
+	case f.destroyOnly(), object.id != "":
+		e.Status = journal.Created
+	case f.known == mayExist: // its object is proven, so it has begun, whatever the killed run had recorded
+		e.Status = journal.Started
+	}
+	e.Unseen = f.unseen && e.Status == journal.Unknown
+	e.Search = f.inSearch() && e.Status != journal.Created
+	e.Searched = e.Search && f.is(unknown)
+
+	e.ID = cmp.Or(object.id, e.ID)
+	e.Began = cmp.Or(e.Began, object.cutOffAt)
+	e.Provisioning = e.Provisioning || object.provisioning
+	e.LostSecret = cmp.Or(object.lostSecret, e.LostSecret)
+	e.DestroyOnly = f.destroyOnly()
+	if f.inState() {
+		e.Undeletable = object.undeletable
+	}
+	return e
+}
+
+// staysInJournal reports whether the next run needs the entry. changes is true if this run goes on to change resources.
+func (f finding) staysInJournal(changes bool) bool {
+	return f.fate() == result.FateUnknown || f.destroyOnly() || (!changes && !f.is(imported))
+}
+
+// canBeRemade reports whether the object lives only in the state, and nobody has asked for its import.
+func canBeRemade(e journal.Entry) bool { return e.StateOnly() && e.ImportID == "" }
+
+// mayBeKept reports whether a plan may show that an object which a stop has tainted has a receipt and is complete.
+func mayBeKept(run journal.Run, e journal.Entry, state tfstate.File) bool {
+	kind := address.Type(e.Address)
+	hasReceipts := slices.ContainsFunc(run.Receipts, func(r journal.Receipt) bool { return r.Provider == provider.Of(kind).Name() })
+	return (hasReceipts || provider.SucceedsAtStop(kind)) && !e.Provisioning && sameLineage(run, state)
+}
+
+func sameLineage(run journal.Run, state tfstate.File) bool {
+	return run.Lineage == "" || run.Lineage == state.Lineage
+}
+
+// saved reports whether the state has the object of an entry.
+func saved(e journal.Entry, state tfstate.File) bool {
+	if id := cmp.Or(e.ID, e.ImportID); id != "" {
+		return state.Has(e.Address, id)
+	}
+	id, occupied := state.Current(e.Address)
+	switch {
+	case !occupied, e.Status == journal.Unknown: // a later run has made that one
+		return false
+	case !e.Replaces:
+		return true
+	case id == "": // the type has no ID, so a refresh finds the new object in place of the old
+		return e.Status == journal.Created
+	default:
+		return e.OldID != "" && id != e.OldID
+	}
+}
+
+// vacant reports whether the state has room for the object of a create that was in flight.
+func vacant(run journal.Run, e journal.Entry, state tfstate.File) bool {
+	id, occupied := state.Current(e.Address)
+	replacesStored := e.Begun() && e.Replaces && id == e.OldID
+	return sameLineage(run, state) && (!occupied || replacesStored)
+}
+
+// whyUnimportable says why the object of a finished create must not be imported, or nothing if it may.
+func whyUnimportable(run journal.Run, e journal.Entry, state tfstate.File) string {
+	id, occupied := state.Current(e.Address)
+	replacesStored := e.Replaces && id == e.OldID
+	if occupied && !replacesStored {
+		return "the state has another object, " + withID(journal.Entry{Address: e.Address, ID: id}) + ", so it cannot be imported"
+	}
+	namedByPerson := e.ImportID != ""
+	if namedByPerson {
+		return ""
+	}
+	if e.ID == "" && !provider.ImportsWithoutID(address.Type(e.Address)) {
+		return "its provider reported no ID"
+	}
+	if !sameLineage(run, state) {
+		return "it was created for a state of lineage " + run.Lineage + ", and this one has another"
+	}
+	return ""
+}

@@ -1,0 +1,131 @@
+package recovery
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// outcome is what the recovery has made of a finding so far. Only [finding.become] sets it.
+type outcome struct {
+	kind outcomeKind
+	// why says, for people, why the object is not imported.
+	why string
+
+	givenUp    bool          // for unknown: no later run looks for the object
+	cause      questionCause // for asked
+	candidates []candidate   // for asked: the objects that a person may accept
+	object     provenObject  // for imported, and for a question about an object that is known to be the one
+}
+
+type outcomeKind int
+
+// The first two kinds are open. No finding has them once a run has tried to recover it.
+const (
+	sought    outcomeKind = iota // it waits for a plan, a receipt or the search
+	offered                      // the next plan imports an object for it
+	imported                     // the state has its object
+	absent                       // it has no object
+	madeAgain                    // an apply repeats the create, and that leaves no second object
+	unknown                      // it may have an object, but nothing points to one
+	asked                        // no run changes a resource until a person has answered
+)
+
+type questionCause int
+
+const (
+	unproven     questionCause = iota + 1 // there are candidates, and only a person may choose
+	unimportable                          // there is an object, which the run could not bring into the state
+	secretLost                            // an import of the object loses its secret
+	halfMade                              // the state has the object, and the run may neither keep nor replace it
+	postponed                             // it was not tried, so it needs no answer of its own
+)
+
+// provenObject describes the object of a create.
+type provenObject struct {
+	id, importID string
+	found        bool      // the journal had no ID that led to it
+	cutOffAt     time.Time // when its create began, if that was not seen to end
+	provisioning bool      // its provisioners have not ended
+	tainted      bool      // only a new create can finish it
+	unfinished   bool      // it is kept although its create had not ended
+	undeletable  string    // see [journal.Entry.Undeletable]
+	lostSecret   string    // an attribute that the root needs, and that an import leaves empty
+}
+
+func question(cause questionCause, why string) outcome {
+	return outcome{kind: asked, cause: cause, why: why}
+}
+
+func (o outcome) about(object provenObject) outcome {
+	o.object = object
+	return o
+}
+
+// become is the transition function. Whichever step calls it, an object that is known to exist is not passed over:
+// in place of an outcome that would let an apply create a second one, the finding gets a question.
+func (f *finding) become(next outcome) {
+	staysUnknown := next.kind == unknown && !next.givenUp
+	passesOver := staysUnknown || next.kind == absent || (next.kind == madeAgain && !f.entry.StateOnly())
+	switch {
+	case f.known == exists && passesOver:
+		next = question(unimportable, cmp.Or(next.why, "the search has not found it"))
+	case f.entry.LostSecret != "" && staysUnknown:
+		next = question(unimportable, "an earlier recovery has found it, and has seen that an import loses its "+f.entry.LostSecret+", but this run could not read it")
+	}
+	f.outcome = next
+}
+
+func (f finding) is(kind outcomeKind) bool { return f.outcome.kind == kind }
+
+func (f finding) open() bool { return f.is(sought) || f.is(offered) }
+
+func (f finding) inState() bool { return f.is(imported) || f.outcome.cause == halfMade }
+
+// inSearch reports whether each apply and destroy looks for an object that may exist.
+func (f finding) inSearch() bool { return f.known == mayExist && !f.outcome.givenUp }
+
+// importable reports whether the object of a finished create waits for its import.
+func (f finding) importable() bool { return f.known == exists && f.open() }
+
+// awaitsUntaint reports whether a plan has yet to show if an object that a stop has tainted is complete.
+func (f finding) awaitsUntaint() bool { return f.known == unfinished && f.open() }
+
+// awaitsRemoval reports whether the state has to forget the object, so that its provisioners run again.
+func (f finding) awaitsRemoval() bool { return f.known == unfinished && f.fate() == result.FateRemade }
+
+// destroyOnly reports whether the state has the object without its secret, which only a destroy does not need.
+func (f finding) destroyOnly() bool {
+	return f.outcome.object.lostSecret != "" && (f.inState() || f.known == unfinished)
+}
+
+// fate returns the outcome in the words of the result. It is empty for a create that has left nothing to name.
+func (f finding) fate() result.Fate {
+	isProven := f.known != mayExist || f.outcome.cause == secretLost || f.outcome.cause == halfMade
+	switch {
+	case f.known == notBegun:
+		return result.FateNotBegun
+	case f.is(imported) && f.outcome.object.found:
+		return result.FateFound
+	case f.is(imported):
+		return result.FateImported
+	case f.is(madeAgain) && f.entry.StateOnly():
+		return result.FateRemade
+	case f.is(madeAgain), f.is(absent):
+		return ""
+	case f.is(unknown), !isProven:
+		return result.FateUnknown
+	}
+	return result.FatePending
+}
+
+// due reports whether a recovery would change the state, or stop the run, so that a plan made now cannot
+// be applied.
+func (f finding) due() bool { return f.open() || f.is(asked) || f.awaitsRemoval() }
+
+// stopsRun reports whether an apply would create the object twice, and a destroy would miss it. With
+// stopOnUnknown, that includes an object that only may exist.
+func (f finding) stopsRun(stopOnUnknown bool) bool {
+	return f.is(asked) || f.fate() == result.FatePending || (f.fate() == result.FateUnknown && stopOnUnknown)
+}
