@@ -31,7 +31,7 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 		return func() {}
 	}
 	r.Steps.Report.Receipts(result.ReceiptsOn)
-	c.Receipts = r.receipts
+	c.Receipts = r.storedReceipts
 	return func() {
 		closeLog()
 		missedAny := slices.ContainsFunc(r.entries, func(e journal.Entry) bool {
@@ -44,10 +44,22 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 	}
 }
 
-func (r *recording) receipts() []journal.Receipt {
+func (r *recording) noteStored(calls []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.run.Receipts
+	r.storedCalls = calls
+}
+
+// storedReceipts returns those that the next run is sure to find.
+func (r *recording) storedReceipts() (stored []journal.Receipt) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i, call := range r.calls {
+		if slices.Contains(r.storedCalls, call) {
+			stored = append(stored, r.run.Receipts[i])
+		}
+	}
+	return stored
 }
 
 // Accept adds a receipt to the journal. The log may be ahead of the events, so the run counts as busy.
@@ -58,6 +70,7 @@ func (r *recording) Accept(call string, receipt journal.Receipt) {
 		r.calls = append(r.calls, call)
 		r.run.Receipts = append(r.run.Receipts, receipt)
 		r.run.Busy = true
+		signal(r.accepted)
 		r.writeSoon()
 	}
 }

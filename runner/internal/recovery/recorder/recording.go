@@ -30,6 +30,10 @@ const (
 	// A burst of thousands of creates is thus still written in batches.
 	maxEarlyWrites       = 30
 	earlyWritesPerSecond = 2
+	// A receipt cuts the pause short too, because its object has no proof until it is stored. Each write has the whole
+	// journal, so one with more entries than smallJournal gets fewer such writes, in proportion.
+	receiptWritesPerSecond = 20
+	smallJournal           = 300
 	// retryTime is the pause after a write has failed.
 	retryTime = time.Second
 )
@@ -42,12 +46,31 @@ type recording struct {
 	copies  backend.Secrets // nil unless a copy of the state was begun
 	written bool            // the journal may have this run
 
+	startWrites   *rate.Limiter // counts writes
+	receiptWrites *rate.Limiter // counts their entries
+
 	mu sync.Mutex // guards the rest
 	createTracker
-	run   journal.Run // without its entries
-	calls []string    // the call of each receipt in run, in the same order
-	wake  chan struct{}
-	begun chan struct{} // has a value if a create has started that no write has taken up
+	run         journal.Run // without its entries
+	calls       []string    // the call of each receipt in run, in the same order
+	storedCalls []string    // those that the last successful write had
+	wake        chan struct{}
+	begun       chan struct{} // has a value if a create has started that no write has taken up
+	accepted    chan struct{} // likewise for a receipt
+}
+
+func newRecording(r *Recorder) *recording {
+	const entriesPerSecond = receiptWritesPerSecond * smallJournal
+	return &recording{
+		Recorder:      r,
+		startWrites:   rate.NewLimiter(earlyWritesPerSecond, maxEarlyWrites),
+		receiptWrites: rate.NewLimiter(entriesPerSecond, entriesPerSecond),
+		createTracker: createTracker{index: map[string]int{}, ids: r.ids},
+		run:           journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()},
+		wake:          make(chan struct{}, 1),
+		begun:         make(chan struct{}, 1),
+		accepted:      make(chan struct{}, 1),
+	}
 }
 
 // Record makes c keep the journal. Call end once c has run and been cleaned up after.
@@ -67,24 +90,25 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 	if r.Journal == nil || !writesState {
 		return func(step.Outcome, Ending) {}
 	}
-	rec := &recording{Recorder: r, wake: make(chan struct{}, 1), begun: make(chan struct{}, 1)}
-	rec.createTracker = createTracker{index: map[string]int{}, ids: r.ids}
-	rec.run = journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()}
+	return newRecording(r).start(ctx, c)
+}
+
+func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
 	if c.Name == step.Apply {
-		rec.run.Lineage = r.lineage(ctx)
-		rec.run.Inputs = r.Root.Digest(rec.run.ID)
+		r.run.Lineage = r.lineage(ctx)
+		r.run.Inputs = r.Root.Digest(r.run.ID)
 	}
 	for _, planned := range c.Planned {
-		rec.plan(planned.Address, planned.Action)
+		r.plan(planned.Address, planned.Action)
 	}
-	rec.writeSoon()
+	r.writeSoon()
 	requests, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	running, stop := context.WithCancel(requests)
-	c.Watch = append(c.Watch, func(e runtime.Event, sofar *runtime.Output) { rec.see(requests, e, sofar) })
-	c.OwnLock = func(id string) { rec.note(func() { rec.run.Lock = id }) }
-	collected := rec.collectReceipts(ctx, c)
+	c.Watch = append(c.Watch, func(e runtime.Event, sofar *runtime.Output) { r.see(requests, e, sofar) })
+	c.OwnLock = func(id string) { r.note(func() { r.run.Lock = id }) }
+	collected := r.collectReceipts(ctx, c)
 	var writing sync.WaitGroup
-	writing.Go(func() { rec.keepWriting(running, requests) })
+	writing.Go(func() { r.keepWriting(running, requests) })
 	return func(o step.Outcome, ending Ending) {
 		collected()
 		// Give open requests time to end: a cancelled one could still arrive after the final write.
@@ -93,8 +117,8 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 		context.AfterFunc(ctx, abandon)
 		stop()
 		writing.Wait()
-		rec.copying.Wait()
-		rec.finish(ctx, o, ending)
+		r.copying.Wait()
+		r.finish(ctx, o, ending)
 	}
 }
 
@@ -161,45 +185,50 @@ func signal(c chan<- struct{}) {
 	}
 }
 
+func drain(c <-chan struct{}) {
+	select {
+	case <-c:
+	default:
+	}
+}
+
 // keepWriting writes until running ends. It pauses only while the journal says that it is busy.
 func (r *recording) keepWriting(running, requests context.Context) {
-	earlyWrites := rate.NewLimiter(earlyWritesPerSecond, maxEarlyWrites)
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
 			return
 		case <-r.wake:
 		}
-		run := r.takeChanges()
-		err := r.write(requests, run)
-		switch {
-		case err != nil:
+		run, calls := r.takeChanges()
+		if err := r.write(requests, run); err != nil {
 			timeout.Sleep(running, retryTime)
 			r.writeSoon()
-		case run.Busy:
-			r.rest(running, earlyWrites)
+			continue
+		}
+		r.noteStored(calls)
+		if run.Busy {
+			r.rest(running, len(run.Entries))
 			r.writeSoon()
 		}
 	}
 }
 
-// takeChanges returns the run for the next write. It is busy if anything has happened since the last one.
-func (r *recording) takeChanges() journal.Run {
+// takeChanges returns the run for the next write, and the calls of its receipts. The run is busy if anything has happened since the last one.
+func (r *recording) takeChanges() (journal.Run, []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	run := r.run
 	run.Entries = slices.Clone(r.entries)
 	r.run.Busy = false
-	select {
-	case <-r.begun: // this write has that start, so it must not end the next rest
-	default:
-	}
-	return run
+	drain(r.begun) // this write has that news, so it must not end the next rest
+	drain(r.accepted)
+	return run, slices.Clone(r.calls)
 }
 
-// rest waits for [batchTime], or until a create starts. A dependent starts just after the end of another
+// rest waits for [batchTime], or until a create starts or gets its receipt. A dependent starts just after the end of another
 // create, and its object could exist before the rest is over.
-func (r *recording) rest(running context.Context, earlyWrites *rate.Limiter) {
+func (r *recording) rest(running context.Context, entries int) {
 	over := time.After(batchTime)
 	for {
 		select {
@@ -208,7 +237,11 @@ func (r *recording) rest(running context.Context, earlyWrites *rate.Limiter) {
 		case <-over:
 			return
 		case <-r.begun:
-			if earlyWrites.Allow() {
+			if r.startWrites.Allow() {
+				return
+			}
+		case <-r.accepted:
+			if r.receiptWrites.AllowN(time.Now(), max(entries, smallJournal)) {
 				return
 			}
 		}

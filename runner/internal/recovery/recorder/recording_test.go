@@ -21,11 +21,20 @@ import (
 
 // watchedStep is a step with a journal in memory. It has to run in a bubble of synctest, where a write takes no time.
 type watchedStep struct {
-	command step.Command
+	command   step.Command
+	recording *recording
 
 	mu     sync.Mutex
 	data   []byte
 	writes int
+	bytes  int
+	fault  error // of each write
+}
+
+func (s *watchedStep) failWith(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fault = err
 }
 
 func (s *watchedStep) String() string { return "memory" }
@@ -35,7 +44,11 @@ func (s *watchedStep) Load(context.Context) ([]byte, string, error) { return nil
 func (s *watchedStep) Swap(_ context.Context, _ string, data []byte) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.fault != nil {
+		return "", s.fault
+	}
 	s.data = data
+	s.bytes += len(data)
 	s.writes++
 	return fmt.Sprint(s.writes), nil
 }
@@ -46,7 +59,8 @@ func startStep(t *testing.T) *watchedStep {
 	stop := runtime.NewStop(time.Minute)
 	steps := &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop)}
 	r := &Recorder{Steps: steps, Journal: &journal.Handle{Store: s}}
-	end := r.Record(t.Context(), &s.command)
+	s.recording = newRecording(r)
+	end := s.recording.start(t.Context(), &s.command)
 	t.Cleanup(func() { end(step.Outcome{}, Ending{State: result.State{Saved: result.SavedLost}}) })
 	return s
 }
