@@ -84,8 +84,9 @@ type Runner struct {
 	// NoOwnLockFile is true if the root came without a lock file, so that one in its copy is the runner's.
 	NoOwnLockFile bool
 
-	started   bool // some command could be started
-	versioned bool // the version of the runtime is recorded
+	started      bool // some command could be started
+	versioned    bool // the version of the runtime is recorded
+	saidUntested bool
 }
 
 // Observer knows about the lock while a command runs.
@@ -178,10 +179,7 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	}
 	r.started = true
 	r.Budget.Use(out.lockWait())
-	if v := o.Output.Version; v != "" {
-		r.Report.Version(v)
-		r.versioned = true
-	}
+	r.noteVersion(o.Output)
 	r.Report.Step(c.Name, o.Exit, c.Retries+1)
 	r.Report.Unsaved(o.Unsaved())
 	if !o.succeeded() {

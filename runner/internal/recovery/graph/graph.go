@@ -4,6 +4,7 @@ package graph
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -29,12 +30,17 @@ const node = `("\[root\] (?:[^"\\]|\\.)*")`
 // statement matches an edge, or the shape of a node.
 var statement = lazyregexp.New(`^\s*` + node + `(?: -> ` + node + `| \[.*shape = "(\w+)")`)
 
-// Read parses the DOT text that both runtimes print.
+var errFormat = errors.New("the runtime prints its graph in a form that the runner does not know")
+
+// Read parses the DOT text that both runtimes print. With an error it returns the zero value, because a part of
+// a graph would say that a resource lacks dependencies which it has.
 func Read(dot io.Reader) (Graph, error) {
 	g := Graph{edges: map[string][]string{}, resources: map[string]bool{}, providers: map[string]bool{}, known: map[string]ancestors{}}
 	lines := bufio.NewScanner(dot)
 	for lines.Scan() {
 		switch m := statement().FindStringSubmatch(lines.Text()); {
+		case m == nil && strings.Contains(lines.Text(), " -> "):
+			return Graph{}, errFormat
 		case m == nil:
 		case m[2] != "":
 			g.edges[name(m[1])] = append(g.edges[name(m[1])], name(m[2]))
@@ -44,7 +50,23 @@ func Read(dot io.Reader) (Graph, error) {
 			g.providers[name(m[1])] = true
 		}
 	}
-	return g, lines.Err()
+	if err := lines.Err(); err != nil {
+		return Graph{}, err
+	}
+	if len(g.edges) == 0 || g.lacksShapes() {
+		return Graph{}, errFormat
+	}
+	return g, nil
+}
+
+// lacksShapes reports whether a provider is in use, although no node has the shape of a provider or a resource.
+func (g Graph) lacksShapes() bool {
+	for node := range g.edges {
+		if strings.Contains(node, "provider[") {
+			return len(g.providers)+len(g.resources) == 0
+		}
+	}
+	return false
 }
 
 func name(quoted string) string {

@@ -42,3 +42,17 @@ func TestChainInAnyOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownFormIsAnError(t *testing.T) {
+	const known = `"[root] t.b (expand)" [shape = "box"]` + "\n" + `"[root] t.a (expand)" -> "[root] t.b (expand)"` + "\n"
+	for _, text := range []string{
+		"",
+		`{"nodes": ["t.a"]}`,
+		known + `"t.a" -> "t.c";`,
+		`"[root] t.a (expand)" [shape=rect]` + "\n" + `"[root] provider[\"a/b\"] (close)" -> "[root] t.a (expand)"`,
+	} {
+		if g, err := Read(strings.NewReader(text)); err == nil || g.Dependencies("t.a") != nil || g.Lacks("t.a") {
+			t.Errorf("%q gives %v, %v", text, g, err)
+		}
+	}
+}

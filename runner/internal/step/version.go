@@ -1,0 +1,37 @@
+package step
+
+import (
+	"slices"
+
+	"github.com/hashicorp/go-version"
+
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// The newest minor versions that `make full` tests.
+var (
+	newestTerraform = []int{1, 15}
+	newestTofu      = []int{1, 12}
+)
+
+// noteVersion records the version that a command has printed, if any.
+func (r *Runner) noteVersion(out *runtime.Output) {
+	if out.Version == "" {
+		return
+	}
+	r.Report.Version(out.Version)
+	r.versioned = true
+	if !r.saidUntested && isUntested(out.Tofu, out.Version) {
+		r.saidUntested = true
+		r.Console.Info("this runtime is newer than any that the runner was tested with, and a recovery reads formats that may have changed", "version", out.Version)
+	}
+}
+
+func isUntested(tofu bool, release string) bool {
+	newest := newestTerraform
+	if tofu {
+		newest = newestTofu
+	}
+	v, err := version.NewVersion(release)
+	return err == nil && slices.Compare(v.Segments()[:2], newest) > 0
+}
