@@ -8,6 +8,8 @@ type Object struct {
 	Deposed    string // the key that tells it from the current object at its address
 	Data       bool
 	Attributes json.RawMessage
+	// ProviderInstance is the address of its provider, with the key. Only a provider with for_each has one.
+	ProviderInstance string
 }
 
 // Objects returns all that a state has, deposed ones included.
@@ -18,7 +20,7 @@ func Objects(state []byte) (all []Object, err error) {
 	}
 	for _, r := range d.resources {
 		for _, i := range r.instances {
-			all = append(all, Object{Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"]})
+			all = append(all, Object{Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider")})
 		}
 	}
 	return all, nil

@@ -13,6 +13,17 @@ func (w *worklist) conclude() {
 	}
 }
 
+// askAboutUnsearched asks about each cut-off create whose object a lookup might have found, if a block could have
+// named its provider.
+func (w *worklist) askAboutUnsearched() {
+	for _, a := range w.attempts {
+		wasCutOff := !a.unseen && !a.entry.Failed
+		if a.is(unknown) && a.answer.NoProviderKey && wasCutOff {
+			a.askToChoose("the run cannot look for it, because its provider has for_each, and the state does not say which instance it uses")
+		}
+	}
+}
+
 // lastOutcome never returns an open one. accepted, unless it is nil, shows that the cloud has made an object for
 // the attempt, which outweighs a search that has found none.
 func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {

@@ -57,6 +57,8 @@ type world struct {
 	stored memoryStore
 	shown  string // the JSON of the last plan
 
+	outputs map[string]string // by step, in place of what the world would print
+
 	endings map[string]ending
 }
 
@@ -171,6 +173,9 @@ func (w *world) Push(_ context.Context, state tfstate.File) error {
 }
 
 func (w *world) Read(_ context.Context, c step.Reading, read func(io.Reader) error) error {
+	if text, set := w.outputs[c.Name]; set {
+		return read(strings.NewReader(text))
+	}
 	switch c.Name {
 	case step.Graph:
 		return read(strings.NewReader(fmt.Sprintf(`

@@ -40,10 +40,13 @@ type Provider struct {
 	Name   string `json:"name"`           // within that module
 	Alias  string `json:"alias"`
 	Source string `json:"full_name"`
+
+	ForEach bool   `json:"-"` // it has several instances, as OpenTofu allows
+	Key     string `json:"-"` // of the resource's instance, such as ["west"], if that is known
 }
 
 // Reference returns the value for the provider argument of a block in p.Module.
-func (p Provider) Reference() string { return strings.TrimSuffix(p.Name+"."+p.Alias, ".") }
+func (p Provider) Reference() string { return strings.TrimSuffix(p.Name+"."+p.Alias, ".") + p.Key }
 
 // ReadChanges returns the changes at the wanted addresses from the output of `show -json`.
 func ReadChanges(plan io.Reader, wanted func(address string) bool) (map[string]Change, error) {

@@ -25,6 +25,7 @@ type dataSource struct{}
 
 func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error) {
 	asked, blocks := map[string]Create{}, map[string]map[string]body{}
+	answers := map[string]Answer{}
 	for i, c := range creates {
 		schema, err := s.schemaOf(ctx, c)
 		if err != nil {
@@ -32,7 +33,11 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 		}
 		name := blockName(i)
 		blocks[name] = lookup(schema, c, name)
-		if blocks[name] != nil && c.ID == "" { // a data source gives only the ID, by which the import has failed
+		switch {
+		case blocks[name] == nil, c.ID != "": // a data source gives only the ID, by which the import has failed
+		case c.Provider.LacksKey():
+			answers[c.Address] = Answer{NoProviderKey: true}
+		default:
 			asked[name] = c
 			s.await(ctx, c)
 		}
@@ -42,7 +47,6 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 		found, err = s.planLookups(ctx, lookupFiles(asked, blocks))
 		return found.culprits, err
 	})
-	answers := map[string]Answer{}
 	for name, c := range asked {
 		listing, _ := provider.ListingOf(c.Type)
 		if found.ambiguous[name] {

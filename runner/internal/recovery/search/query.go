@@ -41,6 +41,9 @@ func (query) find(ctx context.Context, s *Search, creates []Create) (map[string]
 		if _, better := provider.ListingOf(c.Type); !exists || !usable || better || c.Provider.Module != "" { // a list can only stand in the root
 			continue
 		}
+		if c.Provider.LacksKey() {
+			continue
+		}
 		b := body{"provider": encode(c.Provider.Reference()), "config": encode(config), "include_resource": []byte("true"), "limit": []byte(strconv.Itoa(listLimit))}
 		key := c.Type + string(encode(b))
 		if names[key] == "" {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
@@ -40,6 +41,8 @@ type Answer struct {
 	Complete bool
 	// More is true if there are further candidates, which the provider does not name.
 	More bool
+	// NoProviderKey is true if a lookup was left out, because no block can name the provider.
+	NoProviderKey bool
 }
 
 // maxCandidates bounds the memory for a create that any object of its type may match.
@@ -93,6 +96,8 @@ type Search struct {
 	Dir     *workdir.Dir
 	Steps   *step.Runner
 	Runtime command.Runtime
+	// Pull returns the stored state.
+	Pull func(context.Context) (tfstate.File, error)
 	// NotBefore is when a cloud can be expected to show what was being created.
 	NotBefore time.Time
 	// Types are those of all creates that may be asked about, so that the schema is read only once.
@@ -105,9 +110,16 @@ type Search struct {
 const commandTime = 2 * time.Minute
 
 // Find returns the answers by address. A create that no way can look for has none. The error says that
-// the run was asked to stop.
+// the run was asked to stop, or that the state could not be read.
 func (s *Search) Find(ctx context.Context, creates []Create) (map[string]Answer, error) {
 	answers, open := map[string]Answer{}, slices.Clone(creates)
+	changes := make([]*object.Change, len(open))
+	for i := range open {
+		changes[i] = &open[i].Change
+	}
+	if err := s.addProviderKeys(ctx, changes); err != nil {
+		return nil, err
+	}
 	for _, w := range ways {
 		if len(open) == 0 {
 			break
@@ -122,10 +134,11 @@ func (s *Search) Find(ctx context.Context, creates []Create) (map[string]Answer,
 		open = slices.DeleteFunc(open, func(c Create) bool {
 			answer, answered := found[c.Address]
 			if answered {
+				answer.NoProviderKey = answer.NoProviderKey || answers[c.Address].NoProviderKey
 				answers[c.Address] = answer
 				s.await(ctx, c) // for a derived ID, the import is what looks
 			}
-			return answered
+			return answered && !found[c.Address].NoProviderKey // an import by name needs no key
 		})
 	}
 	return answers, nil

@@ -14,21 +14,32 @@ import (
 const anyKubernetesObject = "kubernetes_resource"
 
 // Statuses reads the status of the objects that these changes start from, by address. Their types must have a
-// [provider.Wait]. The text of an unread or unanswered status says what went wrong. The error says that the run was asked to stop.
+// [provider.Wait]. The text of an unread or unanswered status says what went wrong. The error says that the run was asked to stop,
+// or that the state could not be read.
 //
-// Like every search, it removes the saved plan.
-func (s *Search) Statuses(ctx context.Context, changes []object.Change) (map[string]provider.Status, error) {
+// Like every search, it may remove the saved plan. So it leaves the keys of their providers in the changes.
+func (s *Search) Statuses(ctx context.Context, changes []*object.Change) (map[string]provider.Status, error) {
+	if err := s.addProviderKeys(ctx, changes); err != nil {
+		return nil, err
+	}
 	asked := map[string]Create{}
 	blocks := map[string]map[string]body{}
+	statuses := map[string]provider.Status{}
 	for i, c := range changes {
-		asked[blockName(i)] = Create{Change: c}
-		blocks[blockName(i)] = map[string]body{anyKubernetesObject: statusLookup(c)}
+		if c.Provider.LacksKey() {
+			statuses[c.Address] = provider.Status{Text: "its provider has for_each, and no state says which instance it uses"}
+			continue
+		}
+		asked[blockName(i)] = Create{Change: *c}
+		blocks[blockName(i)] = map[string]body{anyKubernetesObject: statusLookup(*c)}
+	}
+	if len(asked) == 0 {
+		return statuses, nil
 	}
 	found, err := s.planLookups(ctx, lookupFiles(asked, blocks))
 	if err != nil && s.Steps.Stop.Cause() != nil {
 		return nil, err
 	}
-	statuses := map[string]provider.Status{}
 	for name, c := range asked {
 		wait, _ := provider.WaitOf(c.Type)
 		read := found.read[anyKubernetesObject+"."+name]

@@ -41,16 +41,13 @@ func (w *Waiter) lookAtWorkloads(ctx context.Context, workloads []*workload) (Lo
 
 // askProvider makes a plan with a data source for each workload that the runner cannot read itself.
 func (w *Waiter) askProvider(ctx context.Context, workloads []*workload) (map[string]provider.Status, error) {
-	var changes []object.Change
+	var changes []*object.Change // each workload keeps its provider's key for the next look
 	for _, load := range workloads {
 		if !load.inOwnCluster {
-			changes = append(changes, load.Change)
+			changes = append(changes, &load.Change)
 		}
 	}
-	if len(changes) == 0 {
-		return map[string]provider.Status{}, nil
-	}
-	finder := &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime}
+	finder := &search.Search{Dir: w.Dir, Steps: w.Steps, Runtime: w.Runtime, Pull: w.Pull}
 	return finder.Statuses(ctx, changes)
 }
 
