@@ -118,7 +118,7 @@ func (w *Waiter) await(ctx context.Context, p *poll, look Look, again func() (Lo
 		names := strings.Join(open, ", ")
 		if p.isNews(names, time.Now()) {
 			const text = "waiting for objects that are not ready yet"
-			w.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it in its cloud, or delete it if the earlier run was creating it")
+			w.Steps.Console.Info(text, "resources", names, "if one is stuck", "correct it in its cloud, or stop this run and apply a corrected root, or delete it if the earlier run was creating it")
 			w.Steps.Console.Notify("Progress", text+": "+console.Some(open))
 		}
 		if !timeout.Pause(ctx, w.Steps.Stop, pauses.NextBackOff()) {
