@@ -94,7 +94,7 @@ func (w *Waiter) reportUnread(workloads []*workload) error {
 			continue
 		}
 		why := fmt.Errorf("the status of %s %w, so its %s may not have succeeded", load.Address, errUnreadable, load.action)
-		if load.status.Phase == provider.Unread {
+		if load.status.Phase == provider.Unread && !load.Provider.LacksKey() {
 			why = fmt.Errorf("%w: the provider needs the rights to get that %s, and to list customresourcedefinitions.apiextensions.k8s.io", why, load.wait.Kind)
 		}
 		w.Steps.Console.Warn(why.Error(), "error", load.status.Text)
