@@ -25,7 +25,7 @@ const (
 // turns it into an entry again.
 type finding struct {
 	run, address string
-	entry        journal.Entry // nothing changes it after decode
+	entry        journal.Entry // as it was read; what the recovery learns is in outcome
 	known        knowledge
 	outcome      outcome
 
@@ -36,10 +36,6 @@ type finding struct {
 
 // decode compares an entry with the state. It returns false if the entry needs no more care.
 func decode(run journal.Run, e journal.Entry, state tfstate.File) (f finding, needsCare bool) {
-	// The log may be ahead of the events, and no run looks for a replacement that has not begun.
-	if e.Status == journal.Planned && e.Replaces && run.Busy && hasAllReceipts(run, address.Type(e.Address)) {
-		e.Status = journal.Started
-	}
 	f = finding{run: run.ID, address: e.Address, entry: e, hasPredecessor: state.HasDeposed(e.Address)}
 	var first outcome
 	if saved(e, state) {
@@ -54,22 +50,6 @@ func decode(run journal.Run, e journal.Entry, state tfstate.File) (f finding, ne
 	}
 	f.become(first)
 	return f, needsCare
-}
-
-// hasAllReceipts reports whether a run has as many receipts of a type as it has planned creates.
-func hasAllReceipts(run journal.Run, kind string) bool {
-	left := 0
-	for _, r := range run.Receipts {
-		if provider.Receipt(r).IsOf(kind, nil) {
-			left++
-		}
-	}
-	for i := 0; i < len(run.Entries) && left >= 0; i++ {
-		if address.Type(run.Entries[i].Address) == kind {
-			left--
-		}
-	}
-	return left >= 0
 }
 
 func knowledgeOfUnsaved(run journal.Run, e journal.Entry) knowledge {

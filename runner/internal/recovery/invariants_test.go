@@ -3,6 +3,7 @@ package recovery
 import (
 	"bytes"
 	"fmt"
+	"runtime"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/stored/cause"
@@ -79,12 +80,12 @@ func (w *world) kill(h history) {
 	e := lastEntries[h.Entry]
 	e.Address = policy
 	if h.Replaces != "" {
-		e.Replaces, e.OldID, e.DeletesFirst = true, "node:old", h.Replaces == "delete first"
+		e.Replaces, e.OldID, e.DeletesFirst = true, "node/old", h.Replaces == "delete first"
 	}
 	run := journal.Run{ID: "1", Started: began, Lineage: "l", Inputs: w.root.Digest("1"), Busy: h.Entry == "planned, busy", Entries: []journal.Entry{e}}
 	switch h.Cloud {
 	case "receipt":
-		run.Receipts = []journal.Receipt{{Provider: "aws", Type: "aws_iam_role_policy", Identifiers: attributes{"role": "node", "name": "read"}}}
+		run.Receipts = []journal.Receipt{{Provider: "aws", Type: "aws_iam_role_policy_attachment", Identifiers: attributes{"role": "node", "policy_arn": "read"}}}
 	case "new parent":
 		run.Made = map[string]string{role: "node"}
 	}
@@ -156,6 +157,7 @@ func (w *world) violation(h history) string {
 
 // No run gets beyond its recovery here, as if each were killed there.
 func TestEveryHistoryOfACreateKeepsThePromise(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // as in the runner; more threads slow down the collection after each recovery
 	for entry := range lastEntries {
 		t.Run(entry, func(t *testing.T) {
 			w := newWorld(t)

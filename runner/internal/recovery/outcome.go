@@ -29,7 +29,7 @@ const (
 	absent                       // it has no object
 	madeAgain                    // an apply repeats the create, and that leaves no second object
 	unknown                      // it may have an object, but nothing points to one
-	asked                        // no run changes a resource until a person has answered
+	asked                        // the run stops, so that a person can answer
 )
 
 type questionCause int
@@ -64,7 +64,8 @@ func (o outcome) about(object provenObject) outcome {
 }
 
 // become is the transition function. Whichever step calls it, an object that is known to exist is not passed over:
-// in place of an outcome that would let an apply create a second one, the finding gets a question.
+// in place of an outcome that would let an apply create a second one, the finding gets a question. The exception is
+// a recovery that a restore of the state has given up.
 func (f *finding) become(next outcome) {
 	staysUnknown := next.kind == unknown && !next.givenUp
 	passesOver := staysUnknown || next.kind == absent || (next.kind == madeAgain && !f.entry.StateOnly())

@@ -14,7 +14,10 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 	claimed := map[string]bool{}
 	named := map[[2]string]int{}
 	newest := map[string]string{}
-	for _, run := range j.Runs {
+	var runs []journal.Run
+	for _, stored := range j.Runs {
+		run := withAcceptedReplacements(stored)
+		runs = append(runs, run)
 		for _, e := range run.Entries {
 			mayBeNewest := run.InDoubt(e) && (e.Begun() || newest[e.Address] == "")
 			if e.Status == journal.Created || mayBeNewest {
@@ -22,7 +25,7 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 			}
 		}
 	}
-	for _, run := range j.Runs {
+	for _, run := range runs {
 		for _, e := range run.BegunFirst() {
 			f, needsCare := decode(run, e, state)
 			if !needsCare {

@@ -37,8 +37,8 @@ import (
 
 // The resource of a [world]. Its type has both kinds of proof: a receipt, and a parent.
 const (
-	policy   = "aws_iam_role_policy.a"
-	policyID = "node:read"
+	policy   = "aws_iam_role_policy_attachment.a"
+	policyID = "node/read"
 	role     = "aws_iam_role.node"
 )
 
@@ -145,7 +145,7 @@ func (w *world) hasObject() bool { return bytes.Contains(w.state, []byte(policyI
 
 // policyJSON returns the attributes of the object with this ID.
 func policyJSON(id string) string {
-	return fmt.Sprintf(`{"id": %q, "role": "node", "name": %q}`, id, strings.TrimPrefix(id, "node:"))
+	return fmt.Sprintf(`{"id": %q, "role": "node", "policy_arn": %q}`, id, strings.TrimPrefix(id, "node/"))
 }
 
 // stateWith returns the present state with one more object of the resource.
@@ -160,7 +160,7 @@ func (w *world) stateWith(id, status string) []byte {
 			instances += "," + string(instance)
 		}
 	}
-	return []byte(`{"version": 4, "lineage": "l", "resources": [{"mode": "managed", "type": "aws_iam_role_policy", "name": "a", "instances": [` + instances + `]}]}`)
+	return []byte(`{"version": 4, "lineage": "l", "resources": [{"mode": "managed", "type": "aws_iam_role_policy_attachment", "name": "a", "instances": [` + instances + `]}]}`)
 }
 
 func (w *world) Pull(context.Context) ([]byte, runtime.Exit, error) {
@@ -196,7 +196,7 @@ func (w *world) Run(_ context.Context, c step.Command) (step.Outcome, error) {
 	}
 	blocks, _ := filepath.Glob(w.dir.Root + "/*imports.tf.json")
 	reads := len(blocks) > 0 || w.hasObject()
-	const create = `"after": {"role": "node", "name": "read"}, "after_unknown": {"id": true, "secret": true}`
+	const create = `"after": {"role": "node", "policy_arn": "read"}, "after_unknown": {"id": true, "secret": true}`
 	switch object := policyJSON(policyID); {
 	case !reads:
 		w.savePlan(`"actions": ["create"], `+create, w.state)
@@ -216,9 +216,9 @@ func (w *world) Run(_ context.Context, c step.Command) (step.Outcome, error) {
 }
 
 func (w *world) savePlan(change string, state []byte) {
-	w.shown = fmt.Sprintf(`{"resource_changes": [{"address": %[1]q, "type": "aws_iam_role_policy", "change": {%s, "after_sensitive": {"secret": %t}}}],
+	w.shown = fmt.Sprintf(`{"resource_changes": [{"address": %[1]q, "type": "aws_iam_role_policy_attachment", "change": {%s, "after_sensitive": {"secret": %t}}}],
 		"relevant_attributes": [{"resource": %[1]q, "attribute": ["secret"]}],
-		"configuration": {"root_module": {"resources": [{"address": %[1]q, "expressions": {"role": {}, "name": {}}}]}}}`, policy, change, w.reply == losesSecret)
+		"configuration": {"root_module": {"resources": [{"address": %[1]q, "expressions": {"role": {}, "policy_arn": {}}}]}}}`, policy, change, w.reply == losesSecret)
 	var file bytes.Buffer
 	archive := zip.NewWriter(&file)
 	for _, name := range []string{"tfstate-prev", "tfstate"} {

@@ -94,13 +94,14 @@ func (w *Waiter) reportUnread(workloads []*workload) error {
 			continue
 		}
 		why := fmt.Errorf("the status of %s %w, so its %s may not have succeeded", load.Address, errUnreadable, load.action)
+		next := "check the object, run the operation recover and approve a new plan"
 		if load.status.Phase == provider.Unread && !load.Provider.LacksKey() {
+			next = "grant them and repeat this command, or " + next
 			why = fmt.Errorf("%w: the provider needs the rights to get that %s, and to list customresourcedefinitions.apiextensions.k8s.io", why, load.wait.Kind)
 		}
 		w.Steps.Console.Warn(why.Error(), "error", load.status.Text)
 		if w.resumesApply() {
-			f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %w; "+
-				"grant them and repeat this command, or check the object, run the operation recover and approve a new plan", why))
+			f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %w; %s", why, next))
 			f.Resources = []result.ErrorResource{{Address: load.Address, Summary: why.Error()}}
 			f.Cause = cause.Stop{NeedsPlan: true, Objects: []cause.Object{{Kind: cause.Unconfirmed, Address: load.Address}}}
 			return f
