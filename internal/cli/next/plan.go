@@ -18,7 +18,7 @@ func (f Facts) planAgain(w Words) (parts []Part) {
 		parts = append(parts, say("Leave out each --replace whose object has been replaced."))
 	}
 	command = command.Replacing(f.toReplace()...)
-	return append(parts, say("Plan again; the doctor then prints the command that approves that plan:", w.launch(command)))
+	return append(parts, w.launch("Plan again; the doctor then prints the command that approves that plan:", command))
 }
 
 // toReplace returns the objects that only a replacement gives their new secret.
@@ -95,5 +95,5 @@ func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
 		role = Choice // no script may drop a guard
 		text += ", and without --guard-deletes, which would refuse what it deletes"
 	}
-	return []Part{look, say(text+":", w.launch(command)).as(role)}
+	return []Part{look, w.launch(text+":", command).as(role)}
 }

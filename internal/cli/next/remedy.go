@@ -47,7 +47,7 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		case cause.RanOnce:
 			parts = append(parts, say("Check what "+o.Address+" has done. The next apply runs it again, unless you keep it as it is:", untaint(w, o)).as(Choice))
 		case cause.Unconfirmed:
-			parts = append(parts, say("Check that "+o.Address+" works"+f.finding(o.Address)+"."))
+			parts = append(parts, say("Check that "+o.Address+" works"+f.reasonFor(o)+"."))
 		case cause.Unsent:
 			parts = append(parts, say("Give the "+o.Attribute+" of "+o.Address+" another value in the root, or set it by hand."))
 		case cause.StaleSecret:
@@ -58,16 +58,6 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		parts = append(parts, say("The log names the other objects:", w.command("logs", shell.Quote(f.Latest().ID()))).as(Look))
 	}
 	return parts
-}
-
-// finding returns in brackets what the run has said about a resource, if its result is still there.
-func (f Facts) finding(at string) string {
-	for _, r := range f.failedResources(f.Latest()) {
-		if r.Address == at && r.Summary != "" {
-			return " (" + r.Summary + ")"
-		}
-	}
-	return ""
 }
 
 func untaint(w Words, o cause.Object) string {

@@ -31,6 +31,8 @@ type Part struct {
 	Text     string   `json:"text,omitempty"`
 	Commands []string `json:"commands,omitempty"`
 	Role     Role     `json:"role,omitempty"`
+
+	needsValues bool // a command takes withheld values from the person's shell
 }
 
 // Role says whether the commands of a part have to be run.
@@ -48,10 +50,6 @@ func say(text string, commands ...string) Part { return Part{Text: text, Command
 func (p Part) as(role Role) Part {
 	p.Role = role
 	return p
-}
-
-func (p Part) needsValues() bool {
-	return slices.ContainsFunc(p.Commands, func(command string) bool { return strings.Contains(command, `"${TF_VAR_`) })
 }
 
 // Line returns the commands that leave no choice, in one line.
@@ -74,7 +72,7 @@ func (f Facts) Step(w Words) Step {
 	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.remedies(w))}
 	waits, way := f.wayOn(w, len(questions) > 0)
 	s.Waits = waits
-	if slices.ContainsFunc(way, Part.needsValues) {
+	if slices.ContainsFunc(way, func(p Part) bool { return p.needsValues }) {
 		way = slices.Insert(way, 0, say("No values are printed, so your shell needs each variable that is named below, with the value of that run."))
 	}
 	if len(questions) == 0 {
@@ -210,7 +208,7 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	if !hasQuestions {
 		parts = append(parts, f.mayStopAgain()...)
 	}
-	return append(parts, say(text, w.launch(f.command(f.repeated()))))
+	return append(parts, w.launch(text, f.command(f.repeated())))
 }
 
 // failedCreates returns those of the approved apply that have failed by themselves.

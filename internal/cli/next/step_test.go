@@ -75,6 +75,18 @@ func TestStep(t *testing.T) {
 			},
 			history.Apply, []string{"has not finished the update of vm.new"}, "vm.old",
 		},
+		"a withheld value": {
+			func(f *Facts) {
+				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "var", Value: "key", Withheld: true, OverridesShell: true}}
+			},
+			history.Apply, []string{"your shell needs each variable", "VALUE_OF_key"}, "TF_VAR_",
+		},
+		"a value that looks like a placeholder": {
+			func(f *Facts) {
+				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "target", Value: `a.b["${TF_VAR_key}"]`}}
+			},
+			history.Apply, []string{"--target"}, "your shell needs",
+		},
 		"an action": {
 			func(f *Facts) { f.Jobs["first"].Handover.Hazards = handover.Hazards{}.WithActions("action.a.b") },
 			history.Plan, []string{"what action.a.b has done", "launch plan prod"}, "provisioner",

@@ -2,6 +2,7 @@ package next
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,12 @@ func (w Words) command(name string, more ...string) string {
 	return strings.Join(append([]string{w.Captf, name, w.Stack}, more...), " ")
 }
 
-func (w Words) launch(c relaunch.Command) string { return c.Line(w.Captf, w.Stack) }
+// launch returns the part in which a sentence introduces a launch.
+func (w Words) launch(text string, c relaunch.Command) Part {
+	p := say(text, c.Line(w.Captf, w.Stack))
+	p.needsValues = slices.ContainsFunc(c.Flags, func(f relaunch.Flag) bool { return f.Withheld })
+	return p
+}
 
 // maxNamed is how many objects a step names in one place.
 const maxNamed = 3
