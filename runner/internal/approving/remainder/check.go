@@ -68,7 +68,7 @@ func (a Approved) changeOf(rc *tfjson.ResourceChange) change {
 }
 
 // comparison has all that is known about one object. Its methods return why the approval does not cover what is now
-// planned for the object, or "" if it does.
+// planned for the object, or a zero value if it does.
 type comparison struct {
 	key
 	plan     Plan
@@ -91,38 +91,30 @@ const mayBeDeleting = "its delete was started, and nothing shows that this is st
 
 // difference returns a zero one if the approval covers what is planned for the object.
 func (c comparison) difference() Difference {
-	d := c.checkSent()
-	if d.Text != "" {
-		return d
-	}
-	d.Text = cmp.Or(c.check(), c.checkRead())
-	if d.Text == mayBeDeleting {
-		d.Cause = cause.Object{Kind: cause.Deleting, Address: c.now.Address}
-	}
-	return d
+	return first(c.checkSent(), c.check(), plain(c.checkRead()))
 }
 
-func (c comparison) check() string {
+func (c comparison) check() Difference {
 	actions := c.now.Change.Actions
 	switch {
 	case c.now.PreviousAddress != "" && c.now.PreviousAddress != c.approved.From:
-		return "move was not approved"
+		return plain("move was not approved")
 	case c.now.Change.Importing != nil && c.importOf(c.now.Change) != c.approved.Import:
-		return "import was not approved"
+		return plain("import was not approved")
 	case actions.NoOp():
-		return c.checkUnchanged()
+		return plain(c.checkUnchanged())
 	case len(c.approved.Actions) == 0 || c.approved.Actions.NoOp():
-		return describe(actions) + " was not approved"
+		return plain(describe(actions) + " was not approved")
 	case c.now.DeposedKey != "" && actions.Delete() && deletes(c.approved.Actions):
 		return c.checkOld() // the events of a delete do not say which deposed object they are about
 	case actions.Create() && creates(c.approved.Actions):
-		return c.checkCreate()
+		return plain(c.checkCreate())
 	case c.hasNewObject():
-		return c.checkRepair()
+		return plain(c.checkRepair())
 	case !slices.Equal(actions, c.approved.Actions):
-		return describe(actions) + " instead of " + describe(c.approved.Actions)
+		return plain(describe(actions) + " instead of " + describe(c.approved.Actions))
 	case actions.Update():
-		return c.checkUpdate()
+		return plain(c.checkUpdate())
 	case creates(actions):
 		return c.checkReplace()
 	}
@@ -205,36 +197,36 @@ func (c comparison) differsAgain(done string) string {
 		": either somebody has changed it since, or it differs in every plan, which ignore_changes prevents"
 }
 
-func (c comparison) checkDelete() string {
+func (c comparison) checkDelete() Difference {
 	if c.steps.Delete == approval.Ended && !c.lostWithState() {
-		return "it has been deleted once, so this is another object"
+		return plain("it has been deleted once, so this is another object")
 	}
 	return c.checkOld()
 }
 
 // checkReplace is for a replacement whose old object seems to be still there.
-func (c comparison) checkReplace() string {
+func (c comparison) checkReplace() Difference {
 	// After a kill the progress may be late, so the object itself has to show that it is not the successor: by its
 	// identity, or because it still differs from the configuration.
 	provablyOld := c.progress.Exact || c.hasOldIdentity() || c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate
 	mayHaveEnded := !provablyOld || c.steps.Create == approval.Ended
 	if mayHaveEnded && !c.lostWithState() {
-		return "its replacement may have ended, and is not made again"
+		return plain("its replacement may have ended, and is not made again")
 	}
-	return cmp.Or(c.checkOld(), c.checkNew())
+	return first(c.checkOld(), plain(c.checkNew()))
 }
 
 // checkOld compares an object that is deleted or forgotten.
-func (c comparison) checkOld() string {
+func (c comparison) checkOld() Difference {
 	// A delete that was started may have freed the name, and then an equal object is no evidence.
 	mayBeGone := c.steps.Delete != approval.Waiting && !c.stateOnly()
 	if mayBeGone && !c.hasOldIdentity() {
-		return mayBeDeleting
+		return Difference{Text: mayBeDeleting, Cause: cause.Object{Kind: cause.Deleting, Address: c.now.Address}}
 	}
 	if !mayBeGone && !c.looksOld() {
-		return anotherObject
+		return plain(anotherObject)
 	}
-	return otherValues("a provisioner", c.mismatches(c.approved.ReadOld, c.plan.readByProvisioners(c.now.Address, c.before())))
+	return plain(otherValues("a provisioner", c.mismatches(c.approved.ReadOld, c.plan.readByProvisioners(c.now.Address, c.before()))))
 }
 
 // checkNew compares an object that is created.

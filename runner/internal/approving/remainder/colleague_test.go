@@ -92,6 +92,9 @@ func TestStartedDeleteNeedsTheIdentity(t *testing.T) {
 			for _, stage := range []approval.Stage{approval.Begun, approval.Stopped, approval.Failed} {
 				differences := stored(t, plans[0]).Check(progressAt(at, approval.Steps{Delete: stage}), plans[1])
 				wantDifference(t, name+", "+form+", "+string(stage), differences, c.want)
+				if stop := CauseOf(differences); stop.NeedsPlan {
+					t.Errorf("%s, %s, %s: %+v, but the same command works once the object has gone", name, form, stage, stop)
+				}
 			}
 		}
 	}

@@ -24,9 +24,21 @@ func Texts(differences []Difference) (texts []string) {
 // Plain returns differences without a cause.
 func Plain(texts ...string) (differences []Difference) {
 	for _, text := range texts {
-		differences = append(differences, Difference{Text: text})
+		differences = append(differences, plain(text))
 	}
 	return differences
+}
+
+func plain(text string) Difference { return Difference{Text: text} }
+
+// first returns the first difference that is not zero, as cmp.Or does for texts.
+func first(differences ...Difference) Difference {
+	for _, d := range differences {
+		if d.Text != "" {
+			return d
+		}
+	}
+	return Difference{}
 }
 
 // CauseOf returns the cause of the stop for these differences.
