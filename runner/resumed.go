@@ -7,6 +7,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -40,16 +41,7 @@ func refuseUnsafeResume(ctx context.Context, s *setup, o Options) error {
 
 // refuseHazards returns nil if there are none.
 func refuseHazards(h handover.Hazards) error {
-	var checks []string
-	if h.Actions != "" {
-		checks = append(checks, h.Actions+" may have been cut off, and the next apply may skip it, so check what it has done")
-	}
-	if h.HasProvisioners() {
-		checks = append(checks, "a provisioner of "+h.Provisioners+" may have been cut off, so check that it can run again")
-	}
-	if h.WriteOnly != "" {
-		checks = append(checks, "only some of "+h.WriteOnly+" may have got the secret that they share, so raise the version of that write-only argument in all of them")
-	}
+	checks := advice.Checks(h)
 	if len(checks) == 0 {
 		return nil
 	}

@@ -163,9 +163,4 @@ func (d *Document) legacyProviders() []string {
 const shown = 5
 
 // some returns the first names as text.
-func some(names []string) string {
-	if len(names) <= shown {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-}
+func some(names []string) string { return plural.Some(names, shown) }

@@ -1,13 +1,12 @@
 package next
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
-	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -149,61 +148,28 @@ func (f Facts) ask(w Words, questions []cause.Object) (parts []Part) {
 	return parts
 }
 
-func (f Facts) answers(w Words, q cause.Object) []Part {
-	dismiss := func(text string) Part {
-		if f.dismissalNeedsPlan(q) {
-			text += ", which needs a new approval"
-		}
-		return say(text+":", w.command("state recover", "--dismiss", shell.Quote(q.Address))).as(Choice)
+func (f Facts) answers(w Words, o cause.Object) []Part {
+	q := advice.Question{
+		Object:             o,
+		Exists:             f.hasEntry(o.Address, func(e journal.Entry) bool { return e.Status == journal.Created }),
+		DismissalNeedsPlan: f.dismissalNeedsPlan(o),
 	}
-	exists := f.hasEntry(q.Address, func(e journal.Entry) bool { return e.Status == journal.Created })
-	switch {
-	case q.NoImport:
-		return []Part{
-			say("The provider cannot import " + q.Address + ". Dismissing creates it again. If that would make a second object, delete the first."),
-			dismiss("Dismiss it"),
+	parts := []Part{advise(q.Statement(f.reasonFor(o)), "")}
+	for _, answer := range q.Answers() {
+		command := w.command("state recover", answer.Flags)
+		if answer.Flags == "" {
+			command = untaint(w, o)
 		}
-	case q.Kind == cause.HalfMade && q.Tainted:
-		return []Part{
-			say("The create of " + q.Address + " was cut off, and the state has the object" + f.reasonFor(q) + "."),
-			say("Once it works, keep it:", untaint(w, q)).as(Choice),
-			dismiss("Or dismiss it, so that an apply makes a new one"),
-		}
-	case q.Kind == cause.HalfMade:
-		return []Part{say("The create of " + q.Address + " was cut off, and the state has the object" + f.reasonFor(q) + "."), dismiss("Once it works, dismiss the question")}
-	case q.Kind == cause.LostSecret:
-		why := cmp.Or(f.reasonFor(q), " (an import cannot read its "+q.Attribute+")")
-		return slices.Concat(
-			[]Part{say("A secret of " + q.Address + " was lost" + why + "."), dismiss("To get a new secret, delete the object, and dismiss it")},
-			imports(w, q, "Or accept it without its secret"))
-	case exists:
-		return slices.Concat(
-			[]Part{say("An earlier run has created " + q.Address + ", and the state lacks it" + f.reasonFor(q) + ".")},
-			imports(w, q, "To keep the object, import it"),
-			[]Part{dismiss("Once it is gone, dismiss it")})
+		parts = append(parts, advise(answer.Text, command).as(Choice))
 	}
-	return slices.Concat(
-		[]Part{say("The create of " + q.Address + " was cut off, so look for its object" + f.reasonFor(q) + ".")},
-		imports(w, q, "If the run has made it, import it"),
-		[]Part{dismiss("If the run has made none, dismiss it")})
+	return parts
 }
 
-func imports(w Words, q cause.Object, text string) (parts []Part) {
-	for _, id := range q.Candidates {
-		parts = append(parts, say(text+" as "+id+":", w.command("state recover", "--import", shell.Quote(q.Address+"="+id))).as(Choice))
-	}
-	if len(parts) > 0 {
-		return parts
-	}
-	unfilled := shell.Quote(q.Address) + `="${IMPORT_ID?}"` // a shell refuses the command while that variable is not set
-	return []Part{say(text+", with the ID that its provider documents:", w.command("state recover", "--import", unfilled)).as(Choice)}
-}
-
-// reasonFor returns the run's own words about an object, in brackets, as long as its Job has them.
+// reasonFor returns the run's own words about an object, as long as its Job has them.
 func (f Facts) reasonFor(q cause.Object) string {
 	for _, r := range f.failedResources(f.Latest()) {
 		if r.Address == q.Address && r.Summary != "" {
-			return " (" + r.Summary + ")"
+			return r.Summary
 		}
 	}
 	return ""

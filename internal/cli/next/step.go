@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -46,6 +47,15 @@ const (
 )
 
 func say(text string, commands ...string) Part { return Part{Text: text, Commands: commands} }
+
+// advise makes a sentence of a clause from package advice. The command may be empty.
+func advise(clause, command string) Part {
+	sentence := strings.ToUpper(clause[:1]) + clause[1:]
+	if command == "" {
+		return say(sentence + ".")
+	}
+	return say(sentence+":", command)
+}
 
 func (p Part) as(role Role) Part {
 	p.Role = role
@@ -236,15 +246,8 @@ func (f Facts) hazardChecks() (parts []Part) {
 	if isUnknown {
 		return []Part{say("If the root has provisioners, first check that they can run again.")}
 	}
-	h := f.hazards()
-	if h.Actions != "" {
-		parts = append(parts, say("First check what "+h.Actions+" has done: it may have been cut off, and the next apply may skip it."))
-	}
-	if h.HasProvisioners() {
-		parts = append(parts, say("A provisioner of "+h.Provisioners+" may have been cut off, so first check that it can run again."))
-	}
-	if h.WriteOnly != "" {
-		parts = append(parts, say("Only some of "+h.WriteOnly+" may have got the secret that they share, so first raise the version of that write-only argument in all of them."))
+	for _, check := range advice.Checks(f.hazards()) {
+		parts = append(parts, advise(check, ""))
 	}
 	return parts
 }

@@ -112,7 +112,7 @@ func TestStep(t *testing.T) {
 		"a retry with a wrong hash": {func(f *Facts) { f.refuse(); f.Retry.Approved = "p3:typo" }, history.Approval, []string{"--approve p3:old"}, "p3:typo"},
 		"a pending release": {
 			func(f *Facts) { f.refuse(release) },
-			history.Apply, []string{"helm rollback --wait api 10 -n shop", "revision 8 would go back", "--approve p3:old"}, "p3:rest",
+			history.Apply, []string{"helm rollback --wait api 10 -n shop", "api 8 -n shop` would go back", "--approve p3:old"}, "p3:rest",
 		},
 		"a colleague's pending release": {
 			func(f *Facts) { f.refuse(release); f.Retry.Cause.NeedsPlan = true }, history.Plan, []string{"helm rollback", "launch plan prod"}, "--approve",

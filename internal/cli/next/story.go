@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
@@ -118,7 +119,7 @@ func verbOf(r *history.Run) string {
 func (f Facts) causeText(open []cause.Object) string {
 	var clauses, asked []string
 	for _, o := range f.stop().Objects {
-		if clause := describe(o); clause != "" {
+		if clause := advice.Describe(o); clause != "" {
 			clauses = append(clauses, clause)
 		}
 	}

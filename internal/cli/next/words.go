@@ -1,12 +1,12 @@
 package next
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/launch"
 )
 
@@ -36,9 +36,4 @@ func (w Words) launch(text string, c relaunch.Command) Part {
 const maxNamed = 3
 
 // Some names the first few, and counts the rest.
-func Some(names []string) string {
-	if len(names) <= maxNamed {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
-}
+func Some(names []string) string { return plural.Some(names, maxNamed) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/approving/remainder"
 	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
@@ -32,8 +33,8 @@ func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 		}
 	}
 	if len(o.helmLocks) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
-		advice, _ := o.helmAdvice(ctx, o.helmLocks)
-		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + advice)
+		text, _ := o.helmAdvice(ctx, o.helmLocks)
+		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + text)
 	}
 }
 
@@ -87,7 +88,7 @@ func (o *Operation) helmFailure(u helm.Upgrade, err error) error {
 		return failure.Interrupted(o.Steps.Stop, step.Recover, "the step was interrupted")
 	case apierrors.IsForbidden(err):
 		f := failure.New(result.ReasonRecovery, step.Recover,
-			fmt.Errorf("the runner may not update the Secret of a Helm release, so nothing more was changed: %s; then repeat this command", u.Advice()))
+			fmt.Errorf("the runner may not update the Secret of a Helm release, so nothing more was changed: %s; then repeat this command", advice.HelmLock(u.Cause())))
 		f.Cause.Objects = []cause.Object{u.Cause()}
 		return f
 	}
@@ -95,13 +96,13 @@ func (o *Operation) helmFailure(u helm.Upgrade, err error) error {
 }
 
 func (o *Operation) helmAdvice(ctx context.Context, locked []helm.Upgrade) (text string, causes []cause.Object) {
-	var advice []string
+	var texts []string
 	for _, u := range locked {
 		_ = o.readHelmRelease(ctx, &u) // without the Secrets, the advice has `helm history`
-		advice = append(advice, u.Advice())
+		texts = append(texts, advice.HelmLock(u.Cause()))
 		causes = append(causes, u.Cause())
 	}
-	return strings.Join(advice, "; "), causes
+	return strings.Join(texts, "; "), causes
 }
 
 // adviseRollback adds the way out to the failure of an apply that has met a locked release.
@@ -119,11 +120,11 @@ func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
 	releases, _ := object.ReadState(state.Bytes, func(at string) bool { return slices.Contains(pending, at) })
 	for _, stored := range releases {
 		u := helm.Upgrade{Address: stored.Address, Release: provider.HelmReleaseOf(stored.Attributes)}
-		advice, causes := o.helmAdvice(ctx, []helm.Upgrade{u})
-		advice += "; then apply again"
+		text, causes := o.helmAdvice(ctx, []helm.Upgrade{u})
+		text += "; then apply again"
 		out.Failure.Cause.Objects = append(out.Failure.Cause.Objects, causes...)
 		out.Failure.Cause.NeedsPlan = o.Resumption.Applies() // a rollback changes the release that the reviewer saw
-		out.Failure.Err = fmt.Errorf("%w; %s", out.Failure.Err, advice)
-		out.Failure.Tail = advice + "\n" + out.Failure.Tail
+		out.Failure.Err = fmt.Errorf("%w; %s", out.Failure.Err, text)
+		out.Failure.Tail = text + "\n" + out.Failure.Tail
 	}
 }

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/text/plural"
-	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -123,98 +119,6 @@ func begunFirst(found []finding) []finding {
 	begun := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.unseen })
 	unseen := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return !f.unseen })
 	return append(begun, unseen...)
-}
-
-// blocked returns the failure for objects that only a person can account for, or nil if there are none.
-func (r *Recovery) blocked(stuck []finding) error {
-	if len(stuck) == 0 {
-		return nil
-	}
-	stuck = begunFirst(stuck)
-	f := failure.New(result.ReasonRecovery, step.Recover, nil)
-	f.Cause.Objects = r.questions(stuck)
-	var answers []string
-	for _, s := range stuck {
-		why := "it may exist, and --on-unknown is stop"
-		if s.is(asked) {
-			why = s.outcome.why
-		}
-		if r.cannotImport(s) {
-			why = "its provider cannot import this type"
-		}
-		for i, c := range s.outcome.candidates {
-			separator := ", "
-			if i == 0 {
-				separator = "; it may be "
-			}
-			why += separator + c.importID + c.remark
-		}
-		f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
-		r.Steps.Console.Print(s.String() + ": " + why)
-		for _, line := range r.answersFor(s) {
-			r.Steps.Console.Print("  " + line)
-			answers = append(answers, line)
-		}
-	}
-	created := "has created"
-	next := "--import ADDRESS=ID for another ID, or --dismiss ADDRESS once you have deleted it"
-	if slices.ContainsFunc(stuck, func(f finding) bool { return f.fate() == result.FateUnknown }) {
-		created = "may have created"
-		next = "--import ADDRESS=ID accepts an object, and --dismiss ADDRESS says that the run has made none"
-	}
-	if r.cannotImport(stuck[0]) {
-		next = "--dismiss ADDRESS, " + dismissingCreates
-	}
-	if stuck[0].outcome.cause == secretLost {
-		next = "--dismiss ADDRESS once you have deleted the object, so that an apply makes a new one, or --import ADDRESS=ID to accept it without its secret"
-	}
-	f.Err = fmt.Errorf("no resource was changed, because an earlier run %s %d %s that could not be recovered: %s: %s; answer with `%s`: %s",
-		created, len(stuck), plural.Of("object", len(stuck)), stuck[0], f.Resources[0].Summary, r.command, next)
-	if stuck[0].outcome.cause == halfMade { // the state has it, so no import helps
-		f.Err = fmt.Errorf("no resource was changed, because an earlier run has left %s unfinished: %s; if you have deleted the object, run `%s --dismiss %s`",
-			stuck[0], stuck[0].outcome.why, r.command, shell.Quote(stuck[0].address))
-	}
-	refusals := slices.Compact(r.refusals)
-	for _, text := range refusals {
-		r.Steps.Console.Print(text)
-	}
-	f.Tail = strings.Join(slices.Concat([]string{f.Err.Error()}, answers, refusals), "\n")
-	return f
-}
-
-// dismissingCreates says what happens after a person dismisses an object that cannot be imported. It advises a delete
-// only if there would be two objects: creating a grant or a label again does no harm, but deleting it would.
-const dismissingCreates = "which creates it again; if that would make a second object, delete the first"
-
-// answersFor returns the commands that accept each candidate, and the one that rejects them all.
-func (r *Recovery) answersFor(f finding) (lines []string) {
-	if f.outcome.cause == secretLost {
-		return []string{
-			"to get a new secret, delete the object, and then run: " + r.command + " --dismiss " + shell.Quote(f.address),
-			"to accept the object without its " + f.outcome.object.lostSecret + ": " + r.command + " --import " + shell.Quote(f.address+"="+cmp.Or(f.outcome.object.importID, "ID")),
-		}
-	}
-	if r.cannotImport(f) {
-		return []string{"to dismiss it, " + dismissingCreates + ": " + r.command + " --dismiss " + shell.Quote(f.address)}
-	}
-	var ids []string
-	if len(f.outcome.candidates) == 0 && f.fate() == result.FateUnknown && f.is(asked) {
-		lines = append(lines, "to accept an object, with the import ID that its provider documents: "+r.command+" --import "+shell.Quote(f.address+"=ID"))
-	}
-	for _, c := range f.outcome.candidates {
-		how := ""
-		id := c.importID
-		ids = append(ids, id)
-		if c.failed {
-			how = ", with the import ID that its provider documents"
-			id = "ID"
-		}
-		lines = append(lines, "to accept "+c.importID+how+": "+r.command+" --import "+shell.Quote(f.address+"="+id))
-	}
-	if f.fate() == result.FateUnknown && f.is(asked) {
-		lines = append(lines, "to reject "+cmp.Or(strings.Join(ids, " and "), "all candidates")+": "+r.command+" --dismiss "+shell.Quote(f.address))
-	}
-	return lines
 }
 
 // duringRecovery says that a command has failed during a recovery, which its own message does not show.

@@ -7,7 +7,6 @@ package helm
 
 import (
 	"encoding/json"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
-	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
@@ -84,7 +82,7 @@ func (h *history) hasUpgradeHook() bool {
 	return slices.Contains(h.hooks, "pre-upgrade") || slices.Contains(h.hooks, "post-upgrade")
 }
 
-// Cause returns the facts of [Upgrade.Advice].
+// Cause returns the facts that a person needs to release the lock.
 func (u Upgrade) Cause() cause.Object {
 	r := cause.Release{Name: u.Release.Name, Namespace: u.Release.Namespace}
 	if u.IsLocked() {
@@ -95,23 +93,4 @@ func (u Upgrade) Cause() cause.Object {
 		r.Hook = u.history.hasUpgradeHook()
 	}
 	return cause.Object{Kind: cause.HelmPending, Address: u.Address, Release: r}
-}
-
-// Advice tells a person how to release the lock. Each rollback has a number, because Helm would otherwise take the
-// revision before the newest, even one that has failed.
-func (u Upgrade) Advice() string {
-	r := u.Release
-	history := "`" + shell.Join("helm", "history", r.Name, "-n", r.Namespace) + "`"
-	rollback := func(revision int) string {
-		return "`" + shell.Join("helm", "rollback", "--wait", r.Name, fmt.Sprint(revision), "-n", r.Namespace) + "`"
-	}
-	if !u.IsLocked() { // the provider read the release before that operation began
-		return "another operation on " + u.Address + " has not ended: look at it with " + history
-	}
-	forward := fmt.Sprintf("revision %d of %s is %s: unless somebody is working on it now, go forward with %s in its cluster, which skips any hook that has not ended",
-		r.Revision, u.Address, r.Status, rollback(r.Revision))
-	if u.history == nil || u.history.deployed.Revision == 0 {
-		return forward + ", or find a revision to go back to with " + history
-	}
-	return forward + ", or go back with " + rollback(u.history.deployed.Revision)
 }

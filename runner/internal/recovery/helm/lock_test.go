@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
@@ -78,7 +79,7 @@ func TestEachRollbackHasANumber(t *testing.T) {
 	} {
 		u, _ := ownUpgrade()
 		c.change(&u)
-		got := u.Advice()
+		got := advice.HelmLock(u.Cause())
 		for _, command := range c.want {
 			if !strings.Contains(got, command) || strings.Count(got, "`helm ") != len(c.want) {
 				t.Errorf("%s: got %q, want only %v", name, got, c.want)

@@ -1,0 +1,58 @@
+// Package advice puts the cause of a stop into words, with what a person can do about it. It makes no requests.
+//
+// The runner prints these texts when it stops, and package next when somebody asks later. Each text is a clause in
+// lower case, as an error needs it.
+package advice
+
+import (
+	"fmt"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/handover"
+)
+
+// Describe says what is wrong with an object. It is empty for a question, which has [Question.Statement].
+func Describe(o cause.Object) string {
+	switch o.Kind {
+	case cause.HelmPending:
+		if o.Release.Pending == 0 {
+			return "another operation on " + o.Address + " has not ended"
+		}
+		return fmt.Sprintf("revision %d of %s is still pending", o.Release.Pending, o.Address)
+	case cause.Busy:
+		return "the cloud is still busy with " + o.Address
+	case cause.Deleting:
+		return "the delete of " + o.Address + " was started, and an object with its name still exists"
+	case cause.Stuck, cause.RanOnce:
+		return o.Address + " has not become ready"
+	case cause.Unconfirmed:
+		return "nothing shows that the change of " + o.Address + " has succeeded"
+	case cause.Unsent:
+		return "the new " + o.Attribute + " of " + o.Address + " may never have been sent"
+	case cause.StaleSecret:
+		return o.Address + " keeps its old " + o.Attribute + ", although " + o.Source + " is made again"
+	}
+	return ""
+}
+
+// Checks says what a person has to look at before a run with these hazards is repeated.
+func Checks(h handover.Hazards) (checks []string) {
+	if h.Actions != "" {
+		checks = append(checks, "first check what "+h.Actions+" has done: it may have been cut off, and the next apply may skip it")
+	}
+	if h.HasProvisioners() {
+		checks = append(checks, "a provisioner of "+h.Provisioners+" may have been cut off, so first check that it can run again")
+	}
+	if h.WriteOnly != "" {
+		checks = append(checks, "only some of "+h.WriteOnly+" may have got the secret that they share, so first raise the version of that write-only argument in all of them")
+	}
+	return checks
+}
+
+// Aside returns a remark in brackets, to follow a clause. It returns "" for an empty remark.
+func Aside(remark string) string {
+	if remark == "" {
+		return ""
+	}
+	return " (" + remark + ")"
+}

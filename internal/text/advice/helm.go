@@ -1,0 +1,65 @@
+package advice
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/shell"
+)
+
+// HelmStep is a part of the way to release the lock of a Helm release.
+type HelmStep struct {
+	Text string
+	// Command may be empty. OnlyReads is true if it changes nothing.
+	Command   string
+	OnlyReads bool
+}
+
+// HelmHistory returns the step that lists the revisions of a release.
+func HelmHistory(text string, r cause.Release) HelmStep {
+	return HelmStep{Text: text, Command: shell.Join("helm", "history", r.Name, "-n", r.Namespace), OnlyReads: true}
+}
+
+// rollback names a revision, because Helm would otherwise take the one before the newest, even if that has failed.
+func rollback(r cause.Release, revision int) string {
+	return shell.Join("helm", "rollback", "--wait", r.Name, strconv.Itoa(revision), "-n", r.Namespace)
+}
+
+// HelmForward returns the steps that finish the pending upgrade of a release.
+func HelmForward(o cause.Object) (steps []HelmStep) {
+	r := o.Release
+	if r.Pending == 0 {
+		return []HelmStep{HelmHistory("wait for the operation on "+o.Address+" to end, or roll it back", r)}
+	}
+	back := " (`" + rollback(r, r.Deployed) + "` would go back)"
+	if r.Deployed == 0 {
+		back = ""
+		steps = append(steps, HelmHistory("this shows the revisions of "+o.Address+" to which you could go back", r))
+	}
+	if r.Hook {
+		steps = append(steps, HelmStep{Text: "its upgrade has a hook, which may be a migration, and " + skipsHooks})
+	}
+	return append(steps, HelmStep{
+		Text:    "unless somebody is upgrading " + o.Address + " now, go forward with it in its cluster" + back,
+		Command: rollback(r, r.Pending),
+	})
+}
+
+const skipsHooks = "going forward skips any hook that has not ended"
+
+// HelmLock says in one line that a release is locked, and how to go on.
+func HelmLock(o cause.Object) string {
+	clauses := []string{Describe(o)}
+	for _, step := range HelmForward(o) {
+		if step.Command != "" {
+			step.Text += ": `" + step.Command + "`"
+		}
+		clauses = append(clauses, step.Text)
+	}
+	mayHaveHook := o.Release.Pending != 0 && o.Release.Deployed == 0 && !o.Release.Hook // its Secrets may be out of reach
+	if mayHaveHook {
+		clauses = append(clauses, skipsHooks)
+	}
+	return strings.Join(clauses, "; ")
+}

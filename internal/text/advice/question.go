@@ -1,0 +1,112 @@
+package advice
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/shell"
+)
+
+// Question is about the object of a create, which only a person can account for.
+type Question struct {
+	cause.Object
+	// Exists is true if the create is known to have made an object.
+	Exists bool
+	// DismissalNeedsPlan is true if the approval does not cover another create.
+	DismissalNeedsPlan bool
+}
+
+// Answer is one way to settle a question.
+type Answer struct {
+	Text string
+	// Alone is set if Text relies on the sentences before it. A run's log has none of those, and prints Alone instead.
+	Alone string
+	// Flags are those of `captf state recover`, quoted for a shell. An answer without flags is to untaint the object.
+	Flags string
+}
+
+// Statement says what has happened to the object. why has the run's own words about it, and may be empty.
+func (q Question) Statement(why string) string {
+	if q.Kind == cause.LostSecret {
+		why = cmp.Or(why, "an import cannot read its "+q.Attribute)
+	}
+	why = Aside(why)
+	switch {
+	case q.NoImport:
+		return "the provider cannot import " + q.Address + ". " + dismissingCreates
+	case q.Kind == cause.HalfMade:
+		return "the create of " + q.Address + " was cut off, and the state has the object" + why
+	case q.Kind == cause.LostSecret:
+		return "a secret of " + q.Address + " was lost" + why
+	case q.Exists:
+		return "an earlier run has created " + q.Address + ", and the state lacks it" + why
+	}
+	return "the create of " + q.Address + " was cut off, so look for its object" + why
+}
+
+// dismissingCreates advises a delete only if there would be two objects. Creating a grant or a label again does no
+// harm, but deleting it would.
+const dismissingCreates = "Dismissing creates it again. If that would make a second object, delete the first"
+
+// Answers returns all ways to settle the question.
+func (q Question) Answers() []Answer {
+	switch {
+	case q.NoImport:
+		only := q.dismissal("dismiss it")
+		only.Alone = only.Text + ". " + dismissingCreates
+		return []Answer{only}
+	case q.Kind == cause.HalfMade && q.Tainted:
+		replace := q.dismissal("or dismiss it, so that an apply makes a new one")
+		replace.Alone = "if you have deleted the object"
+		return []Answer{{Text: "once it works, keep it"}, replace}
+	case q.Kind == cause.HalfMade:
+		return []Answer{q.dismissal("once it works, dismiss the question")}
+	case q.Kind == cause.LostSecret:
+		return []Answer{q.dismissal("to get a new secret, delete the object, and dismiss it"), q.importWithoutSecret()}
+	case q.Exists:
+		return append(q.imports("to keep the object"), q.dismissal("once it is gone, dismiss it"))
+	}
+	reject := "dismiss it"
+	if len(q.Candidates) > 0 {
+		reject = "run this to reject " + strings.Join(q.Candidates, " and ")
+	}
+	return append(q.imports("if the run has made it"), q.dismissal("if the run has made none, "+reject))
+}
+
+func (q Question) dismissal(text string) Answer {
+	if q.DismissalNeedsPlan {
+		text += ", which needs a new approval"
+	}
+	return Answer{Text: text, Flags: "--dismiss " + shell.Quote(q.Address)}
+}
+
+// imports returns an answer for each candidate.
+func (q Question) imports(when string) (answers []Answer) {
+	if len(q.Candidates) == 0 {
+		return []Answer{q.importByHand(when + ", import it")}
+	}
+	for _, id := range q.Candidates {
+		answers = append(answers, q.importOf(id, when+", run this to accept "+id))
+	}
+	return answers
+}
+
+func (q Question) importWithoutSecret() Answer {
+	const text = "or accept it without its secret"
+	answer := q.importByHand(text)
+	if len(q.Candidates) > 0 {
+		answer = q.importOf(q.Candidates[0], text+" as "+q.Candidates[0])
+	}
+	answer.Alone = "to accept the object without its " + q.Attribute
+	return answer
+}
+
+func (q Question) importOf(id, text string) Answer {
+	return Answer{Text: text, Flags: "--import " + shell.Quote(q.Address+"="+id)}
+}
+
+// importByHand leaves the ID to a variable. A shell refuses the command while that is not set.
+func (q Question) importByHand(text string) Answer {
+	return Answer{Text: text + ", with the ID that its provider documents", Flags: "--import " + shell.Quote(q.Address) + `="${IMPORT_ID?}"`}
+}

@@ -1,0 +1,146 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// maxCandidates is how many candidates of one object a cause has. The log has all.
+const maxCandidates = 3
+
+// blocked returns the failure for objects that only a person can account for, or nil if there are none.
+func (r *Recovery) blocked(stuck []finding) error {
+	if len(stuck) == 0 {
+		return nil
+	}
+	stuck = begunFirst(stuck)
+	f := failure.New(result.ReasonRecovery, step.Recover, r.summaryOf(stuck))
+	tail := []string{f.Err.Error()}
+	for _, s := range stuck {
+		why := r.whyStuck(s)
+		f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
+		r.Steps.Console.Print(s.String() + ": " + why)
+		if s.outcome.cause == postponed { // it only waits for another object
+			continue
+		}
+		q := r.questionAbout(s)
+		if s.is(asked) {
+			for _, line := range answerLines(q, r.command+" ") {
+				r.Steps.Console.Print("  " + line)
+				tail = append(tail, line)
+			}
+		}
+		q.Candidates = q.Candidates[:min(len(q.Candidates), maxCandidates)]
+		f.Cause.Objects = append(f.Cause.Objects, q.Object)
+	}
+	for _, text := range slices.Compact(r.refusals) {
+		r.Steps.Console.Print(text)
+		tail = append(tail, text)
+	}
+	f.Tail = strings.Join(tail, "\n")
+	return f
+}
+
+// summaryOf names the first object, and gives its answers in a form that also fits the others.
+func (r *Recovery) summaryOf(stuck []finding) error {
+	first := stuck[0]
+	objects := fmt.Sprintf("%d %s that could not be recovered: %s", len(stuck), plural.Of("object", len(stuck)), first)
+	deed := "has created " + objects
+	switch {
+	case first.outcome.cause == halfMade:
+		deed = "has left " + first.String() + " unfinished"
+	case slices.ContainsFunc(stuck, func(f finding) bool { return f.fate() == result.FateUnknown }):
+		deed = "may have created " + objects
+	}
+	general := r.questionAbout(first)
+	general.Address = "ADDRESS"
+	general.Candidates = nil
+	return fmt.Errorf("no resource was changed, because an earlier run %s: %s; answer with `%s`: %s",
+		deed, r.whyStuck(first), r.command, strings.Join(answerLines(general, ""), "; "))
+}
+
+func (r *Recovery) whyStuck(f finding) string {
+	why := f.outcome.why
+	switch {
+	case r.cannotImport(f):
+		why = "its provider cannot import this type"
+	case !f.is(asked):
+		why = "it may exist, and --on-unknown is stop"
+	}
+	separator := "; it may be "
+	for _, c := range f.outcome.candidates {
+		why += separator + c.importID + c.remark
+		separator = ", "
+	}
+	return why
+}
+
+// answerLines leaves out an untaint, because the reason of such a question has that command.
+func answerLines(q advice.Question, command string) (lines []string) {
+	for _, answer := range q.Answers() {
+		if answer.Flags != "" {
+			lines = append(lines, cmp.Or(answer.Alone, answer.Text)+": "+command+answer.Flags)
+		}
+	}
+	return lines
+}
+
+func (r *Recovery) questionAbout(f finding) advice.Question {
+	o := cause.Object{Kind: cause.Question, Address: f.address, Answered: cause.Mark(f.entry.ImportID), NoImport: r.cannotImport(f)}
+	switch made := f.outcome.object; f.outcome.cause {
+	case secretLost:
+		o.Kind = cause.LostSecret
+		o.Attribute = made.lostSecret
+		if made.importID != "" {
+			o.Candidates = []string{made.importID}
+		}
+	case halfMade:
+		o.Kind = cause.HalfMade
+		o.Tainted = made.undeletable != "" || !provider.SucceedsAtStop(address.Type(f.address))
+	}
+	for _, c := range f.outcome.candidates {
+		if !c.failed {
+			o.Candidates = append(o.Candidates, c.importID)
+		}
+	}
+	return advice.Question{Object: o, Exists: f.fate() != result.FateUnknown}
+}
+
+func (r *Recovery) cannotImport(f finding) bool {
+	return slices.Contains(r.withoutImport, address.Type(f.address))
+}
+
+// typesWithoutImport returns the types of which a provider has said that it cannot import them. The plugin SDK names
+// the type. The plugin framework does not, so its error counts only if no other import can have caused it.
+func (p importPlan) typesWithoutImport(offers []*attempt) (types []string) {
+	var failed []string
+	for _, a := range offers {
+		if !p.changes[a.address].Imports {
+			failed = append(failed, a.kind())
+		}
+	}
+	slices.Sort(failed)
+	failed = slices.Compact(failed)
+	for _, d := range p.errors {
+		if d.Summary == "Resource Import Not Implemented" && len(failed) == 1 {
+			return failed
+		}
+		for _, kind := range failed {
+			if strings.Contains(d.Summary+d.Detail, "resource "+kind+" doesn't support import") {
+				types = append(types, kind)
+			}
+		}
+	}
+	return types
+}
