@@ -1,6 +1,7 @@
 package terragrunt
 
 import (
+	"bytes"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -28,27 +29,38 @@ func CheckSettings(dir string, unset []string) error {
 	return nil
 }
 
-// CheckRemoteState returns an error if Terragrunt would give dir a backend. It matters for a root that declares
+// CheckRemoteState returns an error if Terragrunt may give dir a backend. It matters for a root that declares
 // none, while the run's state has no resources: they are probably in that backend.
 func CheckRemoteState(dir string) error {
 	s := readSettings(dir)
-	if !s.remoteState {
+	var backend string
+	switch {
+	case s.remoteState:
+		backend = "its remote_state"
+	case s.generatesBackend:
+		backend = "the backend that it generates"
+	case s.unreadInclude:
+		backend = "any backend of an included file that cannot be found or read"
+	case s.unparsed:
+		backend = "any backend of that file, which cannot be parsed,"
+	default:
 		return nil
 	}
-	return s.refuse("this run's state has no resources, so everything in its remote_state would be created again: " +
+	return s.refuse("this run's state has no resources, so everything in " + backend + " would be created again: " +
 		"declare that backend in a .tf file, or bring the state in with captf state push")
 }
 
 // settings has what a configuration and its included files say besides their inputs.
 type settings struct {
-	file           string
-	source         hcl.Expression // nil if there is none
-	extraArguments bool
-	remoteState    bool
-	unreadInclude  bool
+	file             string
+	source           hcl.Expression // nil if there is none
+	extraArguments   bool
+	remoteState      bool
+	generatesBackend bool
+	unreadInclude    bool
+	unparsed         bool // nothing else is known then
 }
 
-// readSettings finds none in a file that cannot be parsed, which is for [Check] to report.
 func readSettings(dir string) settings {
 	s := settings{file: configFile(dir)}
 	if s.file == "" {
@@ -56,13 +68,15 @@ func readSettings(dir string) settings {
 	}
 	own, err := parse(dir, s.file)
 	if err != nil {
+		s.unparsed = true
 		return s
 	}
-	included, all := includedBy(dir, own)
+	included, all := includedBy(dir, own.Body)
 	s.unreadInclude = !all
-	for _, body := range append(included, own) { // the last source counts
-		s.remoteState = s.remoteState || len(sections(body, "remote_state")) > 0
-		for _, terraform := range sections(body, "terraform") {
+	for _, file := range append(included, own) { // the last source counts
+		s.remoteState = s.remoteState || len(sections(file.Body, "remote_state")) > 0
+		s.generatesBackend = s.generatesBackend || generatesBackend(file)
+		for _, terraform := range sections(file.Body, "terraform") {
 			_, hasArguments := terraform["extra_arguments"]
 			s.extraArguments = s.extraArguments || hasArguments
 			if terraform["source"] != nil {
@@ -71,6 +85,24 @@ func readSettings(dir string) settings {
 		}
 	}
 	return s
+}
+
+// generatesBackend reports whether a generate block mentions a backend in its label, its path or its contents. The
+// contents are often a template, so it looks at their source.
+func generatesBackend(file *hcl.File) bool {
+	var places []hcl.Range
+	attributes, _ := file.Body.JustAttributes() // see [sections]
+	if attributes["generate"] != nil {
+		places = append(places, attributes["generate"].Range)
+	}
+	if native, isNative := file.Body.(*hclsyntax.Body); isNative {
+		for _, block := range native.Blocks {
+			if block.Type == "generate" {
+				places = append(places, block.Range())
+			}
+		}
+	}
+	return slices.ContainsFunc(places, func(r hcl.Range) bool { return bytes.Contains(r.SliceBytes(file.Bytes), []byte("backend")) })
 }
 
 func (s settings) refuse(why string) error {

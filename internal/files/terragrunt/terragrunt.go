@@ -40,14 +40,14 @@ func Check(dir string, unset []string) (warning string, err error) {
 		return warning, nil
 	}
 	unset = slices.Sorted(slices.Values(unset))
-	body, err := parse(dir, name)
+	own, err := parse(dir, name)
 	if err != nil {
 		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveIn)
 	}
-	inputs := inputsOf(body)
-	included, _ := includedBy(dir, body) // CheckSettings objects to the others
+	inputs := inputsOf(own.Body)
+	included, _ := includedBy(dir, own.Body) // CheckSettings objects to the others
 	for _, other := range included {
-		inputs.names = append(inputs.names, inputsOf(other).names...)
+		inputs.names = append(inputs.names, inputsOf(other.Body).names...)
 	}
 	lost := slices.DeleteFunc(slices.Clone(unset), func(variable string) bool { return !slices.Contains(inputs.names, variable) })
 	if len(lost) > 0 {
@@ -76,7 +76,7 @@ type inputSet struct {
 	locals     map[string]hcl.Expression // those that have not been followed yet
 }
 
-func parse(dir, name string) (hcl.Body, error) {
+func parse(dir, name string) (*hcl.File, error) {
 	src, err := hclfile.Read(filepath.Join(dir, name))
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func parse(dir, name string) (hcl.Body, error) {
 	if diags.HasErrors() {
 		return nil, hclfile.SyntaxError(name, diags)
 	}
-	return body, nil
+	return &hcl.File{Body: body, Bytes: src}, nil
 }
 
 func inputsOf(body hcl.Body) *inputSet {
@@ -122,7 +122,7 @@ func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 
 // includedBy returns those included files that can be found and read, and whether these are all. Terragrunt lets
 // them include no others.
-func includedBy(dir string, body hcl.Body) (included []hcl.Body, all bool) {
+func includedBy(dir string, body hcl.Body) (included []*hcl.File, all bool) {
 	includes := sections(body, "include")
 	for _, include := range includes {
 		if include["path"] == nil {
