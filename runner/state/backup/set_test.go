@@ -2,7 +2,9 @@ package backup
 
 import (
 	"errors"
+	"slices"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -68,5 +70,19 @@ func TestCheckLineage(t *testing.T) {
 		if err := set.CheckLineage(tt.current, tt.asked); errors.Is(err, ErrLineage) != tt.refused {
 			t.Errorf("%s: got %v, want it refused: %v", name, err, tt.refused)
 		}
+	}
+}
+
+func TestLastBackupOfEachForgottenStateStays(t *testing.T) {
+	var all []Set
+	for _, name := range []string{"c3", "c2", "c1", "b2", "b1", "a2", "a1"} {
+		all = append(all, Set{Name: name, Origin: Backup, Lineage: name[:1], Forgotten: name[0] != 'c', Parts: 1, there: []int{0}})
+	}
+	var gone []string
+	for _, set := range surplus(all, 2, time.Now()) {
+		gone = append(gone, set.Name)
+	}
+	if want := []string{"c1", "b1", "a1"}; !slices.Equal(gone, want) {
+		t.Errorf("it removes %v, want %v", gone, want)
 	}
 }

@@ -108,8 +108,8 @@ func (s Store) annotate(ctx context.Context, set Set, key, value string) error {
 const Abandoned = 15 * time.Minute
 
 // Prune removes all complete backups of the object's state except the newest keep, and incomplete
-// ones older than [Abandoned]. It never removes a rescue set. It returns the names of the removed
-// sets, also if it fails halfway.
+// ones older than [Abandoned]. It never removes a rescue set, or the last backup of a forgotten state.
+// It returns the names of the removed sets, also if it fails halfway.
 func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (removed []string, err error) {
 	all, err := s.list(ctx, object, backupLabels(naming.Suffix(object)))
 	if err != nil {
@@ -126,6 +126,7 @@ func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (remov
 
 // surplus returns the sets to remove. The argument is sorted, newest first.
 func surplus(all []Set, keep int, now time.Time) (gone []Set) {
+	keptForgotten := map[string]bool{} // by lineage
 	for _, set := range all {
 		switch {
 		case set.Origin != Backup:
@@ -133,6 +134,8 @@ func surplus(all []Set, keep int, now time.Time) (gone []Set) {
 			if now.Sub(set.Time) > Abandoned {
 				gone = append(gone, set)
 			}
+		case set.Forgotten && !keptForgotten[set.Lineage]:
+			keptForgotten[set.Lineage] = true
 		case keep > 0:
 			keep--
 		default:
