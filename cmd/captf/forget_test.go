@@ -196,6 +196,16 @@ func TestForgetOfARestoredStateSparesTheNewOne(t *testing.T) {
 	}
 }
 
+func TestForgetBySuffixRefusesAnOwnerWithALongName(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	c.Object.Name = strings.Repeat("w", 70)
+	c.Suffix = naming.Suffix(c.Object)
+	c.Put(t, statetest.Gzip([]byte(stateWith("first", "x"))))
+	putBookedApply(t, c, launch.Succeeded, metav1.OwnerReference{APIVersion: "x.io/v1", Kind: string(naming.Machine), Name: c.Object.Name, UID: "uid"})
+	forgetter(t, c).run(t, "state", "forget", "--suffix", c.Suffix, "--yes").want(t, 1, c.Object.Name+" owns the stack")
+}
+
 func TestForgetOfARestoredStateWaitsForItsRescueSet(t *testing.T) {
 	t.Parallel()
 	c := statetest.New(t, kubetest.Shared(t))

@@ -39,6 +39,8 @@ type Present struct {
 	lock   lock.Finding
 	runs   []launch.Run           // none for a misplaced state, which no Job uses
 	leases []coordinationv1.Lease // all of the namespace
+	// jobOwners is set for a misplaced state, and has the owners of the Jobs with the same labels.
+	jobOwners []metav1.OwnerReference
 	// live and dead are the Jobs that hold the stack's run leases.
 	live, dead []string
 }
@@ -57,11 +59,13 @@ func (r Request) gather(ctx context.Context) (p Present, err error) {
 	if err != nil {
 		return p, err
 	}
-	if !r.Misplaced() {
+	if r.Misplaced() {
+		p.jobOwners, err = r.jobOwners(ctx)
+	} else {
 		p.runs, err = r.Clients.Look(ctx, r.Object)
-		if err != nil {
-			return p, err
-		}
+	}
+	if err != nil {
+		return p, err
 	}
 	if err := r.gatherLeases(ctx, &p); err != nil {
 		return p, err
@@ -76,6 +80,21 @@ func (r Request) gather(ctx context.Context) (p Present, err error) {
 	}
 	p.State, err = r.Chunks().Gather(ctx, r.Object)
 	return p, err
+}
+
+func (r Request) jobOwners(ctx context.Context) (owners []metav1.OwnerReference, err error) {
+	name, err := naming.LabelValue(r.Object.Name)
+	if err != nil {
+		return nil, err
+	}
+	jobs, err := r.Clients.Jobs.List(ctx, metav1.ListOptions{LabelSelector: naming.LabelOwnerName + "=" + name})
+	if err != nil {
+		return nil, fmt.Errorf("list jobs: %w", err)
+	}
+	for _, job := range jobs.Items {
+		owners = append(owners, job.OwnerReferences...)
+	}
+	return owners, nil
 }
 
 func (r Request) gatherLeases(ctx context.Context, p *Present) error {

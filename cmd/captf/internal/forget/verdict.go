@@ -36,10 +36,10 @@ func (r Request) checkOwner(p Present) error {
 		"as with the deletion policy Keep, and then repeat this command", owner)
 }
 
-// controller names the object that a controller runs the stack for, or is empty. No controller uses a misplaced state.
+// controller names the object that a controller runs the stack for, or is empty.
 func (r Request) controller(p Present) string {
 	if r.Misplaced() {
-		return ""
+		return r.longNamedOwner(p)
 	}
 	for _, secret := range p.State.Found {
 		if len(secret.OwnerReferences) > 0 {
@@ -57,6 +57,26 @@ func (r Request) controller(p Present) string {
 			if naming.KindOf(ref.APIVersion, ref.Kind) == r.Object.Kind && ref.Name == r.Object.Name {
 				return ref.Kind + " " + ref.Name
 			}
+		}
+	}
+	return ""
+}
+
+// longNamedOwner names the object that the suffix is derived from, or is empty. The labels have only a hash of a name
+// with over 63 characters, so the state of such an object seems to be misplaced. For a state that is from another
+// namespace, no owner gives the suffix.
+func (r Request) longNamedOwner(p Present) string {
+	owners := slices.Clone(p.jobOwners)
+	for _, secret := range p.State.Found {
+		owners = append(owners, secret.OwnerReferences...)
+	}
+	for _, lease := range p.leases {
+		owners = append(owners, lease.OwnerReferences...)
+	}
+	for _, ref := range owners {
+		o := naming.Object{Kind: naming.KindOf(ref.APIVersion, ref.Kind), Namespace: r.Object.Namespace, Name: ref.Name}
+		if o.Validate() == nil && naming.Suffix(o) == r.Suffix {
+			return ref.Kind + " " + ref.Name
 		}
 	}
 	return ""
