@@ -48,7 +48,8 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
 	f.Tail, f.Resources = r.tail(class, out), failedResources(out)
-	if out.RefusedOwnRefresh() || hasOtherSchema(out) || r.providerDied(class, out) {
+	messageHasNoWayOut := out.RefusedOwnRefresh() || hasOtherSchema(out) || hasEmptyIdentity(out) || r.providerDied(class, out)
+	if messageHasNoWayOut {
 		f.Tail = hint + "\n" + f.Tail
 	}
 	if signal := o.Exit.SignalName(); signal != "" {
@@ -156,6 +157,17 @@ var otherSchema = lazyregexp.New(`(?s)error\s+marshaling\s+prior\s+state:.*(sche
 // hasOtherSchema reports whether show has met a resource that the plan has not upgraded, because a target left it out.
 func hasOtherSchema(out *runtime.Output) bool { return otherSchema().MatchString(out.Text()) }
 
+var identityChange = lazyregexp.New(`(?s)Unexpected\s+Identity\s+Change.*?Current\s+Identity:(.*?)New\s+Identity:`)
+
+// hasEmptyIdentity reports whether a provider refuses to refresh an object because a failed create has saved an
+// identity with only nulls. If the state has a real identity, the object is another one, and the refresh matters.
+func hasEmptyIdentity(out *runtime.Output) bool {
+	return slices.ContainsFunc(out.Diagnostics(), func(d runtime.Diagnostic) bool {
+		stored := identityChange().FindStringSubmatch(d.Text())
+		return stored != nil && strings.Contains(stored[1], "cty.NullVal") && !strings.Contains(stored[1], "cty.StringVal")
+	})
+}
+
 // providerDied reports whether a command has failed because a provider's process has ended. A stop causes the same errors.
 func (r *Runner) providerDied(class runtime.Failure, out *runtime.Output) bool {
 	mayBeProvider := class == runtime.FailureProvider || class == runtime.FailureConfig
@@ -181,6 +193,9 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	case hasOtherSchema(o.Output):
 		return "the state has a resource in the schema of another version of its provider: " +
 			"run the operation refresh with this root and without --target, and then try again"
+	case hasEmptyIdentity(o.Output):
+		return "a failed create has left an object without its identity, so its provider refuses every refresh: " +
+			"run one apply with --refresh=false, which replaces that tainted object"
 	case class == runtime.FailureDisk:
 		return "the disk of the working directory is full: " + r.Hints.DiskFull
 	case class == runtime.FailureConfig && onSetup != "":

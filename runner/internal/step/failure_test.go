@@ -119,3 +119,19 @@ func TestDeadProviderIsToldFromRefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestHintForAnEmptyIdentity(t *testing.T) {
+	for stored, want := range map[string]bool{`cty.NullVal(cty.String)`: true, `cty.StringVal("old"), "kind":cty.NullVal(cty.String)`: false} {
+		d := runtime.Diagnostic{Address: "a.b", Summary: `Unexpected Identity Change: During the read operation, …
+
+Current Identity: cty.ObjectVal(map[string]cty.Value{"name":` + stored + `})
+
+New Identity: cty.ObjectVal(map[string]cty.Value{"name":cty.StringVal("api")})`}
+		f, _ := newRunner(io.Discard).judge(Outcome{Exit: runtime.Exit{Code: 1}, Output: &runtime.Output{Errors: []runtime.Diagnostic{d}}})
+		for _, text := range []string{f.Error(), f.Tail} {
+			if strings.Contains(text, "--refresh=false") != want {
+				t.Errorf("%s: %q", stored, text)
+			}
+		}
+	}
+}
