@@ -40,6 +40,12 @@ var incidents = map[string]incident{
 	"pending helm release": {
 		cause: pendingRelease, when: "is still pending", byHand: bindClaim, check: func(sh *shift) { sh.wantConfigMap("shop", "2") }, slow: true,
 	},
+	"cancelled helm upgrade": {
+		cause: func(sh *shift) { sh.cancelUpgrade(syscall.SIGTERM) }, check: func(sh *shift) { sh.wantConfigMap("shop", "3") }, slow: true,
+	},
+	"cancelled and killed helm upgrade": {
+		cause: func(sh *shift) { sh.cancelUpgrade(syscall.SIGKILL) }, check: func(sh *shift) { sh.wantConfigMap("shop", "3") }, slow: true,
+	},
 	"type without an import":  {cause: typeWithoutImport, answer: "Dismiss it", check: func(sh *shift) { sh.wantConfigMap("shared", "1") }, slow: true},
 	"stale secret":            {cause: staleSecret, check: wantNewPassword, slow: true},
 	"lost secret":             {cause: lostSecret, answer: "To get a new secret", check: wantAccessKey, slow: true},
@@ -148,16 +154,18 @@ resource "terraform_data" "first" {}`)
 	sh.run(3, "apply", approved, "--retries 0")
 }
 
+func (sh *shift) cancels() bool {
+	cancel := exec.CommandContext(sh.Context(), "sh", "-c", "captf launch cancel prod")
+	cancel.Env = sh.shell
+	return cancel.Run() == nil
+}
+
 func cancelledUpdate(sh *shift) {
 	sh.applyPage()
 	sh.commit(page(`content = "two"`))
 	approved := sh.approve()
 	updates := sh.hasStep("probe_file.page", isUpdating)
-	sh.takeAt("before-update-page", syscall.SIGKILL, func() bool {
-		cancel := exec.CommandContext(sh.Context(), "sh", "-c", "captf launch cancel prod")
-		cancel.Env = sh.shell
-		return updates() && cancel.Run() == nil
-	})
+	sh.takeAt("before-update-page", syscall.SIGKILL, func() bool { return updates() && sh.cancels() })
 	sh.disrupted = false
 	sh.run(3, "apply", approved)
 	if strings.Contains(sh.saidLast, "import or delete") {

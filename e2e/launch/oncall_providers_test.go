@@ -123,16 +123,16 @@ func wantFixedImage(sh *shift) {
 	}
 }
 
-// waitingChart makes an upgrade wait for a volume claim, which only the test can bind.
+// waitingChart makes the upgrade to day 2 wait for a volume claim, which only the test can bind.
 const waitingChart = `
-{{- if .Release.IsUpgrade }}
+{{- if eq (int .Values.day) 2 }}
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: shop}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
 {{- end }}
 ---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: shop}, data: {made: "{{ .Values.day }}"}}`
 
-// pendingRelease is in a namespace whose Secrets the runner cannot reach, so it keeps Helm's lock.
-func pendingRelease(sh *shift) {
+// withRelease deploys the first day of a release, and returns the root for each day.
+func (sh *shift) withRelease() (root func(day int) string) {
 	access := sh.onCluster(tools.Clouds(sh))
 	bin := sh.TempDir()
 	helm := fmt.Sprintf("#!/bin/sh\nHOME=%s KUBECONFIG=%s exec %s \"$@\"\n", shell.Quote(bin), shell.Quote(access), shell.Quote(tools.Bin(sh, "helm")))
@@ -140,7 +140,7 @@ func pendingRelease(sh *shift) {
 	sh.shell[0] = strings.Replace(sh.shell[0], "=", "="+bin+":", 1)
 	filetest.Put(sh.T, filepath.Join(sh.dir, "chart", "Chart.yaml"), "apiVersion: v2\nname: shop\nversion: 1.0.0\n")
 	filetest.Put(sh.T, filepath.Join(sh.dir, "chart", "templates", "all.yaml"), waitingChart)
-	root := func(day int) string {
+	root = func(day int) string {
 		return fmt.Sprintf(`
 provider "helm" { kubernetes = { config_path = %q } }
 resource "helm_release" "shop" {
@@ -152,14 +152,47 @@ resource "helm_release" "shop" {
 	}
 	sh.commit(root(1))
 	sh.run(0, "apply")
+	return root
+}
+
+func (sh *shift) isUpgrading() bool {
+	_, err := sh.client.CoreV1().PersistentVolumeClaims(sh.workloads).Get(sh.Context(), "shop", metav1.GetOptions{})
+	return err == nil && sh.hasStep("helm_release.shop", isUpdating)()
+}
+
+// pendingRelease is in a namespace whose Secrets the runner cannot reach, so it keeps Helm's lock.
+func pendingRelease(sh *shift) {
+	root := sh.withRelease()
 	sh.commit(root(2))
 	approved := sh.approve()
-	updates := sh.hasStep("helm_release.shop", isUpdating)
-	sh.takeNextPod(syscall.SIGKILL, func() bool {
-		_, err := sh.client.CoreV1().PersistentVolumeClaims(sh.workloads).Get(sh.Context(), "shop", metav1.GetOptions{})
-		return err == nil && updates()
-	})
+	sh.takeNextPod(syscall.SIGKILL, sh.isUpgrading)
 	sh.run(4, "apply", approved)
+}
+
+// cancelUpgrade cancels an upgrade that would never end, and commits its fix. After SIGKILL the run leaves no result.
+func (sh *shift) cancelUpgrade(signal syscall.Signal) {
+	root := sh.withRelease()
+	sh.allowHelmSecrets()
+	sh.commit(root(2))
+	approved := sh.approve("--grace 45s")
+	sh.takeNextPod(signal, func() bool { return sh.isUpgrading() && sh.cancels() })
+	sh.disrupted = false
+	sh.run(3, "apply", approved)
+	sh.commit(root(3))
+}
+
+// allowHelmSecrets gives the Jobs the rights in the release's namespace that docs/guarantees.md names.
+func (sh *shift) allowHelmSecrets() {
+	meta := metav1.ObjectMeta{Name: "captf-helm"}
+	rule := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get", "list", "update"}}
+	_, err := sh.client.RbacV1().Roles(sh.workloads).Create(sh.Context(), &rbacv1.Role{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{rule}}, metav1.CreateOptions{})
+	sh.check(err)
+	_, err = sh.client.RbacV1().RoleBindings(sh.workloads).Create(sh.Context(), &rbacv1.RoleBinding{
+		ObjectMeta: meta,
+		RoleRef:    rbacv1.RoleRef{Kind: "Role", Name: meta.Name},
+		Subjects:   []rbacv1.Subject{{Kind: "Group", Name: "system:serviceaccounts:" + sh.object.Namespace}},
+	}, metav1.CreateOptions{})
+	sh.check(err)
 }
 
 func bindClaim(sh *shift) {

@@ -68,15 +68,21 @@ func normal(r *Result) *Result {
 	}
 	if c.Error = clone(c.Error); c.Error != nil {
 		c.Error.Tail = Tail(c.Error.Tail)
-		if !json.Valid(c.Error.Cause) || !utf8.Valid(c.Error.Cause) {
-			c.Error.Cause = nil
-		}
+		c.Error.Cause = ifValid(c.Error.Cause)
 		c.Error.Resources = slices.Clone(c.Error.Resources)
 		for i := range c.Error.Resources {
 			c.Error.Resources[i].Summary = Plain(c.Error.Resources[i].Summary)
 		}
 	}
+	c.Obstacles = ifValid(c.Obstacles)
 	return &c
+}
+
+func ifValid(text json.RawMessage) json.RawMessage {
+	if !json.Valid(text) || !utf8.Valid(text) {
+		return nil
+	}
+	return text
 }
 
 func clone[T any](p *T) *T {

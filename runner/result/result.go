@@ -39,6 +39,8 @@ type Result struct {
 	Targeted bool `json:"targeted,omitempty"`
 	// Error is nil if nothing has failed so far.
 	Error *Error `json:"error"`
+	// Obstacles has facts like those of [Error.Cause], about what would stop the next apply. Other programs should not read it.
+	Obstacles json.RawMessage `json:"obstacles,omitempty"`
 	// Changes counts what an apply or destroy did.
 	Changes *Changes `json:"changes,omitempty"`
 	Plan    *Plan    `json:"plan,omitempty"`

@@ -11,7 +11,7 @@ const tailBite = 64
 func bites() []func(*Result) bool {
 	return []func(*Result) bool{
 		halveRecovered, dropChanges, dropProvidersOfFailure, dropCauseOfRecovery, halveErrorResources, cutTail,
-		halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, dropProviders, dropCause, halveUnsaved,
+		halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved,
 	}
 }
 
@@ -40,6 +40,12 @@ func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProvi
 func dropCauseOfRecovery(r *Result) bool {
 	asks := r.Error != nil && r.Error.Reason == ReasonRecovery && len(r.Error.Resources) > 0
 	return asks && dropCause(r)
+}
+
+func dropObstacles(r *Result) bool {
+	had := r.Obstacles != nil
+	r.Obstacles = nil
+	return had
 }
 
 func dropCause(r *Result) bool {

@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -128,7 +129,18 @@ func (f Facts) stop() cause.Stop {
 }
 
 func (f Facts) objects(kinds ...cause.Kind) []cause.Object {
-	return slices.DeleteFunc(slices.Clone(f.stop().Objects), func(o cause.Object) bool { return !slices.Contains(kinds, o.Kind) })
+	return ofKinds(f.Latest().Cause, kinds...)
+}
+
+func ofKinds(recorded *cause.Stop, kinds ...cause.Kind) []cause.Object {
+	if !recorded.IsUnderstood() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(recorded.Objects), func(o cause.Object) bool { return !slices.Contains(kinds, o.Kind) })
+}
+
+func (f Facts) isCancelled(r *history.Run) bool {
+	return r.Reason == jobmark.ReasonCancelled || f.Jobs[r.UID].Cancelled
 }
 
 func changesResources(op naming.Op) bool { return op == naming.Apply || op == naming.Destroy }

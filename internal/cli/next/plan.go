@@ -31,6 +31,9 @@ func (f Facts) toReplace() (addresses []string) {
 
 // newerPlan returns the run with the newest plan that could be approved in place of the stopped one, or nil.
 func (f Facts) newerPlan() *history.Run {
+	if len(f.lockedReleases()) > 0 { // Helm would refuse it, and a rollback makes it void
+		return nil
+	}
 	refused := f.Retry
 	leavesPlanAsItIs := len(f.objects(cause.Deleting)) == len(f.stop().Objects)
 	if refused == nil || refused.Outcome != string(launch.PlanChanged) || !leavesPlanAsItIs || !f.isApprovable(refused) {
@@ -50,6 +53,9 @@ func (f Facts) isApprovable(r *history.Run) bool {
 	if !hasJob || r.Plan == nil || r.Plan.Hash == "" || (r.Refused() && r.Plan.Empty()) {
 		return false
 	}
+	if len(locksIn(r)) > 0 {
+		return false
+	}
 	wasTried := r.Plan.Hash == f.approved(f.Latest()) || r.Plan.Hash == f.approved(f.Run)
 	if wasTried || f.Approvals == nil {
 		return !wasTried
@@ -63,12 +69,17 @@ func (f Facts) isAboutTheSame(plan *history.Run) bool {
 	scope := cmp.Or(f.Jobs[plan.UID].Scope, &naming.Scope{})
 	isLeftOut := func(at string) bool { return !slices.Contains(scope.Replace, at) }
 	switch {
-	case scope.Destroy != (f.Run.Op == naming.Destroy) || plan.Targets != f.Run.Targets:
+	case !f.hasSameScope(plan):
 		return false
 	case len(f.objects(cause.HelmPending)) > 0: // the rollback will change what it has seen, unless that came first
-		return plan.Started.After(f.Latest().Started) && f.stop().NeedsPlan
+		return f.wasPlannedSince()
 	}
 	return !slices.ContainsFunc(f.toReplace(), isLeftOut)
+}
+
+func (f Facts) hasSameScope(plan *history.Run) bool {
+	scope := cmp.Or(f.Jobs[plan.UID].Scope, &naming.Scope{})
+	return scope.Destroy == (f.Run.Op == naming.Destroy) && plan.Targets == f.Run.Targets
 }
 
 // offer shows a newer plan, and approves it. Anybody may have made that plan, from any branch.

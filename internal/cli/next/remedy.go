@@ -6,12 +6,10 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// remedies says what to do about each object that is no question.
+// remedies says what to do about each object that is neither a question nor a locked release.
 func (f Facts) remedies(w Words) (parts []Part) {
 	for _, o := range f.stop().Objects {
 		switch o.Kind {
-		case cause.HelmPending:
-			parts = append(parts, f.unlock(o)...)
 		case cause.Busy:
 			parts = append(parts, say("If "+o.Address+" is stuck, correct it in its cloud."))
 		case cause.Deleting:
@@ -36,21 +34,4 @@ func (f Facts) remedies(w Words) (parts []Part) {
 
 func untaint(w Words, o cause.Object) string {
 	return w.command("launch exec", "-- untaint", shell.Quote(o.Address))
-}
-
-// unlock returns the advice for releasing Helm's lock. If a new plan was made since, the advice has no rollback:
-// somebody may have rolled back already, and a second rollback would invalidate that plan.
-func (f Facts) unlock(o cause.Object) (parts []Part) {
-	steps := advice.HelmForward(o)
-	if o.Release.Pending != 0 && f.newerPlan() != nil {
-		steps = []advice.HelmStep{advice.HelmHistory("the newer plan is refused if "+o.Address+" is still pending, or has been rolled back since that plan", o.Release)}
-	}
-	for _, step := range steps {
-		part := advise(step.Text, step.Command)
-		if step.OnlyReads {
-			part.Role = Look
-		}
-		parts = append(parts, part)
-	}
-	return parts
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -79,7 +78,7 @@ func (s Step) Line() string {
 // Step is the one rule for how to go on. It is a pure function.
 func (f Facts) Step(w Words) Step {
 	questions := f.openQuestions()
-	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.remedies(w))}
+	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.unlockReleases(), f.remedies(w))}
 	waits, way := f.wayOn(w, len(questions) > 0)
 	s.Waits = waits
 	if slices.ContainsFunc(way, func(p Part) bool { return p.needsValues }) {
@@ -120,7 +119,7 @@ func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 		return history.Plan, append([]Part{say(why)}, f.planAgain(w)...)
 	case why != "":
 		return history.Approval, append([]Part{say(why)}, f.offer(w, newer, Needed)...)
-	case newer != nil && f.failedByItself(): // the newer plan is likely to be the fix
+	case newer != nil && (f.failedByItself() || f.hasGoneBack()): // the newer plan is likely to be the fix
 		return history.Approval, append(f.offer(w, newer, Needed), say("If that plan is not the fix, remove the cause, and repeat the launch that has failed."))
 	case newer != nil:
 		return history.Approval, append(f.repeat(w, hasQuestions), f.offer(w, newer, Choice)...)
@@ -147,7 +146,7 @@ func (f Facts) whyNewPlan() string {
 	madeOnce := f.dismissedOnce()
 	replaces := f.command(&run).Value("replace") != ""
 	switch {
-	case run.Reason == jobmark.ReasonCancelled || f.Jobs[run.UID].Cancelled:
+	case f.isCancelled(&run):
 		return "What was cancelled needs a new plan."
 	case run.Reason == string(result.ReasonCopy):
 		return "The run may have gone on after the backup."
@@ -161,6 +160,8 @@ func (f Facts) whyNewPlan() string {
 		return "The same command would be refused again."
 	case replaces && run.Approved == "" && f.Run.Unfinished:
 		return "Without an approval, --replace could replace an object twice."
+	case f.goesBack():
+		return "The rollback needs a new plan. If you still want the upgrade that was cut off, leave out both, and repeat its launch."
 	}
 	return ""
 }

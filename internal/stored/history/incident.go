@@ -20,6 +20,8 @@ type Incident struct {
 	Exec *Run
 	// Since is the start of the last apply or destroy that has succeeded for the whole stack. It is zero without one.
 	Since time.Time
+	// AfterCancel is true if a person has cancelled an apply since then, after it had begun its changes.
+	AfterCancel bool
 }
 
 // Latest returns the run that has stopped last.
@@ -36,7 +38,7 @@ func (in *Incident) Includes(uid string) bool {
 }
 
 // decidesIncident has a test for each kind of run that [incidentOf] needs. Only the newest run of each kind matters.
-var decidesIncident = []func(Run) bool{isAttempt, leftMark, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
+var decidesIncident = []func(Run) bool{isAttempt, leftMark, wasCancelledMidway, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
 
 // incidentOf returns nil if there is none, or if a run is under way that may end it. unfinished is [Summary.Unfinished].
 func incidentOf(runs []Run, unfinished *Run) *Incident {
@@ -75,6 +77,7 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 	if complete := newest(runs, isComplete); complete != nil {
 		in.Since = complete.Started
 	}
+	in.AfterCancel = isLater(newest(runs, wasCancelledMidway), newest(runs, isComplete))
 	return in
 }
 
@@ -103,6 +106,8 @@ func (r Run) Refused() bool { return r.Outcome == blocked || r.Outcome == planCh
 func (r Run) repeats(earlier Run) bool {
 	return r.Op == naming.Recover || (r.Op == earlier.Op && r.Targets == earlier.Targets)
 }
+
+func wasCancelledMidway(r Run) bool { return r.Unfinished && r.Reason == jobmark.ReasonCancelled }
 
 func isAttempt(r Run) bool { return r.Op == naming.Apply || r.Op == naming.Destroy }
 

@@ -40,3 +40,13 @@ func TestIncident(t *testing.T) {
 		}
 	}
 }
+
+func TestCancelCountsUntilAnApplySucceeds(t *testing.T) {
+	cancelled := cutOff
+	cancelled.Reason = "cancelled"
+	for want, runs := range map[bool][]Run{true: {applied, cancelled, planned, cutOff}, false: {cancelled, applied, cutOff}} {
+		if got := Summarize(decisive(runs), nil).Incident.AfterCancel; got != want {
+			t.Errorf("AfterCancel is %t, want %t", got, want)
+		}
+	}
+}

@@ -78,6 +78,8 @@ type Run struct {
 	Untouched bool `json:"untouched,omitempty"`
 	// Cause is nil unless the runner has said which objects have stopped it.
 	Cause *cause.Stop `json:"cause,omitempty"`
+	// Obstacles is nil unless the runner has seen objects that would stop the next apply.
+	Obstacles *cause.Stop `json:"obstacles,omitempty"`
 	// Recovered counts the objects of earlier runs that this run has imported.
 	Recovered int `json:"recovered,omitempty"`
 	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
@@ -184,6 +186,7 @@ func (r *Run) SetOutcome(o Outcome, res *result.Result) {
 	r.Commit = cmp.Or(result.Cut(res.Commit, MaxText), r.Commit)
 	r.Journaled = Journaled(res, o.Message)
 	r.Changes = res.Changes
+	r.Obstacles = cause.Decode(res.Obstacles)
 	if res.Error != nil {
 		r.Cause = cause.Decode(res.Error.Cause)
 	}

@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -32,7 +33,7 @@ func HelmForward(o cause.Object) (steps []HelmStep) {
 	if r.Pending == 0 {
 		return []HelmStep{HelmHistory("wait for the operation on "+o.Address+" to end, or roll it back", r)}
 	}
-	back := " (`" + rollback(r, r.Deployed) + "` would go back)"
+	back := " (if that revision is faulty, `" + rollback(r, r.Deployed) + "` would go back)"
 	if r.Deployed == 0 {
 		back = ""
 		steps = append(steps, HelmHistory("this shows the revisions of "+o.Address+" to which you could go back", r))
@@ -44,6 +45,22 @@ func HelmForward(o cause.Object) (steps []HelmStep) {
 		Text:    "unless somebody is upgrading " + o.Address + " now, go forward with it in its cluster" + back,
 		Command: rollback(r, r.Pending),
 	})
+}
+
+// HelmBack returns the steps that give up the pending upgrade of a release. Only a person can tell whether the old
+// revision still works after a hook, which may have migrated its data.
+func HelmBack(o cause.Object) []HelmStep {
+	r := o.Release
+	locked := HelmStep{Text: fmt.Sprintf("Helm refuses to upgrade %s while its revision %d is pending", o.Address, r.Pending)}
+	switch {
+	case r.Pending == 0:
+		return []HelmStep{HelmHistory("if the newest revision of "+o.Address+" is pending, roll back to the last one that was deployed", r)}
+	case r.Hook:
+		return []HelmStep{locked, HelmHistory("that upgrade has a hook, which may be a migration, so check what it has done, and roll back to a revision that fits", r)}
+	case r.Deployed == 0:
+		return []HelmStep{locked, HelmHistory("find the last revision that has worked, and roll back to it", r)}
+	}
+	return []HelmStep{locked, {Text: "unless somebody is upgrading it now, go back to the last deployed revision in its cluster", Command: rollback(r, r.Deployed)}}
 }
 
 const skipsHooks = "going forward skips any hook that has not ended"

@@ -21,7 +21,11 @@ func (o *Operation) apply(ctx context.Context, c step.Command) (step.Outcome, er
 		before = writeonly.Read(state.Bytes)
 	}
 	out, err := o.Recorder.RunCheckpointed(ctx, o.Checkpoints, c, o.run)
-	if out.Output == nil || o.Steps.Stop.Cause() != nil {
+	if out.Output == nil {
+		return out, err
+	}
+	if o.Steps.Stop.Cause() != nil {
+		o.reportCutOffUpgrades(ctx, out.Output)
 		return out, err
 	}
 	if len(before) > 0 && len(out.Output.Changes) > 0 {

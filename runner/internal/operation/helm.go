@@ -20,21 +20,43 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // seeHelmReleases takes in the releases that a plan upgrades, and names those that are locked. A resumed apply
 // either unlocks them, or names them in its error.
 func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 	o.Resumption.Revisions = map[string]int{}
-	for _, u := range helm.Upgrades(shown) {
+	o.helmUpgrades = helm.Upgrades(shown)
+	for _, u := range o.helmUpgrades {
 		o.Resumption.Revisions[u.Address] = u.Release.Revision
 		if u.IsLocked() {
 			o.helmLocks = append(o.helmLocks, u)
 		}
 	}
 	if len(o.helmLocks) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
-		text, _ := o.helmAdvice(ctx, o.helmLocks)
+		text, locks := o.helmAdvice(ctx, o.helmLocks)
+		o.Steps.Report.Obstacles(locks)
 		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + text)
+	}
+}
+
+// reportCutOffUpgrades records the releases that an apply has left locked, for the person who has cancelled it.
+func (o *Operation) reportCutOffUpgrades(ctx context.Context, out *runtime.Output) {
+	ctx, cancel := timeout.AfterStep(ctx, o.Steps.Stop)
+	defer cancel()
+	unanswered := out.Unanswered()
+	var locks []cause.Object
+	for _, u := range o.helmUpgrades {
+		if !slices.ContainsFunc(unanswered, func(c runtime.Started) bool { return c.Address == u.Address }) {
+			continue
+		}
+		if lock, mayBeLocked := u.CutOff(ctx, o.Cluster); mayBeLocked {
+			locks = append(locks, lock)
+		}
+	}
+	if len(locks) > 0 {
+		o.Steps.Report.Obstacles(locks)
 	}
 }
 

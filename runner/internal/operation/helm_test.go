@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -16,9 +17,11 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/replay"
 	"github.com/captf/captf-runner/runner/kube"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -101,6 +104,39 @@ func TestResumedApplyKeepsHelmsLockInDoubt(t *testing.T) {
 			s.wantApplied()
 			if s.unlocks.Load() > 0 {
 				t.Error("the lock was released")
+			}
+		})
+	}
+}
+
+func TestResultHasTheLockThatWouldStopTheNextApply(t *testing.T) {
+	stopUpgrade := func(s *helmStack) outcome {
+		s.Before = replay.Load(s.t, "helm").Before
+		s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+			s.Steps.Stop.Request(errors.New("terminated"))
+			return replay.Update(release, "apply_start", "apply_errored"), runtime.Exit{Code: 1, Asked: true}
+		}
+		return s.apply(result.ExitRetry)
+	}
+	for name, tt := range map[string]struct {
+		run               func(*helmStack) outcome
+		pending, deployed int
+	}{
+		"a plan":       {func(s *helmStack) outcome { s.hash = ""; return s.run(naming.Plan, 0) }, 2, 1},
+		"a stop":       {stopUpgrade, 2, 1},
+		"out of reach": {func(s *helmStack) outcome { s.adjust = nil; return stopUpgrade(s) }, 0, 0},
+		"a namesake in this cluster": {func(s *helmStack) outcome {
+			s.editPending(`"first_deployed":"2`, `"first_deployed":"3`)
+			return stopUpgrade(s)
+		}, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := cause.Decode(tt.run(newHelmStack(t)).Obstacles)
+			if got == nil {
+				t.Fatal("the result has no obstacle")
+			}
+			if r := got.Objects[0].Release; r.Name != "shop" || r.Pending != tt.pending || r.Deployed != tt.deployed {
+				t.Errorf("the release is %+v", r)
 			}
 		})
 	}

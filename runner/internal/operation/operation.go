@@ -40,7 +40,8 @@ type Operation struct {
 	handoverErr  error    // of the last write of that record
 	secretWrites []string // the resources to which the saved plan sends write-only arguments
 
-	helmLocks    []helm.Upgrade       // those of the saved plan that Helm would refuse
+	helmUpgrades []helm.Upgrade       // of the saved plan
+	helmLocks    []helm.Upgrade       // those that Helm would refuse
 	helmUnlocked []string             // the releases whose locks this run has released
 	misreported  *misreportedUpgrades // nil unless the run plans for the second time
 

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/kube"
 )
@@ -36,6 +37,23 @@ func (u *Upgrade) Read(ctx context.Context, cluster Cluster) (err error) {
 		return nil
 	}
 	return err
+}
+
+// CutOff returns the lock that the upgrade has left when it was cut off. If the runner cannot read the new revision,
+// the cause has only the release's name. mayBeLocked is false if that revision has ended after all.
+func (u Upgrade) CutOff(ctx context.Context, cluster Cluster) (lock cause.Object, mayBeLocked bool) {
+	before := u.Release
+	u.Release = provider.HelmRelease{Name: before.Name, Namespace: before.Namespace}
+	if cluster == nil {
+		return u.Cause(), true
+	}
+	_, begun, err := readRevision(ctx, cluster(before.Namespace), before.Name, before.Revision+1)
+	if err != nil || begun.FirstDeployed != before.FirstDeployed { // the provider may use another cluster
+		return u.Cause(), true
+	}
+	u.Release = begun.HelmRelease
+	_ = u.Read(ctx, cluster) // without the history, the cause has no revision to go back to
+	return u.Cause(), u.IsLocked()
 }
 
 // readHistory returns nil if the cluster has another release with that name, or the revision has changed.

@@ -20,3 +20,8 @@ func (r *Report) encodeCause(s cause.Stop) json.RawMessage {
 	})
 	return s.Encode()
 }
+
+// Obstacles records the objects that would stop the next apply.
+func (r *Report) Obstacles(objects []cause.Object) {
+	r.locked(func() { r.doc.Obstacles = r.encodeCause(cause.Stop{Objects: objects}) })
+}
