@@ -35,7 +35,8 @@ table Start start-ms
 table Footprint "binary-bytes resident-KiB"
 go test -tags integration -run '^$' -bench Journal -benchtime 10x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench Checkpoints -benchtime 3x -count 1 -timeout 2h ./e2e/bench
-scripts/tools/conda.sh aws
+scripts/tools/conda.sh aws providers
+go test -tags integration -run '^$' -bench ConfigMaps -benchtime 3x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench Cloud -benchtime 3x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench Receipts -benchtime 5x -count 1 -timeout 2h ./e2e/bench
 go test -tags integration -run '^$' -bench AWS -benchtime 10x -count 1 -timeout 2h ./e2e/bench

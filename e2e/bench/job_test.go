@@ -61,6 +61,9 @@ func newJob(b *testing.B, runtime, module, backend string, settings []string) jo
 	if strings.HasPrefix(module, "aws") || module == "cloud" {
 		j.mirror = tools.ReleasedAWS(b)
 	}
+	if module == "kubernetes" { // the caller adds its resources
+		j.mirror = tools.ReleasedProviders(b)
+	}
 	j.env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + j.dir, "TF_CLI_CONFIG_FILE=" + filepath.Join(j.dir, "cli.tfrc"),
 		"TF_IN_AUTOMATION=1", "CHECKPOINT_DISABLE=1", "AWS_EC2_METADATA_DISABLED=true", "GOMEMLIMIT=" + os.Getenv("GOMEMLIMIT"),

@@ -1,0 +1,129 @@
+//go:build integration
+
+package bench
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/test/kubetest"
+	"github.com/captf/captf-runner/internal/test/tools"
+)
+
+const (
+	configMapCount  = 150
+	configMapModule = `
+provider "kubernetes" { config_path = %q }
+resource "kubernetes_config_map_v1" "it" {
+  count = %d
+  metadata {
+    generate_name = "quick-"
+    namespace     = %q
+  }
+}`
+)
+
+// configMapName matches only a name that the API server has picked, so no plan can have it.
+var configMapName = regexp.MustCompile(`quick-\w{5}`)
+
+// BenchmarkConfigMaps is the worst real case of checkpoints: a first apply with default flags, in which a real provider
+// creates objects in no time. It also reports for how long some object exists that neither the state nor the journal
+// names. A kill in that time leaves an object without proof.
+func BenchmarkConfigMaps(b *testing.B) {
+	for _, runtime := range tools.Runtimes(b) {
+		b.Run(runtime.Name, func(b *testing.B) {
+			unproven := map[string][]<-chan time.Duration{}
+			next := func(side string) job {
+				j, namespace := newConfigMapJob(b, runtime.Path)
+				unproven[side] = append(unproven[side], watchProof(b, namespace))
+				return j
+			}
+			comparePairs(b, func() *exec.Cmd { return next("shell").shell(b) }, func() *exec.Cmd { return next("runner").runner(b) })
+			for side, runs := range unproven {
+				var times []cost
+				for _, run := range runs {
+					times = append(times, cost{wall: milliseconds(<-run)})
+				}
+				b.ReportMetric(median(times).wall, side+"-unproven-ms")
+			}
+		})
+	}
+}
+
+// newConfigMapJob has its state and its objects in a new namespace.
+func newConfigMapJob(b *testing.B, runtime string) (j job, namespace string) {
+	server := kubetest.Shared(b)
+	namespace = server.Namespace(b)
+	ofJob := server.Kubeconfig(b, namespace, server.RunnerRules())
+	ofProvider := server.Kubeconfig(b, namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}})
+	j = newJob(b, runtime, "kubernetes", "kubernetes", []string{"secret_suffix=bench", "namespace=" + namespace, "config_path=" + ofJob})
+	module := fmt.Appendf(nil, configMapModule, ofProvider, configMapCount, namespace)
+	if err := os.WriteFile(filepath.Join(j.dir, "config", "maps.tf"), module, 0o600); err != nil {
+		b.Fatal(err)
+	}
+	return j, namespace
+}
+
+// watchProof delivers the time in which some ConfigMap was named in no Secret, once all of them have been.
+func watchProof(b *testing.B, namespace string) <-chan time.Duration {
+	events := func(w watch.Interface, err error) <-chan watch.Event {
+		if err != nil {
+			b.Fatal(err)
+		}
+		return w.ResultChan()
+	}
+	core := kubetest.Shared(b).Clientset().CoreV1()
+	objects := events(core.ConfigMaps(namespace).Watch(b.Context(), metav1.ListOptions{ResourceVersion: "0"}))
+	secrets := events(core.Secrets(namespace).Watch(b.Context(), metav1.ListOptions{ResourceVersion: "0"}))
+	total := make(chan time.Duration, 1)
+	go func() {
+		var sum time.Duration
+		proven, open := map[string]bool{}, map[string]bool{}
+		for last := time.Now(); len(proven) < configMapCount && b.Context().Err() == nil; {
+			var e watch.Event
+			select {
+			case e = <-objects:
+			case e = <-secrets:
+			}
+			if len(open) > 0 {
+				sum += time.Since(last)
+			}
+			last = time.Now()
+			switch o := e.Object.(type) {
+			case *corev1.ConfigMap:
+				if configMapName.MatchString(o.Name) && !proven[o.Name] {
+					open[o.Name] = true
+				}
+			case *corev1.Secret:
+				for _, name := range configMapsIn(o) {
+					proven[name] = true
+					delete(open, name)
+				}
+			}
+		}
+		total <- sum
+	}()
+	return total
+}
+
+func configMapsIn(secret *corev1.Secret) (names []string) {
+	for _, data := range secret.Data {
+		if plain, err := tfstate.Decompress(bytes.NewReader(data)); err == nil { // a short journal is not compressed
+			data = plain
+		}
+		names = append(names, configMapName.FindAllString(string(data), -1)...)
+	}
+	return names
+}
