@@ -128,6 +128,12 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	if seen.SilentErr = silent(seen.StateErr); seen.SilentErr != nil {
 		return seen
 	}
+	if seen.StateErr == nil {
+		seen.Twin, seen.StateErr = cl.inventory().TwinWarning(ctx, o)
+	}
+	if seen.StateErr == nil {
+		seen.Forgotten, seen.StateErr = cl.inventory().ForgottenWarning(ctx, o)
+	}
 	seen.NamespaceErr = cl.inventory().Exists(ctx)
 	seen.Conditions, seen.ConditionsErr = cl.conditions(ctx, o)
 	seen.Lock, seen.LockErr = cl.checkLock(ctx, o)

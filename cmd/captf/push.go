@@ -10,7 +10,6 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
 	"github.com/captf/captf-runner/cmd/captf/internal/push"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
-	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -99,14 +98,9 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 	return err
 }
 
-// describeTwin warns of another state with the same resources, and says what has become of its journal.
+// describeTwin warns of another state with the same resources, and says what has become of its journal and its demand for approval.
 func (cl *cluster) describeTwin(twin push.Twin) []string {
-	name := inventory.Name(twin.Object)
-	target := name
-	if naming.Suffix(twin.Object) != twin.Suffix {
-		name = "the suffix " + twin.Suffix
-		target = "--suffix " + twin.Suffix
-	}
+	name, target := twin.Names()
 	lines := []string{fmt.Sprintf("warning: the state of %s has the same lineage, so a destroy of one may take the resources of the other; "+
 		"if the stack has moved, check it with a plan, and then run `%s state forget %s -n %s`", name, cl.captf, target, cl.namespace)}
 	switch {
@@ -114,6 +108,9 @@ func (cl *cluster) describeTwin(twin push.Twin) []string {
 		lines = append(lines, fmt.Sprintf("the journal of %s has come along, and the next apply or destroy recovers from it", name))
 	case twin.HasJournal:
 		lines = append(lines, fmt.Sprintf("warning: the journal of %s has not come along, because that state has serial %d: an apply here may create its objects again", name, twin.Serial))
+	}
+	if twin.RequiresApproval {
+		lines = append(lines, fmt.Sprintf("warning: %s requires an approval, and this stack does not until you launch it with --require-approval", name))
 	}
 	return lines
 }

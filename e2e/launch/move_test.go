@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -142,13 +143,16 @@ func TestRenameLeavesTheOldNameNothingToDestroy(t *testing.T) {
 		s.launch(0, "apply --image stock -f DIR --require-approval --approve "+hash)
 		destroyHash := s.launch(0, "plan --destroy")
 
-		warning := p.wantSaid("captf state pull prod | captf state push live -", 0, "tc/prod has the same lineage")
+		warning := p.wantSaid("captf state pull prod | captf state push live -", 0, "tc/prod has the same lineage", "tc/prod requires an approval")
+		const twins = "tc/prod and tc/live both manage"
+		s.launch(result.ExitPerson, "destroy", twins)
+		p.wantSaid("captf doctor prod", 0, twins)
 		p.consent(s.commandsIn(warning, 1)[0])
 		p.wantSaid("captf launch destroy prod", result.ExitPerson, "requires an approval")
 		p.wantSaid("captf launch destroy prod --approve "+destroyHash, 0, "nothing was destroyed")
 		p.wantSaid("captf history prod", 0, "apply")
 		p.wantSaid("captf status prod", 0, "the state is gone")
-		p.wantSaid("captf doctor prod", 0)
+		p.wantSaid("captf doctor prod", 0, "was forgotten at 20")
 		p.wantSaid("captf state show live", 0, "resources    1")
 		s.wantResourceWas(world, "created")
 		if s.kept() != "" {
@@ -159,6 +163,42 @@ func TestRenameLeavesTheOldNameNothingToDestroy(t *testing.T) {
 		p.wantSaid(`captf state pull "prod@$(captf state backups prod --no-headers | head -n 1 | cut -d ' ' -f 1)" | captf state push prod -`, 0)
 		s.launch(result.ExitPerson, "destroy --image stock -f DIR --approve "+destroyHash)
 		s.wantResourceWas(world, "created")
+	})
+}
+
+func TestForgottenNameSaysSoUntilItIsApplied(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		const warning = "was forgotten at 20"
+		s.newWorld(loggedRoot)
+		p := s.newPerson()
+		s.launch(0, "apply --image stock -f DIR")
+		p.wantSaid("captf state forget prod --yes", 0)
+		s.launch(0, "plan --image stock -f DIR", warning)
+		p.wantSaid("captf doctor prod", 0, warning)
+		s.launch(0, "apply --image stock -f DIR", warning)
+		s.launch(0, "destroy")
+		p.wantSaid("captf doctor prod", 0, "everything was destroyed")
+	})
+}
+
+func TestApprovalsHaveTheLabelOfClusterctlMove(t *testing.T) {
+	eachRuntime(t, `resource "terraform_data" "a" {}`, func(s *site) {
+		secrets := s.client.CoreV1().Secrets(s.object.Namespace)
+		suffix := naming.Suffix(s.object)
+		hash := s.launch(0, "plan --image stock -f DIR")
+		for _, age := range []string{"new", "of an earlier release"} {
+			s.launch(0, "apply --image stock -f DIR --require-approval --approve "+hash)
+			for _, name := range []string{approval.RequirementSecret(suffix), approval.SecretName(suffix)} {
+				secret, err := secrets.Get(s.Context(), name, metav1.GetOptions{})
+				s.check(err)
+				if !metav1.HasLabel(secret.ObjectMeta, naming.LabelMove) || len(secret.OwnerReferences) > 0 {
+					s.Errorf("secret %s, %s, has the labels %v and the owners %v", name, age, secret.Labels, secret.OwnerReferences)
+				}
+				delete(secret.Labels, naming.LabelMove)
+				_, err = secrets.Update(s.Context(), secret, metav1.UpdateOptions{})
+				s.check(err)
+			}
+		}
 	})
 }
 

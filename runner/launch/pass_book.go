@@ -15,8 +15,8 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/event"
-	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
@@ -288,7 +288,7 @@ func (b *booking) liftRequirement(ctx context.Context) error {
 	if uid == "" || b.Run.verdict() != Succeeded {
 		return nil
 	}
-	return requirement.Store{Secrets: b.Launcher.Clients.Secrets, Stack: b.id}.Lift(ctx, types.UID(uid))
+	return requirement.Store{Secrets: b.Launcher.Clients.Secrets, Suffix: naming.Suffix(b.id)}.Lift(ctx, types.UID(uid))
 }
 
 // releaseLeases releases the leases that the Job was admitted with.

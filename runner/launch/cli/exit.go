@@ -31,7 +31,7 @@ func failed(err error) error {
 		return Exit(ended)
 	case errors.As(err, new(cmdline.Exit)):
 		return Exit{Code: result.ExitUsage, Err: err}
-	case errors.Is(err, request.ErrUnapproved):
+	case errors.Is(err, request.ErrUnapproved), errors.Is(err, request.ErrTwin):
 		return Exit{Code: result.ExitPerson, Err: err}
 	case follow.Transient(err) || errors.Is(err, context.Canceled):
 		return Exit{Code: result.ExitRetry, Err: err}

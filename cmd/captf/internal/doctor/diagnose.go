@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -125,7 +126,13 @@ func (s Observed) pull(copyName string) string {
 }
 
 func (s Observed) ofState() []Finding {
+	if s.Forgotten != "" && s.verdict() == trust.Unwritten {
+		return []Finding{{Level: Note, Text: s.Forgotten}}
+	}
 	all := s.ofReading()
+	if warning := cmp.Or(s.Twin, s.Forgotten); warning != "" {
+		all = append(all, Finding{Level: Note, Text: warning})
+	}
 	if sum := s.State.Summary; sum != nil && !s.seenChunked() {
 		if warning := state.SizeWarning(sum.CompressedSize); warning != "" {
 			all = append(all, Finding{Level: Note, Text: warning, Next: s.command("state explain")})

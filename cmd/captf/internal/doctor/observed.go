@@ -32,6 +32,9 @@ type Observed struct {
 	Conditions    []metav1.Condition // of the Workspace of this name, if there is one
 	ConditionsErr error
 
+	// Twin and Forgotten are the warnings about the old name of a renamed stack. Most stacks have neither.
+	Twin, Forgotten string
+
 	State      State
 	StateErr   error
 	Lock       lock.Finding

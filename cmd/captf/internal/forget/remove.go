@@ -134,7 +134,7 @@ func (r Request) deleteJob(ctx context.Context, job *batchv1.Job) error {
 
 // markCopies marks the newest copy last, because that one says whether a missing state is lost.
 func (r Request) markCopies(ctx context.Context, copies []backup.Set) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true"}}}`, forgotten.Annotation)
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q}}}`, forgotten.Annotation, forgotten.At, time.Now().UTC().Format(time.RFC3339))
 	for _, set := range slices.Backward(copies) {
 		if set.Forgotten {
 			continue

@@ -1,8 +1,6 @@
 package push
 
 import (
-	"bytes"
-	"compress/gzip"
 	"context"
 	"fmt"
 	"slices"
@@ -11,19 +9,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
+	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/kube/upsert"
-	"github.com/captf/captf-runner/internal/state/tfstate"
-	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state"
 )
 
 // Twin is another state of the namespace with the lineage of the pushed one. Both probably have the same resources.
 type Twin struct {
-	Suffix string
-	Object naming.Object // according to its labels
-	Serial uint64
+	inventory.Stored
+	RequiresApproval bool // and the stack of the push does not
 	// HasJournal is true if killed runs have left a journal there. GivesJournal is true if that goes along with the
 	// pushed state. It does so only at the same serial, because an edited state may be meant for other resources.
 	HasJournal, GivesJournal bool
@@ -31,48 +27,35 @@ type Twin struct {
 	journal byhand.Journal
 }
 
-// twinsPerPage is how many Secrets, of up to 1 MiB each, are in memory at once.
-const twinsPerPage = 32
-
 func (r Request) findTwins(ctx context.Context) (twins []Twin, err error) {
-	opts := metav1.ListOptions{LabelSelector: naming.LabelState + "=true," + naming.LabelManaged + "=true", Limit: twinsPerPage}
-	for {
-		page, err := r.Clients.Secrets.List(ctx, opts)
-		if err != nil {
-			return nil, fmt.Errorf("look for other states of this lineage: %w", err)
-		}
-		for _, secret := range page.Items {
-			twin, isTwin := r.twinOf(secret)
-			if !isTwin {
-				continue
-			}
-			twin.journal, err = byhand.ReadJournal(ctx, r.Clients.Secrets, twin.Suffix)
-			if err != nil {
-				return nil, fmt.Errorf("a state of the same lineage has a journal, which has to go along: %w", err)
-			}
-			twin.HasJournal = len(twin.journal.Runs) > 0
-			twin.GivesJournal = twin.HasJournal && twin.Serial == r.File.Serial
-			twins = append(twins, twin)
-		}
-		if page.Continue == "" {
-			return twins, nil
-		}
-		opts.Continue = page.Continue
+	others, err := inventory.OthersOfLineage(ctx, r.Clients.Secrets, r.File.Lineage, r.Suffix)
+	if err != nil || len(others) == 0 {
+		return nil, err
 	}
+	isGuarded, err := r.requiresApproval(ctx, r.Suffix)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range others {
+		wasGuarded, err := r.requiresApproval(ctx, other.Suffix)
+		if err != nil {
+			return nil, err
+		}
+		twin := Twin{Stored: other, RequiresApproval: wasGuarded && !isGuarded}
+		twin.journal, err = byhand.ReadJournal(ctx, r.Clients.Secrets, twin.Suffix)
+		if err != nil {
+			return nil, fmt.Errorf("a state of the same lineage has a journal, which has to go along: %w", err)
+		}
+		twin.HasJournal = len(twin.journal.Runs) > 0
+		twin.GivesJournal = twin.HasJournal && twin.Serial == r.File.Serial
+		twins = append(twins, twin)
+	}
+	return twins, nil
 }
 
-// twinOf reads only the start of a state, which is in its first Secret.
-func (r Request) twinOf(secret corev1.Secret) (Twin, bool) {
-	suffix := secret.Labels[naming.LabelStateSuffix]
-	if suffix == r.Suffix || secret.Name != naming.StateSecret(suffix, 0) {
-		return Twin{}, false
-	}
-	plain, err := gzip.NewReader(bytes.NewReader(secret.Data[state.DataKey]))
-	if err != nil {
-		return Twin{}, false // a pointer, or a damaged state
-	}
-	header := tfstate.ReadHeader(plain)
-	return Twin{Suffix: suffix, Object: store.OwnerOf(secret.ObjectMeta), Serial: header.Serial}, header.Lineage == r.File.Lineage
+func (r Request) requiresApproval(ctx context.Context, suffix string) (bool, error) {
+	uid, err := requirement.Store{Secrets: r.Clients.Secrets, Suffix: suffix}.Read(ctx)
+	return uid != "", err
 }
 
 // ownJournal returns the stack's journal without the runs that an earlier attempt at this push has copied.

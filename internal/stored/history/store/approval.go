@@ -69,7 +69,7 @@ func (s Store) swapApprovals(ctx context.Context, suffix string, change func(*ap
 	secret, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
 	isNew := absent.Is(err)
 	if isNew {
-		secret = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{approval.Label: suffix}}}
+		secret = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{approval.Label: suffix, naming.LabelMove: ""}}}
 	} else if err != nil {
 		return err
 	}

@@ -2,15 +2,19 @@ package kubernetes
 
 import (
 	"context"
+	"maps"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // Approvals returns the stores of the state's approvals. Their Secrets have no owner, because they outlive a destroy.
 func (b *Backend) Approvals() backend.ApprovalStores {
-	labels := map[string]string{approval.Label: b.suffix}
+	labels := map[string]string{approval.Label: b.suffix, naming.LabelMove: ""}
 	return backend.ApprovalStores{
 		Record:     ledgerStore{secretStore{b, approval.SecretName(b.suffix), approval.DataKey, labels}},
 		Plan:       secretStore{b, approval.PlanSecretName(b.suffix), approval.DataKey, labels},
@@ -19,12 +23,29 @@ func (b *Backend) Approvals() backend.ApprovalStores {
 	}
 }
 
-// ledgerStore keeps [approval.CutOffLabel] up to date.
+// ledgerStore keeps the labels of the record up to date.
 type ledgerStore struct{ secretStore }
+
+// Load gives [naming.LabelMove] to the record of an earlier release, because an apply without an approval may not write it.
+func (s ledgerStore) Load(ctx context.Context) ([]byte, string, error) {
+	secret, err := s.state.Get(ctx, s.name)
+	if secret == nil {
+		return nil, "", classified(err)
+	}
+	if !metav1.HasLabel(secret.ObjectMeta, naming.LabelMove) {
+		metav1.SetMetaDataLabel(&secret.ObjectMeta, naming.LabelMove, "")
+		labelled, err := s.secrets.Update(ctx, secret, metav1.UpdateOptions{})
+		if err == nil { // otherwise the next run tries again
+			secret = labelled
+		}
+	}
+	return secret.Data[s.key], secret.ResourceVersion, nil
+}
 
 func (s ledgerStore) Swap(ctx context.Context, version string, data []byte) (string, error) {
 	if approval.HasCutOff(data) {
-		s.marks = map[string]string{approval.Label: s.suffix, approval.CutOffLabel: s.suffix}
+		s.marks = maps.Clone(s.marks)
+		s.marks[approval.CutOffLabel] = s.suffix
 	}
 	return s.secretStore.Swap(ctx, version, data)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/cli/relaunch"
 	"github.com/captf/captf-runner/internal/options/statecmd"
+	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -126,8 +126,12 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	}
 	given.namesSpot = o.isGiven("spot")
 	given.shell = readShell(ctx, client.CoreV1().Secrets(namespace))
-	id, err := e.identity(ctx, inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan, given.OwnBackend)
+	stacks := inventory.Namespace{Client: client, Name: namespace, Captf: e.Name()}
+	id, err := e.identity(ctx, stacks, arg, o.cluster, o.op == naming.Apply || o.op == naming.Plan, given.OwnBackend)
 	if err != nil {
+		return nil, err
+	}
+	if err := e.checkRenamed(ctx, stacks, id, o); err != nil {
 		return nil, err
 	}
 	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}

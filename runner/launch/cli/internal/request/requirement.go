@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -15,7 +15,7 @@ import (
 var ErrUnapproved = errors.New("this stack requires an approval, so no job was created")
 
 func (r *Request) requirement() requirement.Store {
-	return requirement.Store{Secrets: r.Client.CoreV1().Secrets(r.Object.id.Namespace), Stack: r.Object.id}
+	return requirement.Store{Secrets: r.Client.CoreV1().Secrets(r.Object.id.Namespace), Suffix: naming.Suffix(r.Object.id)}
 }
 
 // CheckApproval stores --require-approval, and returns [ErrUnapproved] if the stack requires an approval that d lacks.
@@ -49,6 +49,11 @@ func (r *Request) takeRequirement(ctx context.Context, e Env, o *Options) error 
 	r.requiresApproval = o.requireApproval
 	if err := r.CheckApproval(ctx, r.Object.desired); err != nil {
 		return err
+	}
+	if o.op == naming.Apply && !o.dryRun {
+		if err := r.requirement().LabelForMove(ctx); err != nil {
+			e.Say("warning: %v", err)
+		}
 	}
 	if o.requireApproval || !o.isGiven("require-approval") {
 		return nil

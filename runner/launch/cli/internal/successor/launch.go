@@ -17,9 +17,9 @@ import (
 
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
-	"github.com/captf/captf-runner/runner/launch/internal/requirement"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )

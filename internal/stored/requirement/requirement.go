@@ -28,10 +28,10 @@ const (
 // Store has the requirement of one stack.
 type Store struct {
 	Secrets store.Secrets
-	Stack   naming.Object
+	Suffix  string // of its state
 }
 
-func (s Store) name() string { return approval.RequirementSecret(naming.Suffix(s.Stack)) }
+func (s Store) name() string { return approval.RequirementSecret(s.Suffix) }
 
 // Read returns the UID of the requirement, or "" if the stack has none.
 func (s Store) Read(ctx context.Context) (types.UID, error) {
@@ -51,10 +51,23 @@ func (s Store) Set(ctx context.Context) error {
 	if err != nil || uid != "" {
 		return err
 	}
-	meta := metav1.ObjectMeta{Name: s.name(), Labels: map[string]string{label: naming.Suffix(s.Stack)}}
+	meta := metav1.ObjectMeta{Name: s.name(), Labels: map[string]string{label: s.Suffix, naming.LabelMove: ""}}
 	_, err = s.Secrets.Create(ctx, &corev1.Secret{ObjectMeta: meta}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("store that the stack requires an approval: create secret %s: %w", s.name(), err)
+	}
+	return nil
+}
+
+// LabelForMove gives [naming.LabelMove] to a requirement that an earlier release has stored.
+func (s Store) LabelForMove(ctx context.Context) error {
+	secret, err := s.Secrets.Get(ctx, s.name(), metav1.GetOptions{})
+	if err == nil && !metav1.HasLabel(secret.ObjectMeta, naming.LabelMove) {
+		metav1.SetMetaDataLabel(&secret.ObjectMeta, naming.LabelMove, "")
+		_, err = s.Secrets.Update(ctx, secret, metav1.UpdateOptions{})
+	}
+	if err != nil && !absent.Is(err) {
+		return fmt.Errorf("label secret %s for clusterctl move: %w", s.name(), err)
 	}
 	return nil
 }
