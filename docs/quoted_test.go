@@ -48,6 +48,19 @@ func TestGoIsQuoted(t *testing.T) {
 	}
 }
 
+// TestJobIsQuoted wants the container in these pages to be that of the example which the cluster's tests run.
+func TestJobIsQuoted(t *testing.T) {
+	root := tools.Root(t)
+	example := lines(t, filepath.Join(root, "deploy", "examples", "apply.yaml"))
+	for _, page := range []string{"README.md", "docs/job.md"} {
+		_, rest, found := strings.Cut(lines(t, filepath.Join(root, page)), "```yaml\n")
+		container, _, _ := strings.Cut(rest, "```")
+		if !found || !strings.Contains(example, container) {
+			t.Errorf("%s: the example lacks this:\n%s", page, container)
+		}
+	}
+}
+
 // TestExamplesStandAlone wants examples that a reader can copy: nothing in their files is out of reach.
 func TestExamplesStandAlone(t *testing.T) {
 	root := tools.Root(t)

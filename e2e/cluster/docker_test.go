@@ -68,6 +68,7 @@ func TestDocker(t *testing.T) {
 		}
 		build(example, "-f", "images/examples/mirror/Dockerfile", "--build-arg", "BASE="+base, ".")
 		t.Run(runtime+"/local", func(t *testing.T) { dockerLocal(t, runtime, example) })
+		t.Run(runtime+"/readme", func(t *testing.T) { dockerReadme(t, runtime) })
 		t.Run(runtime+"/lost state", func(t *testing.T) { dockerLostState(t, runtime, base) })
 		t.Run(runtime+"/checkout as workdir", func(t *testing.T) { dockerCheckoutAsWorkdir(t, base) })
 		t.Run(runtime+"/kubeconfig", func(t *testing.T) { dockerKubeconfig(t, runtime, example) })
@@ -106,6 +107,15 @@ func dockerPipeline(t *testing.T) {
 	docker(t, "run", "--rm", "localhost/captf:dev", "sh", "-ec", `captf version; curl --version; jq -n 1; git lfs version
 		cat /usr/share/doc/captf/THIRD_PARTY_NOTICES
 		git init /tmp/checkout; chown -R 1001 /tmp/checkout; git -C /tmp/checkout ls-files`)
+}
+
+// dockerReadme pastes the README's command into a shell. Its second run must find the state of the first.
+func dockerReadme(t *testing.T, runtime string) {
+	command := withDocker(t, "grep", "^docker run", "README.md")
+	command = strings.NewReplacer("docker ", "/usr/bin/docker ", "opentofu", runtime, "my-state", "readme-"+runtime).Replace(command)
+	for _, want := range []string{"1 added", "0 added"} {
+		wantSaid(t, withDocker(t, "sh", "-c", command), want)
+	}
 }
 
 // dockerLocal keeps the state in a volume, so that each run must know what the previous ones have

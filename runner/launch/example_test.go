@@ -21,20 +21,18 @@ import (
 func ExampleLauncher_Reconcile() {
 	ctx := context.Background()
 	client := fake.NewClientset() // a controller has kubernetes.NewForConfig
-	launcher := &launch.Launcher{Clients: launch.NewClients(client, "infra"), MaxRunning: 10}
-
 	files, err := launch.Root{Variables: map[string]json.RawMessage{"cidr": []byte(`"10.0.0.0/16"`)}}.Files()
 	if err != nil {
 		log.Fatal(err)
 	}
-	spec := launch.Spec{
-		Owner:    corev1.ObjectReference{APIVersion: "example.com/v1", Kind: "Network", Namespace: "infra", Name: "prod", UID: "4f1c"},
-		Files:    files,
-		Template: launch.Template{Image: "example.com/network:1", RunnerImage: "example.com/captf-runner:1"},
-		Schedule: launch.Schedule{DriftEvery: time.Hour},
-	}
-	for range 2 { // the second call finds the Job of the first
-		status, err := launcher.Reconcile(ctx, spec)
+	for range 2 { // the second launcher finds the Job of the first, as after a restart
+		launcher := &launch.Launcher{Clients: launch.NewClients(client, "infra"), MaxRunning: 10}
+		status, err := launcher.Reconcile(ctx, launch.Spec{
+			Owner:    corev1.ObjectReference{APIVersion: "example.com/v1", Kind: "Network", Namespace: "infra", Name: "prod", UID: "4f1c"},
+			Files:    files, // the variables, from launch.Root
+			Template: launch.Template{Image: "example.com/network:1", RunnerImage: "example.com/captf-runner:1"},
+			Schedule: launch.Schedule{DriftEvery: time.Hour},
+		})
 		if err != nil {
 			log.Fatal(err)
 		}
