@@ -46,6 +46,7 @@ var incidents = map[string]incident{
 	"cancelled and killed helm upgrade": {
 		cause: func(sh *shift) { sh.cancelUpgrade(syscall.SIGKILL) }, check: func(sh *shift) { sh.wantConfigMap("shop", "3") }, slow: true,
 	},
+	"reverted helm upgrade":   {cause: revertedUpgrade, check: func(sh *shift) { sh.wantConfigMap("shop", "1") }, slow: true},
 	"type without an import":  {cause: typeWithoutImport, answer: "Dismiss it", check: func(sh *shift) { sh.wantConfigMap("shared", "1") }, slow: true},
 	"stale secret":            {cause: staleSecret, check: wantNewPassword, slow: true},
 	"lost secret":             {cause: lostSecret, answer: "To get a new secret", check: wantAccessKey, slow: true},

@@ -181,6 +181,19 @@ func (sh *shift) cancelUpgrade(signal syscall.Signal) {
 	sh.commit(root(3))
 }
 
+// revertedUpgrade has an evicted upgrade that would never end, and a plan that takes it back.
+func revertedUpgrade(sh *shift) {
+	root := sh.withRelease()
+	sh.allowHelmSecrets()
+	sh.commit(root(2))
+	approved := sh.approve("--retries 0")
+	sh.takeNextPod(syscall.SIGKILL, sh.isUpgrading)
+	sh.run(3, "apply", approved)
+	sh.saidLast = ""
+	sh.commit(root(1))
+	sh.run(0, "plan")
+}
+
 // allowHelmSecrets gives the Jobs the rights in the release's namespace that docs/guarantees.md names.
 func (sh *shift) allowHelmSecrets() {
 	meta := metav1.ObjectMeta{Name: "captf-helm"}

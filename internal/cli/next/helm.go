@@ -1,6 +1,7 @@
 package next
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/stored/cause"
@@ -24,33 +25,29 @@ func (f Facts) wasPlannedSince() bool {
 	return f.Plan != nil && f.Plan.Started.After(f.Latest().Started) && f.hasSameScope(f.Plan)
 }
 
-// lockedReleases returns those that were locked when a run last looked.
-func (f Facts) lockedReleases() []cause.Object {
+// lastLook returns the run that has seen the releases last.
+func (f Facts) lastLook() *history.Run {
 	if f.wasPlannedSince() {
-		return locksIn(f.Plan)
+		return f.Plan
 	}
-	return locksIn(f.Latest())
+	return f.Latest()
 }
+
+func (f Facts) lockedReleases() []cause.Object { return locksIn(f.lastLook()) }
 
 // isUpgradeAbandoned reports whether somebody has turned away from the pending revision, which may well be faulty.
-// Every plan updates a pending release, so a plan counts only if it may have another root than the stopped run.
 func (f Facts) isUpgradeAbandoned() bool {
-	wasCancelled := f.AfterCancel || f.isCancelled(f.repeated())
+	upgrade := cmp.Or(f.CutOff, f.Run)
 	helmRefusedNewerPlan := f.Latest().Outcome == string(launch.Failed) && f.stop().NeedsPlan
-	return wasCancelled || helmRefusedNewerPlan || (f.wasPlannedSince() && !f.hasSameRoot(f.Plan))
-}
-
-func (f Facts) hasSameRoot(plan *history.Run) bool {
-	return f.commit(plan) != "" && f.commit(plan) == f.commit(f.Run) && !plan.LocalChanges && !f.Run.LocalChanges
+	// Without an approved plan on both sides, no run can compare the values, and only the commits show a change.
+	isCompared := f.approved(upgrade) != "" && f.approved(f.Latest()) != ""
+	then, now := f.commit(upgrade), f.commit(f.lastLook())
+	hasOtherCommit := then != "" && now != "" && then != now
+	return f.isCancelled(upgrade) || f.Superseded || helmRefusedNewerPlan || (hasOtherCommit && !isCompared)
 }
 
 // goesBack reports whether the way on begins with a rollback to the last deployed revision.
 func (f Facts) goesBack() bool { return len(f.lockedReleases()) > 0 && f.isUpgradeAbandoned() }
-
-// hasGoneBack reports whether a lock has been released since, after its upgrade was abandoned.
-func (f Facts) hasGoneBack() bool {
-	return len(locksIn(f.Latest())) > 0 && len(f.lockedReleases()) == 0 && f.isUpgradeAbandoned()
-}
 
 // unlockReleases returns the advice for releasing Helm's locks.
 func (f Facts) unlockReleases() (parts []Part) {

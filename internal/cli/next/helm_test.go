@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
 func TestWayOutOfALockedRelease(t *testing.T) {
-	const back, forward, history, plan = "rollback --wait api 8", "rollback --wait api 10", "helm history", "launch plan"
+	const back, forward, list, plan = "rollback --wait api 8", "rollback --wait api 10", "helm history", "launch plan"
 	lock := func(deployed int, hook bool) *cause.Stop {
 		release := cause.Release{Name: "api", Namespace: "shop", Pending: 10, Deployed: deployed, Hook: hook}
 		return &cause.Stop{Objects: []cause.Object{{Kind: cause.HelmPending, Address: "helm_release.api", Release: release}}}
@@ -30,6 +31,7 @@ func TestWayOutOfALockedRelease(t *testing.T) {
 			f.Plan.Started = time.Unix(1, 0)
 			f.Plan.Commit = commit
 			f.Plan.Obstacles = seen
+			f.Superseded = commit == "fix"
 		}
 	}
 	failedOnLock := func(approved string) event {
@@ -39,6 +41,7 @@ func TestWayOutOfALockedRelease(t *testing.T) {
 			f.Run.Cause = &cause.Stop{Objects: locked.Objects, NeedsPlan: approved != ""}
 		}
 	}
+	after := func(upgrade history.Run) event { return func(f *Facts) { f.CutOff = &upgrade } }
 	retried := func(f *Facts) { f.refuse(locked.Objects...) }
 	for name, tt := range map[string]struct {
 		events []event
@@ -46,18 +49,20 @@ func TestWayOutOfALockedRelease(t *testing.T) {
 	}{
 		"an eviction":                    {[]event{func(f *Facts) { f.Run.Obstacles = locked }}, []string{"--approve p3:old"}},
 		"a cancel":                       {[]event{cancelled(locked)}, []string{back, plan}},
-		"a cancel of a hook":             {[]event{cancelled(lock(8, true))}, []string{history, plan}},
-		"no deployed revision":           {[]event{cancelled(lock(0, false))}, []string{history, plan}},
+		"a cancel of a hook":             {[]event{cancelled(lock(8, true))}, []string{list, plan}},
+		"no deployed revision":           {[]event{cancelled(lock(0, false))}, []string{list, plan}},
 		"a cancel without a result":      {[]event{cancelled(nil), planned("same", locked)}, []string{back, plan}},
 		"a cancel and its rollback":      {[]event{cancelled(locked), planned("fix", nil)}, []string{"--approve p3:new"}},
 		"a fix":                          {[]event{planned("fix", locked)}, []string{back, plan}},
 		"a fix after a retry":            {[]event{retried, planned("fix", locked)}, []string{back, plan}},
-		"a fix and its rollback":         {[]event{retried, planned("fix", nil)}, []string{history, "--approve p3:new"}},
-		"a plan of the same root":        {[]event{planned("same", locked)}, []string{"--approve p3:old"}},
-		"the same root after a retry":    {[]event{retried, planned("same", locked)}, []string{forward, "--approve p3:old"}},
+		"a fix and its rollback":         {[]event{retried, planned("fix", nil)}, []string{list, "--approve p3:new"}},
+		"an unrelated plan":              {[]event{planned("other", locked)}, []string{"--approve p3:old"}},
+		"that plan after a retry":        {[]event{retried, planned("other", locked)}, []string{forward, "--approve p3:old"}},
+		"that plan after going forward":  {[]event{retried, planned("other", nil)}, []string{list, "--approve p3:old", "--approve p3:new"}},
 		"a newer plan that Helm refused": {[]event{failedOnLock("p3:old")}, []string{back, plan}},
 		"a repeat without an approval":   {[]event{failedOnLock("")}, []string{forward}},
-		"the same after a cancel":        {[]event{failedOnLock(""), func(f *Facts) { f.AfterCancel = true }}, []string{back, plan}},
+		"the same after a cancel":        {[]event{failedOnLock(""), after(history.Run{Reason: "cancelled"})}, []string{back, plan}},
+		"a fix without an approval":      {[]event{failedOnLock(""), after(history.Run{Commit: "bad"})}, []string{back, plan}},
 	} {
 		f := evicted()
 		f.Run.Commit = "same"

@@ -37,7 +37,7 @@ var ErrJournal = errors.New("the journal could not be read")
 // Read returns all facts that can be read, and an error for each that cannot.
 func (r Reader) Read(ctx context.Context, in history.Incident) (f Facts, unread []error) {
 	f = Facts{Incident: in, Jobs: map[string]Job{}}
-	for _, run := range []*history.Run{in.Run, in.Retry, in.Plan, in.Exec} {
+	for _, run := range slices.Compact([]*history.Run{in.CutOff, in.Run, in.Retry, in.Plan, in.Exec}) {
 		if run == nil {
 			continue
 		}

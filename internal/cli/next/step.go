@@ -119,7 +119,7 @@ func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 		return history.Plan, append([]Part{say(why)}, f.planAgain(w)...)
 	case why != "":
 		return history.Approval, append([]Part{say(why)}, f.offer(w, newer, Needed)...)
-	case newer != nil && (f.failedByItself() || f.hasGoneBack()): // the newer plan is likely to be the fix
+	case newer != nil && (f.failedByItself() || f.Superseded): // the newer plan is likely to be the fix
 		return history.Approval, append(f.offer(w, newer, Needed), say("If that plan is not the fix, remove the cause, and repeat the launch that has failed."))
 	case newer != nil:
 		return history.Approval, append(f.repeat(w, hasQuestions), f.offer(w, newer, Choice)...)
@@ -161,7 +161,7 @@ func (f Facts) whyNewPlan() string {
 	case replaces && run.Approved == "" && f.Run.Unfinished:
 		return "Without an approval, --replace could replace an object twice."
 	case f.goesBack():
-		return "The rollback needs a new plan. If you still want the upgrade that was cut off, leave out both, and repeat its launch."
+		return "The rollback needs a new plan. If you still want the upgrade that was cut off, skip the rollback and the plan, and repeat its launch."
 	}
 	return ""
 }

@@ -68,6 +68,8 @@ type Release struct {
 	Deployed int `json:"deployed,omitempty"`
 	// Hook is true if the pending revision has a hook that runs with an upgrade.
 	Hook bool `json:"hook,omitempty"`
+	// Superseded is true if the run's plan has other values for the release than the approved plan of the pending revision.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // Mark tells one import ID from the next. It is too short to give away an ID that is a secret.

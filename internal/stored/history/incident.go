@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -20,8 +21,10 @@ type Incident struct {
 	Exec *Run
 	// Since is the start of the last apply or destroy that has succeeded for the whole stack. It is zero without one.
 	Since time.Time
-	// AfterCancel is true if a person has cancelled an apply since then, after it had begun its changes.
-	AfterCancel bool
+	// CutOff is the newest apply since then that was stopped or killed during its changes. It is often Run itself.
+	CutOff *Run
+	// Superseded is true if a plan after that apply had other values for a Helm release that it has left pending.
+	Superseded bool
 }
 
 // Latest returns the run that has stopped last.
@@ -38,7 +41,7 @@ func (in *Incident) Includes(uid string) bool {
 }
 
 // decidesIncident has a test for each kind of run that [incidentOf] needs. Only the newest run of each kind matters.
-var decidesIncident = []func(Run) bool{isAttempt, leftMark, wasCancelledMidway, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
+var decidesIncident = []func(Run) bool{isAttempt, leftMark, wasCutOffMidway, supersedes, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
 
 // incidentOf returns nil if there is none, or if a run is under way that may end it. unfinished is [Summary.Unfinished].
 func incidentOf(runs []Run, unfinished *Run) *Incident {
@@ -77,7 +80,10 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 	if complete := newest(runs, isComplete); complete != nil {
 		in.Since = complete.Started
 	}
-	in.AfterCancel = isLater(newest(runs, wasCancelledMidway), newest(runs, isComplete))
+	if cutOff := newest(runs, wasCutOffMidway); isLater(cutOff, newest(runs, isComplete)) {
+		in.CutOff = cutOff
+		in.Superseded = isLater(newest(runs, supersedes), cutOff)
+	}
 	return in
 }
 
@@ -107,7 +113,11 @@ func (r Run) repeats(earlier Run) bool {
 	return r.Op == naming.Recover || (r.Op == earlier.Op && r.Targets == earlier.Targets)
 }
 
-func wasCancelledMidway(r Run) bool { return r.Unfinished && r.Reason == jobmark.ReasonCancelled }
+func wasCutOffMidway(r Run) bool { return r.Unfinished && r.CutOff() }
+
+func supersedes(r Run) bool {
+	return r.Obstacles != nil && slices.ContainsFunc(r.Obstacles.Objects, func(o cause.Object) bool { return o.Release.Superseded })
+}
 
 func isAttempt(r Run) bool { return r.Op == naming.Apply || r.Op == naming.Destroy }
 

@@ -3,6 +3,7 @@ package history
 import (
 	"testing"
 
+	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -41,12 +42,23 @@ func TestIncident(t *testing.T) {
 	}
 }
 
-func TestCancelCountsUntilAnApplySucceeds(t *testing.T) {
-	cancelled := cutOff
-	cancelled.Reason = "cancelled"
-	for want, runs := range map[bool][]Run{true: {applied, cancelled, planned, cutOff}, false: {cancelled, applied, cutOff}} {
-		if got := Summarize(decisive(runs), nil).Incident.AfterCancel; got != want {
-			t.Errorf("AfterCancel is %t, want %t", got, want)
+func TestIncidentKnowsWhatHasBecomeOfACutOffApply(t *testing.T) {
+	broken := Run{Op: naming.Apply, Outcome: failed, Unfinished: true}
+	evicted := Run{Op: naming.Apply, Outcome: interrupted, Unfinished: true}
+	fix := planned
+	fix.Obstacles = &cause.Stop{Objects: []cause.Object{{Release: cause.Release{Superseded: true}}}}
+	for name, tt := range map[string]struct {
+		runs               []Run
+		cutOff, superseded bool
+	}{
+		"behind a failure":     {[]Run{applied, evicted, planned, broken}, true, false},
+		"made up for":          {[]Run{evicted, fix, applied, broken}, false, false},
+		"a fix, planned again": {[]Run{evicted, fix, planned}, true, true},
+		"the fix is cut off":   {[]Run{evicted, fix, evicted}, true, false},
+	} {
+		in := Summarize(decisive(tt.runs), nil).Incident
+		if (in.CutOff != nil) != tt.cutOff || in.Superseded != tt.superseded {
+			t.Errorf("%s: CutOff is %v, and Superseded %t", name, in.CutOff, in.Superseded)
 		}
 	}
 }

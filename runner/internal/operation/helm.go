@@ -36,6 +36,9 @@ func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 	}
 	if len(o.helmLocks) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
 		text, locks := o.helmAdvice(ctx, o.helmLocks)
+		for i, lock := range locks {
+			locks[i].Release.Superseded = o.Resumption.Supersedes(ctx, o.PlanKey, shown, lock.Address)
+		}
 		o.Steps.Report.Obstacles(locks)
 		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan, because " + text)
 	}

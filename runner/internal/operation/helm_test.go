@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -141,6 +142,19 @@ func TestResultHasTheLockThatWouldStopTheNextApply(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyOtherValuesSupersedeAPendingUpgrade(t *testing.T) {
+	for want, timeout := range map[bool]string{false: `"timeout":300`, true: `"timeout":301`} {
+		s := newHelmStack(t)
+		s.hash = ""
+		s.Before = plannedTimeout.ReplaceAll(s.Before, []byte("${1}"+timeout))
+		if got := cause.Decode(s.run(naming.Plan, 0).Obstacles).Objects[0].Release; got.Superseded != want {
+			t.Errorf("with %s, the release is %+v", timeout, got)
+		}
+	}
+}
+
+var plannedTimeout = regexp.MustCompile(`("after":\{"atomic".*?)"timeout":300`)
 
 // misreport lets the next apply end as the recorded one, with further events. then is what happens meanwhile.
 func (s *helmStack) misreport(then func(), more ...runtime.Event) {

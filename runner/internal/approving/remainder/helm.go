@@ -35,3 +35,13 @@ func withoutOwnStatus(rc *tfjson.ResourceChange, steps approval.Steps) *tfjson.R
 	edited.Change.Before = before
 	return &edited
 }
+
+// IsSuperseded reports whether a plan gives a release other values than the approved upgrade that has left it pending.
+func (a Approved) IsSuperseded(progress approval.Progress, now Plan, at string) bool {
+	rc, steps := now.objects()[at], progress.Resources[at]
+	if rc == nil || !hasOwnRevision(rc, steps) {
+		return false
+	}
+	c := comparison{key: now.Key, plan: now, now: withoutOwnStatus(rc, steps)}
+	return len(c.unapprovedEdits(a.Changes[at].Edits, c.before(), c.after(), c.arguments())) > 0
+}

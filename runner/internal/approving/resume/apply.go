@@ -87,6 +87,12 @@ func (t *Tracker) ToReplace(ctx context.Context, hash string, key []byte, pull f
 	return t.stored.Approved.ToReplace(key, t.record.Last.Progress, state), nil
 }
 
+// Supersedes reports whether a plan is known to give a Helm release other values than the unfinished apply has.
+func (t *Tracker) Supersedes(ctx context.Context, key []byte, p *tfjson.Plan, at string) bool {
+	canCompare := key != nil && t.record.Last.Unfinished() && t.loadPlan(ctx) == nil && t.stored != nil
+	return canCompare && t.stored.Approved.IsSuperseded(t.record.Last.Progress, remainder.Plan{Plan: p, Key: key}, at)
+}
+
 // Differences says how a plan differs from what is left of the unfinished apply's plan. unknown has the creates
 // that the recovery knows nothing about.
 func (t *Tracker) Differences(ctx context.Context, run planhash.Run, p *tfjson.Plan, unknown []journal.Entry) ([]remainder.Difference, error) {
