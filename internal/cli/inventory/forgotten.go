@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // ForgottenWarning returns "" unless the stack's state was forgotten, and the name has not been put to use since.
@@ -27,11 +28,12 @@ func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (strin
 	if when == "" {
 		return "", nil
 	}
-	now, err := n.readState(ctx, suffix) // a plan leaves an empty state
-	if err != nil || len(now.Instances) > 0 {
+	secrets := n.Client.CoreV1().Secrets(n.Name)
+	now, err := chunks.API{Secrets: secrets}.GatherByName(ctx, o)
+	if err != nil || !isEmpty(now) {
 		return "", err
 	}
-	past, _ := store.Store{Secrets: n.Client.CoreV1().Secrets(n.Name)}.Read(ctx, suffix) // without it, the warning stands
+	past, _ := store.Store{Secrets: secrets}.Read(ctx, suffix) // without it, the warning stands
 	hasAppliedSince := func(r history.Run) bool {
 		return r.Op == naming.Apply && r.Outcome == string(launch.Succeeded) && r.Finished.After(at)
 	}
@@ -39,6 +41,12 @@ func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (strin
 		return "", nil
 	}
 	return fmt.Sprintf("the state of %s was forgotten %s, and its resources were left as they are: without that state, an apply creates everything again", Name(o), when), nil
+}
+
+// isEmpty reports whether a stack has no state, or the empty one that a plan leaves.
+func isEmpty(set *chunks.Set) bool {
+	sum, err := set.Read(false)
+	return len(set.Found) == 0 || set.Unfilled() || (err == nil && sum.Resources == 0)
 }
 
 // lastForgotten returns the time of the last forget, also in words. Those are empty if no copy has the mark.

@@ -91,7 +91,8 @@ func (n Namespace) TwinWarning(ctx context.Context, o naming.Object) (string, er
 		if shared := sharedObject(own, theirs); shared != "" {
 			name, target := other.Names()
 			return fmt.Sprintf("%[1]s and %[2]s both manage %[3]s, so a destroy of one takes the objects of the other: "+
-				"forget the one that is no longer used, with `%[4]s state forget %[1]s -n %[5]s` or `%[4]s state forget %[6]s -n %[5]s`",
+				"forget the one that is no longer used, with `%[4]s state forget %[1]s -n %[5]s` or `%[4]s state forget %[6]s -n %[5]s`; "+
+				"if both are in use, remove the shared resources from one with state rm",
 				Name(o), name, shared, n.Captf, n.Name, target), nil
 		}
 	}

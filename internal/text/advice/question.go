@@ -57,13 +57,14 @@ func (q Question) Answers() []Answer {
 		only.Alone = only.Text + ". " + dismissingCreates
 		return []Answer{only}
 	case q.Kind == cause.HalfMade && q.Tainted:
-		replace := q.dismissal("or dismiss it, so that an apply makes a new one")
-		replace.Alone = "if you have deleted the object"
-		return []Answer{{Text: "once it works, keep it"}, replace}
+		return []Answer{{Text: "once it works, keep it"}, q.dismissal("to have an apply make a new one instead, dismiss it")}
 	case q.Kind == cause.HalfMade:
 		return []Answer{q.dismissal("once it works, dismiss the question")}
 	case q.Kind == cause.LostSecret:
-		return []Answer{q.dismissal("to get a new secret, delete the object, and dismiss it"), q.importWithoutSecret()}
+		const renew = "to get a new secret, delete the object, and "
+		anew := q.dismissal(renew + "dismiss it")
+		anew.Alone = renew + "then run"
+		return []Answer{anew, q.importWithoutSecret()}
 	case q.Exists:
 		return append(q.imports("to keep the object"), q.dismissal("once it is gone, dismiss it"))
 	}

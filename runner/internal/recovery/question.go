@@ -64,7 +64,9 @@ func (r *Recovery) summaryOf(stuck []finding) error {
 		deed = "may have created " + objects
 	}
 	general := r.questionAbout(first)
-	general.Address = "ADDRESS"
+	if len(stuck) > 1 {
+		general.Address = "ADDRESS"
+	}
 	general.Candidates = nil
 	return fmt.Errorf("no resource was changed, because an earlier run %s: %s; answer with `%s`: %s",
 		deed, r.whyStuck(first), r.command, strings.Join(answerLines(general, ""), "; "))

@@ -131,7 +131,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if err != nil {
 		return nil, err
 	}
-	if err := e.checkRenamed(ctx, stacks, id, o); err != nil {
+	if err := e.checkRenamed(ctx, stacks, id, o, given.backend != nil); err != nil {
 		return nil, err
 	}
 	found := &Object{id: id, cluster: o.cluster, given: given, origin: origin{note: e.cutNote(o.note)}, note: func(text string) { e.Say("%s", text) }}

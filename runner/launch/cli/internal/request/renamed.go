@@ -13,13 +13,13 @@ import (
 var ErrTwin = errors.New("this destroy needs --approve, so no job was created")
 
 // checkRenamed guards the old name of a renamed stack: against a destroy before its state is forgotten, and against
-// an apply afterwards.
-func (e Env) checkRenamed(ctx context.Context, in inventory.Namespace, id naming.Object, o *Options) (err error) {
+// an apply afterwards. A root with a backend of its own is where a forgotten state is meant to go.
+func (e Env) checkRenamed(ctx context.Context, in inventory.Namespace, id naming.Object, o *Options, hasOwnBackend bool) (err error) {
 	var warning string
 	switch {
 	case o.op == naming.Destroy || o.planDestroy:
 		warning, err = in.TwinWarning(ctx, id)
-	case o.op == naming.Apply || o.op == naming.Plan:
+	case (o.op == naming.Apply || o.op == naming.Plan) && !hasOwnBackend:
 		warning, err = in.ForgottenWarning(ctx, id)
 	}
 	if warning == "" {

@@ -60,11 +60,12 @@ func TestOldNameOfARenamedStack(t *testing.T) {
 		"a damaged twin":        {old, storedState("new", "}]}]}", ""), "destroy", "", false},
 		"a damaged state":       {storedState("old", "}]}]}", ""), twin, "destroy", "", false},
 
-		"a plan after the forget":   {marked, twin, "plan", gone, false},
-		"an apply after that plan":  {marked, empty, "apply", gone, false},
-		"an earlier release's mark": {backupOfOld("true", ""), twin, "apply", "was forgotten after 1970-01-02", false},
-		"a forget that was undone":  {marked, old, "apply", "", false},
-		"an ordinary backup":        {backupOfOld("", ""), twin, "apply", "", false},
+		"a plan after the forget":     {marked, twin, "plan", gone, false},
+		"an apply after that plan":    {marked, empty, "apply", gone, false},
+		"an earlier release's mark":   {backupOfOld("true", ""), twin, "apply", "was forgotten after 1970-01-02", false},
+		"a forget that was undone":    {marked, old, "apply", "", false},
+		"a state that cannot be read": {marked, storedState("old", "}]}]}", ""), "apply", "", false},
+		"an ordinary backup":          {backupOfOld("", ""), twin, "apply", "", false},
 	} {
 		said, err := requestForOld(t, fake.NewClientset(tt.one, tt.other), tt.command)
 		if errors.Is(err, ErrTwin) != tt.refused || (err != nil) != tt.refused {
