@@ -27,6 +27,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
@@ -58,6 +59,7 @@ type world struct {
 	shown  string // the JSON of the last plan
 
 	outputs map[string]string // by step, in place of what the world would print
+	adjust  func(*Recovery)   // if not nil, gets each recovery before it runs
 
 	endings map[string]ending
 }
@@ -131,7 +133,11 @@ func (w *world) play(op naming.Op) (*result.Result, string) {
 	r.Recorder = &recorder.Recorder{Steps: steps, NoReceipts: true, Journal: &journal.Handle{Store: &w.stored}}
 	r.Resumption = &resume.Tracker{Root: w.root, Steps: steps}
 	r.Waits = &wait.Waiter{Dir: w.dir, Steps: steps, Runtime: w, Recorder: r.Recorder, Resumption: r.Resumption, Op: op}
-	_ = steps.Report.End(r.Recover(w.t.Context(), op != naming.Plan, w.Run), "", "")
+	r.Saver = rescue.New(steps, r.Locks, w.dir, rescue.Places{})
+	if w.adjust != nil {
+		w.adjust(r)
+	}
+	_ = steps.Report.End(r.Recover(w.t.Context(), op != naming.Plan, r.Runtime.Run), "", "")
 	res, err := steps.Report.Finish()
 	w.must(err)
 	return res, log.String()

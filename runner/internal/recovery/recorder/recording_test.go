@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
@@ -23,6 +24,7 @@ import (
 type watchedStep struct {
 	command   step.Command
 	recording *recording
+	end       func(step.Outcome, Ending) // only its first call counts
 
 	mu     sync.Mutex
 	data   []byte
@@ -58,10 +60,12 @@ func startStep(t *testing.T) *watchedStep {
 	con := console.New(io.Discard, false, slog.DiscardHandler)
 	stop := runtime.NewStop(time.Minute)
 	steps := &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop)}
-	r := &Recorder{Steps: steps, Journal: &journal.Handle{Store: s}}
+	r := &Recorder{Steps: steps, Saver: &rescue.Saver{}, Journal: &journal.Handle{Store: s}}
 	s.recording = newRecording(r)
 	end := s.recording.start(t.Context(), &s.command)
-	t.Cleanup(func() { end(step.Outcome{}, Ending{State: result.State{Saved: result.SavedLost}}) })
+	var once sync.Once
+	s.end = func(o step.Outcome, e Ending) { once.Do(func() { end(o, e) }) }
+	t.Cleanup(func() { s.end(step.Outcome{}, Ending{State: result.State{Saved: result.SavedLost}}) })
 	return s
 }
 
@@ -139,4 +143,25 @@ func TestBurstOfCreatesDoesNotMultiplyTheWrites(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestJournalFollowsAReplacement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startStep(t)
+		vpc := runtime.Resource{Addr: "aws_vpc.a"}
+		sofar := &runtime.Output{Planned: []runtime.Change{{Resource: vpc, Action: "replace"}}}
+		for _, e := range []runtime.Event{
+			{Type: "change_summary", Changes: &runtime.Counts{Operation: "plan"}},
+			{Type: "apply_start", Hook: &runtime.Hook{Resource: vpc, Action: "delete", IDValue: "old"}},
+			{Type: "apply_start", Hook: &runtime.Hook{Resource: vpc, Action: "create"}},
+			{Type: "provision_start", Hook: &runtime.Hook{Resource: vpc}},
+		} {
+			s.recording.see(t.Context(), e, sofar)
+		}
+		s.end(step.Outcome{Exit: runtime.Exit{Killed: true}, Output: &runtime.Output{Changes: []runtime.Started{{Address: vpc.Addr, Action: "create"}}}}, Ending{})
+		run, _ := s.stored(t)
+		if e := run.Entries[0]; !e.Replaces || e.OldID != "old" || !e.DeletesFirst || !e.Provisioning {
+			t.Errorf("the journal has %+v", e)
+		}
+	})
 }

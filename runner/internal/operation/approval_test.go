@@ -1,0 +1,131 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/replay"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/review"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// newSmallStack has the recording that is the quickest to replay, and one pending update.
+func newSmallStack(t *testing.T) *stack { return newStack(t, "helm", dependent) }
+
+// reviewer gives one answer to each plan. PLAN stands for its hash.
+type reviewer struct{ answer, hash string }
+
+func (r *reviewer) Put(_ context.Context, shown review.Review) (string, error) {
+	r.hash = shown.Hash
+	return "review", nil
+}
+
+func (*reviewer) Find(context.Context, string) *review.Review { return nil }
+
+func (r *reviewer) Answer(context.Context) (string, error) {
+	return strings.ReplaceAll(r.answer, "PLAN", r.hash), nil
+}
+
+func (s *stack) ask(answer string) {
+	s.adjust = func(o *Operation) {
+		o.Approval.Await = time.Minute
+		o.Reviews = &reviewer{answer: answer}
+	}
+}
+
+func TestOnlyThePlansHashMeansYes(t *testing.T) {
+	for answer, why := range map[string]string{"p3:another": "was declined", "": "nobody approved"} {
+		inBubble(t, why, func(t *testing.T) {
+			s := newSmallStack(t)
+			s.ask(answer)
+			s.apply(result.ExitPerson, why)
+			s.wantApplied()
+			s.ask("PLAN")
+			s.apply(0)
+			s.wantApplied(dependent)
+		})
+	}
+}
+
+func TestUsedApprovalCoversNoFurtherChange(t *testing.T) {
+	s := newSmallStack(t)
+	s.approve()
+	s.apply(0)
+	s.Pending = []string{dependent}
+	s.apply(result.ExitPerson, "plan again")
+	s.wantApplied(dependent)
+}
+
+func TestOnlyADestroyWithoutChangesNeedsNoApproval(t *testing.T) {
+	s := newSmallStack(t)
+	s.adjust = func(o *Operation) { o.Approval.ExpectPlan = "p3:another" }
+	s.run(naming.Destroy, result.ExitPerson, "not the approved one")
+	s.wantApplied()
+	s.Pending = nil
+	s.run(naming.Destroy, 0)
+}
+
+func TestAnotherWriteEndsAnUnfinishedApproval(t *testing.T) {
+	for op, why := range map[naming.Op]string{naming.Destroy: "another destroy", naming.Exec: "an edit of the state", naming.Restore: "a restore"} {
+		s := newSmallStack(t)
+		s.approve()
+		s.kill()
+		s.adjust = func(o *Operation) { o.Exec.Edits = op == naming.Exec }
+		s.run(op, 0)
+		s.Pending = []string{dependent}
+		s.apply(result.ExitPerson, why)
+	}
+}
+
+// unreadablePlans is a runtime that cannot show a saved plan.
+type unreadablePlans struct{ *replay.Runtime }
+
+func (unreadablePlans) Show(context.Context, string, string) (*tfjson.Plan, error) {
+	return nil, failure.New(result.ReasonConfig, step.Show, errors.New("unreadable"))
+}
+
+func TestUnreadablePlanIsAppliedOnlyIfNothingJudgesIt(t *testing.T) {
+	for a, code := range map[Approval]int{
+		{KeepDiff: true}:                           0,
+		{KeepDiff: true, GuardDeletes: true}:       result.ExitFailed,
+		{KeepDiff: true, ExpectPlan: "p3:another"}: result.ExitFailed,
+		{KeepDiff: true, Await: time.Minute}:       result.ExitFailed,
+	} {
+		s := newSmallStack(t)
+		s.adjust = func(o *Operation) { o.Approval, o.Runtime = a, unreadablePlans{s.Runtime} }
+		s.apply(code, "unreadable")
+	}
+}
+
+func TestApprovedApplyRunsTheSavedPlan(t *testing.T) {
+	dir := newSmallStack(t).dir
+	for _, a := range []Approval{{GuardDeletes: true}, {ExpectPlan: "p3:a"}, {Await: time.Minute}} {
+		commands := Request{Op: naming.Apply, Approval: a}.commands(dir)
+		if args := commands[len(commands)-1].Args(runtime.Args{}); !slices.Contains(args, dir.Plan()) {
+			t.Errorf("%+v: %q plans anew", a, args)
+		}
+	}
+}
+
+func TestStopIsNoAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSmallStack(t)
+		s.ask("")
+		s.BeforeCommand = func(string) {
+			time.AfterFunc(time.Second, func() { s.Steps.Stop.Request(errors.New("terminated")) })
+		}
+		s.apply(result.ExitRetry, "waiting for an approval")
+		s.wantApplied()
+	})
+}

@@ -1,0 +1,49 @@
+package recorder
+
+import (
+	"bytes"
+	"syscall"
+	"testing"
+	"testing/synctest"
+
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+func TestFinishedCreateStaysInTheJournalUnlessItsStateIsStored(t *testing.T) {
+	for name, tt := range map[string]struct {
+		exit   runtime.Exit
+		ending Ending
+		stays  bool
+	}{
+		"saved":  {},
+		"pushed": {ending: Ending{State: result.State{Saved: result.SavedPushed}}},
+		"lost":   {ending: Ending{State: result.State{Saved: result.SavedLost}}, stays: true},
+		"torn":   {ending: Ending{Torn: true}, stays: true},
+		"killed": {exit: runtime.Exit{Signal: syscall.SIGKILL}, stays: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startStep(t)
+			s.create("apply_complete", "aws_vpc.a")
+			output := &runtime.Output{Concluded: true, Changes: []runtime.Started{{Address: "aws_vpc.a", Action: plan.Create, Ended: true}}}
+			s.end(step.Outcome{Exit: tt.exit, Output: output}, tt.ending)
+			if bytes.Contains(s.data, []byte("aws_vpc.a")) != tt.stays {
+				t.Errorf("%s: the journal has %s", name, s.data)
+			}
+		})
+	}
+}
+
+func TestJournalLeadsToARescuedState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startStep(t)
+		s.recording.Saver.Destinations = []rescue.Destination{{Prefix: "/rescue"}}
+		s.end(step.Outcome{}, Ending{State: result.State{Saved: result.SavedRescueDir, Where: "/rescue/state"}})
+		if run, _ := s.stored(t); run.Rescue != "/rescue/state" {
+			t.Errorf("the journal has %+v", run)
+		}
+	})
+}
