@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -91,7 +92,8 @@ func TestAnotherWriteEndsAnUnfinishedApproval(t *testing.T) {
 // unreadablePlans is a runtime that cannot show a saved plan.
 type unreadablePlans struct{ *replay.Runtime }
 
-func (unreadablePlans) Show(context.Context, string, string) (*tfjson.Plan, error) {
+func (u unreadablePlans) Show(context.Context, string, string) (*tfjson.Plan, error) {
+	u.PlanError = "planned again" // so that a run which starts over ends
 	return nil, failure.New(result.ReasonConfig, step.Show, errors.New("unreadable"))
 }
 
@@ -104,7 +106,9 @@ func TestUnreadablePlanIsAppliedOnlyIfNothingJudgesIt(t *testing.T) {
 	} {
 		s := newSmallStack(t)
 		s.adjust = func(o *Operation) { o.Approval, o.Runtime = a, unreadablePlans{s.Runtime} }
-		s.apply(code, "unreadable")
+		if out := s.apply(code, "unreadable"); code != 0 && strings.Contains(out.log, "goes on without a diff") {
+			t.Errorf("%+v: the run starts over", a)
+		}
 	}
 }
 
@@ -128,4 +132,35 @@ func TestStopIsNoAnswer(t *testing.T) {
 		s.apply(result.ExitRetry, "waiting for an approval")
 		s.wantApplied()
 	})
+}
+
+func TestApplyUsesUpTheApprovalOfAnotherJob(t *testing.T) {
+	s := newSmallStack(t)
+	s.approve()
+	s.adjust = func(o *Operation) {
+		o.Approval.ExpectPlan = ""
+		o.Resumption.Started = func(context.Context) ([]string, error) { return []string{s.hash}, nil }
+	}
+	s.apply(0)
+	s.adjust, s.Pending = nil, []string{dependent}
+	s.apply(result.ExitPerson, "plan again")
+}
+
+func TestAnswerUsesUpThePlansHash(t *testing.T) {
+	s := newSmallStack(t)
+	s.ask("PLAN")
+	s.hash = s.apply(0).Plan.Hash
+	s.adjust, s.Pending = nil, []string{dependent}
+	s.apply(result.ExitPerson, "plan again")
+}
+
+func TestGuardedDeleteNeedsTheHashOfItsInputs(t *testing.T) {
+	for allowed, code := range map[string]int{"": result.ExitPerson, "old": result.ExitPerson, "new": 0} {
+		s := newSmallStack(t)
+		s.Before = bytes.ReplaceAll(s.Before, []byte(`["update"]`), []byte(`["delete","create"]`))
+		s.adjust = func(o *Operation) {
+			o.Approval = Approval{GuardDeletes: true, InputsHash: "new", AllowDeletesHash: allowed}
+		}
+		s.apply(code)
+	}
 }

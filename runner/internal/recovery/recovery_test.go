@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
@@ -164,5 +165,42 @@ func TestImportByHandAnswersOnlyTheLastCreateAtItsAddress(t *testing.T) {
 	}
 	if left := fmt.Sprint(answered(found, "aws_vm.a")); left != "[aws_vm.a aws_vm.b]" {
 		t.Error(left)
+	}
+}
+
+func TestFoundIDOutlivesAFailedPush(t *testing.T) {
+	w := newWorld(t)
+	w.kill(history{Entry: "started", Cloud: "new parent"})
+	w.adjust = func(r *Recovery) { r.Runtime = faultyWorld{w, step.StatePush} }
+	w.wantExit(result.ExitRetry)
+	w.adjust, w.reply = nil, fails
+	w.wantExit(result.ExitPerson)
+}
+
+func TestCreateBeyondTheLastRoundStopsTheRun(t *testing.T) {
+	w := newWorld(t)
+	w.outputs = map[string]string{}
+	run := journal.Run{ID: "1"}
+	for i := range maxRounds + 1 { // each depends on the next, so each takes a round
+		at := fmt.Sprint("aws_vm.a", i)
+		run.Entries = append(run.Entries, journal.Entry{Address: at, Status: journal.Started})
+		w.outputs[step.Graph] += fmt.Sprintf(`
+"[root] %[1]s (expand)" [label = "%[1]s", shape = "box"]
+"[root] %[1]s (expand)" -> "[root] aws_vm.a%[2]d (expand)"`, at, i+1)
+	}
+	w.editJournal(func(j *journal.Journal) { j.Put(run) })
+	if res, log := w.play(naming.Apply); res.Succeeded() || !strings.Contains(log, "has not reached it") {
+		t.Errorf("the recovery exits with %d:\n%s", res.ExitCode(), log)
+	}
+}
+
+func TestAnswerDuringARecoveryStands(t *testing.T) {
+	var state tfstate.File
+	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: policy, Status: journal.Started}}}}}
+	w := newWorklist(j, triage(j, state), state, func(string) string { return "" })
+	w.attempts[0].become(outcome{kind: imported})
+	j.SetImportID(policy, "node/named")
+	if left := settled(j.Runs[0], concluded(&w, triage(j, state)), false); len(left.Entries) != 1 {
+		t.Error("the object that a person has named is forgotten")
 	}
 }

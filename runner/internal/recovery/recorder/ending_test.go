@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"bytes"
+	"errors"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -46,4 +47,18 @@ func TestJournalLeadsToARescuedState(t *testing.T) {
 			t.Errorf("the journal has %+v", run)
 		}
 	})
+}
+
+func TestCancelledCreateStaysInTheJournal(t *testing.T) {
+	for at, event := range map[string]string{"aws_vpc.a": "apply_errored", "google_container_cluster.a": "apply_complete"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startStep(t)
+			s.recording.Steps.Stop.Request(errors.New("terminated"))
+			s.create(event, at)
+			s.end(step.Outcome{Output: &runtime.Output{Concluded: true}}, Ending{})
+			if run, _ := s.stored(t); !run.Entries[0].Stopped {
+				t.Errorf("the journal has %+v", run.Entries)
+			}
+		})
+	}
 }
