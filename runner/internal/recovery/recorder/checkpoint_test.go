@@ -1,10 +1,19 @@
 package recorder
 
 import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 func TestAgainstCheckpoints(t *testing.T) {
@@ -39,5 +48,56 @@ func TestCheckpointsAreLimitedInBytes(t *testing.T) {
 		if savesAfterEach(tt.changes, tt.size) != tt.afterEach || intervalFor(tt.size) != tt.interval {
 			t.Errorf("%d changes of %d bytes: after each %t, or every %s", len(tt.changes), tt.size, savesAfterEach(tt.changes, tt.size), intervalFor(tt.size))
 		}
+	}
+}
+
+func TestHowOftenAnApplySaves(t *testing.T) {
+	const afterEach, atIntervals = "TF_STATE_PERSIST_INTERVAL=9223372037", "TF_STATE_PERSIST_INTERVAL=36028797018963971"
+	for name, tt := range map[string]struct {
+		provider, backend string
+		when              Checkpoints
+		size              int64
+		announced         int
+		want              []string // of all starts
+	}{
+		"a cloud":             {provider: "aws", want: []string{afterEach}},
+		"only the state":      {provider: "random"},
+		"always":              {provider: "random", when: CheckpointsAlways, want: []string{afterEach}},
+		"never":               {provider: "aws", when: CheckpointsNever},
+		"a large state":       {provider: "aws", size: 90 << 10, want: []string{atIntervals}},
+		"a state that tears":  {provider: "aws", size: 900 << 10},
+		"a limited backend":   {provider: "aws", backend: "gcs", want: []string{atIntervals}},
+		"a plan proves large": {provider: "aws", announced: 201, want: []string{afterEach, atIntervals}},
+	} {
+		a := newApply(t, tt.provider, terraform)
+		a.secrets.size = tt.size
+		must(t, os.MkdirAll(a.Dir.Data(), 0o700))
+		must(t, os.WriteFile(a.Dir.Configured(), fmt.Appendf(nil, `{"backend": {"type": %q}}`, tt.backend), 0o600))
+		var got []string
+		out, err := a.RunCheckpointed(t.Context(), tt.when, a.command, func(_ context.Context, c step.Command) (step.Outcome, error) {
+			got = append(got, c.Env...)
+			return step.Outcome{Exit: runtime.Exit{Code: 1}, Output: &runtime.Output{TooLarge: c.MaxPlanned > 0 && tt.announced > c.MaxPlanned}}, nil
+		})
+		if err != nil || out.TooLarge() || !slices.Equal(got, tt.want) {
+			t.Errorf("%s: %q, %v; want %q", name, got, err, tt.want)
+		}
+	}
+}
+
+func TestApplyWarnsOfCheckpointsWithoutEffect(t *testing.T) {
+	for banner, want := range map[string]result.Checkpoint{terraform: result.CheckpointIgnored, "Terraform v1.9.0": result.CheckpointOff} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newApply(t, "aws", banner)
+			_, err := a.RunCheckpointed(t.Context(), CheckpointsAlways, a.command, func(_ context.Context, c step.Command) (step.Outcome, error) {
+				a.command = c
+				a.create("apply_complete", "aws_vpc.a")
+				time.Sleep(time.Minute)
+				return step.Outcome{}, io.ErrUnexpectedEOF
+			})
+			a.wantLog(t, "checkpoints have no effect")
+			if res, _ := a.Steps.Report.Finish(); res.Checkpoint != want || err == nil {
+				t.Errorf("%s: the result says %q after %v", banner, res.Checkpoint, err)
+			}
+		})
 	}
 }

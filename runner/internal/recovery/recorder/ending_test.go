@@ -55,6 +55,9 @@ func TestCancelledCreateStaysInTheJournal(t *testing.T) {
 			s := startStep(t)
 			s.recording.Steps.Stop.Request(errors.New("terminated"))
 			s.create(event, at)
+			if run, _ := s.stored(t); run.Entries[0].Failed {
+				t.Error("after a kill, the create would count as refused")
+			}
 			s.end(step.Outcome{Output: &runtime.Output{Concluded: true}}, Ending{})
 			if run, _ := s.stored(t); !run.Entries[0].Stopped {
 				t.Errorf("the journal has %+v", run.Entries)

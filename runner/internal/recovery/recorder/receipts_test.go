@@ -81,3 +81,15 @@ func TestOnlyStoredReceiptsCount(t *testing.T) {
 		want(0, "once it is withdrawn")
 	})
 }
+
+func TestLateReceiptWakesAJournalAtRest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startStep(t)
+		s.create("apply_start", "aws_vpc.a")
+		time.Sleep(time.Minute)
+		s.accept("vpc-1")
+		if run, _ := s.stored(t); len(run.Receipts) != 1 || !run.Busy {
+			t.Errorf("the journal has %+v", run)
+		}
+	})
+}

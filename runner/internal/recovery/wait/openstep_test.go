@@ -126,3 +126,30 @@ func TestOnlyAnUpdateThatWouldBeRefusedWaitsForItsBusyObject(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAStuckRolloutExcusesAMissingStep(t *testing.T) {
+	for _, tt := range []struct {
+		at    string
+		phase provider.Phase
+		want  bool
+	}{{"aws_autoscaling_group.a", provider.Busy, false}, {"aws_autoscaling_group.a", provider.Ready, true}, {function, provider.Busy, true}} {
+		s := &openStep{address: tt.at, status: provider.Status{Phase: tt.phase}, missing: &provider.LaterStep{}}
+		if got := s.isReliedOn([]string{"t.other"}, graph.Graph{}); got != tt.want {
+			t.Errorf("%+v: %t", tt, got)
+		}
+	}
+}
+
+func TestStatusOfARolloutCountsUnlessAnUnbegunUpdateMayFixIt(t *testing.T) {
+	for _, tt := range []struct {
+		stage  approval.Stage
+		action tfjson.Action
+		counts bool
+	}{{approval.Waiting, tfjson.ActionUpdate, false}, {approval.Waiting, tfjson.ActionNoop, true}, {approval.Begun, tfjson.ActionUpdate, true}} {
+		s := &openStep{address: "aws_ecs_service.a", Step: resume.Step{Stage: tt.stage}}
+		s.change = object.Change{Actions: tfjson.Actions{tt.action}, After: attributes{"wait_for_steady_state": "false"}}
+		if got := s.statusOfUpdate(provider.NewStatusLog(), began); (got != provider.Status{}) != tt.counts {
+			t.Errorf("%+v: %+v", tt, got)
+		}
+	}
+}

@@ -1,0 +1,41 @@
+package wait
+
+import (
+	"errors"
+	"testing"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+)
+
+func TestWhichRunABusyObjectHoldsUp(t *testing.T) {
+	for name, tt := range map[string]struct {
+		prepare func(*world)
+		want    ending
+	}{
+		"its update may have begun unseen": {func(w *world) { w.resume(approval.Steps{}, tfjson.ActionUpdate); w.plans(tfjson.ActionUpdate) }, ending{minutes: 1}},
+		"the plan deletes it":              {func(w *world) { w.cutOff(); w.plans(tfjson.ActionDelete) }, ending{warns: true}},
+		"the approval has ended": {func(w *world) {
+			w.ExpectPlan = "p3:1"
+			w.edit(func(r *approval.Ledger) { r.Use(w.ExpectPlan); r.NoteDoubt(w.at, approval.Unready) })
+		}, ending{warns: true}},
+	} {
+		inWorld(t, name, cluster, func(_ *testing.T, w *world) {
+			w.set("status", "UPDATING")
+			w.later = func(w *world) { w.set("status", "ACTIVE") }
+			tt.prepare(w)
+			w.wantEnding(w.awaitCutOff(), tt.want)
+		})
+	}
+}
+
+func TestStopForAnUpdateAsksForANewApproval(t *testing.T) {
+	w := newWorld(t, cluster)
+	w.resumeUpdate()
+	w.set("status", "FAILED")
+	if f, stops := errors.AsType[*failure.Error](w.awaitCutOff()); !stops || !f.Cause.NeedsPlan || len(f.Cause.Objects) != 1 {
+		t.Errorf("the advice would be the same command: %#v", f)
+	}
+}
