@@ -64,3 +64,19 @@ func TestStopDuringAnAction(t *testing.T) {
 		})
 	}
 }
+
+func TestActionThatAStopHasSkippedOrCancelledIsNamed(t *testing.T) {
+	planned := runtime.Event{Type: "change_summary", Changes: &runtime.Counts{Operation: "plan", Actions: 1}}
+	hook := &runtime.Hook{Action: migration}
+	for want, events := range map[string][]runtime.Event{
+		"":            {planned},
+		unnamedAction: append([]runtime.Event{planned}, replay.Update(dependent, "apply_complete")...),
+		migration:     {planned, {Type: "action_start", Hook: hook}, {Type: "action_errored", Hook: hook}},
+	} {
+		s := newStack(t, "action")
+		kept := s.keepHandover()
+		if s.evict(events...); kept.Actions != want {
+			t.Errorf("the handover has %+v, want %q", kept.Hazards, want)
+		}
+	}
+}

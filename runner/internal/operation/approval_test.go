@@ -12,6 +12,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/replay"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -162,5 +163,54 @@ func TestGuardedDeleteNeedsTheHashOfItsInputs(t *testing.T) {
 			o.Approval = Approval{GuardDeletes: true, InputsHash: "new", AllowDeletesHash: allowed}
 		}
 		s.apply(code)
+	}
+}
+
+func TestEmptyPlanIsNotTheApprovedOne(t *testing.T) {
+	s := newSmallStack(t)
+	s.approve()
+	s.Pending = nil
+	s.apply(result.ExitPerson, "the new one has no changes")
+}
+
+func TestHashApprovesNothingOnAnotherStackOrWithAnotherKey(t *testing.T) {
+	s := newSmallStack(t)
+	s.approve()
+	for _, s.adjust = range []func(*Operation){
+		func(o *Operation) { o.Stack = func() string { return "another" } },
+		func(o *Operation) { o.PlanKey[0]++ },
+		func(o *Operation) { o.PlanKey = nil },
+	} {
+		s.apply(result.ExitPerson, "not the approved one")
+	}
+}
+
+func TestAnswerOverridesNoGuard(t *testing.T) {
+	s := newSmallStack(t)
+	s.replaceInPlan(`["update"]`, `["delete"]`)
+	s.adjust = func(o *Operation) {
+		o.Approval, o.Reviews = Approval{GuardDeletes: true, Await: time.Minute}, &reviewer{answer: "PLAN"}
+	}
+	s.apply(result.ExitPerson, "deletes are guarded")
+}
+
+func TestStalePlanNeedsANewAnswer(t *testing.T) {
+	for _, message := range []string{"Saved plan is stale", "Saved plan does not match the given state"} {
+		s := newSmallStack(t)
+		s.ask("PLAN")
+		s.failStep(step.Apply, message)
+		s.apply(result.ExitPerson, "plan again")
+	}
+}
+
+func TestOnlyThePlanOfADestroyDestroys(t *testing.T) {
+	for _, r := range []Request{
+		{Op: naming.Plan, PlanDestroy: true},
+		{Op: naming.Destroy, Approval: Approval{ExpectPlan: "p3:a"}},
+		{Op: naming.Apply, Approval: Approval{ExpectPlan: "p3:a"}},
+	} {
+		if args := r.commands(workdir.At("work"))[0].Args(runtime.Args{}); slices.Contains(args, "-destroy") == (r.Op == naming.Apply) {
+			t.Errorf("the %s runs %q", r.Op, args)
+		}
 	}
 }

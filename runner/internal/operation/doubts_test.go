@@ -2,6 +2,7 @@ package operation
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -137,4 +138,11 @@ func TestApplyWarnsIfItCannotReadTheRecord(t *testing.T) {
 	must(t, err)
 	s.adjust = func(o *Operation) { o.PlanKey = nil }
 	s.apply(0, "could not be recorded")
+}
+
+func TestApplyNamesTheUpdateThatItHasCancelled(t *testing.T) {
+	out := newSmallStack(t).evict(replay.Update(secret, "apply_start", "apply_errored")...)
+	if !strings.Contains(out.log, "never sent") || !strings.Contains(out.log, secret) {
+		t.Errorf("the apply does not warn:\n%s", out.log)
+	}
 }

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -34,6 +34,8 @@ type helmStack struct {
 	*stack
 	revisions []kube.Secret
 	unlocks   atomic.Int32
+	// refusals has the status of the requests that fail, by their method and the last part of their path.
+	refusals map[string]int
 }
 
 func newHelmStack(t *testing.T) *helmStack {
@@ -55,6 +57,10 @@ func newHelmStack(t *testing.T) *helmStack {
 }
 
 func (s *helmStack) serveSecrets(w http.ResponseWriter, r *http.Request) {
+	if code := s.refusals[r.Method+" "+filepath.Base(r.URL.Path)]; code != 0 {
+		w.WriteHeader(code)
+		return
+	}
 	if r.Method != http.MethodGet {
 		s.unlocks.Add(1)
 	}
@@ -113,17 +119,13 @@ func TestResumedApplyKeepsHelmsLockInDoubt(t *testing.T) {
 func TestResultHasTheLockThatWouldStopTheNextApply(t *testing.T) {
 	stopUpgrade := func(s *helmStack) outcome {
 		s.Before = replay.Load(s.t, "helm").Before
-		s.NextApply = func() ([]runtime.Event, runtime.Exit) {
-			s.Steps.Stop.Request(errors.New("terminated"))
-			return replay.Update(release, "apply_start", "apply_errored"), runtime.Exit{Code: 1, Asked: true}
-		}
-		return s.apply(result.ExitRetry)
+		return s.evict(replay.Update(release, "apply_start", "apply_errored")...)
 	}
 	for name, tt := range map[string]struct {
 		run               func(*helmStack) outcome
 		pending, deployed int
 	}{
-		"a plan":       {func(s *helmStack) outcome { s.hash = ""; return s.run(naming.Plan, 0) }, 2, 1},
+		"a plan":       {func(s *helmStack) outcome { s.hash = ""; return s.run(naming.Plan, 0, "Helm will refuse") }, 2, 1},
 		"a stop":       {stopUpgrade, 2, 1},
 		"out of reach": {func(s *helmStack) outcome { s.adjust = nil; return stopUpgrade(s) }, 0, 0},
 		"a namesake in this cluster": {func(s *helmStack) outcome {

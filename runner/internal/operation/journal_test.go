@@ -3,15 +3,20 @@ package operation
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/replay"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // leaveOrphan leaves a finished create in the journal, whose object no run can import.
@@ -66,4 +71,48 @@ func TestWorkloadWhoseCreateHasFailedEndsTheResumedApply(t *testing.T) {
 			t.Error("the same approval would cover its replacement")
 		}
 	})
+}
+
+func (s *stack) journalRuns() []journal.Run {
+	data, _, err := journal.File(filepath.Join(s.dir.Path, "journal")).Load(s.t.Context())
+	must(s.t, err)
+	j, err := journal.Decode(data)
+	must(s.t, err)
+	return j.Runs
+}
+
+func TestKilledApplyLeavesItsCreatesInTheJournal(t *testing.T) {
+	s := newStack(t, "helm", release)
+	s.replaceInPlan(`["update"]`, `["delete","create"]`)
+	s.approve()
+	created := replay.Update(release, "apply_start", "apply_complete")
+	for _, e := range created {
+		e.Hook.Action, e.Hook.IDValue = plan.Create, "new"
+	}
+	s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+		return created, runtime.Exit{Code: 137, Signal: syscall.SIGKILL}
+	}
+	s.apply(result.ExitPerson)
+	if runs := s.journalRuns(); len(runs) != 1 || runs[0].Entries[0].ID != "new" || !runs[0].Entries[0].Replaces {
+		t.Errorf("the journal has %+v", runs)
+	}
+}
+
+func TestObjectWithoutItsSecretCanOnlyBeDestroyed(t *testing.T) {
+	s := newSmallStack(t)
+	s.leave(journal.Run{ID: "1", Entries: []journal.Entry{{Address: release, Status: journal.Created, ID: "shop", LostSecret: "key", DestroyOnly: true}}})
+	s.apply(result.ExitPerson, release)
+	s.run(naming.Destroy, 0)
+	if runs := s.journalRuns(); len(runs) > 0 {
+		t.Errorf("the journal still has %+v", runs)
+	}
+}
+
+func TestApplyMakesCheckpoints(t *testing.T) {
+	s := newSmallStack(t)
+	s.programPrints("OpenTofu v1.10.0")
+	s.adjust = func(o *Operation) { o.Checkpoints = recorder.CheckpointsAlways }
+	if got := s.apply(0).Checkpoint; got != result.CheckpointOn {
+		t.Errorf("checkpoints are %q", got)
+	}
 }

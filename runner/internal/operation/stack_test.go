@@ -2,6 +2,8 @@ package operation
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -60,6 +62,12 @@ type stack struct {
 	hash   string // that approves the applies, if any
 	// adjust, if not nil, gets each operation before it runs.
 	adjust func(*Operation)
+	// first, if not nil, is a step that each run takes before its recovery.
+	first func(*Operation, context.Context) error
+	last  *Operation // of the latest run
+
+	backend backend.Backend
+	program []string // runs the commands that are not replayed
 }
 
 func must(t *testing.T, err error) {
@@ -72,6 +80,7 @@ func must(t *testing.T, err error) {
 // newStack returns a stack whose plan updates the pending resources.
 func newStack(t *testing.T, recording string, pending ...string) *stack {
 	s := &stack{t: t, dir: workdir.At(t.TempDir()), stores: resume.InFiles(filepath.Join(t.TempDir(), "state"))}
+	s.backend, s.program = backend.Opaque{}, []string{"false"}
 	s.Runtime = &replay.Runtime{
 		Recording: replay.Load(t, recording), TB: t, PlanFile: s.dir.Plan(), Pending: pending, Edits: map[string]map[string]string{},
 	}
@@ -100,7 +109,8 @@ func eitherWay(t *testing.T, recording string, pending []string, test func(*test
 func (s *stack) wire(op naming.Op, log io.Writer) *Operation {
 	con, stop := console.New(log, false, slog.NewTextHandler(log, nil)), runtime.NewStop(time.Minute)
 	s.Steps = &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop), Budget: &timeout.LockBudget{}}
-	root, err := input.Read(s.t.Context(), input.Sources{Bin: []string{"false"}, Vars: []string{"day=2"}}, s.dir, con, stop)
+	s.Steps.Hints.Whereabouts = func(_ result.Saved, where string) string { return where }
+	root, err := input.Read(s.t.Context(), input.Sources{Bin: s.program, Vars: []string{"day=2"}}, s.dir, con, stop)
 	must(s.t, err)
 	s.Steps.Runtime, err = root.Runtime("", nil)
 	must(s.t, err)
@@ -110,7 +120,7 @@ func (s *stack) wire(op naming.Op, log io.Writer) *Operation {
 		request.Approval.ExpectPlan = s.hash
 	}
 	recovering := &recovery.Recovery{}
-	p := recovery.Parts{Dir: s.dir, Root: root, Backend: backend.Opaque{}, Steps: s.Steps, Runtime: s.Runtime}
+	p := recovery.Parts{Dir: s.dir, Root: root, Backend: s.backend, Steps: s.Steps, Runtime: s.Runtime}
 	p.Locks = locking.New(p.Backend, p.Steps, "")
 	p.Saver = rescue.New(p.Steps, p.Locks, p.Dir, rescue.Places{})
 	p.Recorder = &recorder.Recorder{Dir: p.Dir, Root: root, Backend: p.Backend, Steps: p.Steps, Saver: p.Saver, NoReceipts: true}
@@ -140,7 +150,14 @@ func (s *stack) run(op naming.Op, code int, texts ...string) outcome {
 	if s.adjust != nil {
 		s.adjust(o)
 	}
-	err := o.Recover(s.t.Context())
+	s.last, s.Begun = o, nil
+	var err error
+	if s.first != nil {
+		err = s.first(o, s.t.Context())
+	}
+	if err == nil {
+		err = o.Recover(s.t.Context())
+	}
 	if err == nil {
 		err = o.Run(s.t.Context())
 	}
@@ -196,6 +213,45 @@ func (s *stack) fail(at string) {
 		return append(replay.Update(at, "apply_start", "apply_errored"), refusal), runtime.Exit{Code: 1}
 	}
 	s.apply(result.ExitFailed)
+}
+
+// evict runs an apply that is told to stop before these events, and exits in time.
+func (s *stack) evict(events ...runtime.Event) outcome {
+	s.t.Helper()
+	s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+		s.Steps.Stop.Request(errors.New("terminated"))
+		return events, runtime.Exit{Code: 1, Asked: true}
+	}
+	return s.apply(result.ExitRetry)
+}
+
+// failStep lets each step of this name end with an error.
+func (s *stack) failStep(name, message string) {
+	s.Amend = func(out *step.Outcome) {
+		if out.Name == name {
+			out.Exit.Code, out.Output.Errors = 1, []runtime.Diagnostic{{Summary: message}}
+		}
+	}
+}
+
+// programPrints lets each command that is not replayed succeed with this output.
+func (s *stack) programPrints(text string) { s.program = []string{"sh", "-c", `printf %s "$0"`, text} }
+
+func (s *stack) writeInRoot(name, text string) {
+	must(s.t, os.WriteFile(filepath.Join(s.dir.Root, name), []byte(text), 0o600))
+}
+
+// replaceInPlan replaces a text in the JSON of the pending changes.
+func (s *stack) replaceInPlan(old, with string) {
+	s.Before = bytes.ReplaceAll(s.Before, []byte(old), []byte(with))
+}
+
+// wantStep checks whether the latest run has begun a step.
+func (s *stack) wantStep(name string, want bool) {
+	s.t.Helper()
+	if slices.Contains(s.Begun, name) != want {
+		s.t.Errorf("the run has the steps %q, want %s: %t", s.Begun, name, want)
+	}
 }
 
 // set gives one attribute of an object a text.

@@ -38,11 +38,16 @@ type Runtime struct {
 	BeforeCommand func(name string)
 	// NextApply, if not nil, stands in for the next apply.
 	NextApply func() ([]runtime.Event, runtime.Exit)
+	// Amend, if not nil, may change the outcome of each command before that is judged.
+	Amend func(*step.Outcome)
+	// Begun has the names of the steps so far.
+	Begun []string
 }
 
 var _ command.Runtime = (*Runtime)(nil)
 
 func (r *Runtime) begin(name string) {
+	r.Begun = append(r.Begun, name)
 	if r.BeforeCommand != nil {
 		r.BeforeCommand(name)
 	}
@@ -55,6 +60,9 @@ func (r *Runtime) Run(_ context.Context, c step.Command) (step.Outcome, error) {
 		r.apply(&out)
 	} else {
 		r.plan(&out)
+	}
+	if r.Amend != nil {
+		r.Amend(&out)
 	}
 	if out.Exit.Code != 1 && out.Exit.Signal == 0 {
 		return out, nil
@@ -159,8 +167,9 @@ func (r *Runtime) Read(_ context.Context, c step.Reading, read func(io.Reader) e
 	return fmt.Errorf("the recording has no %s", c.Name)
 }
 
-func (r *Runtime) Show(context.Context, string, string) (*tfjson.Plan, error) {
-	return r.decode(r.savedPlan()), nil
+func (r *Runtime) Show(_ context.Context, _, document string) (*tfjson.Plan, error) {
+	text := r.savedPlan()
+	return r.decode(text), os.WriteFile(document, text, 0o600)
 }
 
 func (r *Runtime) savedPlan() []byte {
