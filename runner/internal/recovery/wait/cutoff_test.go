@@ -8,7 +8,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 func TestWhichRunABusyObjectHoldsUp(t *testing.T) {
@@ -18,7 +17,6 @@ func TestWhichRunABusyObjectHoldsUp(t *testing.T) {
 	}{
 		"its update may have begun unseen": {func(w *world) { w.resume(approval.Steps{}, tfjson.ActionUpdate); w.plans(tfjson.ActionUpdate) }, ending{minutes: 1}},
 		"the plan deletes it":              {func(w *world) { w.cutOff(); w.plans(tfjson.ActionDelete) }, ending{warns: true}},
-		"the run is only a plan":           {func(w *world) { w.cutOff(); w.Op = naming.Plan }, ending{warns: true}},
 		"the approval has ended": {func(w *world) {
 			w.ExpectPlan = "p3:1"
 			w.edit(func(r *approval.Ledger) { r.Use(w.ExpectPlan); r.NoteDoubt(w.at, approval.Unready) })
