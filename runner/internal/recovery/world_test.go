@@ -124,10 +124,16 @@ func (w *world) recover(op naming.Op) (*result.Result, string) {
 }
 
 func (w *world) play(op naming.Op) (*result.Result, string) {
+	return w.call(op, func(r *Recovery) error { return r.Recover(w.t.Context(), op != naming.Plan, r.Runtime.Run) })
+}
+
+// call lets do use the Recovery of a new run, and returns that run's result and log.
+func (w *world) call(op naming.Op, do func(*Recovery) error) (*result.Result, string) {
 	var log strings.Builder
 	con, stop := console.New(&log, false, slog.NewTextHandler(&log, nil)), runtime.NewStop(time.Minute)
 	steps := &step.Runner{Runtime: w.program, Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop), Budget: &timeout.LockBudget{}}
 	defer steps.Report.Close()
+	steps.Budget.OnUse = steps.Report.Waited
 	r := &Recovery{Op: op, Destroys: op == naming.Destroy}
 	r.Parts = Parts{Dir: w.dir, Root: w.root, Backend: backend.Opaque{}, Steps: steps, Runtime: w, Locks: locking.New(backend.Opaque{}, steps, "")}
 	r.Recorder = &recorder.Recorder{Steps: steps, NoReceipts: true, Journal: &journal.Handle{Store: &w.stored}}
@@ -137,7 +143,7 @@ func (w *world) play(op naming.Op) (*result.Result, string) {
 	if w.adjust != nil {
 		w.adjust(r)
 	}
-	_ = steps.Report.End(r.Recover(w.t.Context(), op != naming.Plan, r.Runtime.Run), "", "")
+	_ = steps.Report.End(do(r), "", "")
 	res, err := steps.Report.Finish()
 	w.must(err)
 	return res, log.String()
