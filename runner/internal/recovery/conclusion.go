@@ -2,7 +2,10 @@ package recovery
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
 )
 
 // conclude gives each attempt its last outcome, once no further plan follows.
@@ -60,6 +63,18 @@ func (w *worklist) whyNotImported(a *attempt, accepted *receipt) string {
 		return "the cloud has accepted the create of " + accepted.String() + ", but " + cmp.Or(a.refusal, "it could not be imported")
 	}
 	return cmp.Or(a.refusal, "it was not tried, because it depends on a resource that is not recovered yet")
+}
+
+// withoutReplaced takes the state from before the imports, and leaves out the deleted objects whose successors are
+// imported by now. A successor may have the same ID, and would then seem to have been saved all along.
+func (w *worklist) withoutReplaced(state tfstate.File) tfstate.File {
+	state.Instances = maps.Clone(state.Instances)
+	for _, a := range w.attempts {
+		if a.entry.DeletesFirst && a.inState() {
+			delete(state.Instances, a.address)
+		}
+	}
+	return state
 }
 
 // withOutcomes gives findings the outcomes that the worklist has reached, and drops those that have left nothing.

@@ -143,6 +143,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			}
 		}
 	}
+	state = r.worklist.withoutReplaced(state)
 	findings := func(j journal.Journal) []finding { return r.worklist.withOutcomes(triage(j, state)) }
 	found := findings(j)
 	r.hasDestroyOnly = slices.ContainsFunc(found, finding.destroyOnly)

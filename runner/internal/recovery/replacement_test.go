@@ -31,3 +31,19 @@ func TestUnseenReplacementIsSoughtOnlyIfTheReceiptMustBeItsOwn(t *testing.T) {
 		}
 	}
 }
+
+// Many types have their name as their ID, so the new object has the ID of the one that was deleted.
+func TestReplacementWithTheOldIDIsJudgedLikeAnyOther(t *testing.T) {
+	replace := func(s *stack, arguments ...string) *block {
+		b := s.replacing(s.accepted("aws_widget.a", "old", arguments...))
+		b.DeletesFirst = true
+		return b
+	}
+	scenarios{
+		"complete":  {goesOn, "a=old", "found what an earlier run was creating", func(s *stack) { replace(s) }},
+		"half made": {goesOn, "a=old tainted", "WARN.*are tainted", func(s *stack) { replace(s).provisioned = true }},
+		"half made and protected": {asks, "a=old tainted", "cannot be replaced", func(s *stack) {
+			replace(s, "deletion_protection", "true").provisioned = true
+		}},
+	}.check(t)
+}
