@@ -26,7 +26,7 @@ const dispensable = `
 	Image.Ref Image.ProvidersMirror Runtime.Command Runtime.Version Steps RootDigest Providers
 	Error.Tail Error.Resources Error.Cause Changes
 	Plan.P2 Plan.RestOf Plan.Review Plan.JSON Plan.Resources Drift.Review Drift.Resources
-	FailedChecks Lock Unsaved.Resources Recovery.Resources Checkpoint Receipts Env`
+	FailedChecks Lock Obstacles Unsaved.Resources Recovery.Resources Checkpoint Receipts Env`
 
 func TestEveryTextIsMaskedOrListed(t *testing.T) {
 	r := newReport(result.Result{})
