@@ -47,7 +47,8 @@ func (s *stack) ask(answer string) {
 }
 
 func TestOnlyThePlansHashMeansYes(t *testing.T) {
-	for answer, why := range map[string]string{"p3:another": "was declined", "": "nobody approved"} {
+	otherHash := "p3:" + strings.Repeat("a", 64)
+	for answer, why := range map[string]string{"p3:another": "was declined", otherHash: "was declined", "": "nobody approved"} {
 		inBubble(t, why, func(t *testing.T) {
 			s := newSmallStack(t)
 			s.ask(answer)
