@@ -59,7 +59,7 @@ type Options struct {
 	Parallelism int          // maximum number of concurrent changes; 0 leaves it to the runtime
 
 	// An apply saves its state after every resource if the root has a provider that creates something
-	// outside the state. Checkpoint makes it do so for every root, and NoCheckpoint for none.
+	// outside the state. Checkpoint or Stack makes it do so for every root, and NoCheckpoint for none.
 	Checkpoint, NoCheckpoint bool
 	StopOnUnknown            bool // --on-unknown stop: change nothing while an object of a killed run may exist outside the state
 	NoReceipts               bool // --receipts=false: an apply does not read the providers' debug log
@@ -169,10 +169,10 @@ func (o Options) validateTimes() error {
 
 func (o Options) checkpoints() recorder.Checkpoints {
 	switch {
-	case o.Checkpoint:
-		return recorder.CheckpointsAlways
 	case o.NoCheckpoint:
 		return recorder.CheckpointsNever
+	case o.Checkpoint || o.Stack != "":
+		return recorder.CheckpointsAlways
 	}
 	return recorder.CheckpointsByProvider
 }

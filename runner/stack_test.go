@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -34,6 +35,17 @@ func TestStackStandsForTheSettingsOfALaunch(t *testing.T) {
 	want, _ := naming.BackendConfig(naming.Object{Kind: naming.Cluster, Namespace: "ns", Name: "prod", Cluster: "prod"})
 	if diff := cmp.Diff(want, r.ends(result.ExitDone).steps.Args.BackendConfig); diff != "" {
 		t.Errorf("settings (-launch +runner):\n%s", diff)
+	}
+}
+
+// Even a root without providers can have a provisioner that has used a generated value.
+func TestStackMakesCheckpointsAsALaunchDoes(t *testing.T) {
+	for turnedOff, want := range map[bool]recorder.Checkpoints{false: recorder.CheckpointsAlways, true: recorder.CheckpointsNever} {
+		r := newStackDryRun(t)
+		r.options.NoCheckpoint = turnedOff
+		if got := r.ends(result.ExitDone).request.Checkpoints; got != want {
+			t.Errorf("with NoCheckpoint %t, the checkpoints are %d, want %d", turnedOff, got, want)
+		}
 	}
 }
 

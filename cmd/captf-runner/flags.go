@@ -80,7 +80,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.StringVar(&o.Image, "image", "", "the image's `reference`, for the result")
 	f.StringVar(&o.Result, "result", runner.DefaultResult, "the `file` for the result document")
 	f.StringVar(&o.RescueDir, "rescue-dir", "", "a `directory` that outlives the pod, for a state that cannot be saved and, unless the backend is kubernetes, for the journal")
-	f.BoolFunc("checkpoint", "save the state after every resource of an apply; by default only if a provider creates something outside the state, and with --checkpoint=false never", func(text string) error {
+	f.BoolFunc("checkpoint", "save the state after every resource of an apply; by default only with --stack or if a provider creates something outside the state, and with --checkpoint=false never", func(text string) error {
 		on, err := strconv.ParseBool(text)
 		o.Checkpoint, o.NoCheckpoint = on, !on
 		return err
