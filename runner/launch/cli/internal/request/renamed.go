@@ -10,7 +10,7 @@ import (
 )
 
 // ErrTwin refuses a destroy that would take the objects of another stack.
-var ErrTwin = errors.New("this destroy needs --approve, so no job was created")
+var ErrTwin = errors.New("no job was created")
 
 // checkRenamed guards the old name of a renamed stack: against a destroy before its state is forgotten, and against
 // an apply afterwards. A root with a backend of its own is where a forgotten state is meant to go.
@@ -26,7 +26,7 @@ func (e Env) checkRenamed(ctx context.Context, in inventory.Namespace, id naming
 		return err
 	}
 	if o.op == naming.Destroy && o.approve == "" {
-		return fmt.Errorf("%w: %s", ErrTwin, warning)
+		return fmt.Errorf("%w, because %s; a destroy of the shared objects needs --approve", ErrTwin, warning)
 	}
 	e.Say("warning: %s", warning)
 	return nil
