@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -92,9 +93,11 @@ func dependent(on ...workload) string {
 }
 
 func newWorkloadSite(t *testing.T, runtime tools.Runtime, root string) *site {
-	return newSite(t, runtime, `
+	s := newSite(t, runtime, `
 variable "name" { default = "one" }
 variable "image" { default = "first" }`+root)
+	s.Timeout = 10 * time.Minute // each read of a status is a plan, which can take a minute on a busy machine
+	return s
 }
 
 // allowStatus gives the provider the right that its data source kubernetes_resource needs.
