@@ -20,7 +20,8 @@ func (s *site) takeNextPod(signal syscall.Signal, reached func() bool) {
 	s.disrupted = true
 	s.whileRunning = func(runner *os.Process) {
 		s.whileRunning = func(*os.Process) { s.disrupted = false }
-		for end := time.Now().Add(2 * time.Minute); !reached(); time.Sleep(20 * time.Millisecond) {
+		// On a busy machine, the plan of the aws provider alone takes minutes.
+		for end := time.Now().Add(10 * time.Minute); !reached(); time.Sleep(20 * time.Millisecond) {
 			if time.Now().After(end) {
 				s.Error("the pod has not reached the point at which to take it")
 				break
