@@ -85,12 +85,17 @@ func (sh *shift) takeAt(gate string, signal syscall.Signal, ready func() bool) {
 	path := filepath.Join(sh.world, gate)
 	sh.check(os.WriteFile(path, nil, 0o600))
 	sh.takeNextPod(signal, func() bool { return exists(sh.world, gate+".reached")() && ready() })
+	sh.atRetry(func() { _ = os.Remove(path) }) // only then, because the stopped pod must not get through
+}
+
+// atRetry calls f when the retry of the taken pod starts. Call it after takeNextPod.
+func (sh *shift) atRetry(f func()) {
 	take := sh.whileRunning
 	sh.whileRunning = func(runner *os.Process) {
 		take(runner)
 		next := sh.whileRunning
 		sh.whileRunning = func(runner *os.Process) {
-			_ = os.Remove(path) // only now, because the stopped pod must not get through
+			f()
 			next(runner)
 		}
 	}

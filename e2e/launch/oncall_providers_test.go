@@ -362,11 +362,7 @@ resource "terraform_data" "dependent" { depends_on = [aws_ecs_service.shop] }`)
 	cutsOff.Store(true)
 	updates := sh.hasStep("aws_ecs_service.shop", isUpdating)
 	sh.takeNextPod(syscall.SIGKILL, func() bool { return sh.cloud.Held() == 1 && updates() })
-	take := sh.whileRunning
-	sh.whileRunning = func(runner *os.Process) {
-		take(runner)
-		cutsOff.Store(false) // a retry that sends the update must fail the test, and not hang
-	}
+	sh.atRetry(func() { cutsOff.Store(false) }) // a retry that sends the update must fail the test, and not hang
 	sh.run(4, "apply", approved)
 }
 
