@@ -38,9 +38,10 @@ packages() {
 	apt-get update -qq >&2 && apt-get install -y -qq --no-install-recommends "${missing[@]}" >&2
 }
 
-await() { # NAME SECONDS COMMAND...
-	local name=$1 end=$((SECONDS + $2))
-	shift 2
+# The limit is only there to end a hang. Beside other tests on two processors, unpacking the images can take minutes.
+await() { # NAME COMMAND...
+	local name=$1 end=$((SECONDS + 600))
+	shift
 	until "$@" >/dev/null 2>&1; do
 		alive || { tail -n 20 "$DIR"/logs/*.log >&2; die "the node died"; }
 		[ $SECONDS -lt $end ] || { tail -n 20 "$DIR"/logs/*.log >&2; die "$name is not ready"; }
@@ -76,7 +77,7 @@ up() { # IMAGES
 	echo "$IMAGES" >"$DIR/images"
 	: >"$DIR/logs/node.log"
 	boot
-	await "the default ServiceAccount" 120 kubectl -n default get serviceaccount default
+	await "the default ServiceAccount" kubectl -n default get serviceaccount default
 	echo "$PKI/admin.kubeconfig"
 }
 
@@ -86,9 +87,9 @@ boot() {
 		"$root/scripts/cluster/node.sh" >>"$DIR/logs/node.log" 2>&1 </dev/null &
 	echo $! >"$DIR/node.pid"
 	disown
-	await "the API server" 120 curl -sf --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://$IP:6443/readyz"
-	await "the image store" 120 test -e "$DIR/imported"
-	await "the node" 120 node_ready
+	await "the API server" curl -sf --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://$IP:6443/readyz"
+	await "the image store" test -e "$DIR/imported"
+	await "the node" node_ready
 }
 
 reboot() {

@@ -37,7 +37,7 @@ up() {
 		sh -c 'mount -t tmpfs tmpfs /run && exec dockerd --config-file "$0"' "$dir/daemon.json" >"$dir/log" 2>&1 </dev/null &
 	echo $! >"$dir/pid"
 	disown
-	end=$((SECONDS + 60))
+	end=$((SECONDS + 600)) # it starts beside other tests
 	until DOCKER_HOST=unix://$dir/docker.sock /usr/bin/docker version >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] && [ -d "/proc/$(cat "$dir/pid")" ] || { tail -n 20 "$dir/log" >&2; say "dockerd does not start"; exit 1; }
 		sleep 0.1

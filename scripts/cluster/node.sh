@@ -7,13 +7,10 @@ socket=/run/containerd/containerd.sock
 
 say() { printf '%s\n' "$*"; }
 
-await() { # SECONDS COMMAND...
-	local end=$((SECONDS + $1))
-	shift
-	until "$@" >/dev/null 2>&1; do
-		[ $SECONDS -lt $end ] || { say "this never worked: $*"; return 1; }
-		sleep 0.1
-	done
+# await has no time limit, because cluster.sh has one. It then shows this log, whose last line names the step.
+await() { # COMMAND...
+	say "wait for $*"
+	until "$@" >/dev/null 2>&1; do sleep 0.1; done
 }
 
 # keep runs a component and restarts it whenever it ends, except while DIR/off/NAME exists.
@@ -188,12 +185,13 @@ kubelet_config >"$DIR/kubelet.yaml"
 proxy_config >"$DIR/kube-proxy.yaml"
 keep containerd containerd -c "$DIR/containerd.toml" &
 control_plane
-await 60 ctr -a $socket version
+await ctr -a $socket version
 if [ ! -e "$DIR/imported" ]; then # after a reboot they are there
-	tar -C "$IMAGES" -cf - . | ctr -a $socket -n k8s.io images import - >"$DIR/logs/images.log" 2>&1
+	say "import the images"
+	tar -C "$IMAGES" -cf - . | ctr -a $socket -n k8s.io images import -
 	touch "$DIR/imported"
 fi
 # If the kubelet cannot register its node, it waits a long time before it tries again.
-await 120 curl -sf --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://$IP:6443/readyz"
+await curl -sf --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://$IP:6443/readyz"
 worker
 while :; do wait -n || sleep 1; done
