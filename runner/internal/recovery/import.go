@@ -78,10 +78,8 @@ func (r *Recovery) pushImports(ctx context.Context, state tfstate.File, in accep
 		r.Steps.Console.Warn("an apply replaces this recovered resource, because the import could not read an argument or its value was made again",
 			"resource", at, "argument", in.replaced[at])
 	}
-	if len(in.renamed) > 0 {
-		if err := r.update(ctx, in.recordIDs); err != nil {
-			return err
-		}
+	if err := r.updateUnlessAnswered(ctx, in.recordIDs); err != nil {
+		return err
 	}
 	inPlan, _, err := runtime.PlannedStates(r.Dir.Plan())
 	if errors.Is(err, runtime.ErrOpaquePlan) && !moves {

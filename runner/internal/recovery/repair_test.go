@@ -74,7 +74,7 @@ func TestStateThatARecoveryTearsIsRepaired(t *testing.T) {
 	if res, _ := s.repair(); res.Succeeded() {
 		t.Fatal("a repair succeeds without a copy")
 	}
-	for _, n := range []int{3, 4} { // the copy's record, and the push
+	for _, n := range []int{4, 5} { // the copy's record, and the push
 		s.failRequest(n)
 		s.want(retries, "b=2", "")
 	}

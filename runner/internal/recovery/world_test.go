@@ -87,7 +87,10 @@ func (m *memoryStore) Load(context.Context) ([]byte, string, error) {
 	return m.data, string(m.data), nil
 }
 
-func (m *memoryStore) Swap(_ context.Context, _ string, data []byte) (string, error) {
+func (m *memoryStore) Swap(_ context.Context, version string, data []byte) (string, error) {
+	if version != string(m.data) {
+		return "", journal.ErrConflict
+	}
 	m.data = data
 	return string(data), nil
 }
