@@ -34,7 +34,7 @@ func (o *Operation) whyNotTheRest(ctx context.Context, differences []remainder.D
 	stop := remainder.CauseOf(differences)
 	if len(o.helmLocks) == 0 {
 		return stop, fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s",
-			firstOf(texts), o.nextAfterRefusedRest(stop, texts))
+			firstOf(texts), o.nextAfterRefusedRest(stop, differences))
 	}
 	// No plan can be applied while a release is locked, so all of those come first.
 	advice, locks := o.helmAdvice(ctx, o.helmLocks)
@@ -61,11 +61,12 @@ func (o *Operation) whyRefused(ctx context.Context, now review.Review) error {
 }
 
 // nextAfterRefusedRest returns what a person has to do if the approval does not cover the plan of the rest.
-func (o *Operation) nextAfterRefusedRest(stop cause.Stop, differences []string) string {
+func (o *Operation) nextAfterRefusedRest(stop cause.Stop, differences []remainder.Difference) string {
+	inPackage := func(d remainder.Difference) bool { return d.InPackage }
 	switch {
 	case slices.ContainsFunc(stop.Objects, isOfKind(cause.Question)):
 		return "look for what was being created, import or dismiss it with `" + o.Recovery.Command() + "`, and repeat this command"
-	case !o.replacesOthers() && slices.ContainsFunc(differences, isAboutPackage):
+	case !o.replacesOthers() && slices.ContainsFunc(differences, inPackage):
 		return approveAnew + ". " + buildFirst
 	case !o.replacesOthers():
 		return approveAnew
@@ -77,12 +78,6 @@ func (o *Operation) nextAfterRefusedRest(stop cause.Stop, differences []string) 
 		flags = append(flags, "--replace", at)
 	}
 	return "plan again, with " + shell.Join(flags...) + " for the replacements that may be left, and approve that plan"
-}
-
-// isAboutPackage reports whether a difference names an archive among the root's files, or the hash of a function's code.
-func isAboutPackage(difference string) bool {
-	isArchive := strings.HasPrefix(difference, "file ") && strings.Contains(difference, ".zip ")
-	return isArchive || strings.Contains(difference, "source_code_hash")
 }
 
 func (o *Operation) approvedReview(ctx context.Context) *review.Review {

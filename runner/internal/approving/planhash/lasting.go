@@ -1,6 +1,7 @@
 package planhash
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -97,21 +98,31 @@ func (r Run) Lasting(p *tfjson.Plan, approved Footprint) (Lasting, error) {
 }
 
 // Differences says how the inputs of a plan differ from the approved ones.
-func Differences(approved, now map[string]string) (all []string) {
+func Differences(approved, now map[string]string) []string {
+	return slices.Sorted(maps.Values(DifferencesByInput(approved, now)))
+}
+
+// DifferencesByInput returns [Differences] by the name of each input.
+func DifferencesByInput(approved, now map[string]string) map[string]string {
+	all := map[string]string{}
 	for name, digest := range now {
 		switch approved[name] {
 		case digest:
 		case "":
-			all = append(all, name+" is new")
+			all[name] = name + " is new"
 		default:
-			all = append(all, name+" has changed")
+			all[name] = name + " has changed"
 		}
 	}
 	for name := range approved {
 		if now[name] == "" {
-			all = append(all, name+" is gone")
+			all[name] = name + " is gone"
 		}
 	}
-	slices.Sort(all)
 	return all
+}
+
+// IsArchive reports whether the input with this name is a zip file.
+func IsArchive(input string) bool {
+	return strings.HasPrefix(input, "file ") && strings.HasSuffix(input, ".zip")
 }

@@ -26,7 +26,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 	for name, rc := range objects {
 		if now.InDoubt[rc.Address] {
 			question := cause.Object{Kind: cause.Question, Address: rc.Address}
-			inFlight = append(inFlight, Difference{name + ": its create was cut off, and may have left an object", question})
+			inFlight = append(inFlight, Difference{Text: name + ": its create was cut off, and may have left an object", Cause: question})
 			continue
 		}
 		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}
@@ -35,6 +35,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 		d := c.difference()
 		if d.Text != "" {
 			d.Text = name + ": " + d.Text
+			d.InPackage = c.hasOtherCode()
 			differences = append(differences, d)
 		}
 	}
@@ -51,10 +52,15 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 		}
 	}
 	differences = append(differences, Plain(a.checkSources(now)...)...)
+	var inputs []Difference
+	for name, text := range planhash.DifferencesByInput(a.Inputs, now.Inputs) {
+		inputs = append(inputs, Difference{Text: text, InPackage: planhash.IsArchive(name)})
+	}
 	byText := func(a, b Difference) int { return strings.Compare(a.Text, b.Text) }
 	slices.SortFunc(differences, byText)
 	slices.SortFunc(inFlight, byText)
-	return slices.Concat(inFlight, Plain(planhash.Differences(a.Inputs, now.Inputs)...), differences)
+	slices.SortFunc(inputs, byText)
+	return slices.Concat(inFlight, inputs, differences)
 }
 
 // changeOf returns the approved change of an object, or a zero one. An object that create_before_destroy has

@@ -11,6 +11,8 @@ type Difference struct {
 	Text string
 	// Cause is zero if all that a person can do is to review the new plan.
 	Cause cause.Object
+	// InPackage is true if an archive among the root's files differs, or the code of a function.
+	InPackage bool
 }
 
 // Texts returns the differences for people.
