@@ -78,10 +78,9 @@ func (w *worklist) withoutReplaced(state tfstate.File) tfstate.File {
 }
 
 // withOutcomes gives findings the outcomes that the worklist has reached, and drops those that have left nothing.
-// The findings may come from a newer journal. If a person has answered in that, the answer stands.
 func (w *worklist) withOutcomes(found []finding) []finding {
 	for i, f := range found {
-		if a := w.attemptOf(f); a != nil && a.entry.ImportID == f.entry.ImportID {
+		if a := w.attemptOf(f); a != nil {
 			found[i].become(a.outcome)
 		}
 		for _, s := range w.stopped {

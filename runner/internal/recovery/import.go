@@ -45,7 +45,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		failed = r.worklist.judge(offers, p, stored)
 		err = r.importPassed(ctx, state, offers, p, run)
 	}
-	pushed := slices.ContainsFunc(offers, func(a *attempt) bool { return a.inState() })
+	pushed := err == nil && slices.ContainsFunc(offers, func(a *attempt) bool { return a.inState() })
 	if state.HasAside() && !pushed {
 		err = cmp.Or(err, r.edit(ctx, (*tfstate.Document).PutBack))
 	}

@@ -10,6 +10,19 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
+// lateAnswer returns an address for which a person has named an object since the worklist was made, or nothing.
+func (w *worklist) lateAnswer(j journal.Journal) string {
+	if w.named == nil { // this run imports and creates nothing
+		return ""
+	}
+	for named := range namedImports(j) {
+		if !w.named[named] {
+			return named.address
+		}
+	}
+	return ""
+}
+
 // namedImport is an answer that a person has given with captf state recover --import.
 type namedImport struct{ run, address, id string }
 
@@ -25,24 +38,18 @@ func namedImports(j journal.Journal) map[namedImport]bool {
 	return all
 }
 
-// updateUnlessAnswered records a decision that the run is about to act on. If a person has named an object since the
-// run read the journal, it fails and leaves the journal to the next run. Otherwise this one would drop the answer,
-// and import or create another object.
+// updateUnlessAnswered records what the recovery has decided. After a late answer it fails instead, and leaves the
+// journal to the next run. Otherwise this one would drop the answer, and import or create another object.
 func (r *Recovery) updateUnlessAnswered(ctx context.Context, change func(*journal.Journal)) error {
 	var late string
 	err := r.update(ctx, func(j *journal.Journal) {
-		late = ""
-		for named := range namedImports(*j) {
-			if !r.named[named] {
-				late = named.address
-				return
-			}
+		if late = r.worklist.lateAnswer(*j); late == "" {
+			change(j)
 		}
-		change(j)
 	})
 	if err != nil || late == "" {
 		return err
 	}
-	return failure.New(result.ReasonRecovery, step.Recover,
-		fmt.Errorf("somebody has answered for %s with --import during this run, so no resource was changed: repeat this command to use that answer", late))
+	return failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("somebody has answered for %s with --import during this run, so no resource was changed; "+
+		"repeat this command, which uses that answer unless this run has already imported an object for that address", late))
 }

@@ -70,10 +70,9 @@ type Recovery struct {
 	// Destroys is true for a destroy, and for the plan of one.
 	Destroys bool
 
-	command  string               // with which a person edits the journal
-	done     result.Recovery      // without the resources
-	dead     map[string]bool      // the runs that were in the journal while the lock was free
-	named    map[namedImport]bool // the answers that the journal had at that time
+	command  string          // with which a person edits the journal
+	done     result.Recovery // without the resources
+	dead     map[string]bool // the runs that were in the journal while the lock was free
 	worklist worklist
 	refusals []string  // what the runtime said about imports that failed
 	findings []finding // as last reported
@@ -229,7 +228,6 @@ func (r *Recovery) readAtRest(ctx context.Context, run step.RunFunc) (journal.Jo
 	for {
 		j, err := r.read(ctx)
 		if err != nil || !j.Pending() || !slices.ContainsFunc(j.Runs, mayBeAlive) {
-			r.named = namedImports(j)
 			return j, err
 		}
 		if err := r.awaitFreeLock(ctx, run); err != nil {
@@ -290,11 +288,7 @@ func (r *Recovery) tolerate(err error) error {
 // settle rewrites the dead runs in the journal, keeping only the findings that the next run needs.
 func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []finding, changes bool) error {
 	r.dropCopy(ctx)
-	update := r.update
-	if changes && r.Op != naming.Restore { // a restore gives up all imports, and keeps their entries
-		update = r.updateUnlessAnswered
-	}
-	return update(ctx, func(j *journal.Journal) {
+	return r.updateUnlessAnswered(ctx, func(j *journal.Journal) {
 		found := findings(*j)
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {

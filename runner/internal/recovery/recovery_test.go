@@ -193,14 +193,3 @@ func TestCreateBeyondTheLastRoundStopsTheRun(t *testing.T) {
 		t.Errorf("the recovery exits with %d:\n%s", res.ExitCode(), log)
 	}
 }
-
-func TestAnswerDuringARecoveryStands(t *testing.T) {
-	var state tfstate.File
-	j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: policy, Status: journal.Started}}}}}
-	w := newWorklist(j, triage(j, state), state, func(string) string { return "" })
-	w.attempts[0].become(outcome{kind: imported})
-	j.SetImportID(policy, "node/named")
-	if left := settled(j.Runs[0], concluded(&w, triage(j, state)), false); len(left.Entries) != 1 {
-		t.Error("the object that a person has named is forgotten")
-	}
-}

@@ -22,6 +22,7 @@ type worklist struct {
 	receipts  []*receipt
 	stopped   []*stoppedCreate
 	made      map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
+	named     map[namedImport]bool         // the answers that the journal had at the start
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -30,7 +31,7 @@ type worklist struct {
 // newWorklist opens an attempt for each finding that has an object to import or to look for. inputs returns the
 // digest of today's root and variables as a given run would have recorded it, to tell whether they have changed.
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
-	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}}
+	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}, named: namedImports(j)}
 	for _, run := range j.Runs {
 		made := recorder.MadeBy(run)
 		sameInputs := run.Inputs != "" && run.Inputs == inputs(run.ID)
