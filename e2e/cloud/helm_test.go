@@ -212,6 +212,25 @@ func TestHelmUpgradeFinishesAfterTwoEvictions(t *testing.T) {
 	})
 }
 
+// At the end of an upgrade, Helm marks the old revision as superseded, and only then the new one as deployed.
+func TestHelmUpgradeFinishesWithoutADeployedRevision(t *testing.T) {
+	t.Parallel()
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		s := newHelmSite(t, runtime.Name, false, "values")
+		s.evict(t, 2)
+		s.forge(t, "values.v1", `"status":"deployed"`, `"status":"superseded"`)
+		old := s.revisions(t)["values.v1"]
+		old.Labels["status"] = "superseded"
+		if _, err := s.kube.Server.Clientset().CoreV1().Secrets(s.namespace).Update(t.Context(), &old, metav1.UpdateOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		s.finish(t, 3)
+		if status := s.revisions(t)["values.v3"].Labels["status"]; status != "deployed" {
+			t.Errorf("the new revision is %s", status)
+		}
+	})
+}
+
 func TestHelmLockIsKeptInDoubt(t *testing.T) {
 	s := newHelmSite(t, "tofu", false, "pre-upgrade", "post-upgrade", "other-chart", "other-version", "rolled-back", "late", "ours")
 	s.evict(t, 2)

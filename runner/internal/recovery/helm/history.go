@@ -1,6 +1,7 @@
 package helm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,10 +22,11 @@ type Cluster func(namespace string) kube.Secrets
 
 // history is what the Secrets of a release add to what the provider has read.
 type history struct {
-	secret   *kube.Secret         // of the pending revision; it has the release's values, so it is never logged
-	hooks    []string             // the events for which that revision has hooks
-	newest   int                  // the highest revision
-	deployed provider.HelmRelease // the last revision with that status; zero if there is none
+	secret   *kube.Secret // of the pending revision; it has the release's values, so it is never logged
+	hooks    []string     // the events for which that revision has hooks
+	newest   int          // the highest revision
+	deployed int          // the last revision with that status; zero if there is none
+	chart    string       // the name of the chart that the upgrade began from
 }
 
 // Read looks for the Secrets of the release. It is no error if they are out of the runner's reach.
@@ -67,22 +69,24 @@ func readHistory(ctx context.Context, secrets kube.Secrets, seen provider.HelmRe
 		return nil, err
 	}
 	h := &history{secret: secret, hooks: pending.hooks}
-	lastDeployed := 0
+	last := map[string]int{} // by status
 	for _, item := range all.Items {
 		number, _ := strconv.Atoi(item.Labels["version"])
+		status := item.Labels["status"]
 		h.newest = max(h.newest, number)
-		if item.Labels["status"] == "deployed" {
-			lastDeployed = max(lastDeployed, number)
-		}
+		last[status] = max(last[status], number)
 	}
-	if lastDeployed == 0 {
+	h.deployed = last["deployed"]
+	// Helm marks the old revision as superseded before it marks the new one as deployed, and a kill can come in between.
+	previous := cmp.Or(h.deployed, last["superseded"])
+	if previous == 0 {
 		return h, nil
 	}
-	_, deployed, err := readRevision(ctx, secrets, seen.Name, lastDeployed)
+	_, old, err := readRevision(ctx, secrets, seen.Name, previous)
 	if err != nil {
 		return nil, err
 	}
-	h.deployed = deployed.HelmRelease
+	h.chart = old.Chart
 	return h, nil
 }
 

@@ -48,14 +48,18 @@ func TestSecretsHaveToMatchWhatTheProviderHasRead(t *testing.T) {
 	if read(1).history != nil {
 		t.Error("a release without Secrets was found")
 	}
-	store(3, "deployed")
+	store(2, "superseded")
 	store(4, "failed")
 	pending := store(5, "pending-upgrade")
 	if read(2).history != nil {
 		t.Error("a namesake in another cluster was taken for the release")
 	}
+	if u := read(1); !u.hasPlannedChart() || u.Cause().Release.Deployed != 0 {
+		t.Errorf("want the chart of the superseded revision, and no rollback to it: %+v", u.Cause())
+	}
+	store(3, "deployed")
 	u := read(1)
-	if u.history == nil || u.history.newest != 5 || u.history.deployed.Revision != 3 {
+	if u.history == nil || u.history.newest != 5 || u.history.deployed != 3 {
 		t.Fatalf("want the revisions 5 and 3: %+v", u.history)
 	}
 

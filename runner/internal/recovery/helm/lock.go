@@ -68,12 +68,12 @@ func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
 }
 
 // hasPlannedChart compares the chart of the pending revision with the plan. The plan only says where the chart
-// is, and a folder may have any name. If that place has not changed, the deployed revision has the chart's name.
+// is, and a folder may have any name. If that place has not changed, the old revision has the chart's name.
 func (u Upgrade) hasPlannedChart() bool {
 	pending := u.Release
 	file := path.Base(u.chart)
 	isNamed := file == pending.Chart || file == pending.Chart+"-"+pending.Version+".tgz"
-	isUnchanged := u.chart == u.oldChart && pending.Chart == u.history.deployed.Chart
+	isUnchanged := u.chart == u.oldChart && pending.Chart == u.history.chart
 	hasVersion := strings.TrimPrefix(u.version, "v") == strings.TrimPrefix(pending.Version, "v")
 	return (isNamed || isUnchanged) && hasVersion
 }
@@ -89,7 +89,7 @@ func (u Upgrade) Cause() cause.Object {
 		r.Pending = u.Release.Revision
 	}
 	if u.history != nil {
-		r.Deployed = u.history.deployed.Revision
+		r.Deployed = u.history.deployed
 		r.Hook = u.history.hasUpgradeHook()
 	}
 	return cause.Object{Kind: cause.HelmPending, Address: u.Address, Release: r}

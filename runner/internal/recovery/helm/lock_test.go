@@ -19,7 +19,7 @@ func ownUpgrade() (Upgrade, approval.Steps) {
 			Name: "a", Namespace: "n", Revision: 5, Status: "pending-upgrade", Chart: "shop", Version: "2.0.0", FirstDeployed: 1, LastDeployed: began + 1,
 		},
 		oldChart: "./chart", chart: "./chart", version: "2.0.0",
-		history: &history{newest: 5, deployed: provider.HelmRelease{Revision: 3, Chart: "shop"}},
+		history: &history{newest: 5, deployed: 3, chart: "shop"},
 	}
 	return u, approval.Steps{Update: approval.Begun, UpdateBegan: began, Revision: 4}
 }
@@ -74,7 +74,7 @@ func TestEachRollbackHasANumber(t *testing.T) {
 	}{
 		"readable":       {func(*Upgrade) {}, []string{forward, back}},
 		"out of reach":   {func(u *Upgrade) { u.history = nil }, []string{forward, list}},
-		"never deployed": {func(u *Upgrade) { u.history.deployed = provider.HelmRelease{} }, []string{forward, list}},
+		"never deployed": {func(u *Upgrade) { u.history.deployed = 0 }, []string{forward, list}},
 		"locked since":   {func(u *Upgrade) { u.Release.Status = "deployed" }, []string{list}},
 	} {
 		u, _ := ownUpgrade()
