@@ -7,7 +7,7 @@ socket=/run/containerd/containerd.sock
 
 say() { printf '%s\n' "$*"; }
 
-# await has no time limit, because cluster.sh has one. It then shows this log, whose last line names the step.
+# await has no time limit, because cluster.sh has one. When that runs out, cluster.sh prints the end of this log.
 await() { # COMMAND...
 	say "wait for $*"
 	until "$@" >/dev/null 2>&1; do sleep 0.1; done

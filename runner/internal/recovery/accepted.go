@@ -71,7 +71,7 @@ func (in acceptedImports) recordIDs(j *journal.Journal) {
 			for i, e := range run.Entries {
 				if run.ID == a.run && e.Address == a.address {
 					f := a.finding
-					f.entry = e
+					f.entry = e // a person may have repeated an --import meanwhile, which accepts a lost secret
 					run.Entries[i] = f.encode()
 					run.Entries[i].DestroyOnly = false // if the push fails, that mark would say that the object is destroyed
 				}

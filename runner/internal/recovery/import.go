@@ -78,6 +78,7 @@ func (r *Recovery) pushImports(ctx context.Context, state tfstate.File, in accep
 		r.Steps.Console.Warn("an apply replaces this recovered resource, because the import could not read an argument or its value was made again",
 			"resource", at, "argument", in.replaced[at])
 	}
+	// Even without an ID to record, this write is needed: it notices a late answer before the state changes.
 	if err := r.updateUnlessAnswered(ctx, in.recordIDs); err != nil {
 		return err
 	}

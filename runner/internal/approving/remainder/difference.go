@@ -11,7 +11,7 @@ type Difference struct {
 	Text string
 	// Cause is zero if all that a person can do is to review the new plan.
 	Cause cause.Object
-	// InPackage is true if an archive among the root's files differs, or the code of a function.
+	// InPackage is true if the difference is in an archive among the root's files, or in a cloud function's code.
 	InPackage bool
 }
 

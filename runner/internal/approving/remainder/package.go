@@ -6,7 +6,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 )
 
-// hasOtherCode reports whether the plan gives a function other code than the approval allows.
+// hasOtherCode reports whether the code of a cloud function, such as a Lambda function, differs from the approved code.
 func (c comparison) hasOtherCode() bool {
 	var names []string
 	switch {
