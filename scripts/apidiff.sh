@@ -12,6 +12,7 @@ releases=(
 	3f5b0a33c14dc59487a817f3d669b474e660e7c6
 	5941a4e84b8088030409d0591613e3e8770de8cb
 	e72d6b80a2ad3f923e913b17d7a93962c7fb7347
+	fbfa05a081bc96d03ec6d980021faedda874f19f
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
