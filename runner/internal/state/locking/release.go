@@ -72,6 +72,15 @@ func (t *Tracker) StaleHeld(ctx context.Context) string {
 	return ""
 }
 
+// ReleasedStale returns the ID of the stale lock if this run has released it, and otherwise "". Nobody else has then
+// written the state since its holder died.
+func (t *Tracker) ReleasedStale() string {
+	if t.unlock == nil || t.unlock.Outcome != lock.Released {
+		return ""
+	}
+	return t.stale
+}
+
 // UnlockUnwritten releases the stale lock before init if there is no state yet. Opening a missing
 // state locks it, so init and force-unlock would both fail at once.
 func (t *Tracker) UnlockUnwritten(ctx context.Context) error {
