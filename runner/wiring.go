@@ -6,7 +6,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
-	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 )
@@ -26,39 +25,12 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	}
 	s.saver = rescue.New(s.steps, s.locks, s.dir, s.places)
 
-	s.recorder.Dir = s.dir
-	s.recorder.Root = s.root
-	s.recorder.Backend = s.backend
-	s.recorder.Steps = s.steps
-	s.recorder.Saver = s.saver
-
-	s.resumption.Root = s.root
-	s.resumption.Backend = s.backend
-	s.resumption.Steps = s.steps
-
-	parts := s.parts()
-	s.waits = wait.Waiter{
-		Dir:        s.dir,
-		Steps:      s.steps,
-		Runtime:    parts.Runtime,
-		Recorder:   &s.recorder,
-		Resumption: &s.resumption,
-		GetObject:  s.getObject,
-		Pull:       s.recovery.Pull,
-		Op:         s.request.Op,
-		ExpectPlan: s.request.Approval.ExpectPlan,
-	}
-
-	s.recovery.Parts = parts
-	s.operation = &operation.Operation{
-		Request:   s.request,
-		Parts:     parts,
-		Recovery:  &s.recovery,
-		Reviews:   s.reviews,
-		Handover:  s.handover,
-		Cluster:   s.cluster,
-		Providers: s.providers,
-	}
+	s.waits.GetObject = s.getObject
+	s.operation = operation.New(s.request, s.parts(), &s.recovery)
+	s.operation.Reviews = s.reviews
+	s.operation.Handover = s.handover
+	s.operation.Cluster = s.cluster
+	s.operation.Providers = s.providers
 }
 
 func (s *setup) parts() recovery.Parts {

@@ -75,8 +75,6 @@ func (o *Operation) Recover(ctx context.Context) error {
 		return err
 	}
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
-	o.Recovery.Op = o.Op
-	o.Recovery.Destroys = o.Destroys()
 	return o.Recovery.Recover(ctx, imports, o.run)
 }
 

@@ -105,7 +105,7 @@ func eitherWay(t *testing.T, recording string, pending []string, test func(*test
 	})
 }
 
-// wire connects the parts of a new run, as package runner does.
+// wire returns the operation of a new run.
 func (s *stack) wire(op naming.Op, log io.Writer) *Operation {
 	con, stop := console.New(log, false, slog.NewTextHandler(log, nil)), runtime.NewStop(time.Minute)
 	s.Steps = &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop), Budget: &timeout.LockBudget{}}
@@ -119,19 +119,13 @@ func (s *stack) wire(op naming.Op, log io.Writer) *Operation {
 	if op == naming.Apply {
 		request.Approval.ExpectPlan = s.hash
 	}
-	recovering := &recovery.Recovery{}
 	p := recovery.Parts{Dir: s.dir, Root: root, Backend: s.backend, Steps: s.Steps, Runtime: s.Runtime}
 	p.Locks = locking.New(p.Backend, p.Steps, "")
 	p.Saver = rescue.New(p.Steps, p.Locks, p.Dir, rescue.Places{})
-	p.Recorder = &recorder.Recorder{Dir: p.Dir, Root: root, Backend: p.Backend, Steps: p.Steps, Saver: p.Saver, NoReceipts: true}
-	p.Recorder.Journal = &journal.Handle{Store: journal.File(filepath.Join(s.dir.Path, "journal"))}
-	p.Resumption = &resume.Tracker{Root: root, Backend: p.Backend, Steps: p.Steps, ApprovalStores: s.stores, Once: true}
-	p.Waits = &wait.Waiter{
-		Dir: p.Dir, Steps: p.Steps, Runtime: p.Runtime, Recorder: p.Recorder, Resumption: p.Resumption, Pull: recovering.Pull,
-		Op: op, ExpectPlan: request.Approval.ExpectPlan,
-	}
-	recovering.Parts = p
-	return &Operation{Request: request, Parts: p, Recovery: recovering}
+	p.Recorder = &recorder.Recorder{NoReceipts: true, Journal: &journal.Handle{Store: journal.File(filepath.Join(s.dir.Path, "journal"))}}
+	p.Resumption = &resume.Tracker{ApprovalStores: s.stores, Once: true}
+	p.Waits = &wait.Waiter{}
+	return New(request, p, &recovery.Recovery{})
 }
 
 // outcome is how a run has ended.
