@@ -12,8 +12,12 @@ type Update struct {
 	// Began is [Steps.UpdateBegan].
 	Began int64 `json:"began,omitempty"`
 	Wait  Wait  `json:"wait,omitempty"`
-	// Doubt is lost if an older program writes the record.
+
+	// The following fields are lost if an older program writes the record.
+
 	Doubt Doubt `json:"doubt,omitempty"`
+	// Unreported is true for an update that has failed, until a run has ended with that failure.
+	Unreported bool `json:"unreported,omitempty"`
 }
 
 // Doubt says why an [Update] stays on record although applies succeed.
@@ -48,7 +52,7 @@ func (r *Ledger) NoteUpdates(resources map[string]Steps) {
 		case steps.Update == Ended || steps.Delete == Ended || isNewObject:
 			delete(r.CutOff, at)
 		case steps.Update != Waiting && isNews:
-			update := Update{Stage: steps.Update, Began: steps.UpdateBegan}
+			update := Update{Stage: steps.Update, Began: steps.UpdateBegan, Unreported: steps.Update == Failed}
 			if known.InDoubt() {
 				update.Doubt = cmp.Or(known.Doubt, Unready)
 			}
@@ -72,6 +76,14 @@ func (r *Ledger) NoteDoubt(at string, doubt Doubt) {
 		update.Doubt = doubt
 	}
 	r.put(at, update)
+}
+
+// NoteReported notes that a run has ended with the failure of the update at this address, if there is one.
+func (r *Ledger) NoteReported(at string) {
+	if update, isCutOff := r.CutOff[at]; isCutOff {
+		update.Unreported = false
+		r.CutOff[at] = update
+	}
 }
 
 // Dismiss forgets the updates at these addresses.

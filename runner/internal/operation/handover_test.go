@@ -121,7 +121,7 @@ func TestHazardEndsOnlyWithAnOrderlyStop(t *testing.T) {
 		want   string
 	}{
 		"it has ended":      {last: "apply_complete", stop: context.Canceled, code: result.ExitRetry},
-		"it has failed":     {last: "apply_errored", stop: context.Canceled, code: result.ExitRetry, want: dependent},
+		"it has failed":     {last: "apply_errored", stop: context.Canceled, code: result.ExitFailed, want: dependent},
 		"a kill follows":    {last: "apply_complete", stop: context.Canceled, killed: true, code: result.ExitRetry, want: unnamed},
 		"the state is torn": {last: "apply_complete", stop: context.Canceled, damage: errTorn, code: result.ExitPerson, want: unnamed},
 		"the apply fails":   {last: "apply_complete", code: result.ExitFailed, want: unnamed},
@@ -130,7 +130,7 @@ func TestHazardEndsOnlyWithAnOrderlyStop(t *testing.T) {
 		s.provision("")
 		kept, b := s.keepHandover(), s.keepStateIn(secretsBackend{})
 		s.NextApply = func() ([]runtime.Event, runtime.Exit) {
-			return replay.Update(dependent, "apply_start", "provision_start", tt.last), runtime.Exit{Code: 1, Killed: tt.killed}
+			return replay.Update(dependent, "apply_start", "provision_start", tt.last), runtime.Exit{Code: 1, Asked: tt.stop != nil, Killed: tt.killed}
 		}
 		s.Amend = func(*step.Outcome) {
 			b.seen.Verdict = tt.damage

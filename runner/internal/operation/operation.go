@@ -159,6 +159,9 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	watched(out, err == nil, ending.Stored())
 	settled(out, ending.Stored())
 	o.Waits.WarnOfFailedUpdates(out)
+	if c.Changes && out.Failure != nil {
+		o.Waits.Reported(ctx, out.Failure)
+	}
 	if err != nil || out.TooLarge() {
 		return out, err
 	}

@@ -209,6 +209,19 @@ func (s *stack) fail(at string) {
 	s.apply(result.ExitFailed)
 }
 
+// killPod runs an apply that dies after these events, so that only what it has recorded by then is left. It needs a bubble.
+func (s *stack) killPod(events ...runtime.Event) {
+	s.t.Helper()
+	var left approval.Ledger
+	s.Amend = func(*step.Outcome) {
+		time.Sleep(time.Second)
+		left, _ = s.record()
+	}
+	s.kill(events...)
+	s.Amend = nil
+	s.editRecord(func(r *approval.Ledger) { *r = left })
+}
+
 // evict runs an apply that is told to stop before these events, and exits in time.
 func (s *stack) evict(events ...runtime.Event) outcome {
 	s.t.Helper()

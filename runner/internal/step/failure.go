@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/plugin"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -36,6 +37,9 @@ func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) 
 func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	stopped, out := r.Stop.Cause() != nil, o.Output
 	if o.Exit.Asked && stopped && o.causedByStop() {
+		if f := o.failureBeforeStop(); f != nil {
+			return f, runtime.FailureProvider
+		}
 		f := failure.Interrupted(r.Stop, o.Name, "the step was interrupted")
 		f.Tail = f.Err.Error() + "\n" + out.Tail() // which may be only a banner
 		return f, ""
@@ -61,6 +65,24 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 		f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + out.Tail())
 	}
 	return f, class
+}
+
+// failureBeforeStop returns the failure of the changes that had failed before the stop, or nil if there are none. A runtime
+// prints its errors at its end, so one that was pressed or killed has printed none.
+func (o Outcome) failureBeforeStop() *failure.Error {
+	var names []string
+	f := failure.New(result.ReasonProvider, o.Name, nil)
+	for _, c := range o.Output.Changes {
+		if c.Failed && !o.cancelled[c.Address] {
+			names = append(names, c.Address)
+			f.Resources = append(f.Resources, result.ErrorResource{Address: c.Address, Summary: "its " + c.Action + " has failed"})
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	f.Err = fmt.Errorf("%s had failed before the run was stopped, and the runtime has not said why: check that before you run again", console.Some(names))
+	return f
 }
 
 // classOf returns the class of a failed command. stopped is true after a request to stop the run.

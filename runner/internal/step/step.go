@@ -164,15 +164,10 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	if rt.Readable, rt.MaxPlanned = c.Readable, c.MaxPlanned; c.Name == Init {
 		rt = rt.ForInit()
 	}
-	o.cancelled = map[string]bool{}
-	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
-		if r.Cancelled(e) {
-			o.cancelled[e.Hook.Resource.Addr] = true
-		}
-	})
-	out, end := r.watch(ctx, c, observer, giveUp)
+	o = r.Begin(c)
+	out, end := r.watch(ctx, o.Command, observer, giveUp)
 	o.Exit, o.Output, err = rt.Run(ctx, r.Argv(c), out)
-	o.Command, o.GaveUp = c, context.Cause(ctx)
+	o.GaveUp = context.Cause(ctx)
 	end()
 	if err != nil {
 		return o, r.notStarted(c.Name, err)
@@ -184,9 +179,28 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	r.Report.Unsaved(o.Unsaved())
 	if !o.succeeded() {
 		out.show(o.Output)
+	}
+	return r.End(o), nil
+}
+
+// Begin returns the outcome of a command that is about to start. Give each event to its Watch, set its Exit and its Output,
+// and call [Runner.End]. [Runner.Run] does that for a process, and package replay for a recording.
+func (r *Runner) Begin(c Command) Outcome {
+	cancelled := map[string]bool{}
+	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
+		if r.Cancelled(e) {
+			cancelled[e.Hook.Resource.Addr] = true
+		}
+	})
+	return Outcome{Command: c, cancelled: cancelled}
+}
+
+// End adds to an outcome why its command has failed, if it has.
+func (r *Runner) End(o Outcome) Outcome {
+	if !o.succeeded() {
 		o.Failure, o.Class = r.judge(o)
 	}
-	return o, nil
+	return o
 }
 
 // watch starts everything that runs alongside a command and depends on its output, until end is

@@ -55,7 +55,8 @@ func (r *Runtime) begin(name string) {
 
 func (r *Runtime) Run(_ context.Context, c step.Command) (step.Outcome, error) {
 	r.begin(c.Name)
-	out := step.Outcome{Command: c, Output: &runtime.Output{}}
+	out := r.Steps.Begin(c)
+	out.Output = &runtime.Output{}
 	if c.Changes {
 		r.apply(&out)
 	} else {
@@ -64,10 +65,10 @@ func (r *Runtime) Run(_ context.Context, c step.Command) (step.Outcome, error) {
 	if r.Amend != nil {
 		r.Amend(&out)
 	}
-	if out.Exit.Code != 1 && out.Exit.Signal == 0 {
+	out = r.Steps.End(out)
+	if out.Failure == nil {
 		return out, nil
 	}
-	out.Failure = r.Steps.Failed(c.Name, out.Exit, out.Output)
 	return out, out.Failure
 }
 
@@ -79,7 +80,9 @@ func (r *Runtime) plan(out *step.Outcome) {
 		return
 	}
 	for _, at := range r.Pending {
-		out.Exit.Code = 2
+		if out.Name == step.Plan || out.Name == step.ImportPlan {
+			out.Exit.Code = 2
+		}
 		out.Output.Planned = append(out.Output.Planned, runtime.Change{Resource: runtime.Resource{Addr: at}, Action: plan.Update})
 	}
 	shown, after := r.decode(r.Before), r.decode(r.After)

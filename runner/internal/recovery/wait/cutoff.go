@@ -25,6 +25,9 @@ func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
 		return nil
 	}
 	w.warnOfUnsent()
+	if err := w.reportFailedUpdates(ctx, run); err != nil {
+		return err
+	}
 	steps, err := w.openSteps(ctx)
 	if err == nil && len(steps) > 0 {
 		steps, err = w.awaitClouds(ctx, newLookout(w, steps, run))
@@ -44,11 +47,7 @@ func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
 // openSteps returns those that this run has to look at: the steps of the plan that it resumes, and for an apply
 // also the updates of earlier plans.
 func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
-	if w.Op == naming.Plan {
-		return nil, nil
-	}
-	resumes := w.Resumption.Resumes(w.ExpectPlan)
-	if !resumes && w.Resumption.WhyUsed(w.ExpectPlan) != "" { // the run is going to be refused
+	if w.Op == naming.Plan || w.willBeRefused() {
 		return nil, nil
 	}
 	all := map[string]*openStep{}
@@ -63,7 +62,7 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 			all[at] = s
 		}
 	}
-	if resumes {
+	if w.Resumption.Resumes(w.ExpectPlan) {
 		own, err := w.Resumption.Unconfirmed(ctx)
 		if err != nil {
 			return nil, err

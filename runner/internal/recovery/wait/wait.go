@@ -7,6 +7,9 @@
 //  2. A plan that is never applied shows its object and the object's status (lookout.go, workloads.go).
 //  3. One pure function decides whether the run goes on, waits, warns or stops (decide.go).
 //  4. A doubt stays on record (doubts.go), and plans and applies name it (warnings.go).
+//
+// The package also stops a run for what an earlier one has left and no plan shows: a failed update that nobody was told
+// of (unreported.go).
 package wait
 
 import (
@@ -45,6 +48,11 @@ type Waiter struct {
 
 func (w *Waiter) resumesApply() bool {
 	return w.Op == naming.Apply && w.Resumption.Resumes(w.ExpectPlan)
+}
+
+// willBeRefused reports whether the run's approval is used up.
+func (w *Waiter) willBeRefused() bool {
+	return !w.Resumption.Resumes(w.ExpectPlan) && w.Resumption.WhyUsed(w.ExpectPlan) != ""
 }
 
 // ReadStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without

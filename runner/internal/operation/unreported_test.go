@@ -1,0 +1,67 @@
+package operation
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/replay"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+const unreported = "did not live to report it"
+
+func TestFailureOfAKilledRunEndsTheNextApply(t *testing.T) {
+	eitherWay(t, "kubernetes", []string{deployment, dependent}, func(t *testing.T, s *stack) {
+		s.killPod(replay.Update(deployment, "apply_start", "apply_errored")...)
+		s.Arrive(deployment)
+		s.run(naming.Plan, 0)
+		if out := s.apply(result.ExitFailed, unreported); len(out.Error.Resources) != 1 || out.Error.Resources[0].Address != deployment {
+			t.Errorf("the result names %+v", out.Error.Resources)
+		}
+		s.wantApplied()
+		s.apply(0)
+	})
+}
+
+func TestFailedUpdateThatIsPlannedAgainIsRepeated(t *testing.T) {
+	eitherWay(t, "kubernetes", []string{deployment, dependent}, func(t *testing.T, s *stack) {
+		s.killPod(replay.Update(deployment, "apply_start", "apply_errored")...)
+		s.apply(0)
+		s.wantApplied(deployment, dependent)
+		s.wantOnRecord()
+	})
+}
+
+func TestFailureIsNotReportedByARunThatAsksForARepeat(t *testing.T) {
+	s := newStack(t, "kubernetes", deployment, dependent)
+	s.Amend = func(out *step.Outcome) {
+		out.Output.Errors = []runtime.Diagnostic{{Summary: "Error releasing the state lock"}}
+	}
+	s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+		return replay.Update(deployment, "apply_start", "apply_errored"), runtime.Exit{Code: 1}
+	}
+	s.apply(result.ExitRetry)
+	s.Amend = nil
+	s.Arrive(deployment)
+	s.apply(result.ExitFailed, unreported)
+}
+
+func TestFailureBeforeAStopEndsTheRunAsFailed(t *testing.T) {
+	eitherWay(t, "kubernetes", []string{deployment, dependent}, func(t *testing.T, s *stack) {
+		s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+			return replay.Update(deployment, "apply_start", "apply_errored"), runtime.Exit{Code: 1, Asked: true, Pressed: true}
+		}
+		s.Amend = func(out *step.Outcome) {
+			if out.Changes {
+				s.Steps.Stop.Request(errors.New("terminated"))
+			}
+		}
+		s.apply(result.ExitFailed, deployment+" had failed before the run was stopped")
+		s.Amend = nil
+		s.Arrive(deployment)
+		s.apply(0)
+	})
+}

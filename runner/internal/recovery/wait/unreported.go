@@ -1,0 +1,69 @@
+package wait
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// reportFailedUpdates ends an apply with the failures that a killed run has not lived to report. An update that the
+// plan shows again needs no report, because it is repeated.
+func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) error {
+	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
+	failed := record.Updates(func(u approval.Update) bool { return u.Unreported })
+	if w.Op != naming.Apply || len(failed) == 0 || w.willBeRefused() {
+		return nil
+	}
+	out, err := w.preview(ctx, run)
+	if err != nil {
+		return err
+	}
+	changed := changedBy(out.Output.Planned)
+	failed = slices.DeleteFunc(failed, func(at string) bool { return slices.Contains(changed, at) })
+	if len(failed) == 0 {
+		return nil
+	}
+	f := failure.New(result.ReasonProvider, step.Recover, fmt.Errorf("no resource was changed, because the update of %s has failed in an earlier run "+
+		"that did not live to report it, and the plan no longer shows that update: check the object, because the next apply goes on", console.Some(failed)))
+	for _, at := range failed {
+		f.Resources = append(f.Resources, result.ErrorResource{Address: at, Summary: "its update has failed in an earlier run"})
+	}
+	w.Reported(ctx, f)
+	return f
+}
+
+// Reported notes that the run ends with this failure. Any exit code but 1 does not count, because it says that a repeat,
+// or the rescue of a state, is all that is needed.
+func (w *Waiter) Reported(ctx context.Context, f *failure.Error) {
+	ending := result.Result{Error: &result.Error{Kind: f.Kind, Reason: f.Reason}}
+	if ending.ExitCode() != result.ExitFailed {
+		return
+	}
+	w.record(ctx, func(r *approval.Ledger) {
+		for _, failed := range f.Resources {
+			r.NoteReported(failed.Address)
+		}
+	})
+}
+
+// preview makes the plan that the run is about to carry out, and applies nothing.
+func (w *Waiter) preview(ctx context.Context, run step.RunFunc, watch ...func(runtime.Event, *runtime.Output)) (step.Outcome, error) {
+	defer os.Remove(w.Dir.Plan())
+	args := func(a runtime.Args) []string {
+		if w.Resumption.Resumes(w.ExpectPlan) {
+			a.Replace = nil // some replacements may have been made
+		}
+		a.PlanDestroy = w.Op == naming.Destroy
+		return a.Plan(w.Dir.Plan(), true)
+	}
+	return run(ctx, step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true, Watch: watch})
+}
