@@ -17,10 +17,12 @@ type Approval struct {
 	ExpectPlan, InputsHash, AllowDeletesHash string
 	Await                                    time.Duration
 	KeepDiff                                 bool
+
+	plansFirst bool // no option asks for a saved plan, but what an earlier run has left does
 }
 
 // needsPlan reports whether the run saves a plan, and applies that only once it is approved.
-func (a Approval) needsPlan() bool { return a.judgesPlan() || a.KeepDiff }
+func (a Approval) needsPlan() bool { return a.judgesPlan() || a.KeepDiff || a.plansFirst }
 
 // judgesPlan reports whether the plan's content decides if it is applied.
 func (a Approval) judgesPlan() bool { return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 }

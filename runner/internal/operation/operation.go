@@ -75,7 +75,11 @@ func (o *Operation) Recover(ctx context.Context) error {
 		return err
 	}
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
-	return o.Recovery.Recover(ctx, imports, o.run)
+	if err := o.Recovery.Recover(ctx, imports, o.run); err != nil {
+		return err
+	}
+	o.Approval.plansFirst = o.mayReleaseHelmLock()
+	return nil
 }
 
 // Run runs the commands that follow init and force-unlock.

@@ -42,6 +42,8 @@ type Waiter struct {
 	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
 	Op         naming.Op
 	ExpectPlan string
+	// KeepAsking is true if somebody can answer. What has stopped a run then stops the next one too.
+	KeepAsking bool
 
 	workloads map[string]*workload // that this run has waited for, by address
 }
