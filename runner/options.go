@@ -62,6 +62,7 @@ type Options struct {
 	// outside the state. Checkpoint or Stack makes it do so for every root, and NoCheckpoint for none.
 	Checkpoint, NoCheckpoint bool
 	StopOnUnknown            bool // --on-unknown stop: change nothing while an object of a killed run may exist outside the state
+	KeepAsking               bool // a cut-off update or action stops each run until a person answers; UnlockStale implies it
 	NoReceipts               bool // --receipts=false: an apply does not read the providers' debug log
 	// SearchDelay is how long a recovery waits before it searches, since a cloud may not show a new object at
 	// once. 0 means the default.

@@ -18,6 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery/wait"
@@ -38,6 +39,7 @@ import (
 type setup struct {
 	host        Host
 	steps       *step.Runner
+	runtime     command.Runtime // set by wire, unless a test stands in for the runtime
 	controller  controller
 	workdir     string // the one that was asked for; dir may be a temporary one
 	dir         *workdir.Dir

@@ -33,6 +33,7 @@ var guards = map[runflag.Flag][]naming.Op{
 	runflag.ExpectPlan:       {naming.Apply, naming.Destroy},
 	runflag.FailOnDrift:      {naming.Drift},
 	runflag.GuardDeletes:     {naming.Apply},
+	runflag.KeepAsking:       {naming.Apply, naming.Destroy},
 	runflag.OnUnknown:        {naming.Apply, naming.Destroy},
 	runflag.RestoreResources: {naming.Restore},
 }

@@ -69,6 +69,7 @@ var (
 	InputsHash       = define("inputs-hash", Duty)
 	JobName          = define("job-name", Duty)
 	JobUID           = define("job-uid", Duty)
+	KeepAsking       = define("keep-asking", Duty)
 	KeepDiff         = define("keep-diff", Duty)
 	KeepHandover     = define("keep-handover", Duty)
 	KeepLog          = define("keep-log", Duty)
