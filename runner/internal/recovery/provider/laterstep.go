@@ -11,7 +11,8 @@ type LaterStep struct {
 	// Advice says what may be missing, and what to do.
 	Advice string
 
-	// The update has the step if the resource sets option, or if it changes one of the arguments in restartsFor.
+	// The update has the step if the resource sets option, and if it changes one of the arguments in restartsFor.
+	// An empty field is no condition.
 	option      string
 	restartsFor []string
 	// repeated is true if an update that is planned again takes the step too.
@@ -21,11 +22,16 @@ type LaterStep struct {
 }
 
 var azureRestart = LaterStep{
-	restartsFor: []string{"size", "os_disk", "network_interface_ids"},
-	Advice:      "the provider may have switched the machine off, and no apply starts it: check that it runs",
+	restartsFor: []string{
+		"size", "os_disk", "network_interface_ids", "encryption_at_host_enabled", "disk_controller_type", "proximity_placement_group_id",
+		"capacity_reservation_group_id", "dedicated_host_id", "dedicated_host_group_id", "max_bid_price", "additional_capabilities",
+	},
+	Advice: "the provider may have switched the machine off, and no apply starts it: check that it runs",
 }
 
-const leftOff = "the provider has switched the machine off for a resize, and no apply starts it: start it"
+const leftOff = "the provider has switched the machine off for the update, and no apply starts it: start it"
+
+const unfinishedRotation = "its rotation may be unfinished: check whether the temporary node pool is left"
 
 var laterSteps = map[string]LaterStep{
 	"aws_autoscaling_group": {
@@ -37,7 +43,7 @@ var laterSteps = map[string]LaterStep{
 		Advice: "its blue/green deployment may be unfinished: check which database is in use and in the state, and whether a second one is left",
 	},
 	"aws_instance": {
-		restartsFor: []string{"instance_type"},
+		restartsFor: []string{"instance_type", "user_data", "user_data_base64", "capacity_reservation_specification"},
 		setsPower:   func(u Update) bool { return u.Read["instance_type"] != u.Planned["instance_type"] }, // a resize ends with a start
 		Advice:      leftOff,
 	},
@@ -45,14 +51,25 @@ var laterSteps = map[string]LaterStep{
 		option: "publish", repeated: true,
 		Advice: "its new version may not have been published, so an alias would keep the old one: publish a version",
 	},
+	"azurerm_kubernetes_cluster": {
+		option: "default_node_pool.0.temporary_name_for_rotation", restartsFor: []string{"default_node_pool"}, repeated: true,
+		Advice: unfinishedRotation,
+	},
 	"azurerm_kubernetes_cluster_node_pool": {
 		option: "temporary_name_for_rotation", repeated: true,
-		Advice: "its rotation may be unfinished: check whether the temporary node pool is left",
+		Advice: unfinishedRotation,
 	},
-	"azurerm_linux_virtual_machine":   azureRestart,
+	"azurerm_linux_virtual_machine": azureRestart,
+	"azurerm_managed_disk": { // its attributes do not show whether it is attached
+		restartsFor: []string{"storage_account_type", "tier", "disk_encryption_set_id", "on_demand_bursting_enabled", "disk_size_gb"},
+		Advice:      "if the disk is attached, the provider may have switched its machine off, and no apply starts that machine: check that it runs",
+	},
 	"azurerm_windows_virtual_machine": azureRestart,
 	"google_compute_instance": {
-		restartsFor: []string{"machine_type"},
+		restartsFor: []string{
+			"machine_type", "service_account", "min_cpu_platform", "enable_display", "shielded_instance_config",
+			"advanced_machine_features", "scheduling", "network_interface",
+		},
 		setsPower: func(u Update) bool {
 			desired := u.Planned["desired_status"]
 			return desired != "" && (u.IsPlanned || desired == u.Read["current_status"])
@@ -73,8 +90,20 @@ type Update struct {
 // LaterStepOf returns the later step that an update of a resource with these arguments may have.
 func LaterStepOf(kind string, planned Attributes) (LaterStep, bool) {
 	step, listed := laterSteps[kind]
-	return step, listed && (step.option == "" || slices.Contains(differing(nil, planned), step.option))
+	return step, listed && (step.option == "" || hasOption(planned, step.option))
 }
+
+// hasOption reports whether the argument at a path, or one in the block at that path, has a value other than a zero.
+func hasOption(o Attributes, option string) bool {
+	for path, value := range o {
+		if (path == option || strings.HasPrefix(path, option+".")) && !isZero(value) {
+			return true
+		}
+	}
+	return false
+}
+
+func isZero(value string) bool { return value == "false" || value == "0" }
 
 // ShowsInStatus reports whether an object that is ready has had the step.
 func (s LaterStep) ShowsInStatus() bool { return s.setsPower != nil }
@@ -99,7 +128,7 @@ func (s LaterStep) wasNeedless(u Update) bool {
 		case isPlainTag(name, u.Planned):
 			hasOtherCause = true
 		case slices.Contains(volatile, name):
-		case s.option != "" || slices.Contains(s.restartsFor, name):
+		case s.restartsFor == nil || slices.Contains(s.restartsFor, name):
 			return false
 		case u.Configured[name]:
 			hasOtherCause = true
@@ -125,7 +154,8 @@ var volatile = []string{"status", "latest_restorable_time"}
 func differing(a, b Attributes) (names []string) {
 	for _, side := range []Attributes{a, b} {
 		for path, value := range side {
-			if a[path] != b[path] && value != "false" && value != "0" {
+			isExternalAddress := strings.HasSuffix(path, ".nat_ip") // a Google machine loses it whenever it is switched off
+			if a[path] != b[path] && !isZero(value) && !isExternalAddress {
 				name, _, _ := strings.Cut(path, ".")
 				names = append(names, name)
 			}

@@ -18,6 +18,7 @@ func pairs(text string) provider.Attributes {
 
 func TestWhichUpdateMayLackALaterStep(t *testing.T) {
 	const azure, google, lambda = "azurerm_linux_virtual_machine", "google_compute_instance", "aws_lambda_function"
+	const aks, rotates = "azurerm_kubernetes_cluster", "default_node_pool.0.temporary_name_for_rotation=a"
 	for _, tt := range []struct {
 		kind, stored, update string
 		ifArrived, ifPlanned bool
@@ -28,6 +29,17 @@ func TestWhichUpdateMayLackALaterStep(t *testing.T) {
 		{azure, "size=1", "tags.a=b", false, false},
 		{azure, "size=1", "metadata=b", false, false},
 		{azure, "size=2", "computed=b", true, true}, // a refresh has saved the new size
+		{azure, "encryption_at_host_enabled=false", "encryption_at_host_enabled=true tags.a=b", true, true},
+		{azure, "additional_capabilities.0.ultra_ssd_enabled=true", "additional_capabilities.0.ultra_ssd_enabled=false metadata=b", true, true},
+		{"azurerm_managed_disk", "tier=P10", "tier=P20 tags.a=b", true, true},
+		{"azurerm_managed_disk", "tier=P10", "tags.a=b", false, false},
+		{aks, rotates, "default_node_pool.0.vm_size=2 tags.a=b", true, false},
+		{aks, rotates, "metadata=b", false, false},
+		{aks, "default_node_pool.0.vm_size=1", "default_node_pool.0.vm_size=2", false, false},
+		{google, "current_status=TERMINATED", "service_account.0.email=b metadata=b", true, true},
+		{google, "current_status=TERMINATED", "network_interface.0.subnetwork=b metadata=b", true, true},
+		{google, "current_status=TERMINATED network_interface.0.access_config.0.nat_ip=a", "network_interface.0.access_config.0.nat_ip= metadata=b", false, false},
+		{"aws_instance", "instance_state=stopped", "user_data=b tags.a=b", true, true},
 		{google, "current_status=TERMINATED", "machine_type=2", true, true},
 		{google, "current_status=RUNNING", "machine_type=2", false, false},
 		{google, "current_status=TERMINATED", "metadata=b", false, false},
