@@ -23,8 +23,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// seeHelmReleases takes in the releases that a plan upgrades, and names those that are locked. A resumed apply
-// either unlocks them, or names them in its error.
+// seeHelmReleases takes in the releases that a plan upgrades, and names those that are locked. It leaves out the locks
+// that the run may release, because the run names those later if it keeps them.
 func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 	o.Resumption.Revisions = map[string]int{}
 	o.helmUpgrades = helm.Upgrades(shown)
@@ -34,8 +34,9 @@ func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 			o.helmLocks = append(o.helmLocks, u)
 		}
 	}
-	if len(o.helmLocks) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
-		text, locks := o.helmAdvice(ctx, o.helmLocks)
+	foreign := slices.DeleteFunc(slices.Clone(o.helmLocks), o.mayBeOwnHelmLock)
+	if len(foreign) > 0 && !o.Resumption.Resumes(o.Approval.ExpectPlan) {
+		text, locks := o.helmAdvice(ctx, foreign)
 		for i, lock := range locks {
 			locks[i].Release.Superseded = o.Resumption.Supersedes(ctx, o.PlanKey, shown, lock.Address)
 		}
@@ -86,7 +87,11 @@ func (o *Operation) checkHelmLocks(ctx context.Context) (objections []remainder.
 
 // releaseHelmLocks comes once nothing else stands in the way of a resumed apply.
 func (o *Operation) releaseHelmLocks(ctx context.Context) error {
-	for _, u := range o.helmLocks {
+	return o.unlockReleases(ctx, o.helmLocks)
+}
+
+func (o *Operation) unlockReleases(ctx context.Context, locked []helm.Upgrade) error {
+	for _, u := range locked {
 		writing, cancel := timeout.BeforeStep(ctx, o.Steps.Stop)
 		err := u.Unlock(writing, o.Cluster)
 		cancel()

@@ -29,7 +29,7 @@ import (
 
 const release = "helm_release.shop"
 
-// helmStack has an approved upgrade that a kill has left pending.
+// helmStack has an upgrade that a kill has left pending.
 type helmStack struct {
 	*stack
 	revisions []kube.Secret
@@ -38,7 +38,17 @@ type helmStack struct {
 	refusals map[string]int
 }
 
+// newHelmStack has an approval for the upgrade.
 func newHelmStack(t *testing.T) *helmStack {
+	s := newHelmRelease(t)
+	s.approve()
+	began := s.killUpgrade()
+	s.editSteps(func(steps *approval.Steps) { steps.UpdateBegan = began })
+	return s
+}
+
+// newHelmRelease returns the stack before its upgrade.
+func newHelmRelease(t *testing.T) *helmStack {
 	s := &helmStack{stack: newStack(t, "helm", release, dependent)}
 	must(t, json.Unmarshal(s.Revisions, &s.revisions))
 	server := httptest.NewServer(http.HandlerFunc(s.serveSecrets))
@@ -46,14 +56,16 @@ func newHelmStack(t *testing.T) *helmStack {
 	client, err := kube.New(kube.Config{Host: server.URL})
 	must(t, err)
 	s.adjust = func(o *Operation) { o.Cluster = client.Secrets }
-	s.approve()
+	return s
+}
+
+// killUpgrade returns when the recorded revision began.
+func (s *helmStack) killUpgrade() (began int64) {
 	s.cutOff(release)
 	s.Before = s.Locked
-
 	var locked tfjson.Plan
-	must(t, json.Unmarshal(s.Locked, &locked))
-	s.editSteps(func(steps *approval.Steps) { steps.UpdateBegan = helm.Upgrades(&locked)[0].Release.LastDeployed })
-	return s
+	must(s.t, json.Unmarshal(s.Locked, &locked))
+	return helm.Upgrades(&locked)[0].Release.LastDeployed
 }
 
 func (s *helmStack) serveSecrets(w http.ResponseWriter, r *http.Request) {
@@ -84,8 +96,10 @@ func (s *helmStack) editSteps(edit func(*approval.Steps)) {
 }
 
 // editPending replaces a text in the pending revision.
-func (s *helmStack) editPending(old, with string) {
-	data := s.revisions[1].Data
+func (s *helmStack) editPending(old, with string) { s.editRevision(2, old, with) }
+
+func (s *helmStack) editRevision(number int, old, with string) {
+	data := s.revisions[number-1].Data
 	text, err := tfstate.Decompress(base64.NewDecoder(base64.StdEncoding, bytes.NewReader(data["release"])))
 	must(s.t, err)
 	data["release"] = base64.StdEncoding.AppendEncode(nil, tfstate.Compress(bytes.Replace(text, []byte(old), []byte(with), 1)))

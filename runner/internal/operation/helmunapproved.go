@@ -1,9 +1,18 @@
 package operation
 
 import (
+	"context"
+	"fmt"
+	"strings"
+
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // isUnapprovedApply is also true for an apply that guards its deletes.
@@ -20,4 +29,50 @@ func (o *Operation) mayReleaseHelmLock() bool {
 		}
 	}
 	return false
+}
+
+// mayBeOwnHelmLock reports whether an apply without an approval has an update on record that fits a pending revision.
+func (o *Operation) mayBeOwnHelmLock(u helm.Upgrade) bool {
+	return o.isUnapprovedApply() && u.Release.BeganWith(o.Resumption.CutOff()[u.Address])
+}
+
+// releaseOwnHelmLocks comes once nothing else stands in the way of an apply without an approval.
+//
+// A lock that has to stay stops the run, because Helm's refusal would replace the record of the update. The same
+// command needs that record once the runner has got its rights. If nobody can answer, the run goes on, and Helm
+// refuses only that release.
+func (o *Operation) releaseOwnHelmLocks(ctx context.Context) error {
+	err := o.unlockOnEvidence(ctx)
+	if failure.ReasonOf(err) == result.ReasonRecovery && !o.Waits.KeepAsking {
+		o.Steps.Console.Warn("Helm will refuse an upgrade of this plan", "error", err)
+		return nil
+	}
+	return err
+}
+
+func (o *Operation) unlockOnEvidence(ctx context.Context) error {
+	var own []helm.Upgrade
+	var objections []string
+	f := failure.New(result.ReasonRecovery, step.Recover, nil)
+	for _, u := range o.helmLocks {
+		if !o.mayBeOwnHelmLock(u) {
+			continue
+		}
+		if err := o.readHelmRelease(ctx, &u); err != nil {
+			return o.helmFailure(u, err)
+		}
+		why := u.WhyKeepLockUnapproved(o.Resumption.CutOff()[u.Address])
+		if why == "" {
+			own = append(own, u)
+			continue
+		}
+		objections = append(objections, u.Address+" stays locked, because "+why+": "+advice.HelmLock(u.Cause()))
+		f.Resources = append(f.Resources, result.ErrorResource{Address: u.Address, Summary: why})
+		f.Cause.Objects = append(f.Cause.Objects, u.Cause())
+	}
+	if len(objections) > 0 {
+		f.Err = fmt.Errorf("%s; then repeat this command", strings.Join(objections, "; "))
+		return f
+	}
+	return o.unlockReleases(ctx, own)
 }

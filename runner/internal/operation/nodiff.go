@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// losesOnlyDiff reports whether err is a failure to read the saved plan, which was made only to show a diff.
+// losesOnlyDiff reports whether err is a failure to read the saved plan, which no approval depends on.
 func (r Request) losesOnlyDiff(err error) bool {
 	f, failed := errors.AsType[*failure.Error](err)
 	isUnreadable := failed && f.Step == step.Show && f.Kind == result.KindStep
@@ -22,5 +22,6 @@ func (r Request) losesOnlyDiff(err error) bool {
 func (o *Operation) applyWithoutDiff(ctx context.Context, cause error) error {
 	o.Steps.Console.Warn("the apply goes on without a diff, because its plan cannot be read", "error", cause)
 	o.Approval.KeepDiff = false
+	o.Approval.plansFirst = false
 	return o.Run(ctx)
 }

@@ -65,6 +65,9 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 			return saved.summary, err
 		}
 	}
+	if o.isUnapprovedApply() {
+		return saved.summary, o.releaseOwnHelmLocks(ctx)
+	}
 	return saved.summary, o.useApproval(ctx, saved, verdict)
 }
 

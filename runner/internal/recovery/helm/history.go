@@ -27,6 +27,9 @@ type history struct {
 	newest   int          // the highest revision
 	deployed int          // the last revision with that status; zero if there is none
 	chart    string       // the name of the chart that the upgrade began from
+
+	// previousBegan is when the revision before the pending one began, in Unix seconds. It is zero if Helm has pruned that revision.
+	previousBegan int64
 }
 
 // Read looks for the Secrets of the release. It is no error if they are out of the runner's reach.
@@ -70,19 +73,28 @@ func readHistory(ctx context.Context, secrets kube.Secrets, seen provider.HelmRe
 	}
 	h := &history{secret: secret, hooks: pending.hooks}
 	last := map[string]int{} // by status
+	hasPrevious := false
 	for _, item := range all.Items {
 		number, _ := strconv.Atoi(item.Labels["version"])
 		status := item.Labels["status"]
 		h.newest = max(h.newest, number)
 		last[status] = max(last[status], number)
+		hasPrevious = hasPrevious || number == seen.Revision-1
+	}
+	if hasPrevious {
+		_, previous, err := readRevision(ctx, secrets, seen.Name, seen.Revision-1)
+		if err != nil {
+			return nil, err
+		}
+		h.previousBegan = previous.LastDeployed
 	}
 	h.deployed = last["deployed"]
 	// Helm marks the old revision as superseded before it marks the new one as deployed, and a kill can come in between.
-	previous := cmp.Or(h.deployed, last["superseded"])
-	if previous == 0 {
+	base := cmp.Or(h.deployed, last["superseded"])
+	if base == 0 {
 		return h, nil
 	}
-	_, old, err := readRevision(ctx, secrets, seen.Name, previous)
+	_, old, err := readRevision(ctx, secrets, seen.Name, base)
 	if err != nil {
 		return nil, err
 	}

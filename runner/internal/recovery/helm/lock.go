@@ -52,8 +52,19 @@ func (u Upgrade) IsLocked() bool { return strings.HasPrefix(u.Release.Status, "p
 // WhyKeepLock returns "" if the pending revision may be marked as failed. steps is what the approved apply has done to
 // the resource. It is a pure function.
 func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
+	return u.whyKeepLock(u.Release.WasBegunBy(steps))
+}
+
+// WhyKeepLockUnapproved is [Upgrade.WhyKeepLock] for an apply without an approval, which has no record of the revision
+// that the update had found. The pending revision has to be the first one since the update began.
+func (u Upgrade) WhyKeepLockUnapproved(update approval.Update) string {
+	mayBeFirst := u.history == nil || u.history.previousBeganBefore(update.Began) // an unread history has its own objection
+	return u.whyKeepLock(u.Release.BeganWith(update) && mayBeFirst)
+}
+
+func (u Upgrade) whyKeepLock(isOwn bool) string {
 	switch {
-	case u.Release.Status != provider.HelmPendingUpgrade || !u.Release.WasBegunBy(steps):
+	case u.Release.Status != provider.HelmPendingUpgrade || !isOwn:
 		return "nothing shows that this apply has begun its pending revision"
 	case u.history == nil:
 		return "the runner cannot reach its Secrets with the account that stores the state"
@@ -76,6 +87,10 @@ func (u Upgrade) hasPlannedChart() bool {
 	isUnchanged := u.chart == u.oldChart && pending.Chart == u.history.chart
 	hasVersion := strings.TrimPrefix(u.version, "v") == strings.TrimPrefix(pending.Version, "v")
 	return (isNamed || isUnchanged) && hasVersion
+}
+
+func (h *history) previousBeganBefore(seconds int64) bool {
+	return h.previousBegan > 0 && h.previousBegan < seconds
 }
 
 func (h *history) hasUpgradeHook() bool {

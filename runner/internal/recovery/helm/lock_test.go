@@ -66,6 +66,16 @@ func TestOnlyTheApplysOwnRevisionIsUnlocked(t *testing.T) {
 	}
 }
 
+func TestUnapprovedUpdateOwnsOnlyTheFirstRevisionSinceItBegan(t *testing.T) {
+	for previousBegan, isOwn := range map[int64]bool{began - 1: true, began: false, began + 1: false, 0: false} {
+		u, _ := ownUpgrade()
+		u.history.previousBegan = previousBegan
+		if why := u.WhyKeepLockUnapproved(approval.Update{Stage: approval.Begun, Began: began}); (why == "") != isOwn {
+			t.Errorf("the previous revision began at %d: got %q", previousBegan, why)
+		}
+	}
+}
+
 func TestEachRollbackHasANumber(t *testing.T) {
 	const forward, back, list = "`helm rollback --wait a 5 -n n`", "`helm rollback --wait a 3 -n n`", "`helm history a -n n`"
 	for name, c := range map[string]struct {

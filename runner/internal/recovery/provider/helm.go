@@ -78,11 +78,15 @@ const (
 	helmEarliestBegin = -5 * time.Second
 )
 
-// WasBegunBy reports whether the revision is that of an update which was cut off. An update that has failed by
-// itself may have met a colleague's revision.
+// BeganWith reports whether the revision began at the time of an update which was cut off. An update that has failed
+// by itself may have met a colleague's revision.
+func (r HelmRelease) BeganWith(u approval.Update) bool {
+	delay := time.Unix(r.LastDeployed, 0).Sub(time.Unix(u.Began, 0))
+	return u.Stage.WasCutOff() && delay >= helmEarliestBegin && delay <= helmLatestBegin
+}
+
+// WasBegunBy reports whether the revision is that of an approved update which was cut off.
 func (r HelmRelease) WasBegunBy(s approval.Steps) bool {
-	wasCutOff := s.Update == approval.Begun || s.Update == approval.Stopped
 	isNext := s.Revision > 0 && r.Revision == s.Revision+1
-	delay := time.Unix(r.LastDeployed, 0).Sub(time.Unix(s.UpdateBegan, 0))
-	return wasCutOff && isNext && delay >= helmEarliestBegin && delay <= helmLatestBegin
+	return isNext && r.BeganWith(approval.Update{Stage: s.Update, Began: s.UpdateBegan})
 }
