@@ -25,6 +25,10 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	}
 	s.saver = rescue.New(s.steps, s.locks, s.dir, s.places)
 
+	if s.runtime == nil {
+		s.runtime = command.New(s.steps, s.locks, s.saver)
+	}
+	s.waits.KeepAsking = o.KeepAsking || o.UnlockStale
 	s.waits.GetObject = s.getObject
 	s.operation = operation.New(s.request, s.parts(), &s.recovery)
 	s.operation.Reviews = s.reviews
@@ -39,7 +43,7 @@ func (s *setup) parts() recovery.Parts {
 		Root:       s.root,
 		Backend:    s.backend,
 		Steps:      s.steps,
-		Runtime:    command.New(s.steps, s.locks, s.saver),
+		Runtime:    s.runtime,
 		Locks:      s.locks,
 		Saver:      s.saver,
 		Recorder:   &s.recorder,

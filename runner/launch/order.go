@@ -290,7 +290,7 @@ func (o Order) eventObject() string {
 
 // env returns the variables of the runner. They set the flags that an older runner may ignore: it saves
 // no log and no checkpoints, reads no receipts, pins no providers, gives p2 hashes, lets a hash be used again,
-// and refuses both a root with another backend and a state.Pointer by itself.
+// stops only once for a cut-off update, and refuses both a root with another backend and a state.Pointer by itself.
 func (o Order) env() []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: runflag.KeepLog.Env(), Value: "true"}}
 	if o.Desired.Op == naming.Apply {
@@ -302,6 +302,9 @@ func (o Order) env() []corev1.EnvVar {
 	if o.needsPlanKey() {
 		env = append(env, corev1.EnvVar{Name: runflag.P3Prefix.Env(), Value: "true"})
 		env = append(env, corev1.EnvVar{Name: runflag.ApproveOnce.Env(), Value: "true"})
+	}
+	if o.approvable() {
+		env = append(env, corev1.EnvVar{Name: runflag.KeepAsking.Env(), Value: "true"})
 	}
 	if o.Template.OwnBackend {
 		env = append(env, corev1.EnvVar{Name: runflag.OwnBackend.Env(), Value: "true"})

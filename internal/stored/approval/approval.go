@@ -114,7 +114,8 @@ func (r *Ledger) derive(hash string) string {
 	return fmt.Sprintf("p3:%x", sha256.Sum256(fmt.Appendf(nil, "%d %s", r.Generation, digits(hash))))
 }
 
-// Begin uses an approval, which takes the place of the last one.
+// Begin uses an approval, which takes the place of the last one. It gives up the updates that have held up an apply,
+// because the reviewer has seen them named in the plan.
 func (r *Ledger) Begin(a Apply) {
 	if len(r.Used) >= maxUsed {
 		r.Generation++
@@ -122,6 +123,9 @@ func (r *Ledger) Begin(a Apply) {
 	}
 	r.Use(a.Hashes...)
 	r.Last = &a
+	for _, at := range r.Updates(func(u Update) bool { return u.HeldUp != "" }) {
+		r.NoteWait(at, GivenUp)
+	}
 }
 
 // End ends the approval of an unfinished apply, if there is one. cause becomes [Apply.EndedBy].

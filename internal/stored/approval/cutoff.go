@@ -18,6 +18,17 @@ type Update struct {
 	Doubt Doubt `json:"doubt,omitempty"`
 	// Unreported is true for an update that has failed, until a run has ended with that failure.
 	Unreported bool `json:"unreported,omitempty"`
+	// HeldUp is set once the update has stopped an apply or outlasted its wait, and was not given up for that. It has the
+	// first digits of that apply's approval, or [noApproval].
+	HeldUp string `json:"heldUp,omitempty"`
+}
+
+// noApproval is the value of [Update.HeldUp] for an apply without an approval.
+const noApproval = "none"
+
+// IsAnsweredBy reports whether an approval is another one than that which the update has held up.
+func (u Update) IsAnsweredBy(hash string) bool {
+	return u.HeldUp != "" && hash != "" && u.HeldUp != shortened(hash)
 }
 
 // Doubt says why an [Update] stays on record although applies succeed.
@@ -39,7 +50,7 @@ type Wait string
 const (
 	NotAwaited Wait = ""
 	Awaited    Wait = "begun"    // a run is waiting, or was evicted or killed while it waited
-	GivenUp    Wait = "given-up" // the wait has timed out or was cancelled, or the update has stopped a run
+	GivenUp    Wait = "given-up" // the update holds up no further apply, unless that resumes its plan
 )
 
 // NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply.
@@ -75,6 +86,15 @@ func (r *Ledger) NoteDoubt(at string, doubt Doubt) {
 	if update.Doubt != Unchecked {
 		update.Doubt = doubt
 	}
+	r.put(at, update)
+}
+
+// NoteHeldUp keeps an update on record that has ended an apply with this approval, which may be empty.
+func (r *Ledger) NoteHeldUp(at, hash string) {
+	r.NoteDoubt(at, Unready)
+	update := r.CutOff[at]
+	update.Wait = NotAwaited
+	update.HeldUp = cmp.Or(shortened(hash), update.HeldUp, noApproval)
 	r.put(at, update)
 }
 

@@ -23,6 +23,8 @@ func New(request Request, p recovery.Parts, r *recovery.Recovery) *Operation {
 	p.Waits.Pull = r.Pull
 	p.Waits.Op = request.Op
 	p.Waits.ExpectPlan = request.Approval.ExpectPlan
+	p.Waits.AwaitsApproval = request.Approval.Await > 0
+	p.Waits.Command = r.Command
 
 	r.Parts = p
 	r.Op = request.Op

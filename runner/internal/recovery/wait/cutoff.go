@@ -67,6 +67,7 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 		if err != nil {
 			return nil, err
 		}
+		w.resumed = own
 		for at, s := range own {
 			all[at] = &openStep{address: at, Step: s, run: resumedApply}
 		}
@@ -125,10 +126,13 @@ func (w *Waiter) stopFor(ctx context.Context, updates []*openStep) error {
 		return nil
 	}
 	next := "check the object, and apply again"
-	if w.ExpectPlan != "" {
+	switch {
+	case slices.ContainsFunc(addresses, w.keepsAskingAbout):
+		next = "check the object"
+	case w.ExpectPlan != "":
 		f.Cause.NeedsPlan = true
 		next = "check the object, plan again, and approve that plan"
 	}
 	f.Err = fmt.Errorf("no resource was changed, because nothing shows that an update of an earlier run has succeeded: %s; %s", console.Some(names), next)
-	return w.giveUpWait(ctx, addresses, f)
+	return w.endWait(ctx, addresses, f)
 }

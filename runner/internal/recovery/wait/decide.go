@@ -11,7 +11,7 @@ type runKind int
 const (
 	resumedApply runKind = iota // it resumes the approved plan that has the update
 	otherApply                  // it has another approval, or none
-	warnedApply                 // as otherApply, after the update has stopped a run or its wait was given up
+	warnedApply                 // as otherApply, once the update was given up
 )
 
 // facts is all that decides about such an update.
@@ -65,8 +65,7 @@ func decide(f facts) decision {
 	return warn
 }
 
-// holdsUpRun reports whether the update may make the run wait or stop. Only a resumed apply is held up for good,
-// because a controller may have nobody to answer.
+// holdsUpRun reports whether the update may make the run wait or stop.
 func (f facts) holdsUpRun() bool {
 	return f.run == resumedApply || (f.run == otherApply && f.stage.WasCutOff() && f.reliedOn)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
@@ -23,8 +24,10 @@ func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 	timedOut := errors.Is(err, errWaitedTooLong) || errors.Is(err, failure.ErrDeadline)
 	isHopeless := errors.Is(err, errRolloutFailed) || errors.Is(err, errUnreadable)
 	switch {
-	case err != nil && (timedOut || isHopeless || failure.ByCtrlC(w.Steps.Stop)):
+	case err != nil && failure.ByCtrlC(w.Steps.Stop):
 		return w.giveUpWait(ctx, addresses, err)
+	case timedOut || isHopeless:
+		return w.endWait(ctx, addresses, err)
 	case err != nil && w.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
 		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
 	}
@@ -32,7 +35,7 @@ func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 	return err
 }
 
-// noteAwaited records that the run now waits for these updates, and for no others. A timeout or a cancel gives up
+// noteAwaited records that the run now waits for these updates, and for no others. A timeout or a cancel affects
 // only these, so an update that has settled meanwhile can still stop the next run.
 func (w *Waiter) noteAwaited(ctx context.Context, addresses []string) {
 	w.record(ctx, func(r *approval.Ledger) {
@@ -46,6 +49,46 @@ func (w *Waiter) noteAwaited(ctx context.Context, addresses []string) {
 			}
 		}
 	})
+}
+
+// keepsAskingAbout reports whether only a person may give up the update at an address. A resumed apply gives up its own,
+// because that helps only the apply of a new plan: the same command stops again.
+func (w *Waiter) keepsAskingAbout(at string) bool {
+	_, isOwn := w.resumed[at]
+	return w.KeepAsking && !isOwn
+}
+
+// endWait records that these updates have ended the run with err, and adds the ways on to err.
+func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) error {
+	var asked, givenUp []string
+	for _, at := range addresses {
+		if w.keepsAskingAbout(at) {
+			asked = append(asked, at)
+		} else {
+			givenUp = append(givenUp, at)
+		}
+	}
+	if len(givenUp) > 0 {
+		err = w.giveUpWait(ctx, givenUp, err)
+	}
+	if len(asked) == 0 {
+		return err
+	}
+	w.record(ctx, func(r *approval.Ledger) {
+		for _, at := range asked {
+			r.NoteHeldUp(at, w.ExpectPlan)
+		}
+	})
+	return withAdvice(err, "a repeat does not get past that until it is settled: to go on without it, run `"+w.dismissal(asked)+"`, or approve another plan that has changes")
+}
+
+// dismissal returns the command that takes these addresses off the record.
+func (w *Waiter) dismissal(addresses []string) string {
+	command := w.Command()
+	for _, at := range addresses {
+		command += " --dismiss " + shell.Quote(at)
+	}
+	return command
 }
 
 // giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It

@@ -131,8 +131,15 @@ func (l *lookout) examineUpdate(ctx context.Context, s *openStep, changed []stri
 		}
 		l.graph = &g
 	}
-	s.reliedOn = s.isReliedOn(changed, *l.graph)
+	isAnswered := len(changed) > 0 && l.hasNewApproval(s.address) // nobody has to approve a plan without changes
+	s.reliedOn = !isAnswered && s.isReliedOn(changed, *l.graph)
 	return nil
+}
+
+// hasNewApproval reports whether the run applies only what a person approves after the update has held up an apply.
+func (l *lookout) hasNewApproval(at string) bool {
+	update := l.Resumption.CutOff()[at]
+	return update.IsAnsweredBy(l.ExpectPlan) || (update.HeldUp != "" && l.AwaitsApproval)
 }
 
 // missingStep returns the later step that an update may lack, or nil.

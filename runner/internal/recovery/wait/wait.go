@@ -42,10 +42,15 @@ type Waiter struct {
 	// Op is the operation of the run, and ExpectPlan the hash that approves it, if any.
 	Op         naming.Op
 	ExpectPlan string
+	// AwaitsApproval is true if the run asks a person before it applies a plan with changes.
+	AwaitsApproval bool
 	// KeepAsking is true if somebody can answer. What has stopped a run then stops the next one too.
 	KeepAsking bool
+	// Command returns the command with which a person answers.
+	Command func() string
 
-	workloads map[string]*workload // that this run has waited for, by address
+	resumed   map[string]resume.Step // the open steps of the plan that this run resumes, by address
+	workloads map[string]*workload   // that this run has waited for, by address
 }
 
 func (w *Waiter) resumesApply() bool {
