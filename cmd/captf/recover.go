@@ -25,7 +25,7 @@ func (a *app) newRecoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover STACK", Short: "Show what killed runs have left outside the state; give an import ID, or dismiss it",
 		Long: `Show the journal: what runs have created, or may have, that is in no saved state. The next apply or destroy recovers
-from it. --dismiss also forgets an update that was cut off. This command never changes the state or a resource.`,
+from it. --dismiss also forgets an update or an action that was cut off. This command never changes the state or a resource.`,
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if file != "" {
@@ -55,7 +55,7 @@ from it. --dismiss also forgets an update that was cut off. This command never c
 	out.listFlags(c)
 	c.Flags().StringVar(&file, "file", "", "the journal of a run with --local or --rescue-dir, instead of STACK")
 	c.Flags().StringArrayVar(&edits.imports, "import", nil, "ADDRESS=ID by which the next apply or destroy imports it; repeatable")
-	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this ADDRESS, because its object does not exist or is taken care of, or its update was checked; repeatable")
+	c.Flags().StringArrayVar(&edits.dismiss, "dismiss", nil, "forget this ADDRESS, because its object does not exist or is taken care of, or its update or this action was checked; repeatable")
 	c.Flags().BoolVar(&edits.dismissUnknown, "dismiss-unknown", false, "forget every address whose status is unknown")
 	return c
 }
@@ -103,15 +103,15 @@ func (e *recoverEdits) apply(j *journal.Journal) (notInJournal []string, err err
 	return notInJournal, nil
 }
 
-// checkCutOff returns an error unless each address has a cut-off update.
+// checkCutOff returns an error unless each address has a cut-off update, or is a cut-off action.
 func checkCutOff(ctx context.Context, updates updateRecord, addresses []string) error {
 	record, err := updates.read(ctx)
 	if err != nil {
 		return err
 	}
 	for _, address := range addresses {
-		if _, isCutOff := record.CutOff[address]; !isCutOff {
-			return cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record; nothing was changed", address)
+		if !record.Has(address) {
+			return cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record, nor such an action; nothing was changed", address)
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// updateRecord has the cut-off updates of one state.
+// updateRecord has the cut-off updates and actions of one state.
 type updateRecord interface {
 	read(context.Context) (approval.Ledger, error)
 	dismiss(ctx context.Context, addresses []string) error

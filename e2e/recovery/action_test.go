@@ -46,8 +46,13 @@ resource "terraform_data" "a" {
 	if o.Code != result.ExitRetry || !strings.Contains(o.LastLine(), "; action.local_command.slow has not ended") {
 		t.Fatalf("want an interruption that names only the slow action\n%s", o)
 	}
-	s.Must(t, result.ExitPerson, "apply", approved...)
+	s.Must(t, result.ExitPerson, "apply", append(approved, "--keep-asking")...)
+	for _, flags := range [][]string{{"--keep-asking"}, nil} {
+		if o := s.Must(t, result.ExitPerson, "apply", flags...); !strings.Contains(o.LastLine(), ": action.local_command.slow (of terraform_data.a);") {
+			t.Errorf("want a question about only the slow action\n%s", o)
+		}
+	}
 	if o := s.Must(t, 0, "apply"); *o.Result.Changes != (result.Changes{}) {
-		t.Errorf("want that an unapproved repeat replaces nothing, and skips the action\n%s", o)
+		t.Errorf("want that a run which nobody can answer stops only once, and replaces nothing\n%s", o)
 	}
 }

@@ -27,6 +27,14 @@ type Event struct {
 	State      json.RawMessage    `json:"state"` // only in an emergency dump; never printed
 	Tofu       string             `json:"tofu"`  // version of OpenTofu, in the first line
 	Terraform  string             `json:"terraform"`
+	// Invocation is set in a planned_action_invocation or action_* line.
+	Invocation Invocation `json:"-"`
+}
+
+// Invocation is a Terraform action that the change of a resource triggers.
+type Invocation struct {
+	Action, Resource string // their addresses
+	Event            string // such as BeforeUpdate or AfterCreate
 }
 
 // Hook is the content of an apply_*, refresh_*, provision_* or action_* line. In the last, Action is the address
@@ -36,6 +44,8 @@ type Hook struct {
 	Action   string   `json:"action"`
 	Elapsed  float64  `json:"elapsed_seconds"`
 	IDValue  string   `json:"id_value"`
+	// OnFailure is Halt, Taint or Continue in an action_* line of Terraform 1.16 or later.
+	OnFailure string `json:"-"`
 }
 
 // Change is the content of a planned_change or resource_drift line.
@@ -154,17 +164,46 @@ func parseEvent(line []byte) (e Event, ok bool) {
 	if err := json.Unmarshal(line, &e); err != nil && (e.Message == "" || !errors.As(err, new(*json.UnmarshalTypeError))) {
 		return Event{}, false
 	}
-	if e.Hook != nil && strings.HasPrefix(e.Type, "action_") {
-		e.Hook.Action = actionAddress(line)
+	switch {
+	case e.Hook != nil && strings.HasPrefix(e.Type, "action_"):
+		e.Invocation, e.Hook.OnFailure = invocationOfHook(line)
+		e.Hook.Action = e.Invocation.Action
+	case e.Type == "planned_action_invocation":
+		e.Invocation = plannedInvocation(line)
 	}
 	return e, e.Message != "" || e.Type != "" || e.Diagnostic != nil
 }
 
-// actionAddress returns the Terraform action that an action_* line is about.
-func actionAddress(line []byte) string {
-	var e struct{ Hook struct{ Action Resource } }
-	_ = json.Unmarshal(line, &e) // without the address, the line still counts
-	return e.Hook.Action.Addr
+// invocationOfHook returns what an action_* line is about.
+func invocationOfHook(line []byte) (_ Invocation, onFailure string) {
+	var e struct {
+		Hook struct {
+			Action    Resource
+			Lifecycle struct {
+				Resource  Resource
+				Event     string `json:"trigger_event"`
+				OnFailure string `json:"on_failure"`
+			}
+		}
+	}
+	_ = json.Unmarshal(line, &e) // without the addresses, the line still counts
+	trigger := e.Hook.Lifecycle
+	return Invocation{e.Hook.Action.Addr, trigger.Resource.Addr, trigger.Event}, strings.TrimPrefix(trigger.OnFailure, "ActionOnFailure")
+}
+
+// plannedInvocation returns what a planned_action_invocation line announces.
+func plannedInvocation(line []byte) Invocation {
+	var e struct {
+		Invocation struct {
+			Action  Resource `json:"action_addr"`
+			Trigger struct {
+				Resource Resource `json:"triggering_resource"`
+				Event    string   `json:"triggering_event"`
+			} `json:"lifecycle_trigger"`
+		}
+	}
+	_ = json.Unmarshal(line, &e) // as above
+	return Invocation{e.Invocation.Action.Addr, e.Invocation.Trigger.Resource.Addr, e.Invocation.Trigger.Event}
 }
 
 // startOfEvent returns an event for a line that was too long to be kept whole. The event has only

@@ -185,3 +185,20 @@ func TestAnswersCountBeyondTheErrorsThatAreKept(t *testing.T) {
 		t.Errorf("unanswered (-want +got):\n%s", diff)
 	}
 }
+
+// The first two lines are Terraform 1.15.5's, and the third is from a build of its main branch. Each lacks the fields that repeat an address.
+func TestLinesOfAnActionNameItsInvocation(t *testing.T) {
+	const resource, action = `{"addr":"terraform_data.db"}`, `{"addr":"action.local_command.backup"}`
+	const hook = `"hook":{"action":` + action + `,"lifecycle":{"resource":` + resource + `,"trigger_index":0,"actions_index":0,"trigger_event":"BeforeUpdate"`
+	want := Invocation{Action: "action.local_command.backup", Resource: "terraform_data.db", Event: "BeforeUpdate"}
+	for _, tt := range []struct{ fields, onFailure string }{
+		{`"type":"planned_action_invocation","invocation":{"action_addr":` + action + `,"lifecycle_trigger":{"triggering_resource":` + resource + `,"triggering_event":"BeforeUpdate"}}`, ""},
+		{`"type":"action_start",` + hook + `}}`, ""},
+		{`"type":"action_errored",` + hook + `,"on_failure":"ActionOnFailureTaint"}}`, "Taint"},
+	} {
+		e, ok := parseEvent([]byte(`{"@level":"info","@message":"m",` + tt.fields + `}`))
+		if !ok || e.Invocation != want || (e.Hook != nil && e.Hook.OnFailure != tt.onFailure) {
+			t.Errorf("%s gives %+v with the hook %+v", tt.fields, e.Invocation, e.Hook)
+		}
+	}
+}

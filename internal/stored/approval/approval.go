@@ -24,6 +24,9 @@ type Ledger struct {
 	// CutOff has the updates that were not seen to succeed, by address, also those of applies without an approval.
 	// They stay until an apply succeeds, and longer if they are [Update.InDoubt].
 	CutOff map[string]Update `json:"cutOff,omitempty"`
+	// Actions has the Terraform actions whose change has begun, and that were not seen to end. One that has failed
+	// stays until a run has ended with that. They are lost if an older program writes the record.
+	Actions []Action `json:"actions,omitempty"`
 }
 
 // Apply is an approved apply or destroy that has begun. It may take several runs.
@@ -69,7 +72,7 @@ func shortened(hash string) string { return fmt.Sprintf("%.16s", digits(hash)) }
 
 // Clone returns a record whose fields, and whose last apply's fields, can be set without changing r.
 func (r *Ledger) Clone() Ledger {
-	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff)}
+	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff), Actions: slices.Clone(r.Actions)}
 	if r.Last != nil {
 		clone.Last = new(*r.Last)
 	}

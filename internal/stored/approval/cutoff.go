@@ -106,11 +106,20 @@ func (r *Ledger) NoteReported(at string) {
 	}
 }
 
-// Dismiss forgets the updates at these addresses.
-func (r *Ledger) Dismiss(addresses ...string) {
+// Has reports whether an update or an action with this address is on record.
+func (r *Ledger) Has(at string) bool {
+	_, isCutOff := r.CutOff[at]
+	return isCutOff || slices.ContainsFunc(r.Actions, func(a Action) bool { return a.Action == at })
+}
+
+// Dismiss forgets the updates and the actions with these addresses, and reports whether there were any.
+func (r *Ledger) Dismiss(addresses ...string) (dismissed bool) {
+	dismissed = slices.ContainsFunc(addresses, r.Has)
 	for _, at := range addresses {
 		delete(r.CutOff, at)
 	}
+	r.Actions = slices.DeleteFunc(r.Actions, func(a Action) bool { return slices.Contains(addresses, a.Action) })
+	return dismissed
 }
 
 // Updates returns the sorted addresses of the cut-off updates that match.

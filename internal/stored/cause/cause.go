@@ -37,11 +37,12 @@ const (
 	Unconfirmed Kind = "unconfirmed"  // its change was cut off, and nothing shows that this has succeeded
 	Unsent      Kind = "unsent"       // the state has a value for its Attribute that may never have been sent
 	StaleSecret Kind = "stale-secret" // its Attribute keeps a secret that Source makes anew
+	Action      Kind = "action"       // it is a Terraform action that was not seen to succeed, and that no plan invokes again
 )
 
-var kinds = []Kind{Question, LostSecret, HalfMade, HelmPending, Busy, Deleting, Stuck, RanOnce, Unconfirmed, Unsent, StaleSecret}
+var kinds = []Kind{Question, LostSecret, HalfMade, HelmPending, Busy, Deleting, Stuck, RanOnce, Unconfirmed, Unsent, StaleSecret, Action}
 
-// Object is one resource instance.
+// Object is one resource instance, or an action.
 type Object struct {
 	Kind    Kind   `json:"kind"`
 	Address string `json:"address"`

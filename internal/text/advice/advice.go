@@ -31,6 +31,8 @@ func Describe(o cause.Object) string {
 		return "the new " + o.Attribute + " of " + o.Address + " may never have been sent"
 	case cause.StaleSecret:
 		return o.Address + " keeps its old " + o.Attribute + ", although " + o.Source + " is made again"
+	case cause.Action:
+		return o.Address + " was cut off or has failed, and no plan invokes it again"
 	}
 	return ""
 }

@@ -46,7 +46,7 @@ func (o *Operation) CloseHandover(ctx context.Context) {
 // watchHazards records the worst that a kill during c could leave. It does so before c starts, because a pod that
 // has lost the API server goes on working. Call end once c has run and been cleaned up after; stored is true if the
 // backend has the last state that c wrote.
-func (o *Operation) watchHazards(ctx context.Context, c *step.Command, invoked *actions) (end func(out step.Outcome, stored bool), err error) {
+func (o *Operation) watchHazards(ctx context.Context, c *step.Command) (end func(out step.Outcome, stored bool), err error) {
 	if o.Handover == nil || !c.Changes {
 		return func(step.Outcome, bool) {}, nil
 	}
@@ -63,7 +63,7 @@ func (o *Operation) watchHazards(ctx context.Context, c *step.Command, invoked *
 		o.handover.SaveFailed = allSaved && !stopped && rescue.OnlySaveFailed(out)
 		mayHaveFewerHazards := allSaved && stopped && !isRecorded
 		if mayHaveFewerHazards || o.handover.SaveFailed {
-			o.handover.Hazards = h.afterStop().WithActions(h.name(invoked.unfinished()))
+			o.handover.Hazards = h.afterStop().WithActions(h.name(unfinishedActions(c.Actions)))
 			o.saveHandover(ctx) // if that fails, the earlier record assumes the worst
 		}
 	}

@@ -45,11 +45,12 @@ type Operation struct {
 	helmUnlocked []string             // the releases whose locks this run has released
 	misreported  *misreportedUpgrades // nil unless the run plans for the second time
 
-	approved     plan.Summary // of the saved plan that is applied
-	started      time.Time    // of the first command after the recovery
-	givenReplace []string     // the values of --replace, which the rest of a plan may not need
-	noPush       bool         // the backup to restore is encrypted, so the runner has written it
-	warned       bool         // of the size of the state
+	approved     plan.Summary         // of the saved plan that is applied
+	invocations  []runtime.Invocation // of that plan
+	started      time.Time            // of the first command after the recovery
+	givenReplace []string             // the values of --replace, which the rest of a plan may not need
+	noPush       bool                 // the backup to restore is encrypted, so the runner has written it
+	warned       bool                 // of the size of the state
 }
 
 // Recover deals with what killed runs have left, once it is this run's turn.
@@ -148,9 +149,9 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 		env, remove := o.Root.RelativeDataDir()
 		defer remove()
 		c.Override = slices.Concat(c.Override, env)
+		o.Steps.FollowActions(&c, o.invocations, o.Destroys())
 	}
-	invoked := o.watchActions(&c)
-	settled, err := o.watchHazards(ctx, &c, invoked)
+	settled, err := o.watchHazards(ctx, &c)
 	if err != nil {
 		return step.Outcome{}, err
 	}
@@ -158,13 +159,13 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	watched := o.Resumption.Watch(ctx, &c)
 	out, err := o.Runtime.Run(ctx, c)
 	ending := o.cleanUp(ctx, out)
-	err = invoked.orCutOff(o.Steps.Stop, c.Name, err)
+	err = orCutOff(o.Steps.Stop, c, err)
 	recorded(out, ending)
 	watched(out, err == nil, ending.Stored())
 	settled(out, ending.Stored())
 	o.Waits.WarnOfFailedUpdates(out)
-	if c.Changes && out.Failure != nil {
-		o.Waits.Reported(ctx, out.Failure)
+	if c.Changes {
+		o.Waits.NoteEnd(ctx, out)
 	}
 	if err != nil || out.TooLarge() {
 		return out, err

@@ -67,7 +67,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	return f, class
 }
 
-// failureBeforeStop returns the failure of the changes that had failed before the stop, or nil if there are none. A runtime
+// failureBeforeStop returns the failure of the changes and actions that had failed before the stop, or nil if there are none. A runtime
 // prints its errors at its end, so one that was pressed or killed has printed none.
 func (o Outcome) failureBeforeStop() *failure.Error {
 	var names []string
@@ -78,6 +78,7 @@ func (o Outcome) failureBeforeStop() *failure.Error {
 			f.Resources = append(f.Resources, result.ErrorResource{Address: c.Address, Summary: "its " + c.Action + " has failed"})
 		}
 	}
+	names = append(names, ActionNames(o.Actions.Progress().Failed)...)
 	if len(names) == 0 {
 		return nil
 	}

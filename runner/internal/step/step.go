@@ -65,6 +65,8 @@ type Command struct {
 	OwnLock func(id string)
 	// Receipts, if not nil, returns those that the command's creates have got so far.
 	Receipts func() []journal.Receipt
+	// Actions is nil unless [Runner.FollowActions] has set it.
+	Actions *Actions
 }
 
 // RunFunc runs a command, and cleans up if it fails.

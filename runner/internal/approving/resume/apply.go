@@ -206,7 +206,7 @@ func (t *Tracker) succeed(ctx context.Context, last approval.Progress) error {
 		if r.Last == nil || r.Last.Run != t.run {
 			return nil
 		}
-		r.NoteUpdates(last.Resources)
+		t.noteCutOff(r, last.Resources)
 		r.Last.Succeeded = true
 		r.Last.Progress = approval.Progress{}
 		if !t.Once && !t.replaces {

@@ -3,6 +3,7 @@ package resume
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
@@ -17,11 +18,30 @@ import (
 // CutOff returns [approval.Ledger.CutOff].
 func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
 
-// EditCutOff stores an edit of the cut-off updates. It makes no request if that changes nothing.
+// Actions returns [approval.Ledger.Actions].
+func (t *Tracker) Actions() []approval.Action { return t.record.Actions }
+
+// StoredActions returns invocations as the record has them.
+func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Action) {
+	for _, i := range slices.Concat(invocations...) {
+		actions = append(actions, approval.Action(i))
+	}
+	return actions
+}
+
+// noteCutOff brings the cut-off updates and actions up to date with the command that is being watched.
+func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
+	r.NoteUpdates(steps)
+	actions := t.actions.Progress()
+	r.DropActions(StoredActions(actions.Ended))
+	r.AddActions(StoredActions(actions.Due, actions.Failed))
+}
+
+// EditCutOff stores an edit of the cut-off updates and actions. It makes no request if that changes nothing.
 func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) error {
 	edited := t.record.Clone()
 	edit(&edited)
-	if maps.Equal(edited.CutOff, t.record.CutOff) {
+	if maps.Equal(edited.CutOff, t.record.CutOff) && slices.Equal(edited.Actions, t.record.Actions) {
 		return nil
 	}
 	return t.update(ctx, func(r *approval.Ledger) error {
@@ -30,9 +50,10 @@ func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) e
 	})
 }
 
-// watchUpdates is [Tracker.Watch] for a command without an approval, which records only its open updates.
+// watchUpdates is [Tracker.Watch] for a command without an approval, which records only its open updates and actions.
 func (t *Tracker) watchUpdates(ctx context.Context, c *step.Command) (end func(out step.Outcome, succeeded, stored bool)) {
 	w := newWatcher(nil, nil)
+	t.watchActions(c, w)
 	earlier := t.record.CutOff
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 		if !e.ChangesResource() {
@@ -48,7 +69,7 @@ func (t *Tracker) watchUpdates(ctx context.Context, c *step.Command) (end func(o
 	var warning sync.Once
 	write := func() (retry bool) {
 		steps := w.progress(false).Resources
-		err := t.EditCutOff(ctx, func(r *approval.Ledger) { r.NoteUpdates(steps) })
+		err := t.EditCutOff(ctx, func(r *approval.Ledger) { t.noteCutOff(r, steps) })
 		if err == nil {
 			return false
 		}
@@ -65,8 +86,15 @@ func (t *Tracker) watchUpdates(ctx context.Context, c *step.Command) (end func(o
 	}
 }
 
+func (t *Tracker) watchActions(c *step.Command, w *watcher) {
+	t.actions = c.Actions
+	if c.Actions != nil {
+		c.Actions.OnNews = w.writeSoon
+	}
+}
+
 func (t *Tracker) warnOfUnrecorded(err error) {
-	t.Steps.Console.Warn("the open updates could not be recorded: if one is cut off, the next apply may not wait for it", "error", err)
+	t.Steps.Console.Warn("the open updates and actions could not be recorded: if one is cut off, the next apply may not notice", "error", err)
 }
 
 // hasGivenUp reports whether an update of the unfinished apply has stopped a run, or has outlasted a wait.

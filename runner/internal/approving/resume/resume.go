@@ -6,7 +6,7 @@
 //     recovery with the same root, or if something else has written the state (this file).
 //  4. A run with the same hash asks package remainder whether its plan is what is left, and goes on with step 2.
 //
-// An apply without an approval records only its open updates (cutoff.go).
+// An apply without an approval records only its open updates and actions (cutoff.go).
 package resume
 
 import (
@@ -49,6 +49,7 @@ type Tracker struct {
 	run     string // [approval.Apply.Run], once this run has begun to apply
 	scope   string // [approval.Apply.Scope] of this run
 	stored  *storedPlan
+	actions *step.Actions // of the last command that has changed resources
 	// replaces is true for a run with --replace. Its plan may look the same after its apply, so its hash stays used.
 	replaces bool
 	// recovers is true once a recovery has begun, which has waited for a free lock.

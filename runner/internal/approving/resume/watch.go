@@ -106,6 +106,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 		return t.watchUpdates(ctx, c)
 	}
 	w := newWatcher(t.record.Last.Progress.Resources, t.Revisions)
+	t.watchActions(c, w)
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 		if e.ChangesResource() || e.Provisions() {
 			w.see(e, t.Steps.CutOff(e))
@@ -147,7 +148,7 @@ func (t *Tracker) writeEnd(ctx context.Context, w *watcher, out step.Outcome, su
 
 func (t *Tracker) writeProgress(ctx context.Context, progress approval.Progress) error {
 	return t.update(ctx, func(r *approval.Ledger) error {
-		r.NoteUpdates(progress.Resources) // also after a cancel has ended the approval
+		t.noteCutOff(r, progress.Resources) // also after a cancel has ended the approval
 		if !r.Last.Unfinished() {
 			return nil
 		}

@@ -95,6 +95,16 @@ func (r *Runtime) plan(out *step.Outcome) {
 			rc.Change.After.(map[string]any)[name] = json.RawMessage(value)
 		}
 	}
+	shown.ActionInvocations = slices.DeleteFunc(shown.ActionInvocations, func(a *tfjson.ActionInvocation) bool {
+		return !slices.Contains(r.Pending, a.LifecycleActionTrigger.TriggeringResourceAddress)
+	})
+	for _, a := range shown.ActionInvocations {
+		trigger := a.LifecycleActionTrigger
+		planned := runtime.Invocation{Action: a.Address, Resource: trigger.TriggeringResourceAddress, Event: trigger.ActionTriggerEvent}
+		for _, watch := range out.Watch {
+			watch(runtime.Event{Type: step.PlannedAction, Invocation: planned}, out.Output)
+		}
+	}
 	text, err := json.Marshal(shown)
 	must(r.TB, err)
 	must(r.TB, os.WriteFile(r.PlanFile, text, 0o600))

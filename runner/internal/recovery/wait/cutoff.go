@@ -19,13 +19,16 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// AwaitCutOff deals with the updates and deletes that were cut off. It returns an error unless the run may plan and go on.
+// AwaitCutOff deals with the updates, deletes and actions that were cut off. It returns an error unless the run may plan and go on.
 func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
 	if w.Op != naming.Plan && w.Op != naming.Apply && w.Op != naming.Destroy {
 		return nil
 	}
 	w.warnOfUnsent()
 	if err := w.reportFailedUpdates(ctx, run); err != nil {
+		return err
+	}
+	if err := w.stopForActions(ctx, run); err != nil {
 		return err
 	}
 	steps, err := w.openSteps(ctx)

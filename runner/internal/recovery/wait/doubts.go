@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // recordingWait runs a wait for the cut-off updates that [Waiter.noteAwaited] has last named, and records how it ends.
@@ -156,6 +157,9 @@ func (w *Waiter) Converged(ctx context.Context) {
 	if len(w.Steps.Args.Targets) == 0 {
 		w.record(ctx, func(r *approval.Ledger) {
 			maps.DeleteFunc(r.CutOff, func(_ string, u approval.Update) bool { return !u.InDoubt() })
+			if w.Op == naming.Destroy { // their resources are gone
+				r.Actions = nil
+			}
 		})
 	}
 	w.ForgetRemoved(ctx)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -37,22 +38,40 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 	for _, at := range failed {
 		f.Resources = append(f.Resources, result.ErrorResource{Address: at, Summary: "its update has failed in an earlier run"})
 	}
-	w.Reported(ctx, f)
+	w.record(ctx, func(r *approval.Ledger) { noteReported(r, f) })
 	return f
 }
 
-// Reported notes that the run ends with this failure. Any exit code but 1 does not count, because it says that a repeat,
-// or the rescue of a state, is all that is needed.
-func (w *Waiter) Reported(ctx context.Context, f *failure.Error) {
-	ending := result.Result{Error: &result.Error{Kind: f.Kind, Reason: f.Reason}}
-	if ending.ExitCode() != result.ExitFailed {
+// NoteEnd takes off the record what the end of a command that changes resources has settled.
+func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome) {
+	if out.Output == nil {
 		return
 	}
+	actions := out.Actions.Progress()
+	isReported := out.Failure != nil && exitsAsFailed(out.Failure)
+	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded() && len(out.Abandoned()) == 0
 	w.record(ctx, func(r *approval.Ledger) {
-		for _, failed := range f.Resources {
-			r.NoteReported(failed.Address)
+		if isReported {
+			noteReported(r, out.Failure)
+			r.DropActions(resume.StoredActions(actions.Failed))
+		}
+		if wasUndisturbed && (isReported || out.Failure == nil) { // the runtime itself has chosen to skip these
+			r.DropActions(resume.StoredActions(actions.Due, actions.Failed))
 		}
 	})
+}
+
+// exitsAsFailed reports whether a failure gives exit code 1. The other codes say that a repeat, or the rescue of a state,
+// is all that is needed, so they report no failure of a resource.
+func exitsAsFailed(f *failure.Error) bool {
+	ending := result.Result{Error: &result.Error{Kind: f.Kind, Reason: f.Reason}}
+	return ending.ExitCode() == result.ExitFailed
+}
+
+func noteReported(r *approval.Ledger, f *failure.Error) {
+	for _, failed := range f.Resources {
+		r.NoteReported(failed.Address)
+	}
 }
 
 // preview makes the plan that the run is about to carry out, and applies nothing.

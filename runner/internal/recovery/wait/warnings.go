@@ -75,6 +75,7 @@ func (w *Waiter) Notes() (notes string) {
 	cutOff, unsent := w.unfinishedUpdates()
 	add(cutOffText, cutOff)
 	add(unsentText, unsent)
+	add(actionsText, describe(w.Resumption.Actions()))
 	return notes
 }
 

@@ -1,0 +1,116 @@
+package step
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// Actions follows the Terraform actions of one command. Terraform exits with 0 if a stop cuts one off, and no later
+// plan invokes it again if the change that has triggered it is in the state. It is safe for concurrent use.
+type Actions struct {
+	// OnNews, if not nil, is called when [ActionProgress.Due] may have changed. It must not block.
+	OnNews func()
+
+	stop *runtime.Stop
+	// destroys is true for a destroy, which turns the errors of its actions into warnings.
+	destroys bool
+
+	mu      sync.Mutex
+	left    []runtime.Invocation // those that have not ended
+	open    []runtime.Invocation // those of left that have begun
+	ended   []runtime.Invocation
+	failed  []runtime.Invocation // those of ended that make the command fail
+	changed map[string]bool      // the resources whose change has begun
+}
+
+// FollowActions makes c follow its actions. planned has those of a saved plan. Any other apply announces its own.
+func (r *Runner) FollowActions(c *Command, planned []runtime.Invocation, destroys bool) {
+	a := &Actions{stop: r.Stop, destroys: destroys, left: slices.Clone(planned), changed: map[string]bool{}}
+	c.Actions = a
+	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
+		if a.see(e) && a.OnNews != nil {
+			a.OnNews()
+		}
+	})
+}
+
+func (a *Actions) see(e runtime.Event) (isNews bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	i := e.Invocation
+	switch {
+	case e.ChangesResource() && len(a.left) > 0:
+		at := e.Hook.Resource.Addr
+		a.changed[at] = true
+		return e.Starts() && slices.ContainsFunc(a.left, func(i runtime.Invocation) bool { return i.Resource == at })
+	case e.Type == PlannedAction:
+		a.left = append(a.left, i)
+	case e.Type == "action_start":
+		a.open = append(a.open, i)
+	case e.Type == "action_complete":
+		a.end(i)
+		return true
+	case e.Type == actionErrored && e.Hook != nil && a.stop.Cause() == nil: // after a stop it counts as cut off
+		a.end(i)
+		if !a.destroys && e.Hook.OnFailure != "Continue" {
+			a.failed = append(a.failed, i)
+		}
+		return true
+	}
+	return false
+}
+
+// PlannedAction is the type of the event with which a plan announces an action.
+const PlannedAction = "planned_action_invocation"
+
+const actionErrored = "action_errored"
+
+func (a *Actions) end(i runtime.Invocation) {
+	a.left = withoutOne(a.left, i)
+	a.open = withoutOne(a.open, i)
+	a.ended = append(a.ended, i)
+}
+
+// withoutOne removes only one, because a trigger may list the same action twice.
+func withoutOne(all []runtime.Invocation, i runtime.Invocation) []runtime.Invocation {
+	if at := slices.Index(all, i); at >= 0 {
+		return slices.Delete(all, at, at+1)
+	}
+	return all
+}
+
+// ActionProgress says how far the actions of a command have got.
+type ActionProgress struct {
+	// Open has those that have begun and not ended, and Due those whose change has begun and that have not ended.
+	Open, Due []runtime.Invocation
+	// Failed has those that had failed before any stop, and Ended all that have ended, in whichever way.
+	Failed, Ended []runtime.Invocation
+	// HasMore is true if a resource has changed, and an action has not ended.
+	HasMore bool
+}
+
+// Progress returns what is known now. a may be nil.
+func (a *Actions) Progress() (p ActionProgress) {
+	if a == nil {
+		return p
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	p.Open = slices.Clone(a.open)
+	p.Failed = slices.Clone(a.failed)
+	p.Due = slices.DeleteFunc(slices.Clone(a.left), func(i runtime.Invocation) bool { return !a.changed[i.Resource] })
+	p.Ended = slices.Clone(a.ended)
+	p.HasMore = len(a.left) > 0 && len(a.changed) > 0
+	return p
+}
+
+// ActionNames returns the sorted addresses of the actions, each once.
+func ActionNames(invocations []runtime.Invocation) (names []string) {
+	for _, i := range invocations {
+		names = append(names, i.Action)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
