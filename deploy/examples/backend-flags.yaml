@@ -41,6 +41,7 @@ spec:
           args:
             - --op=apply
             - --root=/src
+            - --pass-env=TF_VAR_*
             # The state is the Secret tfstate-default-by-hand. Do not change the suffix or the labels while it exists.
             - --backend-config=secret_suffix=by-hand
             - --backend-config=namespace=$(NAMESPACE)

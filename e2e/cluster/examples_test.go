@@ -3,12 +3,16 @@
 package cluster
 
 import (
+	"context"
+	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
@@ -34,6 +38,49 @@ func TestExamples(t *testing.T) {
 	s.captfSays(t, "output demo", "hello from a Job")
 	s.captfSays(t, "lock show demo", "Free")
 	s.captfSays(t, "state pull demo", `"terraform_data"`)
+
+	s.kubectl(t, "patch", "configmap", "demo-root", "--type=merge", `--patch={"data": {"more.tf": "resource terraform_data more {}"}}`)
+	s.kubectl(t, "create", "job", "drifted", "--from=cronjob/demo-drift")
+	s.wantFailedByPolicy(t, "drifted", result.ExitDrift, 1)
+}
+
+func TestExampleRunsAsAnyUserAndPassesVariables(t *testing.T) {
+	t.Parallel()
+	s := newSubject(t, "opentofu")
+	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+`
+variable "name" { default = "nobody" }
+output "name" { value = var.name }`)
+	s.succeeds(t, s.applyExample(t, "demo-apply", func(job *batchv1.JobSpec) {
+		job.Template.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: new(int64(1000680000))}
+		job.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "TF_VAR_name", Value: "from the pod"}}
+	}))
+	s.captfSays(t, "output demo", "from the pod")
+}
+
+// No test can aim a stop at the runner's first milliseconds, so a shell stands in for the runner.
+func TestExampleRetriesExitCode2OnlyAfterAnEviction(t *testing.T) {
+	t.Parallel()
+	s := newSubject(t, "opentofu")
+	s.kubectl(t, "apply", "-f", deploy(t, "examples", "root.yaml"))
+	job := s.applyExample(t, "evicted", func(job *batchv1.JobSpec) {
+		s.withData(&job.Template.Spec)
+		runner := &job.Template.Spec.Containers[0]
+		runner.Command = []string{"sh", "-c", "cd " + dataDir + "; [ -e began ] && exit 2; trap 'exit 2' TERM; : >began; while sleep 0.2; do :; done"}
+		runner.Args = nil
+	})
+	poll(t, "the first pod", func(context.Context) (bool, error) { return s.made("began"), nil })
+	s.evictPod(t, job)
+	s.wantFailedByPolicy(t, job.Name, result.ExitUsage, 2)
+}
+
+// wantFailedByPolicy waits until a Job has failed for this exit code, and checks how many pods it has had.
+func (s *subject) wantFailedByPolicy(t *testing.T, job string, code, pods int) {
+	t.Helper()
+	s.kubectl(t, "wait", "--for=condition=failed", "--timeout="+limit.String(), "job/"+job)
+	why := s.kubectl(t, "get", "job", job, "-o", `jsonpath={.status.conditions[?(@.type=="Failed")].message}`)
+	if got := len(s.pods.of(job)); got != pods || !strings.Contains(why, fmt.Sprint("exit code ", code)) {
+		t.Errorf("%s has failed after %d pods, want %d and exit code %d: %s", job, got, pods, code, why)
+	}
 }
 
 // What the tests show of the Job then holds for the CronJob too.
@@ -42,8 +89,10 @@ func TestExamplesAreOne(t *testing.T) {
 	readExample(t, "drift-cronjob", &nightly)
 	want := exampleJob(t, "apply")
 	setFlag(want, "--op=drift")
+	args := want.Spec.Template.Spec.Containers[0].Args
+	args[slices.Index(args, "--on-unknown=stop")] = "--fail-on-drift"
 	if diff := cmp.Diff(want.Spec, nightly.Spec.JobTemplate.Spec); diff != "" {
-		t.Errorf("the Jobs differ in more than --op (-apply.yaml +drift-cronjob.yaml):\n%s", diff)
+		t.Errorf("the Jobs differ in more than their operation (-apply.yaml +drift-cronjob.yaml):\n%s", diff)
 	}
 }
 

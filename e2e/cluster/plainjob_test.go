@@ -87,6 +87,9 @@ func fromMirror(job *batchv1.JobSpec) {
 	job.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "SSL_CERT_FILE", Value: "/src/ca"}, {Name: "CAPTF_CLI_CONFIG", Value: "/src/cli.tfrc"}}
 }
 
+// defaultGrace leaves a pod Kubernetes' 30 s to stop.
+func defaultGrace(job *batchv1.JobSpec) { job.Template.Spec.TerminationGracePeriodSeconds = nil }
+
 func TestPlainJobFinishesAfterAKill(t *testing.T) {
 	t.Parallel()
 	s := newRollout(t)
@@ -100,7 +103,7 @@ func TestPlainJobFinishesAfterAKill(t *testing.T) {
 func TestPlainJobFinishesAfterAnEviction(t *testing.T) {
 	t.Parallel()
 	s := newRollout(t)
-	job := s.applyExample(t, "demo-apply", fromMirror, func(job *batchv1.JobSpec) {
+	job := s.applyExample(t, "demo-apply", fromMirror, defaultGrace, func(job *batchv1.JobSpec) {
 		runner := &job.Template.Spec.Containers[0]
 		runner.Args = append(runner.Args, "--var=seconds=60") // the rollout outlasts the grace period
 	})

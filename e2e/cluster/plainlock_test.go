@@ -146,7 +146,7 @@ func TestEvictedPlainJobStopsWithinItsGracePeriod(t *testing.T) {
 	t.Parallel()
 	g := gated{newLauncher(t, "opentofu")}
 	g.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+root)
-	job := g.applyExample(t, "deaf", g.once("--var=second=5m", "--var=stubborn=true"), func(job *batchv1.JobSpec) {
+	job := g.applyExample(t, "deaf", g.once("--var=second=5m", "--var=stubborn=true"), defaultGrace, func(job *batchv1.JobSpec) {
 		job.Template.Spec.Containers[0].Image = "localhost/captf-example-mirror-opentofu:dev"
 	})
 	g.awaitJournal(t, "probe_file.second")
