@@ -137,7 +137,10 @@ func TestCancelOfAJobWithoutAPod(t *testing.T) {
 
 // realProviders returns a network mirror with these providers of HashiCorp.
 func realProviders(t *testing.T, names ...string) http.Handler {
-	mirror := tools.ReleasedProviders(t)
+	return serveMirror(t, tools.ReleasedProviders(t), names...)
+}
+
+func serveMirror(t *testing.T, mirror string, names ...string) http.Handler {
 	mux := http.NewServeMux()
 	for _, name := range names {
 		source := "registry.opentofu.org/hashicorp/" + name

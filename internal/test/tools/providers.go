@@ -60,6 +60,12 @@ func ReleasedProviders(tb testing.TB) string {
 	return releasedMirror(tb, "providers")
 }
 
+// ReleasedClouds is [Clouds] with the packages as they are released, for a pod.
+func ReleasedClouds(tb testing.TB) string {
+	tb.Helper()
+	return releasedMirror(tb, "clouds")
+}
+
 func releasedMirror(tb testing.TB, name string) string {
 	tb.Helper()
 	mirror, err := filepath.EvalSymlinks(built(tb, name))
