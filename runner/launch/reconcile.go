@@ -31,7 +31,7 @@ type Spec struct {
 	Schedule Schedule
 	// Variables and VariablesFrom give the root's variables values, and a change makes an apply due.
 	// While a source is missing nothing starts, except a deletion that does not need it. Sources are
-	// read again every [SourceInterval].
+	// read again every [SourceInterval]. No apply starts while a rendered [Root] lacks one of the names in Declared.
 	Variables     map[string]json.RawMessage
 	VariablesFrom []VariableSource
 	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
@@ -97,6 +97,7 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 		return spec.status(p.report, notStarted(p.seen, p.report, err)), err
 	}
 	status := p.status(ctx)
+	p.warnOfUndeclared(ctx)
 	if status.Decision.Reason == reasonReaders {
 		// A foreground deletion has collected the Secret, and the destroy of a reader may need it.
 		err = s.writeOutputs(ctx, p.Clients, p.seen, vars.Outputs{KeepExisting: true})

@@ -23,6 +23,8 @@ type resolved struct {
 	Spec
 	values     vars.Values
 	inputsHash string
+	// undeclared is not nil if the module would not get one of the values.
+	undeclared error
 	// lacksOrphanMarker is true if the object is being deleted and has no orphan marker.
 	lacksOrphanMarker bool
 }
@@ -92,7 +94,7 @@ func (s Spec) with(values vars.Values) resolved {
 	}
 	s.Schedule.outward = s.Schedule.outward || strings.Contains(strings.Join(t.Vars, " "), "..")
 	hash, _ := state.Inputs{Image: t.Image, Inputs: hashed, Variables: flags}.Hash() // cannot fail for strings
-	return resolved{Spec: s, values: values, inputsHash: hash}
+	return resolved{Spec: s, values: values, inputsHash: hash, undeclared: s.checkDeclared()}
 }
 
 // nextStep asks the schedule what is due.
@@ -111,6 +113,10 @@ func (r resolved) nextStep(o Observed) nextStep {
 	}
 	step := s.nextStep(o, r.inputsHash)
 	step.missing = missing
+	if r.undeclared != nil && !s.Paused && !s.Deleting && !step.applied {
+		step.Desired.Paused = true
+		step.missing = r.undeclared
+	}
 	return step
 }
 

@@ -1,0 +1,58 @@
+//go:build integration
+
+package launch
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/test/jobtest"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+func (m *managed) render(declared ...string) {
+	files, err := Root{Declared: declared}.Files()
+	m.must(err)
+	m.spec.Files = files
+}
+
+func TestNoApplyStartsWithAnUndeclaredVariable(t *testing.T) {
+	m := manage(t)
+	m.spec.Variables = map[string]json.RawMessage{"size": []byte("3")}
+	m.render("other")
+	m.comesTo(ReasonNoVariables)
+	m.shows(ConditionReady, "False WaitingForVariables: does not pass size to the module")
+	m.shows(ConditionReady, "False WaitingForVariables: Root.Declared")
+	m.wantJobs(0)
+
+	m.render("size")
+	m.run(naming.Apply, jobtest.Succeeded)
+	m.comesTo(ReasonDone)
+	m.render()
+	m.comesTo(ReasonNoVariables)
+	m.spec.Schedule.Deleting = true
+	m.starts(naming.Destroy)
+}
+
+func TestObjectThatWasAppliedWithAnUndeclaredVariableStaysReady(t *testing.T) {
+	m := manage(t)
+	m.spec.Variables = map[string]json.RawMessage{"size": []byte("3")}
+	m.render()
+	asReleased, err := m.launcher.resolve(t.Context(), m.spec)
+	m.must(err)
+	asReleased.undeclared = nil
+	p, err := m.launcher.passes(t.Context(), m.object.id, asReleased)
+	m.must(err)
+	m.end(m.getJob(p.report.Created), jobtest.Succeeded)
+
+	m.comesTo(ReasonDone)
+	m.comesTo(ReasonDone)
+	m.shows(ConditionReady, "True Applied")
+	if got := m.events()[string(eventUndeclared)]; got != 1 {
+		t.Errorf("%d events, want one", got)
+	}
+	m.spec.Schedule.DriftEvery = time.Minute
+	m.ahead = time.Hour
+	m.starts(naming.Drift)
+}
