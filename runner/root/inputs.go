@@ -37,19 +37,7 @@ func (in *Inputs) Add(f VarFile) error {
 }
 
 func (f VarFile) attributes() (hcl.Attributes, error) {
-	if len(f.Content) > hclfile.MaxSize || hclfile.TooDeep(f.Content) {
-		return nil, fmt.Errorf("%s: %w", f.Name, hclfile.ErrTooLarge)
-	}
-	body, diags := hclfile.Parse(f.Content, f.Name)
-	if diags.HasErrors() {
-		return nil, hclfile.SyntaxError(f.Name, diags)
-	}
-	attributes, diags := body.JustAttributes()
-	if diags.HasErrors() {
-		diags[0].Summary = "Unexpected block" // without its name, which may be part of a value
-		return nil, hclfile.SyntaxError(f.Name, diags)
-	}
-	return attributes, nil
+	return hclfile.Attributes(f.Content, f.Name, false)
 }
 
 // members does without HCL's parser, which takes too much memory for the files that controllers

@@ -78,8 +78,12 @@ func TooDeep(src []byte) bool {
 
 // Parse returns the body of a file, or as much of it as is valid.
 func Parse(src []byte, name string) (hcl.Body, hcl.Diagnostics) {
+	return parse(src, name, IsJSON(name))
+}
+
+func parse(src []byte, name string, isJSON bool) (hcl.Body, hcl.Diagnostics) {
 	parser := func() (*hcl.File, hcl.Diagnostics) { return hclsyntax.ParseConfig(src, name, hcl.InitialPos) }
-	if IsJSON(name) {
+	if isJSON {
 		parser = func() (*hcl.File, hcl.Diagnostics) { return json.Parse(src, name) }
 	}
 	f, diags := parser()
@@ -87,6 +91,26 @@ func Parse(src []byte, name string) (hcl.Body, hcl.Diagnostics) {
 		return hcl.EmptyBody(), diags
 	}
 	return f.Body, diags
+}
+
+// Attributes returns those of a file that may have nothing else, such as a variable file. An error names the line, and
+// has no value.
+func Attributes(src []byte, name string, isJSON bool) (hcl.Attributes, error) {
+	if len(src) > MaxSize || TooDeep(src) {
+		return nil, fmt.Errorf("%s: %w", name, ErrTooLarge)
+	}
+	body, diags := parse(src, name, isJSON)
+	if diags.HasErrors() {
+		return nil, SyntaxError(name, diags)
+	}
+	attributes, diags := body.JustAttributes()
+	if !diags.HasErrors() {
+		return attributes, nil
+	}
+	if !isJSON {
+		diags[0].Summary = "Unexpected block" // without its name, which may be part of a value
+	}
+	return nil, SyntaxError(name, diags)
 }
 
 // SyntaxError leaves out the detail of the first error, which may quote the source.

@@ -4,21 +4,18 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2/hclparse"
-	"github.com/zclconf/go-cty/cty"
-	ctyjson "github.com/zclconf/go-cty/cty/json"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typedv1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/options/backendconfig"
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/options/setting"
 	"github.com/captf/captf-runner/internal/state/barestate"
@@ -28,61 +25,23 @@ import (
 
 // backendSettings returns the KEY=VALUE pairs of --backend-config. As for init, the last value counts.
 func (o *Options) backendSettings() (pairs []string, err error) {
-	settings := map[string]string{}
-	for _, arg := range o.backendConfig {
-		key, value, isPair := strings.Cut(arg, "=")
-		if isPair {
-			settings[strings.TrimSpace(key)] = value
-			continue
-		}
-		if err := readSettings(arg, settings); err != nil {
-			return nil, unread("--backend-config", err)
-		}
+	settings, err := backendconfig.Read(o.backendConfig)
+	if err != nil {
+		return nil, unread("--backend-config", err)
 	}
-	for _, key := range slices.Sorted(maps.Keys(settings)) {
+	settings = backendconfig.Effective(settings)
+	slices.SortFunc(settings, func(a, b backendconfig.Setting) int { return cmp.Compare(a.Key, b.Key) })
+	for _, s := range settings {
 		switch {
-		case setting.Exposes(key, settings[key]):
+		case setting.Exposes(s.Key, s.Value):
 			return nil, cmdline.Usagef("--backend-config: %s has a credential, which everybody who may read the Job would see: "+
-				"put it into %s in a Secret, and name that with --env-from-secret", key, runflag.BackendConfig.Env())
-		case slices.Contains(setting.Placing, key):
-			return nil, cmdline.Usagef("--backend-config: %s is taken for the stack's Secrets: set it in the backend block", key)
+				"put it into %s in a Secret, and name that with --env-from-secret", s.Key, runflag.BackendConfig.Env())
+		case slices.Contains(setting.Placing, s.Key):
+			return nil, cmdline.Usagef("--backend-config: %s is taken for the stack's Secrets: set it in the backend block", s.Key)
 		}
-		pairs = append(pairs, key+"="+settings[key])
+		pairs = append(pairs, s.String())
 	}
 	return pairs, nil
-}
-
-// readSettings adds the settings in a backend file, which has the syntax of a variable file.
-func readSettings(path string, settings map[string]string) error {
-	files, err := splitFile(path)
-	if err != nil {
-		return err
-	}
-	for key, file := range files {
-		parser := hclparse.NewParser()
-		parse := parser.ParseHCL
-		if strings.HasSuffix(file.Name, ".json") {
-			parse = parser.ParseJSON
-		}
-		parsed, diags := parse(file.Content, path)
-		if diags.HasErrors() {
-			return fmt.Errorf("%s: %s cannot be read", path, key)
-		}
-		attributes, _ := parsed.Body.JustAttributes()
-		value, diags := attributes[key].Expr.Value(nil)
-		switch {
-		case diags.HasErrors():
-			return fmt.Errorf("%s: %s is not a constant", path, key)
-		case value.IsNull():
-			return fmt.Errorf("%s: %s is null: leave it out", path, key)
-		case value.Type() == cty.String:
-			settings[key] = value.AsString()
-		default:
-			text, _ := ctyjson.SimpleJSONValue{Value: value}.MarshalJSON() // which is also HCL
-			settings[key] = string(text)
-		}
-	}
-	return nil
 }
 
 // checkShell refuses to run in another state than the user's shell would. in has the defaults.

@@ -1,0 +1,107 @@
+// Package backendconfig reads the values of --backend-config as init does: each is key=value, or a file of settings.
+package backendconfig
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
+	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// Setting is one setting of a backend.
+type Setting struct {
+	Key, Value string
+	// FromFile is true if a file has the setting. Nobody has then chosen to show its value.
+	FromFile bool
+	// IsJSON is true if Value is the JSON of something other than a string, which is also valid HCL.
+	IsJSON bool
+}
+
+// String returns the setting as key=value.
+func (s Setting) String() string { return s.Key + "=" + s.Value }
+
+// Read returns the settings in the order in which they are given, so a key may occur more than once. An error has no value.
+func Read(args []string) ([]Setting, error) {
+	var all []Setting
+	for i, arg := range args {
+		key, value, isPair := strings.Cut(arg, "=")
+		key = strings.TrimSpace(key)
+		if isPair && key == "" {
+			return nil, fmt.Errorf("setting %d of %d is not of the form key=value", i+1, len(args))
+		}
+		if isPair {
+			all = append(all, Setting{Key: key, Value: value})
+			continue
+		}
+		content, err := textfile.ReadFile(arg, hclfile.MaxSize)
+		if unread, ok := errors.AsType[*fs.PathError](err); ok { // what names no file may be a password
+			return nil, fmt.Errorf("setting %d of %d is neither key=value nor a file that can be read: %w", i+1, len(args), unread.Err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		settings, err := parse(arg, content)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, settings...)
+	}
+	return all, nil
+}
+
+// Effective returns the settings that no later one overrides.
+func Effective(all []Setting) []Setting {
+	var kept []Setting
+	for _, s := range all {
+		kept = slices.DeleteFunc(kept, func(earlier Setting) bool { return earlier.Key == s.Key })
+		kept = append(kept, s)
+	}
+	return kept
+}
+
+// parse returns the settings of a file, which has the syntax of a variable file, sorted by their keys.
+func parse(path string, content []byte) ([]Setting, error) {
+	// A heredoc would keep each CR, and needs a line ending after its last line.
+	content = append(bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n")), '\n')
+	attributes, err := hclfile.Attributes(content, path, hclfile.IsJSON(root.VarFile{Name: path, Content: content}.Ext()))
+	if err != nil {
+		return nil, err
+	}
+	var settings []Setting
+	for _, key := range slices.Sorted(maps.Keys(attributes)) {
+		setting, err := settingOf(attributes[key])
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", path, attributes[key].Range.Start.Line, err)
+		}
+		settings = append(settings, setting)
+	}
+	return settings, nil
+}
+
+func settingOf(a *hcl.Attribute) (Setting, error) {
+	value, diags := a.Expr.Value(nil)
+	switch {
+	case diags.HasErrors():
+		return Setting{}, errors.New("the value is not a constant: put text in double quotes")
+	case value.IsNull():
+		return Setting{}, errors.New("the value is null: leave the setting out")
+	case value.Type() == cty.String:
+		return Setting{Key: a.Name, Value: value.AsString(), FromFile: true}, nil
+	}
+	text, err := ctyjson.SimpleJSONValue{Value: value}.MarshalJSON()
+	if err != nil {
+		return Setting{}, errors.New("the value is not one that a backend takes")
+	}
+	return Setting{Key: a.Name, Value: string(text), FromFile: true, IsJSON: true}, nil
+}
