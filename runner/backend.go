@@ -2,6 +2,8 @@ package runner
 
 import (
 	"context"
+	"errors"
+	"path/filepath"
 	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -11,68 +13,89 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-func (s *setup) parseBackend(kind string, config []string) (*backend.Settings, error) {
-	return backend.Parse(kind, config, func(name string) string { return input.Getenv(s.host.Environ, name) })
-}
-
-// readBackend reads the settings as far as they do not depend on the root.
-func readBackend(s *setup, o Options) (err error) {
-	config := o.BackendConfig
-	if o.OwnBackend {
-		config, _ = backend.Split(config)
+// readBackend returns what the flags and the environment say about the state. Until the root is read, the run's
+// settings are what follows from that alone.
+func readBackend(s *setup, o Options) (from backend.Sources, err error) {
+	from = backend.Sources{
+		Kind: o.Backend, OwnBackend: o.OwnBackend, Workspace: o.Workspace, Environ: s.host.Environ, PodNamespace: s.plain.process.Namespace(),
 	}
-	s.settings, err = s.parseBackend(o.Backend, config)
-	if err == nil && o.OwnBackend && s.settings.Values["secret_suffix"] == "" {
-		return failure.Usagef("--own-backend needs the object's Secrets: name them with --backend-config secret_suffix=SUFFIX")
+	if o.Stack != "" {
+		from.Stack, err = backend.NewStack(o.Stack, from.PodNamespace)
+		if err != nil {
+			return from, err
+		}
+		s.plain.stack = from.Stack
 	}
-	return err
-}
-
-// declareBackend chooses the backend, now that the root is known, and then calls [backend.Settings.Declare].
-func declareBackend(ctx context.Context, s *setup, o Options) (added bool, err error) {
-	block := s.root.Module.Backend
-	err = s.chooseBackend(o)
-	if err == nil && s.plain.stack != nil {
-		err = s.plain.stack.CheckBlock(block, s.dir.Root)
-	}
-	if err == nil {
-		err = s.settings.Select(o.Workspace, input.Getenv(s.host.Environ, "TF_WORKSPACE"), s.own != nil, s.dir)
-	}
+	from.Given, err = backend.ReadGiven(o.BackendConfig, s.getenv("HOME"))
 	if err != nil {
-		return false, err
+		return from, err
 	}
-	overrides := s.settings.Overrides(block, s.dir.Root)
-	added, err = s.settings.Declare(s.root.Module, s.dir)
-	if err == nil && overrides {
-		err = ownbackend.OverrideSuffix(ctx, s.settings, block.File, o.OwnBackend && !o.DryRun && o.Op != naming.Restore, s.dir, s.steps)
+	choice, err := backend.Choose(from)
+	if err == nil {
+		s.settings = choice.State
 	}
-	return added, err
+	return from, err
 }
 
-// chooseBackend reads the settings again for --own-backend, where they depend on the root's backend block.
-func (s *setup) chooseBackend(o Options) (err error) {
-	if !o.OwnBackend {
+// chooseState sets the state of the run, now that the root is read. Nothing changes it afterwards.
+func chooseState(ctx context.Context, s *setup, o Options, from backend.Sources) error {
+	from.Module = s.root.Module
+	from.Dir = s.dir
+	choice, err := backend.Choose(from)
+	if err != nil {
+		return err
+	}
+	byFlags := s.settings
+	s.settings = choice.State
+	if choice.Place != nil {
+		s.own = &ownbackend.Run{Place: choice.Place, Settings: s.settings, Request: &s.request, Dir: s.dir, Steps: s.steps}
+	}
+	s.namedByRoot = s.settings.String() != byFlags.String()
+	if s.namedByRoot {
+		if err := awaitNetwork(ctx, s, o); err != nil {
+			return err
+		}
+	}
+	if choice.FormerNamespace != "" && !o.DryRun {
+		if err := keepFormerNamespace(ctx, s, from, choice.FormerNamespace); err != nil {
+			return err
+		}
+	}
+	if !choice.OverridesSuffix {
+		return nil
+	}
+	return ownbackend.OverrideSuffix(ctx, s.settings, from.Module.Backend.File, o.OwnBackend && !o.DryRun && o.Op != naming.Restore, s.dir, s.steps)
+}
+
+// checkRestorable refuses to restore a state that is not in the Secrets whose backup the run was given.
+func (s *setup) checkRestorable() error {
+	if s.own == nil || s.request.Op != naming.Restore {
 		return nil
 	}
 	block := s.root.Module.Backend
-	if block == nil || block.Type == "kubernetes" {
-		s.settings, err = s.parseBackend(o.Backend, o.BackendConfig)
+	return failure.Usagef("root: %s declares backend %q, but a restore is for a state in Secrets: push the copy with the runtime", block.File, block.Type)
+}
+
+// confirmBackend follows init, before which not all settings of a backend are known. No other command may come first.
+func (s *setup) confirmBackend(ctx context.Context) error {
+	if s.recorder.Journal == nil && s.rescueDir != "" {
+		s.useJournalFile(filepath.Join(s.rescueDir, s.settings.Fingerprint(s.dir.Configured(), s.steps.Getenv)+".journal"))
+	}
+	err := s.settings.Confirm(s.root.Module, s.dir)
+	if errors.Is(err, backend.ErrNoWorkspace) {
+		return s.explainNoWorkspace(ctx, err)
+	}
+	if err != nil {
 		return err
 	}
-	if o.Op == naming.Restore {
-		return failure.Usagef("root: %s declares backend %q, but a restore is for a state in Secrets: push the copy with the runtime", block.File, block.Type)
-	}
-	_, others := backend.Split(o.BackendConfig)
-	place := s.settings
-	s.settings, err = s.parseBackend(block.Type, others)
-	s.settings.Inherit(s.host.Environ)
-	s.own = &ownbackend.Run{Place: place, Settings: s.settings, Request: &s.request, Dir: s.dir, Steps: s.steps}
-	return err
+	return s.checkListedWorkspace(ctx)
 }
+
+func (s *setup) getenv(name string) string { return input.Getenv(s.host.Environ, name) }
 
 // warnOfWithheld says which credentials of the backend the providers do not get.
 func (s *setup) warnOfWithheld() {
-	variables := s.settings.Withheld(func(name string) string { return input.Getenv(s.host.Environ, name) })
+	variables := s.settings.Withheld(s.getenv)
 	if len(variables) > 0 {
 		s.steps.Console.Warn("only the backend gets the credentials of --backend-config, so a provider may work in another account: " +
 			"if it is to use them too, set " + strings.Join(variables, ", "))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/backend"
 	httpbackend "github.com/captf/captf-runner/runner/internal/backend/http"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
@@ -28,10 +29,8 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if err := readOptions(s, &o); err != nil {
 		return err
 	}
-	if err := expandStack(s, &o); err != nil {
-		return err
-	}
-	if err := readBackend(s, o); err != nil {
+	from, err := readBackend(s, o)
+	if err != nil {
 		return err
 	}
 	if err := awaitNetwork(ctx, s, o); err != nil {
@@ -43,8 +42,17 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 	if err := refuseUnsafeResume(ctx, s, o); err != nil {
 		return err
 	}
+	rootErr := prepareConfig(ctx, s, o, from)
+	if rootErr == nil && s.namedByRoot {
+		if err := refuseUnsafeResume(ctx, s, o); err != nil {
+			return err
+		}
+	}
 	// The backend is connected even without a root, so that events can report what is wrong with the root.
-	if err := cmp.Or(prepareConfig(ctx, s, o), connect(s, o)); err != nil {
+	if err := cmp.Or(rootErr, connect(s, o)); err != nil {
+		return err
+	}
+	if err := s.checkWorkspaceInSecrets(ctx); err != nil {
 		return err
 	}
 	if err := findPod(ctx, s, o); err != nil {
@@ -58,7 +66,7 @@ func prepareJob(ctx context.Context, s *setup, o Options) (err error) {
 }
 
 // prepareConfig makes the root of --config or --root, with a backend block.
-func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
+func prepareConfig(ctx context.Context, s *setup, o Options, state backend.Sources) (err error) {
 	s.dir, err = claimer(s, o).Claim(ctx, o.Workdir)
 	if err != nil {
 		return err
@@ -79,8 +87,12 @@ func prepareConfig(ctx context.Context, s *setup, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	added, err := declareBackend(ctx, s, o)
-	if added && err == nil {
+	if err := cmp.Or(chooseState(ctx, s, o, state), s.checkRestorable()); err != nil {
+		return err
+	}
+	s.selection = s.ignoredSelection(o, cmp.Or(from.Origin(), o.Config))
+	added, err := s.settings.Declare(s.root.Module, s.dir)
+	if added {
 		s.steps.Console.Info(fmt.Sprintf("the root declares no backend: added %s, which declares backend %q", root.OverrideName, s.settings.Kind))
 	}
 	return err
@@ -143,8 +155,11 @@ type job struct{ *setup }
 func (j job) State() string                 { return j.settings.String() }
 func (job) Recovered(context.Context) error { return nil }
 
-// Doubt only warns: the environment of a pod may be set for something else.
+// Doubt only warns a run that may drop what is not harmless.
 func (j job) Doubt(err error) error {
+	if j.dropRule.IsStrict() {
+		return refusal(err)
+	}
 	j.steps.Console.Warn(err.Error())
 	return nil
 }

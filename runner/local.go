@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/local"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -118,7 +119,11 @@ func prepareModule(ctx context.Context, s *setup, o Options, p *local.Project) e
 		return failure.Usagef("%s declares backend %q: a local run would start from an empty state and create everything again; "+
 			"remove the block, or run without --local and with --backend-config", b.File, b.Type)
 	}
-	s.settings.Kind = "http"
+	choice, err := backend.Choose(backend.Sources{Kind: "http", Module: s.root.Module, Dir: s.dir})
+	if err != nil {
+		return err
+	}
+	s.settings = choice.State
 	_, err = s.settings.Declare(s.root.Module, s.dir)
 	return err
 }

@@ -18,7 +18,8 @@ import (
 // networkWait is how long a new pod may be without its network, as it is until the sidecar of a mesh has started.
 const networkWait = time.Minute
 
-// awaitNetwork returns once a pod gets any answer from the API server. It comes before a root is fetched from git.
+// awaitNetwork returns once a pod gets any answer from the API server. It comes before a root is fetched from git, and
+// again if only the root names the state.
 func awaitNetwork(ctx context.Context, s *setup, o Options) error {
 	inPod := input.Getenv(s.host.Environ, "KUBERNETES_SERVICE_HOST") != ""
 	if !inPod || o.DryRun {

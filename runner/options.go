@@ -46,9 +46,9 @@ type Options struct {
 
 	Stack         string   // name of a stack in the pod's namespace, which stands for the backend's settings
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
-	BackendConfig []string // key=value pairs
+	BackendConfig []string // key=value pairs, and files of settings
 	OwnBackend    bool     // a root with another backend keeps it, although BackendConfig names Secrets
-	Workspace     string   // of that backend; empty means default
+	Workspace     string   // of a backend other than kubernetes; empty means default
 	VarFiles      []string // files with variables, which override the root's own
 	Vars          []string // NAME=VALUE, or @FILE; each overrides VarFiles and those before it
 	HideVars      []string // names of variables of the root whose values are secret

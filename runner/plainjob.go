@@ -5,7 +5,6 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
@@ -18,23 +17,6 @@ type plainJob struct {
 	stack   *backend.Stack      // nil without --stack
 	pod     *locking.Pod        // nil without --unlock-stale
 	turn    *locking.Turn       // likewise; it is set by wire
-}
-
-// expandStack adds the settings that --stack stands for to those of --backend-config.
-func expandStack(s *setup, o *Options) (err error) {
-	if o.Stack == "" {
-		return nil
-	}
-	namespace := s.plain.process.Namespace()
-	if namespace == "" {
-		return failure.Usagef("--stack works in a pod with the token of a ServiceAccount: elsewhere, use captf launch, or name the state with --backend-config")
-	}
-	s.plain.stack, err = backend.NewStack(o.Stack, namespace)
-	if err != nil {
-		return err
-	}
-	o.BackendConfig, err = s.plain.stack.Complete(o.BackendConfig, func(name string) string { return input.Getenv(s.host.Environ, name) })
-	return err
 }
 
 // findPod reads the run's own pod, for --unlock-stale.

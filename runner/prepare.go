@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
@@ -19,7 +18,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
-	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -42,7 +40,7 @@ func readOptions(s *setup, o *Options) (err error) {
 		return err
 	}
 	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ)...)
-	if err := cmp.Or(o.checkOverlap(), o.checkCLIArgs(s.host.Environ)); err != nil {
+	if err := o.checkOverlap(); err != nil {
 		return err
 	}
 	usesModule := o.Local || (o.Root == "" && !source.LacksModule(o.Module))
@@ -76,15 +74,6 @@ func readOptions(s *setup, o *Options) (err error) {
 		}
 	}
 	return nil
-}
-
-// checkCLIArgs refuses a run that would change more than its environment asks for.
-func (o Options) checkCLIArgs(environ []string) error {
-	if o.Dialect == result.CAPTF { // its contract is to drop such variables
-		return nil
-	}
-	getenv := func(name string) string { return input.Getenv(environ, name) }
-	return refusal(passenv.CheckCLIArgs(getenv, o.Op, &o.Scope, o.ExpectPlan != "" || o.AwaitApproval > 0))
 }
 
 // checkOutputs checks that the rescue directory is writable. It creates the debug log so that only
@@ -160,7 +149,7 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	}
 	if s.request.StartsProviders() && o.Op != naming.Fetch {
 		s.terragrunt = o.terragruntUse()
-		if err := cmp.Or(s.root.CheckPassed(), s.root.CheckTerragrunt(s.terragrunt)); err != nil {
+		if err := cmp.Or(s.checkDropped(o), s.root.CheckPassed(), s.root.CheckTerragrunt(s.terragrunt)); err != nil {
 			return err
 		}
 	}

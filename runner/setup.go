@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
@@ -45,6 +45,9 @@ type setup struct {
 	dir         *workdir.Dir
 	root        *input.Root
 	settings    *backend.Settings
+	namedByRoot bool // the flags alone would name another state, or none
+	selection   selection
+	dropRule    passenv.Rule
 	backend     backend.Backend
 	own         *ownbackend.Run // nil unless the root keeps its own backend
 	plain       plainJob
@@ -131,14 +134,6 @@ func (s *setup) useJournal(store journal.Store, flags ...string) {
 func (s *setup) useJournalFile(path string) {
 	s.useJournal(journal.File(path), "--file", path)
 	s.resumption.ApprovalStores = resume.InFiles(strings.TrimSuffix(path, ".journal"))
-}
-
-// confirmBackend follows init, before which not all settings of a backend are known.
-func (s *setup) confirmBackend(context.Context) error {
-	if s.recorder.Journal == nil && s.rescueDir != "" {
-		s.useJournalFile(filepath.Join(s.rescueDir, s.settings.Fingerprint(s.dir.Configured(), s.steps.Getenv)+".journal"))
-	}
-	return s.settings.Confirm(s.root.Module, s.dir)
 }
 
 // stack returns a unique name for the run's state, after init. Two objects may name the same backend of their own.

@@ -33,8 +33,8 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.StringVar(&o.Workdir, "workdir", runner.DefaultWorkdir, "a writable `directory`")
 	f.StringVar(&o.Stack, "stack", "", "in a pod: the `name` of the stack, which stands for the backend's settings; it implies --unlock-stale")
 	f.StringVar(&o.Backend, "backend", "", "the `type` of the backend that --backend-config configures; inferred for kubernetes and http")
-	f.Var(&listFlag{values: &o.BackendConfig, adds: true}, "backend-config", "a `key=value` for init, in addition to those in CAPTF_BACKEND_CONFIG; repeatable")
-	f.StringVar(&o.Workspace, "workspace", "", "with --own-backend: the `name` of an existing workspace of the root's backend")
+	f.Var(&listFlag{values: &o.BackendConfig, adds: true}, "backend-config", "a `key=value` or a file of settings for init, in addition to those in CAPTF_BACKEND_CONFIG; repeatable")
+	f.StringVar(&o.Workspace, "workspace", "", "the `name` of an existing workspace, for any backend but kubernetes")
 	f.BoolVar(&o.OwnBackend, "own-backend", false, "a root that declares another backend than kubernetes keeps it, and the Secrets that --backend-config names get only its journal and the like")
 	vars := newList(&o.Vars)
 	f.Var(vars, "var", "`name=value` of a variable of the root; repeatable, and the last --var or --var-file wins")
@@ -198,7 +198,7 @@ func setFromEnv(f *flag.Flag, value string) error {
 // either, since a state may have been written under that name.
 var backendFileLine = lazyregexp.New(`(?m)^[ \t]*\w+([ \t]*=[ \t]*".*"[ \t]*\r?$|[ \t]+=[ \t]+[^\s{\[])`)
 
-var errBackendFile = errors.New(`it has a line of a backend file, such as key = "value": write key=value without spaces and quotes; ` +
+var errBackendFile = errors.New(`it has a line of a backend file, such as key = "value": write key=value without spaces and quotes, or name the file with --backend-config; ` +
 	`if they are meant as part of the value, give the settings as a JSON array of strings`)
 
 func elementsOf(value string) (elements []string, err error) {

@@ -17,7 +17,6 @@ type difference struct {
 }
 
 var intended = []difference{
-	{`environment/`, `\w+: output\.ambient\.value`, "TF_VAR_* in the container does not override the inputs"},
 	{`environment/`, `\w+: output\.(home|cwd)\.value`, "the runtime works, and has its HOME, in --workdir"},
 	{`module-path/`, `\w+: .*\.source$`, "path.module of a module with an absolute source is an absolute path in --workdir"},
 	{`scratch-file/`, `(replan|drift): verdict\.(Planned|Drifted)|drift: managed\.local_file`, "a file written into the root ends with the Job"},

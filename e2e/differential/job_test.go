@@ -30,7 +30,7 @@ func (j *job) run(op string, flags ...string) (*result.Result, verdict) {
 		module = "module"
 	}
 	args := []string{
-		"run", "--op", op, "--bin", j.release.Path, "--providers", tools.Providers(j.t),
+		"run", "--op", op, "--pass-env", "TF_VAR_*", "--bin", j.release.Path, "--providers", tools.Providers(j.t),
 		"--result", j.path("result.json"),
 	}
 	switch {

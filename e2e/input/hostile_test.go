@@ -157,7 +157,7 @@ data "probe_env" "seen" {}
 output "names" { value = data.probe_env.seen.names }
 `
 
-// TestHostileEnvironment runs an apply, a plan, a restore, and a destroy with a force-unlock, and
+// TestHostileEnvironment runs an apply, a plan, a restore, and a destroy with a force-unlock as a launcher's Job, and
 // looks for anything that a variable has redirected.
 func TestHostileEnvironment(t *testing.T) {
 	harness.OnEachBackend(t, func(t *testing.T, f *harness.Fixture) {
@@ -165,6 +165,7 @@ func TestHostileEnvironment(t *testing.T) {
 		tr := newTrap(t)
 		f.Write(t, "main.tf", envModule)
 		f.Env = append(f.Env, tr.environ()...)
+		f.Env = append(f.Env, "CAPTF_JOB_NAME=captf-prod-apply-a1-0123ab") // any other run refuses such variables
 		harness.Overwrite(t, filepath.Join(f.Dir, "plan.key"), strings.Repeat("k", 32))
 		calls := f.Record(t)
 		before := clusterObjects(t)

@@ -76,3 +76,15 @@ func TestOutputsOfOwnBackend(t *testing.T) {
 		}
 	}
 }
+
+func TestLaunchIntoAMissingWorkspace(t *testing.T) {
+	s := newSite(t, tools.EitherRuntime(t)[0])
+	s.onS3(t)
+	s.launch(t, 0, "apply")
+	s.kube.Object.Name = "staging"
+	s.Variables(t, map[string]string{"content": `"staging"`})
+	s.Env = append(s.Env, "CAPTF_WORKSPACE=staging")
+	s.launch(t, 2, "apply", "workspace new staging")
+	harness.WantFile(t, filepath.Join(s.Files, "first"), "one")
+	s.captf(t, 1, "state show OBJECT", "StateNotFound")
+}

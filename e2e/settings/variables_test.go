@@ -10,6 +10,7 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // Each source sets the variable of its own name, and those of the sources that override it.
@@ -160,8 +161,7 @@ func TestForceUnlockSeesVariables(t *testing.T) {
 func TestEncryptionFromEnvironment(t *testing.T) {
 	on(t, tofu, oneResource, func(t *testing.T, p project) {
 		p.Env = append(p.Env, "TF_ENCRYPTION="+strings.Replace(encryption, "PASSPHRASE", `"correct-horse-battery-staple"`, 1))
-		has(t, p.Must(t, 0, "apply").Stderr, "--pass-env TF_ENCRYPTION")
-		has(t, string(p.Backend.State(t)), "in-clear")
+		has(t, p.Must(t, result.ExitUsage, "apply").LastLine(), "--pass-env TF_ENCRYPTION")
 		lacks(t, p.Must(t, 0, "apply", "--pass-env", "TF_ENCRYPTION").Stderr, "TF_ENCRYPTION")
 		lacks(t, string(p.Backend.State(t)), "in-clear")
 	})
@@ -177,7 +177,7 @@ resource "random_id" "a" {
 `
 	on(t, newest, files, func(t *testing.T, p project) {
 		p.Env = append(p.Env, "HOME="+p.Dir, "TF_PLUGIN_CACHE_DIR="+p.Files,
-			"TF_WORKSPACE=barred", "TF_CLI_ARGS_apply=barred", "TF_HTTP_UPDATE_METHOD=barred", "TF_DATA_DIR=barred", "KUBE_CTX=passed")
+			"TF_WORKSPACE=barred", "TF_CLI_ARGS_apply=-out=barred", "TF_HTTP_UPDATE_METHOD=barred", "TF_DATA_DIR=barred", "KUBE_CTX=passed")
 		p.Must(t, 0, "apply", "--pass-env", "*")
 		seen, err := os.ReadFile(p.Dir + "/seen")
 		must(t, err)

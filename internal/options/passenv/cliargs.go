@@ -5,31 +5,68 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 // limitingFlags are the runtimes' flags that keep resources out of an operation.
 var limitingFlags = []string{"target", "target-file", "exclude", "exclude-file"}
 
-// CheckCLIArgs returns an error if TF_CLI_ARGS or the operation's own variable is meant to keep resources out of an
-// apply or a destroy. No runtime gets those variables, so the run would change the resources. A run may go on if it
-// has targets of its own, or if somebody reviews its plan.
-func CheckCLIArgs(getenv func(string) string, op naming.Op, scope *naming.Scope, reviewed bool) error {
-	changes := op == naming.Apply || op == naming.Destroy
-	if !changes || scope.Targeted() || reviewed {
+// The flags of init, plan, apply and destroy that change neither the state's place nor the plan's content.
+var (
+	harmlessSwitches = []string{
+		"auto-approve", "compact-warnings", "concise", "consolidate-errors", "consolidate-warnings", "detailed-exitcode", "get",
+		"ignore-remote-version", "input", "json", "lock", "no-color", "reconfigure", "show-sensitive", "upgrade",
+	}
+	harmlessWithValue = []string{"backup", "deprecation", "json-into", "lock-timeout", "lockfile", "out", "parallelism", "plugin-dir", "test-directory"}
+	// harmlessDefaults are harmless only if they are on, as they are by default.
+	harmlessDefaults = []string{"backend", "backend=true", "refresh", "refresh=true"}
+)
+
+// CheckCLIArgs returns an error unless the flags in TF_CLI_ARGS and its forms for single commands are harmless. No
+// runtime gets those variables. The one for plan counts too, because a script may have applied a saved plan.
+func (r Rule) CheckCLIArgs(getenv func(string) string) error {
+	if r.op == "" {
 		return nil
 	}
-	for _, variable := range []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + string(op)} {
-		for _, word := range shellWords(getenv(variable)) {
-			flag, _, _ := strings.Cut(word, "=")
-			if strings.HasPrefix(flag, "-") && slices.Contains(limitingFlags, strings.TrimLeft(flag, "-")) {
+	variables := []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + string(r.op)}
+	if r.IsStrict() {
+		variables = append(variables, "TF_CLI_ARGS_init", "TF_CLI_ARGS_plan")
+	}
+	for _, variable := range variables {
+		for _, flag := range harmfulFlags(shellWords(getenv(variable))) {
+			limits := slices.Contains(limitingFlags, strings.TrimLeft(flag, "-"))
+			switch {
+			case limits && !r.targeted:
 				return fmt.Errorf("%s has %s, but the runtime never gets that variable, so the %s would cover all resources: "+
-					"name the resources to change with --target, or unset the variable", variable, flag, op)
+					"name the resources to change with --target, or unset the variable", variable, flag, r.op)
+			case !limits && r.IsStrict():
+				return fmt.Errorf("%s has %s, but the runtime never gets that variable, so the %s could do something else than you mean: "+
+					"take it out of the variable, and use a flag such as --var, --var-file or --backend-config in its place", variable, flag, r.op)
 			}
 		}
 	}
 	return nil
+}
+
+// harmfulFlags returns the flags among words that are not known to be harmless, without their values.
+func harmfulFlags(words []string) (flags []string) {
+	valueFollows := false
+	for _, word := range words {
+		flag, _, hasValue := strings.Cut(word, "=")
+		name := strings.TrimLeft(flag, "-")
+		switch {
+		case valueFollows:
+			valueFollows = false
+		case name == flag: // it may be secret
+			flags = append(flags, "a word that is no flag")
+		case slices.Contains(harmlessSwitches, name), slices.Contains(harmlessDefaults, strings.TrimLeft(word, "-")):
+		case slices.Contains(harmlessWithValue, name):
+			valueFollows = !hasValue
+		default:
+			flags = append(flags, flag)
+			valueFollows = !hasValue && slices.Contains(limitingFlags, name)
+		}
+	}
+	return flags
 }
 
 // shellWords splits text at spaces, and removes quotes and backslashes as a shell does. It leaves out empty words.

@@ -1,15 +1,17 @@
 package passenv
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-func TestWhichCLIArgsAreRefused(t *testing.T) {
+func TestWhichCLIArgsLimitARun(t *testing.T) {
 	for value, want := range map[string]bool{
 		"-target=a.b":                    true,
 		"-no-color\n--exclude a.b":       true,
@@ -20,9 +22,55 @@ func TestWhichCLIArgsAreRefused(t *testing.T) {
 		"-var target=a.b -targets":       false,
 		`-var 'flags=x -target=a.b'`:     false,
 	} {
-		err := CheckCLIArgs(func(string) string { return value }, naming.Apply, nil, false)
+		rule := RuleFor(naming.Apply, nil, false)
+		rule.OnlyLimits = true
+		err := rule.CheckCLIArgs(func(string) string { return value })
 		if (err != nil) != want {
 			t.Errorf("%q: %v", value, err)
+		}
+	}
+}
+
+func TestOnlyHarmlessCLIArgsPass(t *testing.T) {
+	for value, named := range map[string]string{
+		"":                          "",
+		"-no-color --input=false":   "",
+		"-parallelism 5 -upgrade":   "",
+		"-refresh=true -lock=false": "",
+		"-target a.b -exclude=a.c":  "", // the run has targets of its own
+		"-refresh=false":            "-refresh",
+		"-auto-approve -invoke=a.b": "-invoke",
+		"-out=x -var hunter2=x":     "-var",
+		"-var-file=hunter2":         "-var-file",
+		"-policies=hunter2":         "-policies",
+		"-no-color hunter2":         "no flag",
+	} {
+		for _, variable := range []string{"TF_CLI_ARGS", "TF_CLI_ARGS_apply", "TF_CLI_ARGS_init", "TF_CLI_ARGS_plan"} {
+			err := RuleFor(naming.Apply, &naming.Scope{Targets: []string{"a.b"}}, false).Check(map[string]string{variable: value}, Use{})
+			text := fmt.Sprint(err)
+			if (err != nil) != (named != "") || err != nil && !strings.HasPrefix(text, variable+" has ") || !strings.Contains(text, named) || strings.Contains(text, "hunter2") {
+				t.Errorf("%s=%s: %v", variable, value, err)
+			}
+		}
+	}
+}
+
+func TestVariableOfTheBackendMattersUnlessASettingOverridesIt(t *testing.T) {
+	for _, row := range []struct {
+		variable, backend, settings string
+		refused                     bool
+	}{
+		{"KUBE_CONFIG_PATH", "kubernetes", "secret_suffix", true},
+		{"KUBE_CONFIG_PATH", "kubernetes", "config_path", false},
+		{"KUBE_CONFIG_PATH", "s3", "", false},
+		{"KUBE_CTX", "kubernetes", "config_path", true},
+		{"KUBE_CTX", "kubernetes", "in_cluster_config", false},
+		{"TF_HTTP_LOCK_ADDRESS", "http", "address", true},
+		{"TF_HTTP_LOCK_ADDRESS", "http", "address lock_address", false},
+	} {
+		err := RuleFor(naming.Destroy, nil, false).Check(map[string]string{row.variable: "x"}, Use{Backend: row.backend, Settings: strings.Fields(row.settings)})
+		if (err != nil) != row.refused {
+			t.Errorf("%+v: %v", row, err)
 		}
 	}
 }

@@ -19,11 +19,18 @@ import (
 // File is the name of such a state.
 const File = "terraform.tfstate"
 
+// workspaces is the folder that has the states of other workspaces than default.
+const workspaces = File + ".d"
+
+// OfWorkspace returns the path of the state of such a workspace.
+func OfWorkspace(root, workspace string) string {
+	return filepath.Join(root, workspaces, workspace, File)
+}
+
 // Find returns the first state of any workspace that may hold resources, or "" if there is none. That
 // of the preferred workspace comes first.
 func Find(root, preferred string) (string, error) {
-	workspaces := filepath.Join(root, File+".d")
-	entries, err := os.ReadDir(workspaces)
+	entries, err := os.ReadDir(filepath.Join(root, workspaces))
 	if err != nil && !absent(err) {
 		return "", err
 	}
@@ -33,7 +40,7 @@ func Find(root, preferred string) (string, error) {
 		if workspace.Name() == preferred {
 			at = 0
 		}
-		files = slices.Insert(files, at, filepath.Join(workspaces, workspace.Name(), File))
+		files = slices.Insert(files, at, OfWorkspace(root, workspace.Name()))
 	}
 	for _, path := range files {
 		if holds, err := HoldsResources(path); holds || err != nil {
@@ -52,8 +59,11 @@ func Workspace(root, path string) string {
 }
 
 // Selected returns the workspace that `workspace select` has left in a root, or "" if it has left none.
-func Selected(root string) string {
-	name, _ := os.ReadFile(filepath.Join(root, ".terraform", "environment"))
+func Selected(root string) string { return SelectedIn(filepath.Join(root, ".terraform")) }
+
+// SelectedIn is like [Selected], for the runtime's data directory.
+func SelectedIn(data string) string {
+	name, _ := os.ReadFile(filepath.Join(data, "environment"))
 	return strings.TrimSpace(string(name))
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,13 +42,15 @@ func TestDeclareBackend(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
-			b, err := Parse(tt.kind, tt.settings, os.Getenv)
-			if err != nil {
-				t.Fatal(err)
+			work := &workdir.Dir{Root: dir}
+			b, err := chosen(Sources{Kind: tt.kind, Module: tt.module, Dir: work}, tt.settings...)
+			added, kind := false, ""
+			if err == nil {
+				kind = b.Kind
+				added, err = b.Declare(tt.module, work)
 			}
-			added, err := b.Declare(tt.module, &workdir.Dir{Root: dir})
-			if tt.want != "" && b.Kind != tt.want || (tt.want == "") != (failure.ReasonOf(err) == result.ReasonUsage) {
-				t.Errorf("declared %q, err = %v, want %q", b.Kind, err, tt.want)
+			if kind != tt.want || (tt.want == "") != (failure.ReasonOf(err) == result.ReasonUsage) {
+				t.Errorf("declared %q, err = %v, want %q", kind, err, tt.want)
 			}
 			if _, err := os.Stat(filepath.Join(dir, root.OverrideName)); (err == nil) != tt.override || added != tt.override {
 				t.Errorf("override: %v, added: %t, want one: %v", err, added, tt.override)
@@ -70,13 +73,38 @@ func TestSettingsOfTheBlock(t *testing.T) {
 			"main.tf": "terraform {\nbackend \"kubernetes\" {\nsecret_suffix = \"a\"\nconfig_path = \"block\"\ninsecure = true\nlabels = { a = 1 }\n" + more + "\n}\n}\n",
 		})}
 		module, errScan := root.Scan(dir.Root)
-		s, errParse := Parse("", []string{"namespace=n", "config_path=flag"}, os.Getenv)
-		if _, err := s.Declare(module, dir); errors.Join(errScan, errParse, err) != nil {
-			t.Fatal(errScan, errParse, err)
+		s, err := chosen(Sources{Module: module, Dir: dir}, "namespace=n", "config_path=flag")
+		if err := errors.Join(errScan, err); err != nil {
+			t.Fatal(err)
 		}
 		want := map[string]string{"secret_suffix": "a", "namespace": "n", "config_path": "flag", "insecure": "true", "labels": `{"a":1}`}
 		if !maps.Equal(s.Values, want) || s.Incomplete != incomplete || len(s.Args) != 2 {
 			t.Errorf("with %q: %+v", more, s)
+		}
+	}
+}
+
+func TestNamespaceComesInTheRuntimesOrder(t *testing.T) {
+	for _, row := range []struct{ flag, block, variable, pod, want, former string }{
+		{"flag", `"block"`, "variable", "pod", "flag", ""},
+		{"", `"block"`, "variable", "pod", "block", "variable"},
+		{"", `"block"`, "", "pod", "block", "pod"},
+		{"", `"block"`, "", "", "block", ""},
+		{"", `"pod"`, "", "pod", "pod", ""},
+		{"", "var.namespace", "", "pod", "", "pod"},
+		{"", "null", "variable", "pod", "variable", ""},
+		{"", "null", "", "pod", "pod", ""},
+	} {
+		dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{"main.tf": "terraform {\nbackend \"kubernetes\" { namespace = " + row.block + " }\n}\n"})}
+		module, errScan := root.Scan(dir.Root)
+		from := Sources{Environ: []string{"KUBE_NAMESPACE=" + row.variable}, PodNamespace: row.pod, Module: module, Dir: dir}
+		got, err := Choose(from.InNamespace(row.flag))
+		if err := errors.Join(errScan, err); err != nil {
+			t.Fatal(err)
+		}
+		overridesBlock := slices.ContainsFunc(got.State.Args, func(arg string) bool { return arg != "namespace="+row.want || row.want == "" })
+		if got.State.Values["namespace"] != row.want || got.FormerNamespace != row.former || overridesBlock {
+			t.Errorf("%+v: got %+v, formerly in %q", row, got.State, got.FormerNamespace)
 		}
 	}
 }

@@ -6,19 +6,25 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/root"
 )
 
 // newBackend returns the settings for a root without a backend block. kind may be empty.
 func newBackend(kind string, config []string, namespace string) (*Settings, error) {
-	s, err := Parse(kind, config, func(name string) string {
-		return map[string]string{"KUBE_NAMESPACE": namespace, "HOME": "/home/ann"}[name]
-	})
-	if err == nil && s.Kind == "" {
-		err = s.become(s.infer())
+	unread := &root.Module{Broken: []string{"main.tf"}} // so that it needs no backend
+	return chosen(Sources{Kind: kind, PodNamespace: namespace, Module: unread, Dir: &workdir.Dir{}}, config...)
+}
+
+func chosen(from Sources, config ...string) (_ *Settings, err error) {
+	from.Given, err = ReadGiven(config, "/home/ann")
+	if err != nil {
+		return nil, err
 	}
-	return s, err
+	choice, err := Choose(from)
+	return choice.State, err
 }
 
 func TestNewBackend(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/options/backendconfig"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/root"
 )
 
 // otherAccess has the settings of the kubernetes backend that lead to a cluster in another way than the pod's account.
@@ -21,8 +21,11 @@ type Stack struct {
 	config []string // as --backend-config takes it
 }
 
-// NewStack returns the stack that captf starts under a plain name.
+// NewStack returns the stack that captf starts under a plain name. namespace is that of this pod, and empty outside a pod.
 func NewStack(name, namespace string) (*Stack, error) {
+	if namespace == "" {
+		return nil, failure.Usagef("--stack works in a pod with the token of a ServiceAccount: elsewhere, use captf launch, or name the state with --backend-config")
+	}
 	object := naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: name, Cluster: name}
 	config, err := naming.BackendConfig(object)
 	if err != nil {
@@ -31,34 +34,28 @@ func NewStack(name, namespace string) (*Stack, error) {
 	return &Stack{object, config}, nil
 }
 
-// Complete returns the stack's settings followed by the given ones, or an error if they contradict each other.
-func (s *Stack) Complete(given []string, getenv func(string) string) ([]string, error) {
-	if namespace := getenv("KUBE_NAMESPACE"); namespace != "" && namespace != s.Namespace {
+// complete returns the stack's settings followed by the given ones, or an error if they contradict each other.
+func (s *Stack) complete(given []backendconfig.Setting, kubeNamespace string) ([]backendconfig.Setting, error) {
+	if kubeNamespace != "" && kubeNamespace != s.Namespace {
 		return nil, s.contradiction("KUBE_NAMESPACE")
 	}
-	config := slices.Clone(s.config)
-	for _, pair := range given {
-		key, value, _ := strings.Cut(pair, "=")
-		key = strings.TrimSpace(key)
-		if s.contradicts(key, value) {
-			return nil, s.contradiction("--backend-config " + key)
+	config, err := backendconfig.Read(s.config)
+	for _, g := range given {
+		if s.contradicts(g.Key, g.Value) {
+			return nil, s.contradiction("--backend-config " + g.Key)
 		}
-		if !s.sets(key) {
-			config = append(config, pair)
+		if !s.sets(g.Key) {
+			config = append(config, g)
 		}
 	}
-	return config, nil
+	return config, err
 }
 
-// CheckBlock returns an error if the backend block of the root in dir names another state. The block may be nil.
-func (s *Stack) CheckBlock(block *root.Backend, dir string) error {
-	if block == nil || block.Type != "kubernetes" { // Declare judges the type
-		return nil
-	}
-	values, unknown := block.Settings(dir)
-	for _, key := range slices.Concat(slices.Sorted(maps.Keys(values)), unknown) {
-		if s.contradicts(key, values[key]) {
-			return s.contradiction(fmt.Sprintf("%s in the backend block of %s", key, block.File))
+// checkBlock returns an error if the root's backend block names another state.
+func (s *Stack) checkBlock(b block) error {
+	for _, key := range slices.Concat(slices.Sorted(maps.Keys(b.constants)), b.computed) {
+		if s.contradicts(key, b.constants[key]) {
+			return s.contradiction(fmt.Sprintf("%s in the backend block of %s", key, b.file))
 		}
 	}
 	return nil

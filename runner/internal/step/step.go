@@ -40,6 +40,8 @@ const (
 	Schema       = "providers-schema"
 	Query        = "query"
 	Lookup       = "lookup-plan"
+
+	WorkspaceList = "workspace-list"
 )
 
 // Command is a command of the runtime.

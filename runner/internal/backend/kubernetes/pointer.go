@@ -31,17 +31,34 @@ func (b *Backend) Place(ctx context.Context) (p Place, err error) {
 	if p.secret, err = b.state.Get(ctx, naming.StateSecret(b.suffix, 0)); err != nil {
 		return p, classified(err)
 	}
-	if p.secret != nil && p.secret.Data[state.DataKey] != nil {
-		chunk := state.Chunk{Name: p.secret.Name, Data: p.secret.Data[state.DataKey]}
-		sum, err := state.Source{Suffix: b.suffix, Chunks: []state.Chunk{chunk}}.Read()
-		p.pointer = errors.Is(err, state.Elsewhere)
-		if p.Inhabited = !p.pointer && (err != nil || sum.Resources+len(sum.Outputs) > 0); p.Inhabited || p.pointer {
-			return p, nil
-		}
+	p.Inhabited, p.pointer = b.contentOf(p.secret)
+	if p.Inhabited || p.pointer {
+		return p, nil
 	}
 	j, err := (&journal.Handle{Store: b.Journal()}).Read(ctx)
 	p.Inhabited = j.Pending()
 	return p, err
+}
+
+// contentOf reports whether the first Secret of a state, which may be nil, may have something in it, or is a pointer.
+func (b *Backend) contentOf(secret *kube.Secret) (nonEmpty, isPointer bool) {
+	if secret == nil || secret.Data[state.DataKey] == nil {
+		return false, false
+	}
+	chunk := state.Chunk{Name: naming.StateSecret(b.suffix, 0), Data: secret.Data[state.DataKey]}
+	sum, err := state.Source{Suffix: b.suffix, Chunks: []state.Chunk{chunk}}.Read()
+	isPointer = errors.Is(err, state.Elsewhere)
+	return !isPointer && (err != nil || sum.Resources+len(sum.Outputs) > 0), isPointer
+}
+
+// CheckNeverPointed is for a workspace that does not exist. It returns an error if the pointer names its location all the
+// same. Releases up to fbfa05a0 have then used the workspace that init selected in its place.
+func (b *Backend) CheckNeverPointed(p Place, location string, missing error) error {
+	if !p.pointer || p.secret.Annotations[naming.AnnotationLocation] != location {
+		return nil
+	}
+	return failure.Usagef("%w; earlier runs of this stack have used that one too, so do not create the workspace, or everything is created again: "+
+		"run `%s`, and then plan without --workspace", missing, b.stateCommand("forget"))
 }
 
 // CheckOwn returns an error unless the state may be in its root's own backend, at this location.

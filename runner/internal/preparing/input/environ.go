@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -59,6 +60,25 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 		if loss := lostWith(name, module); loss != "" {
 			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
 		}
+	}
+}
+
+// loginFolders has the folders of a home directory in which providers look for a login.
+var loginFolders = []string{".aws", ".azure", ".config/gcloud", ".kube", ".oci"}
+
+// warnOfHome warns if the real home directory has a login, and the children get another one.
+func warnOfHome(log *slog.Logger, realHome, theirs string) {
+	if realHome == "" || realHome == theirs {
+		return
+	}
+	var unseen []string
+	for _, name := range loginFolders {
+		if info, err := os.Stat(filepath.Join(realHome, name)); err == nil && info.IsDir() {
+			unseen = append(unseen, "~/"+name)
+		}
+	}
+	if len(unseen) > 0 {
+		log.Warn("the runtime gets another HOME, so providers do not find " + strings.Join(unseen, " or ") + ", and may work in another account: --pass-env HOME passes it")
 	}
 }
 

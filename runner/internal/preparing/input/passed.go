@@ -18,12 +18,17 @@ func (r *Root) CheckPassed() error {
 		if isSet || strings.HasSuffix(name, "*") || slices.Contains(r.values.Names(), name) {
 			continue
 		}
-		_, declared := r.Module.Variables[name]
-		if declared || len(r.Module.Broken) > 0 {
+		if r.MayLackValue(name) {
 			return failure.Usagef("--pass-env %s: the runner's environment has no such variable, and nothing else sets %s: "+
 				"set it, for a Job in its Secret, or give the value with --var", key, name)
 		}
 		r.console.Warn("--pass-env " + key + ": it is not set, and the root declares no variable " + name)
 	}
 	return nil
+}
+
+// MayLackValue reports whether the root may declare a variable, and nothing gives it a value. Call it after [Root.Runtime].
+func (r *Root) MayLackValue(name string) bool {
+	_, declared := r.Module.Variables[name]
+	return (declared || len(r.Module.Broken) > 0) && !slices.Contains(r.values.Names(), name)
 }

@@ -2,6 +2,7 @@ package workdir
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -117,6 +118,9 @@ func (d *Dir) KeepErrored(log *slog.Logger) error {
 // BackendNote returns the file that records the backend of a kept state.
 func BackendNote(kept string) string { return kept + ".backend" }
 
+// WorkspaceNote returns the file that records the workspace of a kept state. Releases up to fbfa05a0 have written none.
+func WorkspaceNote(kept string) string { return kept + ".workspace" }
+
 // noteBackends records the backend of the states that the last run left. The directory still has the
 // configuration of that run.
 func (d *Dir) noteBackends() error {
@@ -133,7 +137,7 @@ func (d *Dir) noteBackends() error {
 			continue
 		}
 		if err == nil {
-			err = os.WriteFile(BackendNote(path), data, 0o600)
+			err = errors.Join(os.WriteFile(WorkspaceNote(path), []byte(d.Workspace()), 0o600), os.WriteFile(BackendNote(path), data, 0o600))
 		}
 		if err != nil {
 			return failure.Workdir(err)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/captf/captf-runner/internal/state/barestate"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
@@ -44,6 +45,9 @@ func (d *Dir) Configured() string { return filepath.Join(d.Data(), "terraform.tf
 
 // Selected returns the file that names the workspace. No run finds that of an earlier one.
 func (d *Dir) Selected() string { return filepath.Join(d.Data(), "environment") }
+
+// Workspace returns the workspace that is selected in the data directory.
+func (d *Dir) Workspace() string { return cmp.Or(barestate.SelectedIn(d.Data()), "default") }
 
 // Plan returns the file for a saved plan.
 func (d *Dir) Plan() string { return filepath.Join(d.Path, "captf.tfplan") }

@@ -57,6 +57,15 @@ func (r *Run) Point(ctx context.Context) error {
 	return clusterFailure(r.Cluster.Point(ctx, place, kind, location), r.Steps.Stop)
 }
 
+// CheckNeverPointed returns an error if earlier runs have recorded a workspace that does not exist. missing says so.
+func (r *Run) CheckNeverPointed(ctx context.Context, missing error) error {
+	place, err := readPlace(ctx, r.Cluster, r.Steps.Stop)
+	if err != nil {
+		return err
+	}
+	return r.Cluster.CheckNeverPointed(place, r.Settings.Fingerprint(r.Dir.Configured(), r.Steps.Getenv), missing)
+}
+
 // OverrideSuffix says that the run does not use the state that the backend block in file names. A root
 // that is a user's own probably has a state there. With needState, the run is therefore refused until
 // the object has a state too.

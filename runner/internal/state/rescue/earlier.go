@@ -48,6 +48,7 @@ func (s *Saver) pushFile(ctx context.Context, path string) error {
 		return failure.Workdir(err)
 	}
 	_ = os.Remove(workdir.BackendNote(path))
+	_ = os.Remove(workdir.WorkspaceNote(path))
 	return nil
 }
 
@@ -127,11 +128,13 @@ func (s *Saver) pushWhenFree(ctx context.Context, state tfstate.File) error {
 	return s.push(ctx, state)
 }
 
-// checkBackend returns an error if a kept state belongs to another backend than the one that init has
+// checkBackend returns an error if a kept state belongs to another backend or workspace than the one that init has
 // configured, where it could pass for a first state.
 func (s *Saver) checkBackend(kept string) error {
 	noted, now := backend.Configured(workdir.BackendNote(kept)), backend.Configured(s.dir.Configured())
-	if noted.Kind == "" || now.Kind == "" || noted.Kind == now.Kind && maps.Equal(noted.Values, now.Values) {
+	workspace, _ := os.ReadFile(workdir.WorkspaceNote(kept))
+	sameWorkspace := len(workspace) == 0 || string(workspace) == s.dir.Workspace()
+	if noted.Kind == "" || now.Kind == "" || noted.Kind == now.Kind && maps.Equal(noted.Values, now.Values) && sameWorkspace {
 		return nil
 	}
 	return failure.Usagef("workdir: %s is a state that a run with other backend settings could not save: "+

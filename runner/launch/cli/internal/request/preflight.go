@@ -16,10 +16,10 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// checkCLIArgs refuses a launch whose shell limits the operation with TF_CLI_ARGS, which no Job gets.
+// checkCLIArgs refuses a launch whose shell changes the operation with TF_CLI_ARGS, which no Job gets.
 func (o *Options) checkCLIArgs(terminal bool) error {
 	await, _ := o.await(terminal) // building the object reports the error
-	if err := passenv.CheckCLIArgs(os.Getenv, o.op, o.scope(), o.approve != "" || await > 0); err != nil {
+	if err := passenv.RuleFor(o.op, o.scope(), o.approve != "" || await > 0).CheckCLIArgs(os.Getenv); err != nil {
 		return cmdline.Usagef("%v", err)
 	}
 	return nil

@@ -11,6 +11,16 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
+func TestLaunchRefusesAnActionInItsShell(t *testing.T) {
+	t.Setenv("TF_CLI_ARGS_apply", "-no-color -invoke=action.a.b")
+	o := NewOptions(naming.Apply)
+	o.AddFlags(pflag.NewFlagSet("apply", pflag.ContinueOnError))
+	connect := func() (kubernetes.Interface, string, error) { return nil, "", errors.New("no cluster") }
+	if _, err := o.Request(t.Context(), Env{Connect: connect}, "prod"); err == nil || !strings.Contains(err.Error(), "TF_CLI_ARGS_apply has -invoke") {
+		t.Errorf("want a refusal, got %v", err)
+	}
+}
+
 func TestLaunchRefusesExcludeInItsShell(t *testing.T) {
 	t.Setenv("TF_CLI_ARGS_destroy", "-exclude=a.b")
 	const refused, goesOn = "TF_CLI_ARGS_destroy has -exclude", "no cluster"

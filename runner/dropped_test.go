@@ -1,0 +1,93 @@
+package runner
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func TestRunRefusesWhatItWouldDrop(t *testing.T) {
+	runs := map[string]struct {
+		change  func(*podRun)
+		refused bool
+	}{
+		"apply":            {func(*podRun) {}, true},
+		"destroy":          {func(r *podRun) { r.options.Op = naming.Destroy }, true},
+		"targeted":         {func(r *podRun) { r.options.Scope.Targets = []string{"a.b"} }, true},
+		"another Job":      {func(r *podRun) { r.options.JobName = "mine" }, true},
+		"drift":            {func(r *podRun) { r.options.Op = naming.Drift }, false},
+		"a launcher's Job": {func(r *podRun) { r.options.JobName = launchersJob }, false},
+		"CAPTF":            {func(r *podRun) { r.options.Dialect = result.CAPTF }, false},
+		"approved": {func(r *podRun) {
+			r.options.ExpectPlan = "p3:" + strings.Repeat("a", 64)
+			r.options.PlanKeyFile = r.process.Account + "/token"
+		}, false},
+	}
+	for _, pair := range []string{"TF_VAR_apps=[1]", "TF_VAR_apps=", "TF_CLI_ARGS=-var apps=[1]", "TF_CLI_ARGS_init=-backend-config=key=a", "TF_ENCRYPTION=x", "KUBE_HOST=x"} {
+		for name, run := range runs {
+			t.Run(pair+"/"+name, func(t *testing.T) {
+				r := newPlainRun(t)
+				r.write("src/main.tf", `variable "apps" { default = [] }`)
+				r.options.BackendConfig = []string{"secret_suffix=s"}
+				r.options.DryRun = true
+				r.environ = []string{pair}
+				run.change(r)
+				if variable, _, _ := strings.Cut(pair, "="); run.refused {
+					r.ends(result.ExitUsage, variable)
+				} else {
+					r.ends(result.ExitDone)
+				}
+			})
+		}
+	}
+}
+
+func TestVariableThatIsNotNeededMayBeDropped(t *testing.T) {
+	for name, change := range map[string]func(*podRun){
+		"it is passed":      func(r *podRun) { r.options.PassEnv = []string{"TF_VAR_*"} },
+		"a flag sets it":    func(r *podRun) { r.options.Vars = []string{"apps=x"} },
+		"a file sets it":    func(r *podRun) { r.write("src/a.auto.tfvars", "apps = []") },
+		"it is no variable": func(r *podRun) { r.write("src/main.tf", "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newPlainRun(t)
+			r.write("src/main.tf", `variable "apps" { default = [] }`)
+			r.environ = []string{"TF_VAR_apps=[1]", "KUBE_HOST=overridden"}
+			change(r)
+			r.ends(reachedInit)
+		})
+	}
+}
+
+func TestProviderThatLosesItsClusterStopsAnUnwatchedApply(t *testing.T) {
+	const installs = `init) printf 'provider "registry.example/hashicorp/helm" {\n  version = "1.0.0"\n}\n' >.terraform.lock.hcl ;;`
+	for job, code := range map[string]int{"": result.ExitUsage, launchersJob: result.ExitFailed} {
+		r := newPlainRun(t)
+		r.options.BackendConfig = nil
+		r.options.JobName = job
+		r.environ = []string{"KUBE_CTX=staging"}
+		r.played(code, installs)
+	}
+}
+
+func TestReplacedHomeIsNamedIfItHasALogin(t *testing.T) {
+	for name, row := range map[string]struct {
+		file   string
+		passed []string
+		want   int
+	}{
+		"a login": {".aws/config", nil, 1}, "it is passed": {".kube/config", []string{"HOME"}, 0}, "no login": {".profile", nil, 0},
+	} {
+		r := newPlainRun(t)
+		r.write(filepath.Join("home", row.file), "")
+		r.environ = []string{"HOME=" + filepath.Join(r.dir, "home")}
+		r.options.PassEnv = row.passed
+		r.ends(reachedInit)
+		if got := strings.Count(r.log.String(), "--pass-env HOME"); got != row.want {
+			t.Errorf("%s: %d warnings, want %d", name, got, row.want)
+		}
+	}
+}

@@ -1,0 +1,229 @@
+package backend
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/backendconfig"
+	"github.com/captf/captf-runner/internal/options/setting"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// DefaultWorkspace is the workspace that every backend has.
+const DefaultWorkspace = "default"
+
+// Sources has everything that says where the state of a run is.
+type Sources struct {
+	Kind       string                  // --backend
+	Given      []backendconfig.Setting // from [ReadGiven]
+	OwnBackend bool                    // --own-backend
+	Workspace  string                  // --workspace
+	Stack      *Stack                  // nil without --stack
+
+	Environ      []string // of the runner
+	PodNamespace string   // empty outside a pod
+
+	// Module is what the root in Dir declares. Both are nil until the root is read, and the choice is then only what the
+	// flags say. That serves to reach the cluster before a fetch, and to report a root that cannot be read.
+	Module *root.Module
+	Dir    *workdir.Dir
+}
+
+// Choice is the state that a run means.
+type Choice struct {
+	State *Settings
+	// Place names the Secrets for all but the state. It is nil unless the root keeps its own backend.
+	Place *Settings
+	// OverridesSuffix is true if the flags replace a secret_suffix of the root's block.
+	OverridesSuffix bool
+	// FormerNamespace is set if the namespace comes from the root's block, and differs from our default. Releases up to
+	// fbfa05a0 have ignored the block, and may have left the state in that default.
+	FormerNamespace string
+}
+
+// Choose works out which state a run means. As for the runtime, the flags come first, then the root's backend block, and
+// then the environment. The runner's own defaults come last. Choose makes no request, and writes nothing.
+func Choose(from Sources) (Choice, error) {
+	given := from.Given
+	var err error
+	if from.Stack != nil {
+		given, err = from.Stack.complete(given, from.getenv("KUBE_NAMESPACE"))
+	}
+	if err != nil {
+		return Choice{}, err
+	}
+	if !from.OwnBackend {
+		return from.choose(given, false)
+	}
+
+	place, others := splitPlace(given)
+	if valueOf(place, "secret_suffix") == "" {
+		return Choice{}, failure.Usagef("--own-backend needs the object's Secrets: name them with --backend-config secret_suffix=SUFFIX")
+	}
+	flagsOnly := from
+	flagsOnly.Module = nil
+	secrets, err := flagsOnly.choose(place, false)
+	switch {
+	case err != nil || from.Module == nil:
+		return secrets, err
+	case from.Module.Backend == nil || from.Module.Backend.Type == "kubernetes":
+		return from.choose(given, false)
+	}
+	from.Kind = from.Module.Backend.Type
+	own, err := from.choose(others, true)
+	own.Place = secrets.State
+	return own, err
+}
+
+// choose chooses one backend with these given settings. own says that it is the root's own, beside a place in Secrets.
+func (from Sources) choose(given []backendconfig.Setting, own bool) (Choice, error) {
+	kind, err := kindOf(from.Kind, given, from.Module)
+	if err != nil {
+		return Choice{}, err
+	}
+	b := from.block()
+	if from.Stack != nil && kind == "kubernetes" {
+		if err := from.Stack.checkBlock(b); err != nil {
+			return Choice{}, err
+		}
+	}
+	s := &Settings{Kind: kind, Env: map[string]string{}, Values: map[string]string{}, computed: b.computed}
+	c := Choice{State: s, OverridesSuffix: b.differs("secret_suffix", valueOf(given, "secret_suffix"))}
+	if kind == "kubernetes" {
+		given, c.FormerNamespace = withNamespace(given, b, cmp.Or(from.getenv("KUBE_NAMESPACE"), from.PodNamespace))
+	}
+
+	maps.Copy(s.Values, b.constants)
+	for _, g := range given {
+		s.Values[g.Key] = g.Value
+	}
+	if own && kind == "http" {
+		s.inherit(from.Environ, b)
+	}
+	s.Incomplete = slices.ContainsFunc(b.computed, func(key string) bool { return s.Values[key] == "" })
+	if kind != "" || from.Module != nil { // the type says which settings are secret
+		err = s.handOver(given)
+	}
+	if err != nil || from.Module == nil {
+		return c, err
+	}
+	s.Workspace, err = from.workspace(kind, own)
+	return c, cmp.Or(err, s.checkOutlives(from.Dir.Path))
+}
+
+func (from Sources) getenv(name string) string { return input.Getenv(from.Environ, name) }
+
+// InNamespace returns the sources as if a flag had named this namespace.
+func (from Sources) InNamespace(namespace string) Sources {
+	from.Given = backendconfig.Effective(append(slices.Clone(from.Given), backendconfig.Setting{Key: "namespace", Value: namespace}))
+	return from
+}
+
+// block has the settings of the root's backend block. It is empty if there is none, or if the root is not read yet.
+type block struct {
+	file      string
+	constants map[string]string
+	computed  []string // the keys of those that only a runtime can evaluate
+}
+
+func (from Sources) block() block {
+	if from.Module == nil || from.Module.Backend == nil {
+		return block{}
+	}
+	constants, computed := from.Module.Backend.Settings(from.Dir.Root)
+	return block{from.Module.Backend.File, constants, computed}
+}
+
+func (b block) sets(key string) bool {
+	return b.constants[key] != "" || slices.Contains(b.computed, key)
+}
+
+// differs reports whether there is a value, and the block may have another.
+func (b block) differs(key, value string) bool {
+	return value != "" && b.sets(key) && b.constants[key] != value
+}
+
+// withNamespace gives the kubernetes backend the namespace fallback if neither a flag nor the block names one, because
+// the backend itself would use the namespace "default". former is [Choice.FormerNamespace].
+func withNamespace(given []backendconfig.Setting, b block, fallback string) (_ []backendconfig.Setting, former string) {
+	if valueOf(given, "namespace") != "" {
+		return given, ""
+	}
+	given = slices.DeleteFunc(slices.Clone(given), func(g backendconfig.Setting) bool { return g.Key == "namespace" })
+	switch {
+	case b.differs("namespace", fallback):
+		return given, fallback
+	case fallback == "":
+		return given, ""
+	}
+	return append(given, backendconfig.Setting{Key: "namespace", Value: fallback}), ""
+}
+
+// inherit lets an http backend take settings from the TF_HTTP_* in environ, as it does in a shell.
+func (s *Settings) inherit(environ []string, b block) {
+	for _, pair := range environ {
+		name, value, _ := strings.Cut(pair, "=")
+		key, isSetting := strings.CutPrefix(name, "TF_HTTP_")
+		if !isSetting {
+			continue
+		}
+		key = strings.ToLower(key)
+		s.Env[name] = value
+		if s.Values[key] == "" && !b.sets(key) {
+			s.Values[key] = value
+		}
+	}
+}
+
+// workspace returns [Settings.Workspace]. Only --workspace chooses one: the runtime never gets TF_WORKSPACE.
+func (from Sources) workspace(kind string, own bool) (string, error) {
+	variable := cmp.Or(from.getenv("TF_WORKSPACE"), DefaultWorkspace)
+	switch {
+	case own && from.Workspace == "" && variable != DefaultWorkspace:
+		return "", failure.Usagef("TF_WORKSPACE is %q, but the run would use the workspace default and could create everything again: name the workspace with --workspace", variable)
+	case cmp.Or(from.Workspace, DefaultWorkspace) == DefaultWorkspace:
+		return "", nil
+	case kind == "kubernetes":
+		return "", failure.Usagef("--workspace is for other backends than kubernetes: the runner keeps a state in Secrets in the workspace default, " +
+			"so give each workspace a stack or a secret_suffix of its own, and move its state there with state pull and state push")
+	case url.PathEscape(from.Workspace) != from.Workspace: // the rule of the runtimes
+		return "", failure.Usagef("--workspace %q is not the name of a workspace", from.Workspace)
+	}
+	return from.Workspace, nil
+}
+
+// checkOutlives returns an error if the backend would not keep the state at all, or only in the
+// working directory, which the next run empties.
+func (s *Settings) checkOutlives(workdir string) error {
+	key := "path"
+	if s.Workspace != "" {
+		key = "workspace_dir"
+	}
+	path := s.Values[key]
+	inside := !filepath.IsAbs(path) || strings.HasPrefix(filepath.Clean(path), workdir+string(filepath.Separator))
+	if s.Kind == "inmem" || s.Kind == "local" && inside {
+		return failure.Usagef("root: backend %q would keep the state only for this run, and the next one would "+
+			"create everything again: use another backend, or --local; "+
+			"backend \"local\" needs an absolute %s outside of --workdir", s.Kind, key)
+	}
+	return nil
+}
+
+// splitPlace divides the settings into those for the object's Secrets, and the others.
+func splitPlace(given []backendconfig.Setting) (place, others []backendconfig.Setting) {
+	for _, g := range given {
+		if slices.Contains(setting.Placing, g.Key) {
+			place = append(place, g)
+		} else {
+			others = append(others, g)
+		}
+	}
+	return place, others
+}

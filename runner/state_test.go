@@ -1,0 +1,278 @@
+package runner
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const (
+	managedResource = `{"mode": "managed", "type": "terraform_data", "name": "a", "instances": [{"attributes": {"id": "1"}}]}`
+	launchersJob    = "captf-prod-apply-a1-0123ab"
+)
+
+// newPlainRun is a podRun without --unlock-stale.
+func newPlainRun(t *testing.T) *podRun {
+	r := newPodRun(t)
+	r.options.UnlockStale = false
+	return r
+}
+
+// besideStates returns a run in the namespace "ns" whose root's block names the namespace "states", and that namespace.
+func besideStates(t *testing.T) (r, states *podRun) {
+	r, states = newPlainRun(t), newPlainRun(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		to := r
+		if strings.Contains(request.URL.Path, "/namespaces/states/") {
+			request.URL.Path = strings.Replace(request.URL.Path, "/states/", "/ns/", 1)
+			to = states
+		}
+		to.ServeHTTP(w, request)
+	}))
+	t.Cleanup(server.Close)
+	r.options.BackendConfig = []string{"secret_suffix=s", "host=" + server.URL}
+	r.write("src/main.tf", kubernetesBlock(`namespace = "states"`))
+	return r, states
+}
+
+func TestNamespaceOfTheBlockWinsUnlessThePodsIsInUse(t *testing.T) {
+	pending := journal.Encode(journal.Journal{Runs: []journal.Run{{ID: "run", Entries: []journal.Entry{{Address: "a.b", Status: journal.Planned}}}}})
+	for name, row := range map[string]struct {
+		arrange func(own, states *podRun)
+		want    string
+	}{
+		"nothing yet":             {func(_, _ *podRun) {}, "states"},
+		"a plan has left a state": {func(own, _ *podRun) { own.state("s", "", "") }, "states"},
+		"no rights in the pod's":  {func(own, _ *podRun) { own.fail("GET secrets/tfstate-default-s", http.StatusForbidden) }, "states"},
+		"resources":               {func(own, _ *podRun) { own.state("s", "", managedResource) }, "ns"},
+		"a journal": {func(own, _ *podRun) {
+			own.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret("s")}, Data: map[string][]byte{journal.DataKey: pending}})
+		}, "ns"},
+		"no rights in the block's": {func(own, states *podRun) {
+			own.state("s", "", managedResource)
+			states.fail("GET secrets/tfstate-default-s", http.StatusForbidden)
+		}, "ns"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, states := besideStates(t)
+			row.arrange(r, states)
+			s := r.ends(reachedInit)
+			usesOwn := row.want == "ns"
+			if s.plain.cluster.Namespace() != row.want || slices.Contains(s.steps.Args.BackendConfig, "namespace=ns") != usesOwn {
+				t.Errorf("the runner uses %s, and init gets %q", s.plain.cluster.Namespace(), s.steps.Args.BackendConfig)
+			}
+			if strings.Contains(r.log.String(), "keeps using the state that is there") != usesOwn {
+				t.Errorf("want a warning: %t\n%s", usesOwn, &r.log)
+			}
+		})
+	}
+}
+
+func TestNamespaceInDoubtIsRefused(t *testing.T) {
+	r, states := besideStates(t)
+	r.state("s", "", managedResource)
+	states.state("s", "", managedResource)
+	r.ends(result.ExitUsage, "both have resources", "--backend-config namespace=NAME")
+
+	r.fail("GET secrets/tfstate-default-s", http.StatusInternalServerError)
+	r.ends(result.ExitRetry)
+
+	r.write("src/main.tf", kubernetesBlock("\nnamespace = \"states\"\ntoken = var.token\n"))
+	r.ends(result.ExitUsage, "cannot tell")
+
+	r.options.BackendConfig = append(r.options.BackendConfig, "namespace=states")
+	r.ends(reachedInit)
+}
+
+// inWorkspace stores a state with the suffix "s".
+func (r *podRun) inWorkspace(workspace, resources string) {
+	r.state("moved", "", resources)
+	secret := r.objects["secrets/tfstate-default-moved"]
+	secret.Name = "tfstate-" + workspace + "-s"
+	r.put("secrets", secret)
+}
+
+func TestSelectedWorkspaceInSecrets(t *testing.T) {
+	selects := func(name string) func(*podRun) {
+		return func(r *podRun) { r.environ = []string{"TF_WORKSPACE=" + name} }
+	}
+	for name, row := range map[string]struct {
+		change func(*podRun)
+		code   int
+	}{
+		"apply":   {func(*podRun) {}, result.ExitUsage},
+		"destroy": {func(r *podRun) { r.options.Op = naming.Destroy }, result.ExitUsage},
+		"by a file": {func(r *podRun) {
+			r.environ = nil
+			r.write("src/.terraform/environment", "prod")
+		}, result.ExitUsage},
+		"by a file in TF_DATA_DIR": {func(r *podRun) {
+			r.environ = []string{"TF_DATA_DIR=" + filepath.Join(r.dir, "data")}
+			r.write("data/environment", "prod\n")
+		}, result.ExitUsage},
+		"an empty state":   {func(r *podRun) { r.inWorkspace("prod", "") }, reachedInit},
+		"no state":         {selects("dev"), reachedInit},
+		"no valid name":    {selects("a/B"), reachedInit},
+		"drift":            {func(r *podRun) { r.options.Op = naming.Drift }, reachedInit},
+		"the flag decides": {func(r *podRun) { r.options.Workspace = "default" }, reachedInit},
+		"a launcher's Job": {func(r *podRun) { r.options.JobName = launchersJob }, reachedInit},
+		"CAPTF":            {func(r *podRun) { r.options.Dialect = result.CAPTF }, reachedInit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newPlainRun(t)
+			r.inWorkspace("prod", managedResource)
+			selects("prod")(r)
+			row.change(r)
+			if row.code == result.ExitUsage {
+				r.ends(row.code, `selects the workspace "prod"`, "state pull")
+			} else {
+				r.ends(row.code)
+			}
+		})
+	}
+}
+
+func TestOrdinaryRunLooksForNoOtherState(t *testing.T) {
+	r := newPlainRun(t)
+	r.options.BackendConfig = []string{"secret_suffix=s", "host=" + r.url}
+	r.environ = []string{"TF_WORKSPACE=default"}
+	r.write("src/main.tf", kubernetesBlock(`namespace = "ns"`))
+	r.ends(reachedInit)
+	plain := newPlainRun(t)
+	plain.ends(reachedInit)
+	slices.Sort(r.requests)
+	slices.Sort(plain.requests)
+	if !slices.Equal(r.requests, plain.requests) {
+		t.Errorf("requests %q, want %q", r.requests, plain.requests)
+	}
+}
+
+func TestStateOfTheBlockWaitsForTheNetwork(t *testing.T) {
+	r := newPlainRun(t)
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if requests.Add(1) == 1 {
+			http.Redirect(w, request, "gone://", http.StatusFound) // an error that the client does not repeat
+			return
+		}
+		r.ServeHTTP(w, request)
+	}))
+	t.Cleanup(server.Close)
+	r.options.BackendConfig = nil
+	r.environ = []string{"KUBERNETES_SERVICE_HOST=127.0.0.1"}
+	r.write("src/main.tf", kubernetesBlock(fmt.Sprintf("\nsecret_suffix = \"s\"\nhost = %q\n", server.URL)))
+	r.ends(reachedInit)
+	if !strings.Contains(r.log.String(), "waiting for the pod's network") {
+		t.Errorf("the run did not wait:\n%s", &r.log)
+	}
+}
+
+// played makes a run on the backend s3, whose runtime is a script with these cases. It returns the run's steps and its error.
+func (r *podRun) played(code int, cases string) (steps, message string) {
+	r.t.Helper()
+	r.write("src/main.tf", "terraform {\n  backend \"s3\" {}\n}\n")
+	r.write("runtime", "#!/bin/sh\ncase $1 in\n"+cases+"\napply) exit 1 ;;\nesac\necho 'It has been successfully initialized!'\n")
+	r.options.Bin = []string{filepath.Join(r.dir, "runtime")}
+	if err := os.Chmod(r.options.Bin[0], 0o700); err != nil {
+		r.t.Fatal(err)
+	}
+	res, err := Run(r.t.Context(), r.options, Host{Environ: r.environ})
+	if res.ExitCode() != code {
+		r.t.Errorf("exit %d, want %d: %v", res.ExitCode(), code, err)
+	}
+	var names []string
+	for _, s := range res.Steps {
+		names = append(names, s.Name)
+	}
+	return strings.Join(names, " "), fmt.Sprint(err)
+}
+
+const selectsDefault = `init) printf default >"$TF_DATA_DIR/environment" ;;`
+
+func TestWhatInitRecordsIsConfirmed(t *testing.T) {
+	for says, cases := range map[string]string{
+		"`workspace new staging`":     selectsDefault,
+		`configured backend "consul"`: `init) echo '{"backend": {"type": "consul"}}' >"$TF_DATA_DIR/terraform.tfstate" ;;`,
+	} {
+		r := newPlainRun(t)
+		r.options.BackendConfig = nil
+		r.options.Workspace = "staging"
+		if steps, message := r.played(result.ExitUsage, cases); steps != "init" || !strings.Contains(message, says) {
+			t.Errorf("after the steps %s, want %q in: %s", steps, says, message)
+		}
+	}
+}
+
+func TestWorkspaceThatThePointerNamesIsNotToBeCreated(t *testing.T) {
+	r := newPlainRun(t)
+	r.write("kubeconfig", fmt.Sprintf(`{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, r.url))
+	r.options.BackendConfig = []string{"secret_suffix=s", "namespace=ns", "config_path=" + filepath.Join(r.dir, "kubeconfig")}
+	r.options.OwnBackend = true
+	r.options.Workspace = "staging"
+	_, message := r.played(result.ExitUsage, selectsDefault)
+	if _, pointed := r.objects["secrets/tfstate-default-s"]; pointed || !strings.Contains(message, "workspace new") {
+		t.Errorf("the pointer is written: %t; %s", pointed, message)
+	}
+	r.played(result.ExitFailed, "") // it leaves the pointer that an earlier release left
+	if _, message := r.played(result.ExitUsage, selectsDefault); !strings.Contains(message, "captf state forget --suffix s") || strings.Contains(message, "workspace new") {
+		t.Errorf("want the advice to forget the state: %s", message)
+	}
+}
+
+func TestSelectedWorkspaceElsewhere(t *testing.T) {
+	const lists = `workspace) printf '* default\n  prod\n'; exit ;;`
+	for workspace, want := range map[string]string{"prod": "init workspace-list", "pro": "init workspace-list apply", "": "init apply"} {
+		r := newPlainRun(t)
+		r.options.BackendConfig = nil
+		r.environ = []string{"TF_WORKSPACE=" + workspace}
+		code := result.ExitFailed
+		if workspace == "prod" {
+			code = result.ExitUsage
+		}
+		if steps, message := r.played(code, lists); steps != want {
+			t.Errorf("%q: the steps are %s, want %s: %s", workspace, steps, want, message)
+		}
+	}
+}
+
+func TestUnsavedStateIsNotPushedToAnotherWorkspace(t *testing.T) {
+	r := newPlainRun(t)
+	r.options.BackendConfig = nil
+	r.options.Workspace = "prod"
+	const records = `init) echo '{"backend": {"type": "s3"}}' >"$TF_DATA_DIR/terraform.tfstate" ;;`
+	r.played(result.ExitFailed, records)
+	r.write("work/root/errored.tfstate", `{"version": 4, "serial": 1, "lineage": "l", "resources": [`+managedResource+`]}`)
+	r.options.Workspace = "staging"
+	if _, message := r.played(result.ExitUsage, records); !strings.Contains(message, "could not save") {
+		t.Errorf("want a refusal of the kept state: %s", message)
+	}
+}
+
+func TestBackendFileReachesNoArgument(t *testing.T) {
+	r := newPlainRun(t)
+	r.write("backend.hcl", "secret_suffix = \"overridden\"\ntoken = \"hunter2-token\"\nnew_secret = \"hunter2-new\"\nlabels = { a = \"b\" }")
+	r.options.BackendConfig = append([]string{filepath.Join(r.dir, "backend.hcl")}, r.options.BackendConfig...)
+	s := r.ends(reachedInit)
+	if args := strings.Join(s.steps.Args.BackendConfig, " "); strings.Contains(args, "hunter2") || !strings.Contains(args, "secret_suffix=s") {
+		t.Errorf("init gets %s", args)
+	}
+	if got, want := string(s.settings.File()), `{"labels":{"a":"b"},"new_secret":"hunter2-new","token":"hunter2-token"}`; got != want {
+		t.Errorf("init's file has %s, want %s", got, want)
+	}
+	s.steps.Console.Warn("hunter2-token and hunter2-new")
+	if strings.Contains(r.log.String(), "hunter2") {
+		t.Errorf("the log has a credential:\n%s", &r.log)
+	}
+}
