@@ -74,6 +74,9 @@ func Effective(all []Setting) []Setting {
 func parse(path string, content []byte) ([]Setting, error) {
 	// A heredoc would keep each CR, and needs a line ending after its last line.
 	content = append(bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n")), '\n')
+	if before, _, found := bytes.Cut(content, []byte("\r")); found { // a comment would hide all that follows
+		return nil, fmt.Errorf("%s:%d: the line ends with CR alone: save the file with LF or CRLF", path, bytes.Count(before, []byte("\n"))+1)
+	}
 	attributes, err := hclfile.Attributes(content, path, hclfile.IsJSON(root.VarFile{Name: path, Content: content}.Ext()))
 	if err != nil {
 		return nil, err

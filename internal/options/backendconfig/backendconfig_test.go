@@ -40,7 +40,7 @@ func TestFileIsReadHoweverItIsSaved(t *testing.T) {
 }
 
 func TestErrorNamesTheLineAndNoValue(t *testing.T) {
-	for _, wrong := range []string{"key = hunter2", `key = "hunter2`, "key = null", "hunter2", "hunter2 {}", `a = "hunter2"`, `key: "hunter2"`, `key = 'hunter2'`, `key = "${hunter2}"`} {
+	for _, wrong := range []string{"key = hunter2", `key = "hunter2`, "key = null", "# a\rkey = \"hunter2\"", "hunter2", "hunter2 {}", `a = "hunter2"`, `key: "hunter2"`, `key = 'hunter2'`, `key = "${hunter2}"`} {
 		path := fileWith(t, "a = 1\n\n"+wrong)
 		_, err := Read([]string{path})
 		if text := fmt.Sprint(err); !strings.Contains(text, path+":3") || strings.Contains(text, "hunter2") {
