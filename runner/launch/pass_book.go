@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/state/copies/clientgo"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/event"
@@ -22,7 +24,6 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // bookAll books every finished run.
@@ -172,29 +173,12 @@ func (b *booking) adopt(ctx context.Context) error {
 // keepBackups backs up the state that the run has left, and prunes the old backups.
 func (b *booking) keepBackups(ctx context.Context) error {
 	r := *b.Run
-	sum, _ := b.set.Read(false)
-	if sum != nil && r.Op != naming.Restore {
-		// Do not back up a state that has replaced another one. With such a backup, the next pass would miss the replacement.
-		err := b.backups.CheckReplaced(ctx, b.id, sum.Lineage)
-		if errors.Is(err, state.Replaced) {
-			return b.events(r).Send(ctx, r.Name+string(state.Replaced), event.New(event.StateBackupFailed, "%v", err))
-		}
-		if err != nil {
-			return err
-		}
+	store := copies.Store{Secrets: clientgo.Secrets{Client: b.backups.Secrets}, Now: b.backups.Now}
+	run := copies.Run{Op: r.Op, Succeeded: r.Outcome.Verdict == Succeeded}
+	removed, err := store.AfterRun(ctx, clientgo.State(b.set), run, func() error { return b.backUp(ctx, r, true) })
+	if errors.Is(err, state.Replaced) {
+		return b.events(r).Send(ctx, r.Name+string(state.Replaced), event.New(event.StateBackupFailed, "%v", err))
 	}
-	if err := b.backUp(ctx, r, true); err != nil {
-		return err
-	}
-	if r.Op == naming.Restore && r.Outcome.Verdict == Succeeded {
-		// The restored state is the wanted one, although the newest backup may be of the state that it has
-		// overwritten. If the state cannot be read, the next pass reports why.
-		err := b.backups.Endorse(ctx, b.set)
-		if err != nil && !errors.As(err, new(state.Reason)) {
-			return err
-		}
-	}
-	removed, err := b.backups.Prune(ctx, b.id, backup.Keep)
 	if len(removed) > 0 {
 		b.metrics().Pruned(b.id, len(removed))
 	}

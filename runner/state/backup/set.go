@@ -6,185 +6,43 @@
 // after every new serial. [Store.Prune] removes all but the newest [Keep] backups. [Store.List]
 // lists the backups of an object and the rescue sets that its runs left when they could not save
 // the state. [Store.Load] reads and checks a copy of either kind for a Job of op restore, and
-// [Set.CheckLineage] says whether it may replace the current state.
+// its method CheckLineage says whether it may replace the current state.
 //
 // An encrypted state is backed up too: copying it needs no key.
 package backup
 
-import (
-	"cmp"
-	"errors"
-	"fmt"
-	"slices"
-	"strconv"
-	"strings"
-	"time"
-
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/captf/captf-runner/internal/stored/forgotten"
-	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state"
-)
+import "github.com/captf/captf-runner/internal/state/copies"
 
 // Keep is the number of complete backups of a state to keep, see [Store.Prune].
-const Keep = 5
+const Keep = copies.Keep
+
+// Abandoned is the age from which an incomplete set is no longer considered to be still being
+// written.
+const Abandoned = copies.Abandoned
 
 // Origin says who made a copy of a state.
-type Origin string
+type Origin = copies.Origin
 
 // The origins of copies.
 const (
-	// Backup: the library copied the state from its backend.
-	Backup Origin = "backup"
+	// Backup: a launcher or a runner copied the state from its backend.
+	Backup = copies.Backup
 	// Rescue: a runner could not save the state to its backend.
-	Rescue Origin = "rescue"
+	Rescue = copies.Rescue
 )
 
-// Set is a copy of a state, stored in one or more Secrets.
-type Set struct {
-	// Name is the name of the first Secret, even if that Secret is missing.
-	Name   string
-	Origin Origin
-	// Serial is the serial of the state.
-	Serial uint64
-	// Lineage is the lineage of the state.
-	Lineage string
-	// Digest is the hex SHA-256 of the decompressed state.
-	Digest string
-	// InputsHash is the inputs hash that the state had, empty if it is not known. A restore puts it
-	// back on the state. Without it, an apply is due after the restore.
-	InputsHash string
-	// Owners has the UIDs of the objects that owned the state.
-	Owners []string
-	// Time is when the copy was made or last renewed, by the clock of whoever did that.
-	Time time.Time
-	// Parts is the number of Secrets that the complete set has.
-	Parts int
-	// Cluster is the value of the set's cluster label, empty if there is none.
-	Cluster string
-	// Empty is true if the state is encrypted but known to have no resources, see
-	// [Store.MarkEmpty].
-	Empty bool
-	// Forgotten is true if the state was given up with captf state forget. The set can still be restored, but
-	// it does not show that a state is lost or replaced.
-	Forgotten bool
-	// Size is the total size of the existing Secrets in bytes of compressed state.
-	Size int64
+// Set is a copy of a state, stored in one or more Secrets. [copies.Set] describes its fields and methods.
+type Set = copies.Set
 
-	supersededBy string // the value of naming.AnnotationSupersededBy
+// Content is a copy of a state that was read and checked. [copies.Content] describes its fields.
+type Content = copies.Content
 
-	there []int // existing parts, in order
-	stray []int // leftover parts of another set of the same name
-}
+// ReplacedError is the cause of an error with the reason Replaced. [copies.ReplacedError] describes its fields.
+type ReplacedError = copies.ReplacedError
 
-// Complete reports whether all Secrets of the set exist. Only a complete set can be restored.
-func (s Set) Complete() bool {
-	return s.Parts > 0 && len(s.there) == s.Parts && s.there[s.Parts-1] == s.Parts-1
-}
-
-// Secrets returns the names of the existing Secrets, in the order of their chunks. To restore the
-// set, give a Job of op restore the values of [state.DataKey] as the files 0, 1, 2 and so on in the
-// directory restore of its configuration.
-func (s Set) Secrets() []string { return s.names(s.there) }
-
-func (s Set) names(parts []int) []string {
-	names := make([]string, len(parts))
-	for i, part := range parts {
-		names[i] = naming.Part(s.Name, part)
-	}
-	return names
-}
-
-// ErrLineage means that a copy has another lineage than the state that it would replace.
-var ErrLineage = errors.New("the copy has another lineage")
-
-// CheckLineage returns an error that matches [ErrLineage] if the set must not replace the current
-// state because its lineage differs. The current summary is nil if there is no state or it cannot
-// be read.
-//
-// If asked is not empty, it is the lineage that a person asked for by name. A set of that lineage
-// may then replace any state, and a set of any other lineage may replace none.
-func (s Set) CheckLineage(current *state.Summary, asked string) error {
-	switch {
-	case asked != "" && asked != s.Lineage:
-		return fmt.Errorf("restore %s: %w: %s, but %s was requested: choose another copy or lineage", s.Name, ErrLineage, s.Lineage, asked)
-	case asked == "" && current != nil && current.Lineage != s.Lineage:
-		return fmt.Errorf("restore %s: %w: %s, but the current state has %s: to replace it, request the copy's lineage by name",
-			s.Name, ErrLineage, s.Lineage, current.Lineage)
-	}
-	return nil
-}
-
-// sets groups Secrets into sets, newest first. It ignores Secrets that are not part of a copy.
-func sets(suffix string, secrets []corev1.Secret) []Set {
-	var parts []piece
-	for i := range secrets {
-		if p, ok := parse(suffix, &secrets[i]); ok {
-			parts = append(parts, p)
-		}
-	}
-	slices.SortFunc(parts, func(a, b piece) int {
-		return cmp.Or(strings.Compare(a.set.Name, b.set.Name), cmp.Compare(a.part, b.part))
-	})
-	var all []Set
-	for _, p := range parts {
-		if n := len(all); n == 0 || all[n-1].Name != p.set.Name {
-			all = append(all, p.set) // described by its first part
-		}
-		s := &all[len(all)-1]
-		if s.same(p.set) {
-			s.there = append(s.there, p.part)
-			s.Size += p.size
-		} else {
-			s.stray = append(s.stray, p.part)
-		}
-	}
-	slices.SortFunc(all, func(a, b Set) int {
-		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.Serial, a.Serial), strings.Compare(a.Name, b.Name))
-	})
-	return all
-}
-
-func withoutForgotten(all []Set) []Set {
-	return slices.DeleteFunc(all, func(s Set) bool { return s.Forgotten })
-}
-
-func (s Set) same(other Set) bool {
-	return s.Digest == other.Digest && s.Parts == other.Parts && s.Lineage == other.Lineage
-}
-
-// piece is a Secret of a set and what it says about the set.
-type piece struct {
-	set  Set
-	part int
-	size int64
-}
-
-// parse reads the metadata of a copy from a Secret. It returns false if the Secret is nil or does
-// not have the name of a copy of this state.
-func parse(suffix string, secret *corev1.Secret) (p piece, ok bool) {
-	if secret == nil {
-		return piece{}, false
-	}
-	made, s := naming.AnnotationBackedUpAt, &p.set
-	s.Origin = Backup
-	if s.Serial, p.part, ok = naming.BackupPart(suffix, secret.Name); !ok {
-		made = naming.AnnotationRescuedAt
-		s.Origin = Rescue
-		if s.Serial, p.part, ok = naming.RescuePart(suffix, secret.Name); !ok {
-			return piece{}, false
-		}
-	}
-	a := secret.Annotations
-	s.Empty, s.Cluster = a[naming.AnnotationEmpty] == "true", secret.Labels[naming.LabelCluster]
-	s.Forgotten = a[forgotten.Annotation] == "true"
-	s.Name, _ = naming.CutPart(secret.Name)
-	s.Lineage, s.Digest = a[naming.AnnotationLineage], a[naming.AnnotationDigest]
-	s.supersededBy, s.InputsHash = a[naming.AnnotationSupersededBy], a[state.AnnotationInputsHash]
-	s.Owners = slices.Collect(strings.FieldsSeq(a[naming.AnnotationOwners]))
-	s.Parts, _ = strconv.Atoi(a[naming.AnnotationParts]) // a set with 0 parts is never complete
-	s.Time, _ = time.Parse(time.RFC3339Nano, a[made])
-	p.size = int64(len(secret.Data[state.DataKey]))
-	return p, true
-}
+var (
+	// ErrIncomplete means that some Secrets of a set are missing.
+	ErrIncomplete = copies.ErrIncomplete
+	// ErrLineage means that a copy has another lineage than the state that it would replace.
+	ErrLineage = copies.ErrLineage
+)

@@ -2,20 +2,16 @@ package backup
 
 import (
 	"context"
-	"fmt"
-	"math"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/state/copies/clientgo"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/internal/page"
+	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // Secrets reads and writes the Secrets of one namespace, live. The SecretInterface of client-go
@@ -34,123 +30,86 @@ type Store struct {
 	Now     func() time.Time // the clock; nil means time.Now
 }
 
-func (s Store) now() time.Time {
-	if s.Now == nil {
-		return time.Now()
-	}
-	return s.Now()
+func (s Store) copies() copies.Store {
+	return copies.Store{Secrets: clientgo.Secrets{Client: s.Secrets}, Now: s.Now}
+}
+
+// Take backs up a state that [chunks.API.Gather] has read. It returns made as false if there is a
+// complete backup of this state already, and completes a backup that was interrupted.
+//
+// If the state cannot be read, the error has a [state.Reason]; with [state.NotFound] there is
+// nothing to back up. Any other error is that of the API server and names the Secret. After an
+// error there is no backup to rely on.
+func (s Store) Take(ctx context.Context, from *chunks.Set) (set Set, made bool, err error) {
+	return s.copies().Take(ctx, clientgo.State(from))
 }
 
 // List returns the backups and rescue sets of the object's state, newest first. It includes
-// incomplete ones, see [Set.Complete]. The error is that of [naming.Object.Validate] or of the API
+// incomplete ones. The error is that of [naming.Object.Validate] or of the API
 // server.
 func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
-	rescueLabels := labels.Set{naming.LabelRescue: "true"} // a runner does not label its rescue sets with the suffix
-	return s.list(ctx, object, backupLabels(naming.Suffix(object)), rescueLabels)
+	return s.copies().List(ctx, object)
 }
 
-func (s Store) list(ctx context.Context, object naming.Object, selectors ...labels.Set) ([]Set, error) {
-	if err := object.Validate(); err != nil {
-		return nil, fmt.Errorf("list backups: %w", err)
-	}
-	var all []corev1.Secret
-	for _, selector := range selectors {
-		found, err := page.Secrets(ctx, s.Secrets, selector.String(), math.MaxInt)
-		if err != nil {
-			return nil, fmt.Errorf("list backups of %s: list secrets: %w", object, err)
-		}
-		all = append(all, found...)
-	}
-	return sets(naming.Suffix(object), all), nil
-}
-
-func backupLabels(suffix string) labels.Set {
-	return labels.Set{naming.LabelBackup: "true", naming.LabelCopySuffix: suffix}
+// Load reads a set of the object and checks its digest, so that it is safe to restore. The error
+// matches [ErrIncomplete], has the reason [state.Corrupt] if the set is damaged, or is that of the
+// API server.
+func (s Store) Load(ctx context.Context, object naming.Object, set Set) (*Content, error) {
+	return s.copies().Load(ctx, object, set)
 }
 
 // Remove deletes the Secrets of a set. Secrets that no longer exist are not an error.
 func (s Store) Remove(ctx context.Context, set Set) error {
-	for _, name := range append(set.Secrets(), set.names(set.stray)...) {
-		if err := s.Secrets.Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !absent.Is(err) {
-			return fmt.Errorf("remove %s %s: delete secret %s: %w", set.Origin, set.Name, name, err)
-		}
-	}
-	return nil
+	return s.copies().Remove(ctx, set)
 }
-
-// MarkEmpty records on a set that its state has no resources. It is meant for an encrypted state,
-// which cannot be read.
-func (s Store) MarkEmpty(ctx context.Context, set Set) error {
-	return s.annotate(ctx, set, naming.AnnotationEmpty, "true")
-}
-
-// Renew dates a backup to now. Call it when the state has returned to that backup's content: the newest
-// one is taken for what a lost state had. A forgotten backup counts again.
-func (s Store) Renew(ctx context.Context, set Set) error {
-	if set.Forgotten {
-		if err := s.annotate(ctx, set, forgotten.Annotation, "false"); err != nil {
-			return err
-		}
-	}
-	return s.annotate(ctx, set, naming.AnnotationBackedUpAt, s.now().UTC().Format(time.RFC3339Nano))
-}
-
-func (s Store) annotate(ctx context.Context, set Set, key, value string) error {
-	mark := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, key, value)
-	if _, err := s.Secrets.Patch(ctx, set.Name, types.MergePatchType, []byte(mark), metav1.PatchOptions{}); err != nil {
-		return fmt.Errorf("mark %s %s with %s: patch secret %s: %w", set.Origin, set.Name, key, set.Name, err)
-	}
-	return nil
-}
-
-// Abandoned is the age from which an incomplete set is no longer considered to be still being
-// written.
-const Abandoned = 15 * time.Minute
 
 // Prune removes all complete backups of the object's state except the newest keep, and incomplete
 // ones older than [Abandoned]. It never removes a rescue set, or the last backup of a forgotten state.
 // It returns the names of the removed sets, also if it fails halfway.
 func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (removed []string, err error) {
-	all, err := s.list(ctx, object, backupLabels(naming.Suffix(object)))
-	if err != nil {
-		return nil, fmt.Errorf("prune: %w", err)
-	}
-	for _, set := range surplus(all, keep, s.now()) {
-		if err := s.Remove(ctx, set); err != nil {
-			return removed, fmt.Errorf("prune the backups of %s: %w", object, err)
-		}
-		removed = append(removed, set.Name)
-	}
-	return removed, nil
+	return s.copies().Prune(ctx, object, keep)
 }
 
-// surplus returns the sets to remove. The argument is sorted, newest first.
-func surplus(all []Set, keep int, now time.Time) (gone []Set) {
-	keptForgotten := map[string]bool{} // by lineage
-	for _, set := range all {
-		switch {
-		case set.Origin != Backup:
-		case !set.Complete():
-			if now.Sub(set.Time) > Abandoned {
-				gone = append(gone, set)
-			}
-		case set.Forgotten && !keptForgotten[set.Lineage]:
-			keptForgotten[set.Lineage] = true
-		case keep > 0:
-			keep--
-		default:
-			gone = append(gone, set)
-		}
-	}
-	return gone
+// MarkEmpty records on a set that its state has no resources. It is meant for an encrypted state,
+// which cannot be read.
+func (s Store) MarkEmpty(ctx context.Context, set Set) error {
+	return s.copies().MarkEmpty(ctx, set)
 }
 
-// Content is a copy of a state that was read and checked.
-type Content struct {
-	// Source has the chunks of the copy, named like those of the state itself.
-	Source state.Source
-	// Summary describes the state. For an encrypted state it lacks outputs and resources.
-	Summary *state.Summary
-	// Encrypted is true if the state is encrypted.
-	Encrypted bool
+// Renew dates a backup to now. Call it when the state has returned to that backup's content: the newest
+// one is taken for what a lost state had. A forgotten backup counts again.
+func (s Store) Renew(ctx context.Context, set Set) error {
+	return s.copies().Renew(ctx, set)
+}
+
+// CheckMissing decides whether an object without a state has lost it. It judges by the newest copy,
+// for the case that no Job is left to tell. A destroy leaves a copy without resources, so if the
+// newest copy has resources, cannot be read, or is encrypted and not marked as empty, the state is
+// lost: the error has the reason [state.Lost]. Forgotten copies do not count.
+//
+// CheckMissing returns nil if the object may start with an empty state. Any other error is that of
+// the API server.
+func (s Store) CheckMissing(ctx context.Context, object naming.Object) error {
+	return s.copies().CheckMissing(ctx, object)
+}
+
+// CheckReplaced decides whether the object's state, which has this lineage, took the place of one
+// with resources: a runtime that misses its state starts a new lineage. If the newest backup with
+// resources has another lineage, the error has the reason [state.Replaced] and a [*ReplacedError],
+// unless a later backup shows that they were destroyed, or [Store.Accept] was called. Any other
+// error is that of the API server.
+func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage string) error {
+	return s.copies().CheckReplaced(ctx, object, lineage)
+}
+
+// Accept records that the object's state has this lineage on purpose, as after a restore, so that
+// [Store.CheckReplaced] no longer objects to it.
+func (s Store) Accept(ctx context.Context, object naming.Object, lineage string) error {
+	return s.copies().Accept(ctx, object, lineage)
+}
+
+// Endorse records that a state has replaced another on purpose: it is backed up, accepted, and its
+// backup becomes the newest. The errors are those of [Store.Take].
+func (s Store) Endorse(ctx context.Context, from *chunks.Set) error {
+	return s.copies().Endorse(ctx, clientgo.State(from))
 }

@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/kube/page"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/internal/page"
 )
 
 // gatherTries is how often a state is read before giving up because chunks keep appearing.

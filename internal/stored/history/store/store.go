@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"reflect"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -14,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/internal/kube/upsert"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
@@ -41,58 +38,6 @@ func OwnerOf(meta metav1.ObjectMeta) naming.Object {
 	}
 }
 
-// Read returns the history of a state, which is empty if there is none.
-func (s Store) Read(ctx context.Context, suffix string) (history.History, error) {
-	h, _, err := s.read(ctx, suffix)
-	return h, err
-}
-
-// read returns a nil Secret if there is none.
-func (s Store) read(ctx context.Context, suffix string) (history.History, *corev1.Secret, error) {
-	name := history.SecretName(suffix)
-	secret, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
-	if absent.Is(err) {
-		return history.History{}, nil, nil
-	}
-	if err != nil {
-		return history.History{}, nil, fmt.Errorf("get secret %s: %w", name, err)
-	}
-	h, err := history.Decode(secret.Data)
-	if err != nil {
-		return h, nil, fmt.Errorf("secret %s: %w", name, err)
-	}
-	return h, secret, nil
-}
-
-// Begin is [Store.Change] for an object that probably has no history yet, which then takes one request.
-func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
-	err := s.write(ctx, o, change(history.History{}), nil)
-	if upsert.MayExist(err) {
-		return s.Change(ctx, o, change)
-	}
-	return err
-}
-
-// Change replaces the object's history by what change makes of it. If another writer comes between, it
-// starts again, until ctx ends. It leaves a Secret alone that it cannot read, and stores no history without runs.
-func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
-	for {
-		before, secret, err := s.read(ctx, naming.Suffix(o))
-		if err != nil {
-			return err
-		}
-		after := change(before)
-		if len(after.Runs) == 0 || reflect.DeepEqual(before, after) {
-			return nil
-		}
-		err = s.write(ctx, o, after, secret)
-		raced := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || secret != nil && absent.Is(err)
-		if !raced {
-			return err
-		}
-	}
-}
-
 // End adds these runs to the history, and records that the state was deleted. [Store.Expire] counts from then.
 func (s Store) End(ctx context.Context, o naming.Object, now time.Time, runs ...history.Run) error {
 	return s.Change(ctx, o, func(h history.History) history.History {
@@ -102,30 +47,6 @@ func (s Store) End(ctx context.Context, o naming.Object, now time.Time, runs ...
 		}
 		return h
 	})
-}
-
-// write replaces exactly the Secret that was read, or creates one if that is nil.
-func (s Store) write(ctx context.Context, o naming.Object, h history.History, old *corev1.Secret) error {
-	meta, data, err := h.Encode(o)
-	if err != nil {
-		return err
-	}
-	if old == nil {
-		_, err = s.Secrets.Create(ctx, &corev1.Secret{ObjectMeta: meta, Data: data}, metav1.CreateOptions{})
-		return err
-	}
-	delete(old.Labels, history.LabelDestroyed)
-	old.Labels, old.Annotations, old.Data = overlay(old.Labels, meta.Labels), overlay(old.Annotations, meta.Annotations), data
-	_, err = s.Secrets.Update(ctx, old, metav1.UpdateOptions{})
-	return err
-}
-
-// overlay keeps the labels or annotations that others have added.
-func overlay(theirs, ours map[string]string) map[string]string {
-	all := map[string]string{}
-	maps.Copy(all, theirs)
-	maps.Copy(all, ours)
-	return all
 }
 
 // Expire removes the histories, logs and used approvals of the states that were destroyed over [history.Retention] ago.

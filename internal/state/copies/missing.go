@@ -1,4 +1,4 @@
-package backup
+package copies
 
 import (
 	"context"
@@ -9,13 +9,7 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// CheckMissing decides whether an object without a state has lost it. It judges by the newest copy,
-// for the case that no Job is left to tell. A destroy leaves a copy without resources, so if the
-// newest copy has resources, cannot be read, or is encrypted and not marked as empty, the state is
-// lost: the error has the reason [state.Lost]. Forgotten copies do not count.
-//
-// CheckMissing returns nil if the object may start with an empty state. Any other error is that of
-// the API server.
+// CheckMissing returns an error with the reason [state.Lost] unless the newest copy shows that the state was empty.
 func (s Store) CheckMissing(ctx context.Context, object naming.Object) error {
 	sets, err := s.List(ctx, object)
 	sets = withoutForgotten(sets)

@@ -1,4 +1,4 @@
-package backup
+package copies
 
 import (
 	"errors"
@@ -6,38 +6,38 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
 
 const suffix = "0123456789abcdef-m"
 
-func part(n int, digest, parts string) corev1.Secret {
-	return corev1.Secret{ObjectMeta: metav1.ObjectMeta{
+func part(n int, digest, parts string) secret.Secret {
+	return secret.Secret{ObjectMeta: metav1.ObjectMeta{
 		Name: naming.BackupSecret(suffix, 7, n), Annotations: map[string]string{naming.AnnotationDigest: digest, naming.AnnotationParts: parts},
 	}}
 }
 
 func TestComplete(t *testing.T) {
 	tests := map[string]struct {
-		secrets []corev1.Secret
+		secrets []secret.Secret
 		want    bool
 	}{
-		"one":               {[]corev1.Secret{part(0, "a", "1")}, true},
-		"out of order":      {[]corev1.Secret{part(2, "a", "3"), part(0, "a", "3"), part(1, "a", "3")}, true},
-		"no base":           {[]corev1.Secret{part(1, "a", "2")}, false},
-		"no last":           {[]corev1.Secret{part(0, "a", "2")}, false},
-		"a gap":             {[]corev1.Secret{part(0, "a", "3"), part(2, "a", "3")}, false},
-		"one too many":      {[]corev1.Secret{part(0, "a", "1"), part(1, "a", "1")}, false},
-		"of two states":     {[]corev1.Secret{part(0, "a", "2"), part(1, "b", "2")}, false},
-		"cut in two ways":   {[]corev1.Secret{part(0, "a", "2"), part(1, "a", "3")}, false},
-		"a part of another": {[]corev1.Secret{part(1, "b", "2"), part(0, "a", "1")}, true},
-		"says no number":    {[]corev1.Secret{part(0, "a", "")}, false},
-		"a negative one":    {[]corev1.Secret{part(0, "a", "-1")}, false},
-		"gap in the count":  {[]corev1.Secret{part(0, "a", "2"), part(2, "a", "2")}, false},
+		"one":               {[]secret.Secret{part(0, "a", "1")}, true},
+		"out of order":      {[]secret.Secret{part(2, "a", "3"), part(0, "a", "3"), part(1, "a", "3")}, true},
+		"no base":           {[]secret.Secret{part(1, "a", "2")}, false},
+		"no last":           {[]secret.Secret{part(0, "a", "2")}, false},
+		"a gap":             {[]secret.Secret{part(0, "a", "3"), part(2, "a", "3")}, false},
+		"one too many":      {[]secret.Secret{part(0, "a", "1"), part(1, "a", "1")}, false},
+		"of two states":     {[]secret.Secret{part(0, "a", "2"), part(1, "b", "2")}, false},
+		"cut in two ways":   {[]secret.Secret{part(0, "a", "2"), part(1, "a", "3")}, false},
+		"a part of another": {[]secret.Secret{part(1, "b", "2"), part(0, "a", "1")}, true},
+		"says no number":    {[]secret.Secret{part(0, "a", "")}, false},
+		"a negative one":    {[]secret.Secret{part(0, "a", "-1")}, false},
+		"gap in the count":  {[]secret.Secret{part(0, "a", "2"), part(2, "a", "2")}, false},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -1,4 +1,4 @@
-package backup
+package copies
 
 import (
 	"bytes"
@@ -10,23 +10,27 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// Take backs up a state that [chunks.API.Gather] has read. It returns made as false if there is a
-// complete backup of this state already, and completes a backup that was interrupted.
-//
-// If the state cannot be read, the error has a [state.Reason]; with [state.NotFound] there is
-// nothing to back up. Any other error is that of the API server and names the Secret. After an
-// error there is no backup to rely on.
-func (s Store) Take(ctx context.Context, from *chunks.Set) (set Set, made bool, err error) {
+// State is a state as it was read from its Secrets.
+type State struct {
+	Object naming.Object
+	Source state.Source
+	// Owners are those of its first Secret.
+	Owners []metav1.OwnerReference
+	// Mislabelled is not nil if Source lacks a chunk that has lost its labels.
+	Mislabelled error
+}
+
+// Take backs up a state. made is false if there is a complete backup of it already.
+func (s Store) Take(ctx context.Context, from State) (set Set, made bool, err error) {
 	set, made, err = s.take(ctx, from)
 	if err != nil {
 		return Set{}, false, fmt.Errorf("back up the state of %s: %w", from.Object, err)
@@ -34,7 +38,7 @@ func (s Store) Take(ctx context.Context, from *chunks.Set) (set Set, made bool, 
 	return set, made, nil
 }
 
-func (s Store) take(ctx context.Context, from *chunks.Set) (set Set, made bool, err error) {
+func (s Store) take(ctx context.Context, from State) (set Set, made bool, err error) {
 	c, err := s.newCopy(from)
 	if err != nil {
 		return Set{}, false, err
@@ -59,11 +63,11 @@ type copied struct {
 	data   [][]byte
 }
 
-func (s Store) newCopy(from *chunks.Set) (copied, error) {
-	if len(from.Hidden) > 0 {
-		return copied{}, from.CheckLabels()
+func (s Store) newCopy(from State) (copied, error) {
+	if from.Mislabelled != nil {
+		return copied{}, from.Mislabelled
 	}
-	source := from.Source(false)
+	source := from.Source
 	ordered, err := source.Ordered()
 	if err != nil {
 		return copied{}, err
@@ -80,7 +84,7 @@ func (s Store) newCopy(from *chunks.Set) (copied, error) {
 	}
 	c.set.Cluster = c.labels[naming.LabelCluster]
 	maps.Copy(c.labels, map[string]string{naming.LabelBackup: "true", naming.LabelCopySuffix: c.suffix})
-	for _, owner := range from.Found[0].OwnerReferences {
+	for _, owner := range from.Owners {
 		c.set.Owners = append(c.set.Owners, string(owner.UID))
 	}
 	// Leave out chunks that were left behind when the state shrank.
@@ -111,10 +115,10 @@ const storeTries = 4
 // remain: they do not belong to this set, but are removed with it.
 func (s Store) store(ctx context.Context, c *copied) (made bool, err error) {
 	for part := range c.data {
-		secret := c.secret(part)
-		there, err := s.storePart(ctx, secret)
+		stored := c.secret(part)
+		there, err := s.storePart(ctx, stored)
 		if err != nil {
-			return false, fmt.Errorf("secret %s: %w", secret.Name, err)
+			return false, fmt.Errorf("secret %s: %w", stored.Name, err)
 		}
 		made = made || there == nil
 		if known, ok := parse(c.suffix, there); ok && part == 0 {
@@ -127,22 +131,22 @@ func (s Store) store(ctx context.Context, c *copied) (made bool, err error) {
 
 // storePart creates a Secret. If an identical one exists, it returns that one; if one exists that
 // belongs to the same state but was split differently, it replaces it.
-func (s Store) storePart(ctx context.Context, secret *corev1.Secret) (there *corev1.Secret, err error) {
+func (s Store) storePart(ctx context.Context, part *secret.Secret) (there *secret.Secret, err error) {
 	for range storeTries {
-		there, err = s.Secrets.Get(ctx, secret.Name, metav1.GetOptions{})
+		there, err = s.Secrets.Get(ctx, part.Name)
 		switch {
 		case absent.Is(err):
-			_, err = s.Secrets.Create(ctx, secret, metav1.CreateOptions{})
+			err = s.Secrets.Create(ctx, part)
 			if apierrors.IsAlreadyExists(err) {
 				continue
 			}
 			return nil, err
 		case err != nil:
 			return nil, err
-		case there.Annotations[naming.AnnotationDigest] != secret.Annotations[naming.AnnotationDigest]:
+		case there.Annotations[naming.AnnotationDigest] != part.Annotations[naming.AnnotationDigest]:
 			return nil, errOther
-		case there.Annotations[naming.AnnotationParts] == secret.Annotations[naming.AnnotationParts] &&
-			bytes.Equal(there.Data[state.DataKey], secret.Data[state.DataKey]):
+		case there.Annotations[naming.AnnotationParts] == part.Annotations[naming.AnnotationParts] &&
+			bytes.Equal(there.Data[state.DataKey], part.Data[state.DataKey]):
 			return there, nil
 		}
 		err = s.Secrets.Delete(ctx, there.Name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &there.UID, ResourceVersion: &there.ResourceVersion}})
@@ -153,9 +157,9 @@ func (s Store) storePart(ctx context.Context, secret *corev1.Secret) (there *cor
 	return nil, errReplaced
 }
 
-func (c copied) secret(part int) *corev1.Secret {
+func (c copied) secret(part int) *secret.Secret {
 	immutable := true
-	secret := &corev1.Secret{
+	stored := &secret.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: naming.Part(c.set.Name, part), Labels: c.labels,
 			Annotations: map[string]string{
@@ -168,10 +172,10 @@ func (c copied) secret(part int) *corev1.Secret {
 		Data:      map[string][]byte{state.DataKey: c.data[part]},
 	}
 	if c.set.InputsHash != "" {
-		secret.Annotations[state.AnnotationInputsHash] = c.set.InputsHash
+		stored.Annotations[state.AnnotationInputsHash] = c.set.InputsHash
 	}
 	if len(c.set.Owners) > 0 {
-		secret.Annotations[naming.AnnotationOwners] = strings.Join(c.set.Owners, " ")
+		stored.Annotations[naming.AnnotationOwners] = strings.Join(c.set.Owners, " ")
 	}
-	return secret
+	return stored
 }

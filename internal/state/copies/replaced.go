@@ -1,17 +1,14 @@
-package backup
+package copies
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/chunks"
-	"github.com/captf/captf-runner/runner/state/internal/page"
 )
 
 // ReplacedError is the cause of an error with the reason [state.Replaced].
@@ -30,14 +27,10 @@ func (e *ReplacedError) Error() string {
 		"restore that backup, or keep the state with: %s", e.Lineage, e.Backup.Name, e.Backup.Lineage, keep)
 }
 
-// CheckReplaced decides whether the object's state, which has this lineage, took the place of one
-// with resources: a runtime that misses its state starts a new lineage. If the newest backup with
-// resources has another lineage, the error has the reason [state.Replaced] and a [*ReplacedError],
-// unless a later backup shows that they were destroyed, or [Store.Accept] was called. Any other
-// error is that of the API server.
+// CheckReplaced returns a [*ReplacedError] if the state with this lineage has taken the place of one with resources.
 func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage string) error {
 	suffix := naming.Suffix(object)
-	secrets, err := page.Secrets(ctx, s.Secrets, backupLabels(suffix).String(), math.MaxInt)
+	secrets, err := s.Secrets.List(ctx, backupLabels(suffix).String())
 	if err != nil {
 		return fmt.Errorf("list backups of %s: list secrets: %w", object, err)
 	}
@@ -62,8 +55,7 @@ func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage 
 	return nil
 }
 
-// Accept records that the object's state has this lineage on purpose, as after a restore, so that
-// [Store.CheckReplaced] no longer objects to it.
+// Accept makes [Store.CheckReplaced] accept this lineage.
 func (s Store) Accept(ctx context.Context, object naming.Object, lineage string) error {
 	err := s.CheckReplaced(ctx, object, lineage)
 	if replaced, ok := errors.AsType[*ReplacedError](err); ok {
@@ -72,9 +64,8 @@ func (s Store) Accept(ctx context.Context, object naming.Object, lineage string)
 	return err
 }
 
-// Endorse records that a state has replaced another on purpose: it is backed up, accepted, and its
-// backup becomes the newest. The errors are those of [Store.Take].
-func (s Store) Endorse(ctx context.Context, from *chunks.Set) error {
+// Endorse backs up and accepts a state that has replaced another on purpose.
+func (s Store) Endorse(ctx context.Context, from State) error {
 	set, _, err := s.Take(ctx, from)
 	if err != nil {
 		return err

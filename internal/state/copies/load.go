@@ -1,4 +1,4 @@
-package backup
+package copies
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -17,9 +15,7 @@ import (
 // ErrIncomplete means that some Secrets of a set are missing.
 var ErrIncomplete = errors.New("it is incomplete")
 
-// Load reads a set of the object and checks its digest, so that it is safe to restore. The error
-// matches [ErrIncomplete], has the reason [state.Corrupt] if the set is damaged, or is that of the
-// API server.
+// Load reads a set and checks its digest.
 func (s Store) Load(ctx context.Context, object naming.Object, set Set) (*Content, error) {
 	content, err := s.load(ctx, naming.Suffix(object), set)
 	if err != nil {
@@ -34,7 +30,7 @@ func (s Store) load(ctx context.Context, suffix string, set Set) (*Content, erro
 	}
 	source := state.Source{Suffix: suffix, Applied: true}
 	for part, name := range set.Secrets() {
-		secret, err := s.Secrets.Get(ctx, name, metav1.GetOptions{})
+		secret, err := s.Secrets.Get(ctx, name)
 		if err != nil {
 			return nil, fmt.Errorf("get secret %s: %w", name, err)
 		}

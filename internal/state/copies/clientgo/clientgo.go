@@ -1,0 +1,68 @@
+// Package clientgo connects package copies to the types of client-go, for launchers.
+package clientgo
+
+import (
+	"context"
+	"fmt"
+	"math"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/kube/page"
+	"github.com/captf/captf-runner/internal/kube/secret"
+	"github.com/captf/captf-runner/internal/kube/secret/core"
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+// State returns a state that [chunks.API.Gather] has read.
+func State(set *chunks.Set) copies.State {
+	s := copies.State{Object: set.Object, Source: set.Source(false)}
+	if len(set.Found) > 0 {
+		s.Owners = set.Found[0].OwnerReferences
+	}
+	if len(set.Hidden) > 0 {
+		s.Mislabelled = set.CheckLabels()
+	}
+	return s
+}
+
+// Secrets is a [copies.Secrets].
+type Secrets struct {
+	Client interface {
+		page.Lister
+		Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error)
+		Create(ctx context.Context, secret *corev1.Secret, opts metav1.CreateOptions) (*corev1.Secret, error)
+		Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (*corev1.Secret, error)
+		Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
+	}
+}
+
+func (s Secrets) Get(ctx context.Context, name string) (*secret.Secret, error) {
+	return core.From(s.Client.Get(ctx, name, metav1.GetOptions{}))
+}
+
+func (s Secrets) List(ctx context.Context, selector string) (all []secret.Secret, err error) {
+	found, err := page.Secrets(ctx, s.Client, selector, math.MaxInt)
+	for _, item := range found {
+		all = append(all, secret.Secret{ObjectMeta: item.ObjectMeta, Data: item.Data})
+	}
+	return all, err
+}
+
+func (s Secrets) Create(ctx context.Context, part *secret.Secret) error {
+	_, err := s.Client.Create(ctx, core.To(part), metav1.CreateOptions{})
+	return err
+}
+
+func (s Secrets) Annotate(ctx context.Context, name, key, value string) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, key, value)
+	_, err := s.Client.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
+	return err
+}
+
+func (s Secrets) Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error {
+	return s.Client.Delete(ctx, name, opts)
+}

@@ -1,0 +1,95 @@
+package history
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// DeadlineMessage says in which step the deadline ended a run. What the runtime has printed may not say so.
+func DeadlineMessage(e *result.Error) string {
+	where := "before its first step"
+	if e.Step != "" {
+		where = "in step " + e.Step
+	}
+	return strings.TrimSuffix(fmt.Sprintf("the run reached its deadline %s: %s", where, e.Tail), ": ")
+}
+
+// Judge returns how a run with this result has ended. It returns no verdict for the result of a runner that was killed.
+func Judge(r *result.Result) (verdict, reason, message string) {
+	if r.Error != nil {
+		reason = string(r.Error.Reason)
+		message = r.Error.Tail
+	}
+	refused := r.Error != nil && (r.Error.Kind == result.KindBlocked || r.Error.Kind == result.KindPlanChanged)
+	switch {
+	case r.Partial && r.Error == nil && r.ExitCode() != result.ExitPerson:
+		return "", "", ""
+	case r.Succeeded():
+		return succeeded, "", ""
+	case r.State == nil && (reason == string(result.ReasonStateDamaged) || reason == string(result.ReasonStateTooLarge)):
+		// Nothing is unsaved, and the next pass sees for itself whether the state has been repaired.
+	case r.State == nil && reason == string(result.ReasonRecovery): // only another attempt shows whether a person has helped
+	case reason == string(result.ReasonCopy):
+	case reason == jobmark.ReasonResumed: // Blocked would say that the Job has changed nothing, but its first pod has
+	case r.ExitCode() == result.ExitPerson && !refused:
+		return stateUnsaved, string(result.ReasonStateWrite), whereState(r, message)
+	case r.Error.Kind == result.KindInterrupted:
+		return interrupted, reason, message
+	case r.Error.Kind == result.KindBlocked:
+		return blocked, string(result.KindBlocked), message
+	case r.Error.Kind == result.KindPlanChanged:
+		return planChanged, string(result.KindPlanChanged), message
+	case reason == "":
+		reason = string(r.Error.Kind)
+	}
+	return failed, reason, message
+}
+
+// whereState says where the state is if it was not saved to the backend.
+func whereState(r *result.Result, message string) string {
+	created, example := unsavedCreates(r.Unsaved)
+	isNowhere := r.State == nil || r.State.Where == ""
+	switch {
+	case isNowhere && r.Journal != "":
+		return "the state was not saved; the next apply or destroy recovers from the journal: " + message
+	case isNowhere && created > 0:
+		return fmt.Sprintf("%d %s may be in no state, such as %s; import or delete them: %s", created, plural.Of("resource", created), example, message)
+	case isNowhere:
+		return message
+	case r.Partial && r.State.Saved == result.SavedLost:
+		return "the runner was killed while rescuing the state, which may be lost"
+	}
+	return strings.TrimSuffix(fmt.Sprintf("the state is in %s: %s", Place(r.State), message), ": ")
+}
+
+// unsavedCreates leaves out updates and deletes, whose objects the state has. A change that is not listed may be a create.
+func unsavedCreates(u *result.Unsaved) (count int, example string) {
+	if u == nil {
+		return 0, ""
+	}
+	count = u.Count
+	for _, r := range u.Resources {
+		if r.Action == "update" || r.Action == "delete" {
+			count--
+		} else if example == "" {
+			example = r.Address
+		}
+	}
+	if example == "" {
+		return 0, ""
+	}
+	return count, example
+}
+
+// Place returns where an unsaved state is. A state reported as lost is in the working directory. If
+// that is an emptyDir, the kubelet removes it as soon as the pod has ended.
+func Place(s *result.State) string {
+	if s.Saved == result.SavedLost {
+		return s.Where + " (deleted with the pod, unless it is on a volume)"
+	}
+	return s.Where
+}
