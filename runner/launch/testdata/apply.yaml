@@ -100,6 +100,8 @@ spec:
           value: "true"
         - name: CAPTF_APPROVE_ONCE
           value: "true"
+        - name: CAPTF_KEEP_ASKING
+          value: "true"
         envFrom:
         - secretRef:
             name: cloud

@@ -7,6 +7,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -25,6 +26,19 @@ func (s Observed) ofUpdates() (all []Finding) {
 			f = f.with(do("once you have checked it:", s.command("state recover", "--dismiss", shell.Quote(at))))
 		}
 		all = append(all, f)
+	}
+	return append(all, s.ofActions()...)
+}
+
+// ofActions names the actions that were cut off. An incident has its own way on, and a running apply its own actions.
+func (s Observed) ofActions() (all []Finding) {
+	isRunning := s.Lock.Verdict == lock.Alive
+	if s.hasIncident() || isRunning {
+		return nil
+	}
+	for _, a := range s.Approvals.Actions {
+		f := Finding{Level: Note, Text: a.Action + " of " + a.Resource + " was not seen to succeed, and stops each apply that does not invoke it again"}
+		all = append(all, f.with(do("once you have checked it:", s.command("state recover", "--dismiss", shell.Quote(a.Action)))))
 	}
 	return all
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -27,5 +28,16 @@ func TestNamesAwaitedAndDoubtfulUpdates(t *testing.T) {
 		if got := Screen(s.ofJobs(), 200); !strings.Contains(got, tt.says) || strings.Contains(got, tt.lacks) {
 			t.Errorf("%s: want %q, and not %q:\n%s", name, tt.says, tt.lacks, got)
 		}
+	}
+}
+
+func TestNamesACutOffActionUnlessItMayStillRun(t *testing.T) {
+	s := Observed{Approvals: &approval.Ledger{Actions: []approval.Action{{Action: "action.a.b", Resource: "c.d"}}}}
+	if got := s.ofUpdates(); len(got) != 1 || !strings.HasSuffix(got[0].Next, "--dismiss action.a.b") {
+		t.Errorf("the findings are %+v", got)
+	}
+	s.Lock.Verdict = lock.Alive
+	if got := s.ofUpdates(); len(got) != 0 {
+		t.Errorf("while a run holds the lock, the findings are %+v", got)
 	}
 }

@@ -42,12 +42,10 @@ func (s Store) Approvals(ctx context.Context, suffix string) (record approval.Le
 	return record, err
 }
 
-// DismissUpdates forgets the cut-off updates at these addresses.
+// DismissUpdates forgets the cut-off updates and actions with these addresses.
 func (s Store) DismissUpdates(ctx context.Context, suffix string, addresses []string) error {
 	return s.changeApprovals(ctx, suffix, "dismiss an update", func(record *approval.Ledger) bool {
-		before := len(record.CutOff)
-		record.Dismiss(addresses...)
-		return len(record.CutOff) < before
+		return record.Dismiss(addresses...)
 	})
 }
 
