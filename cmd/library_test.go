@@ -22,13 +22,15 @@ var arrows = map[string][]string{
 	"lock":         {"internal/kube/absent", "internal/text/lazyregexp", "result"},
 	"state":        {"internal/state/envelope", "internal/text/jsonscan", "naming", "result"},
 	"metrics":      {"internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "lease", "naming", "result", "state"},
-	"state/chunks": {"event", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "lock", "naming", "result", "state", "state/internal/page"},
-	"state/backup": {"event", "internal/stored/forgotten", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/shell", "lock", "naming", "result", "state", "state/chunks", "state/internal/page"},
-	"launch": {"event", "internal/kube/absent", "internal/state/address", "internal/stored/approval", "internal/files/atomicfile", "internal/stored/attachment", "internal/stored/cause", "internal/state/envelope", "internal/options/gitsource", "internal/stored/history", "internal/stored/history/store", "internal/stored/jobmark", "internal/stored/original", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/stored/ownoutputs", "internal/options/passenv", "internal/text/plural",
+	"state/chunks": {"event", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "lock", "naming", "result", "state", "internal/kube/page"},
+	"state/backup": {"event", "internal/stored/forgotten", "internal/kube/absent", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/shell", "lock", "naming", "result", "state", "state/chunks",
+		"internal/kube/page", "internal/kube/secret", "internal/kube/secret/core", "internal/state/copies", "internal/state/copies/clientgo"},
+	"launch": {"event", "internal/kube/absent", "internal/state/address", "internal/stored/approval", "internal/files/atomicfile", "internal/stored/attachment", "internal/stored/cause", "internal/state/envelope", "internal/options/gitsource", "internal/stored/history", "internal/stored/history/record", "internal/stored/history/store", "internal/stored/jobmark", "internal/stored/original", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/stored/ownoutputs", "internal/options/passenv", "internal/text/plural",
 		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/kube/upsert", "internal/kube/parts", "internal/stored/forgotten", "internal/stored/rootslot", "internal/stored/requirement", "internal/stored/podlease", "internal/state/stacklock", "journal",
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/rootstore",
 		"launch/internal/slots", "launch/internal/vars",
-		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks", "state/internal/page"},
+		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks",
+		"internal/kube/page", "internal/kube/secret", "internal/kube/secret/core", "internal/state/copies", "internal/state/copies/clientgo"},
 	"kube":    {"internal/kube/viaproxy", "internal/text/incurable", "internal/text/lazyregexp"},
 	"explain": {"internal/state/address", "internal/state/envelope", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/text/plural", "internal/text/table", "naming", "redact", "result", "state"},
 }
@@ -64,7 +66,7 @@ func TestArrows(t *testing.T) {
 var layers = []string{
 	"preparing/reach", "reporting/failure", "preparing/pod", "step/timeout", "recovery/graph", "recovery/debuglog", "recovery/provider", "recovery/object", "reporting/console", "reporting/logtail", "reporting/report", "preparing/workdir", "preparing/input", "approving/planhash", "preparing/worktree", "backend",
 	"step", "preparing/providercache", "preparing/checkout", "preparing/source", "state/locking", "state/rescue", "recovery/command", "recovery/search", "recovery/matching", "approving/remainder", "approving/resume", "recovery/recorder", "recovery/writeonly", "recovery/helm", "recovery/wait", "recovery", "operation", "backend/integrity", "backend/kubernetes", "backend/http",
-	"state/outputs", "state/ownbackend", "local",
+	"state/outputs", "state/ownbackend", "bookkeeping", "local",
 }
 
 func TestLayers(t *testing.T) {

@@ -32,7 +32,11 @@ func (s *setup) keepLog(cluster *kubernetes.Backend, o Options) {
 	if s.tail == nil {
 		return
 	}
-	save := cluster.Log(history.Run{UID: o.JobUID, Job: o.JobName, Op: o.Op})
+	run := history.Run{UID: o.JobUID, Job: o.JobName, Op: o.Op}
+	if s.plain.stack != nil {
+		run.UID = s.plain.runID()
+	}
+	save := cluster.Log(run)
 	finish := s.tail.Keep(save, logtail.Interval, func(err error) { s.steps.Console.Warn("the log could not be saved", "error", err) })
 	s.onClose(func() { finish(console.DrainTime(s.host.Stop)) })
 	s.keepsLog = true

@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
@@ -17,6 +18,16 @@ type plainJob struct {
 	stack   *backend.Stack      // nil without --stack
 	pod     *locking.Pod        // nil without --unlock-stale
 	turn    *locking.Turn       // likewise; it is set by wire
+	record  record
+	id      string // see runID
+}
+
+// runID returns the ID of this run in the stack's history.
+func (p *plainJob) runID() string {
+	if p.id == "" {
+		p.id = tfstate.NewUUID()
+	}
+	return p.id
 }
 
 // findPod reads the run's own pod, for --unlock-stale.
@@ -65,11 +76,13 @@ func (s *setup) checkStack(ctx context.Context) error {
 	if s.plain.cluster == nil {
 		return failure.Usagef("--stack: %w", kubernetes.ErrNoAccess)
 	}
-	return s.askCluster(ctx, "checking the stack", func(ctx context.Context) error {
+	err := s.askCluster(ctx, "checking the stack", func(ctx context.Context) error {
 		isNew, err := s.plain.cluster.CheckStack(ctx, s.plain.stack, s.request.Op)
 		if isNew && err == nil {
 			s.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", s.plain.stack.Name)
 		}
 		return err
 	})
+	s.plain.record.allowed = err == nil
+	return err
 }

@@ -68,7 +68,7 @@ func (s *setup) run(ctx context.Context, o Options) (*result.Result, error) {
 		s.forceUnlock, // 3. force-unlock, if the run has the ID of a stale lock
 		s.operate,     // 4. the operation, which waits for the lock until the lock timeout
 	)
-	s.tidyUp(ctx)
+	s.tidyUp(ctx, err)
 	return s.writeResult(err) // 5. the result
 }
 

@@ -18,6 +18,10 @@ func (s *setup) prepare(ctx context.Context, o Options) error {
 		prepare = prepareLocal
 	}
 	err := prepare(ctx, s, o)
+	s.openRecord(ctx, o)
+	if err != nil && s.plain.record.entry != nil {
+		_ = s.checkStack(ctx) // it only decides whether the failure is recorded
+	}
 	if err == nil && !o.DryRun {
 		s.warnOfUnkept(o)
 	}
@@ -34,9 +38,9 @@ func (s *setup) printCommands() error {
 func (s *setup) initBackend(ctx context.Context) error {
 	op := s.operation
 	if s.own == nil {
-		return inOrder(ctx, s.awaitTurn, op.OpenHandover, op.Init, s.confirmBackend)
+		return inOrder(ctx, s.awaitTurn, s.beginRecord, op.OpenHandover, op.Init, s.confirmBackend)
 	}
-	return inOrder(ctx, s.awaitTurn, op.OpenHandover, s.own.CheckVacant, s.lockProxy.Enter, op.Init, s.confirmBackend, s.own.Point)
+	return inOrder(ctx, s.awaitTurn, s.beginRecord, op.OpenHandover, s.own.CheckVacant, s.lockProxy.Enter, op.Init, s.confirmBackend, s.own.Point)
 }
 
 // forceUnlock releases the lock whose ID the run was given, or has found with --unlock-stale. It is no error if that lock is gone.
@@ -53,6 +57,7 @@ func (s *setup) forceUnlock(ctx context.Context) error {
 // operate checks what init has installed, recovers what earlier runs have left, and runs the operation.
 func (s *setup) operate(ctx context.Context) error {
 	return inOrder(ctx,
+		s.withholdDiff,
 		s.operation.HandOverProviders,
 		s.saver.PushEarlier,
 		s.controller.Recovered,
@@ -78,13 +83,14 @@ func (s *setup) runCommands(ctx context.Context) error {
 	return s.operation.Run(ctx)
 }
 
-// tidyUp closes the run's records, whether it has failed or not.
-func (s *setup) tidyUp(ctx context.Context) {
+// tidyUp closes the run's records, whether it has failed with err or not.
+func (s *setup) tidyUp(ctx context.Context, err error) {
 	s.resumption.Close(ctx)
 	if s.own != nil {
 		s.lockProxy.Leave(ctx)
 	}
 	s.operation.CloseHandover(ctx)
+	s.backUpAfter(ctx, err)
 	if s.plain.turn != nil {
 		s.plain.turn.Leave(ctx)
 	}
@@ -101,6 +107,7 @@ func (s *setup) writeResult(err error) (*result.Result, error) {
 		s.root.Remove()
 	}
 	res, err := s.controller.Conclude(err, func(err error) error { return s.steps.Report.End(err, s.controller.State(), leftLock) })
+	s.endRecord(res)
 	s.logEnd(err)
 	return res, err
 }

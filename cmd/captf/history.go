@@ -77,7 +77,10 @@ func (a *app) runs(ctx context.Context, which *objectFlags, args []string) (*clu
 	if err != nil {
 		return nil, nil, err
 	}
-	h = h.WithJobs(stack.Jobs)
+	h, err = cl.withPods(ctx, stack.Object.Namespace, h.WithJobs(stack.Jobs))
+	if err != nil {
+		return nil, nil, err
+	}
 	takeOutcomes(h.Runs, judged)
 	if err := cl.markStopping(ctx, stack, h.Runs); err != nil {
 		return nil, nil, err
@@ -105,7 +108,7 @@ func (a *app) historyTable(out *output, views []runView) error {
 			row = append(row, v.Note)
 		}
 		if out.wide() {
-			row = append(row, v.Job, v.Message)
+			row = append(row, v.Name(), v.Message)
 		}
 		rows = append(rows, row)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/table"
+	"github.com/captf/captf-runner/runner/launch"
 )
 
 // logView is the saved log of a run.
@@ -54,6 +55,9 @@ first column of history, or the name of the Job.`,
 			if err != nil {
 				return err
 			}
+			if follow && run.RunsInPod() {
+				return a.followPod(c.Context(), cl, run.Plain.Pod, "") // its only container, or the API server asks for a name
+			}
 			if follow {
 				var pod string
 				pod, run, err = a.awaitPod(c.Context(), cl, run, func() (runView, error) {
@@ -65,7 +69,7 @@ first column of history, or the name of the Job.`,
 				}
 				if pod != "" {
 					defer fmt.Fprintf(a.streams.ErrOut, "for the outcome, and any job that follows: %s launch attach %s -n %s\n", cl.captf, table.Printable(run.Job), cl.namespace)
-					return a.followPod(c.Context(), cl, pod)
+					return a.followPod(c.Context(), cl, pod, launch.RunnerContainer)
 				}
 			}
 			v, err := cl.log(c.Context(), run)
@@ -99,6 +103,10 @@ func (a *app) findRun(ctx context.Context, which *objectFlags, object, name []st
 
 func (cl *cluster) log(ctx context.Context, run runView) (logView, error) {
 	secret, err := cl.Secrets.Get(ctx, history.LogName(run.UID), metav1.GetOptions{})
+	if absent.Is(err) && run.Plain != nil {
+		return logView{}, fmt.Errorf("run %s has no saved log: a plain Job saves one only with --keep-log; while its pod exists, try: %s logs -n %s %s",
+			table.Printable(run.ID), cl.kubectl, cl.namespace, table.Printable(run.Plain.Pod))
+	}
 	if absent.Is(err) {
 		return logView{}, fmt.Errorf("run %s has no saved log: only %d logs are kept, and a runner saves none if it is older or has not started; while its pod exists, try: %s logs -n %s job/%s",
 			table.Printable(run.ID), history.MaxLogs, cl.kubectl, cl.namespace, table.Printable(run.Job))

@@ -14,7 +14,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/table"
-	"github.com/captf/captf-runner/runner/launch"
 )
 
 // podPoll is the interval at which logs -f looks whether a pod has started.
@@ -51,8 +50,8 @@ func (a *app) awaitPod(ctx context.Context, cl *cluster, run runView, reread fun
 }
 
 // followPod prints the log of a pod until its runner ends, or the user interrupts.
-func (a *app) followPod(ctx context.Context, cl *cluster, pod string) error {
-	options := &corev1.PodLogOptions{Container: launch.RunnerContainer, Follow: true}
+func (a *app) followPod(ctx context.Context, cl *cluster, pod, container string) error {
+	options := &corev1.PodLogOptions{Container: container, Follow: true}
 	stream, err := cl.client.CoreV1().Pods(cl.namespace).GetLogs(pod, options).Stream(ctx)
 	if err != nil {
 		return fmt.Errorf("the log of pod %s cannot be followed: %w; leave out -f for the saved log", pod, err)

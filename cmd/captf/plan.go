@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/wholediff"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
@@ -100,6 +101,9 @@ func (a *app) addFate(ctx context.Context, p *shownPlan, which *objectFlags, arg
 		return err
 	}
 	runs, err := cl.Look(ctx, o)
+	past, unread := cl.wholeHistory(ctx, metav1.ObjectMeta{Namespace: o.Namespace, Name: history.SecretName(naming.Suffix(o))})
+	runs = append(runs, plainPlans(past)...)
+	slices.SortStableFunc(runs, func(a, b launch.Run) int { return a.CreatedAt.Compare(b.CreatedAt) })
 	p.AppliedBy, p.LaterFailure = p.fate(runs)
 	awaitsRecovery := func(r launch.Run) bool {
 		return r.Outcome != nil && r.Outcome.Result.AwaitsRecovery() && r.Outcome.Result.Plan.Review == p.secret
@@ -108,7 +112,11 @@ func (a *app) addFate(ctx context.Context, p *shownPlan, which *objectFlags, arg
 		p.Hash = ""
 		p.Next = fmt.Sprintf("%s launch recover %s -n %s", cl.captf, cl.name(o), o.Namespace)
 	}
-	return err
+	if plainAwaitsRecovery(past, p.secret) {
+		p.Hash = ""
+		p.Next = "a Job with --op=recover"
+	}
+	return cmp.Or(err, unread)
 }
 
 // fate goes through the runs, oldest first, from the last one that has made this plan.
@@ -194,7 +202,7 @@ func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash strin
 		return newest, fmt.Errorf("namespace %s has no diff of a drift check of this state: only a check that finds drift keeps one, as long as its Job", cl.namespace)
 	}
 	if newest.Time.IsZero() {
-		return newest, fmt.Errorf("namespace %s has no such plan: one is kept as long as its Job, and %s launch plan makes a new one", cl.namespace, cl.captf)
+		return newest, fmt.Errorf("namespace %s has no such plan: one is kept as long as its Job, and %s launch plan, or a Job with --op=plan, makes a new one", cl.namespace, cl.captf)
 	}
 	return newest, nil
 }

@@ -38,7 +38,10 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 			st.problem = fmt.Sprintf("secret %s: %v", s.History.Name, err)
 		}
 	}
-	h := digest.WithJobs(s.Jobs)
+	h, err := cl.withPods(ctx, s.Object.Namespace, digest.WithJobs(s.Jobs))
+	if err != nil {
+		return st, err
+	}
 	takeOutcomes(h.Runs, judged)
 	takeOutcomes(s.Jobs, judged)
 	if err := cl.markStopping(ctx, s, h.Runs); err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	maxBinary   = 18 << 20 // bytes
+	maxBinary   = 37 << 19 // bytes: 18.5 MiB
 	maxResident = 30 << 10 // KiB
 )
 

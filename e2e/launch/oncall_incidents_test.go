@@ -34,8 +34,12 @@ var incidents = map[string]incident{
 		cause: slowDelete, when: "wait until it has gone", byHand: func(sh *shift) { sh.check(os.Remove(filepath.Join(sh.world, "page"))) },
 		check: func(sh *shift) { sh.wantCalls("create page") }, slow: true,
 	},
+	"question in a plain job": {cause: askInPlainJob, answer: "has made it", check: func(sh *shift) { sh.wantCalls("create page") }, slow: true},
 
 	// These have real providers.
+	"pending helm release in a plain job": {
+		cause: pendingInPlainJob, when: "is still pending", byHand: bindClaim, check: func(sh *shift) { sh.wantConfigMap("shop", "2") }, slow: true,
+	},
 	"stuck rollout": {cause: stuckRollout, check: wantFixedImage, slow: true},
 	"pending helm release": {
 		cause: pendingRelease, when: "is still pending", byHand: bindClaim, check: func(sh *shift) { sh.wantConfigMap("shop", "2") }, slow: true,
@@ -131,6 +135,18 @@ func (sh *shift) askAbout(gate string) {
 	sh.takeAt(gate, syscall.SIGKILL, sh.isCreating("probe_file.page"))
 	sh.run(4, "apply", approved)
 	sh.shell = append(sh.shell, "IMPORT_ID="+filepath.Join(sh.world, "page"))
+}
+
+func askInPlainJob(sh *shift) {
+	sh.useLedger()
+	sh.commit(page(`content = "one"`))
+	sh.takeAt("after-create-page", syscall.SIGKILL, sh.isCreating("probe_file.page"))
+	sh.plainJob(-1, "apply")
+	if log := sh.plainJob(4, "apply", "--on-unknown=stop"); !strings.Contains(log, "captf state recover prod -n "+sh.object.Namespace) {
+		sh.Errorf("the runner does not name the stack:\n%s", log)
+	}
+	sh.shell = append(sh.shell, "IMPORT_ID="+filepath.Join(sh.world, "page"))
+	sh.again = func() { sh.plainJob(0, "apply", "--on-unknown=stop") }
 }
 
 func (sh *shift) applyPage(flags ...string) {

@@ -133,6 +133,12 @@ const waitingChart = `
 
 // withRelease deploys the first day of a release, and returns the root for each day.
 func (sh *shift) withRelease() (root func(day int) string) {
+	root = sh.commitRelease()
+	sh.run(0, "apply")
+	return root
+}
+
+func (sh *shift) commitRelease() (root func(day int) string) {
 	access := sh.onCluster(tools.Clouds(sh))
 	bin := sh.TempDir()
 	helm := fmt.Sprintf("#!/bin/sh\nHOME=%s KUBECONFIG=%s exec %s \"$@\"\n", shell.Quote(bin), shell.Quote(access), shell.Quote(tools.Bin(sh, "helm")))
@@ -151,13 +157,16 @@ resource "helm_release" "shop" {
 }`, access, sh.workloads, day)
 	}
 	sh.commit(root(1))
-	sh.run(0, "apply")
 	return root
 }
 
 func (sh *shift) isUpgrading() bool {
+	return sh.hasClaim() && sh.hasStep("helm_release.shop", isUpdating)()
+}
+
+func (sh *shift) hasClaim() bool {
 	_, err := sh.client.CoreV1().PersistentVolumeClaims(sh.workloads).Get(sh.Context(), "shop", metav1.GetOptions{})
-	return err == nil && sh.hasStep("helm_release.shop", isUpdating)()
+	return err == nil
 }
 
 // pendingRelease is in a namespace whose Secrets the runner cannot reach, so it keeps Helm's lock.
@@ -167,6 +176,16 @@ func pendingRelease(sh *shift) {
 	approved := sh.approve()
 	sh.takeNextPod(syscall.SIGKILL, sh.isUpgrading)
 	sh.run(4, "apply", approved)
+}
+
+func pendingInPlainJob(sh *shift) {
+	root := sh.commitRelease()
+	sh.plainJob(0, "apply")
+	sh.commit(root(2))
+	sh.takeNextPod(syscall.SIGKILL, sh.hasClaim)
+	sh.plainJob(-1, "apply")
+	sh.plainJob(4, "apply")
+	sh.again = func() { sh.plainJob(0, "apply") }
 }
 
 // cancelUpgrade cancels an upgrade that would never end, and commits its fix. After SIGKILL the run leaves no result.

@@ -47,6 +47,8 @@ type shift struct {
 	cloud     *mototest.Cloud
 	// saidLast is what the last command that has failed printed.
 	saidLast string
+	// again creates the plain Job again, if the incident is that of one.
+	again func()
 }
 
 // TestOnCall settles each incident as somebody would who has only the doctor's screen. The files in testdata/doctor
@@ -146,6 +148,11 @@ func (sh *shift) settle(row incident) (screens string) {
 			screens += "# It stops, as announced.\n"
 			break
 		}
+		if createsAgain.MatchString(screen) {
+			changes++
+			sh.again()
+			screens += "# The person creates the Job again.\n"
+		}
 		screens += "\n"
 		if changes > maxChanges {
 			break
@@ -156,8 +163,10 @@ func (sh *shift) settle(row incident) (screens string) {
 }
 
 var (
-	isChange  = regexp.MustCompile(`launch (apply|destroy|recover|exec)|--import|--dismiss|helm rollback`)
-	announces = regexp.MustCompile(`stops with a question|stops and needs a new approval`)
+	isChange = regexp.MustCompile(`launch (apply|destroy|recover|exec)|--import|--dismiss|helm rollback`)
+	// createsAgain does not match while there is a question, after whose answer the person asks the doctor again.
+	createsAgain = regexp.MustCompile(`(Create|Then create) the Job again\.`)
+	announces    = regexp.MustCompile(`stops with a question|stops and needs a new approval`)
 	// isChoice matches a command that is one of several answers, or its sentence.
 	isChoice    = regexp.MustCompile(`--import|--dismiss|untaint|instead`)
 	planHash    = regexp.MustCompile(`p3:[0-9a-f]{64}`)
@@ -217,6 +226,7 @@ func (sh *shift) wantScreens(name, screens string) {
 	screens = regexp.MustCompile(`\b(\d+[sm])+ ago`).ReplaceAllString(screens, "12m ago")
 	screens = regexp.MustCompile(`AKIA\w+`).ReplaceAllString(screens, "AKIAEXAMPLE")
 	screens = regexp.MustCompile(`(captf-c-prod-\w+-a\d+)-[0-9a-f]+`).ReplaceAllString(screens, "$1")
+	screens = plainName.ReplaceAllString(screens, "$1")
 	screens = lettered(screens, planHash, "p3:")
 	screens = lettered(screens, regexp.MustCompile(`commit [0-9a-f]{8}`), "commit ")
 	file := filepath.Join(tools.Root(sh), "e2e", "launch", "testdata", "doctor", strings.ReplaceAll(name, " ", "-")+".txt")

@@ -95,7 +95,7 @@ func (d Desired) ends() bool { return d.Op == naming.Destroy && !d.Scope.Targete
 // together, and create again what the first has removed.
 func (d Desired) writes() bool {
 	c, _ := statecmd.Of(d.Op, d.Scope) // no Job runs an invalid one
-	return mutates(d.Op) || d.Op == naming.Recover || c.Edits
+	return statecmd.Writes(d.Op, c)
 }
 
 // mutates reports whether op changes resources.

@@ -45,6 +45,8 @@ type Job struct {
 	// Yes is the hash that a person has said yes to. The history lacks it if the run's result was lost.
 	Yes      string
 	Handover *handover.Facts // nil if the runner has left none
+
+	lacksDiff bool // it stands for a plain run, and no Job has the diff of that run's plan
 }
 
 // Alone returns the incident of one finished run, whatever came before or after it.

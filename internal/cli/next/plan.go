@@ -17,6 +17,9 @@ func (f Facts) planAgain(w Words) (parts []Part) {
 	if command.Value("replace") != "" {
 		parts = append(parts, say("Leave out each --replace whose object has been replaced."))
 	}
+	if f.isPlain() {
+		return append(parts, f.planInJob())
+	}
 	command = command.Replacing(f.toReplace()...)
 	return append(parts, w.launch("Plan again; the doctor then prints the command that approves that plan:", command))
 }
@@ -49,8 +52,8 @@ func (f Facts) newerPlan() *history.Run {
 }
 
 func (f Facts) isApprovable(r *history.Run) bool {
-	_, hasJob := f.Jobs[r.UID] // which has the diff
-	if !hasJob || r.Plan == nil || r.Plan.Hash == "" || (r.Refused() && r.Plan.Empty()) {
+	job, hasJob := f.Jobs[r.UID] // which has the diff
+	if !hasJob || job.lacksDiff || r.Plan == nil || r.Plan.Hash == "" || (r.Refused() && r.Plan.Empty()) {
 		return false
 	}
 	if len(locksIn(r)) > 0 {
@@ -69,7 +72,7 @@ func (f Facts) isAboutTheSame(plan *history.Run) bool {
 	scope := cmp.Or(f.Jobs[plan.UID].Scope, &naming.Scope{})
 	isLeftOut := func(at string) bool { return !slices.Contains(scope.Replace, at) }
 	switch {
-	case !f.hasSameScope(plan):
+	case !f.hasSameScope(plan), f.isPlain() != (plan.Plain != nil): // a launch and a plain Job have different keys for their hashes
 		return false
 	case len(f.objects(cause.HelmPending)) > 0: // the rollback will change what it has seen, unless that came first
 		return f.wasPlannedSince()
@@ -100,6 +103,9 @@ func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
 	}
 	if f.commit(newer) != "" {
 		text += ", at its commit"
+	}
+	if newer.Plain != nil {
+		return []Part{look, f.approveInJob(text, newer).as(role)}
 	}
 	if command.Value("guard-deletes") == "true" && newer.Plan.Delete+newer.Plan.Replace > 0 {
 		command = command.Without("guard-deletes")

@@ -3,6 +3,7 @@ package next
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
@@ -156,11 +157,11 @@ func (f Facts) answers(w Words, o cause.Object) []Part {
 	}
 	parts := []Part{advise(q.Statement(f.reasonFor(o)), "")}
 	for _, answer := range q.Answers() {
-		command := w.command("state recover", answer.Flags)
+		part := advise(answer.Text, w.command("state recover", answer.Flags))
 		if answer.Flags == "" {
-			command = untaint(w, o)
+			part = f.untaint(w, strings.TrimSuffix(part.Text, ":"), o.Address)
 		}
-		parts = append(parts, advise(answer.Text, command).as(Choice))
+		parts = append(parts, part.as(Choice))
 	}
 	return parts
 }

@@ -66,7 +66,11 @@ func named(name string) metav1.ListOptions {
 }
 
 // readJob adds the Job of a run to jobs, if it still exists.
-func (r Reader) readJob(ctx context.Context, run *history.Run, jobs map[string]Job) error {
+func (r Reader) readJob(ctx context.Context, run *history.Run, jobs map[string]Job) (err error) {
+	if run.Plain != nil {
+		jobs[run.UID], err = r.readPlain(ctx, run)
+		return err
+	}
 	list, err := r.Client.BatchV1().Jobs(r.Namespace).List(ctx, named(run.Job))
 	if err != nil || len(list.Items) == 0 || store.RunOf(&list.Items[0]).UID != run.UID {
 		return err

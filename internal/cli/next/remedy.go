@@ -1,6 +1,7 @@
 package next
 
 import (
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -9,6 +10,7 @@ import (
 // remedies says what to do about each object that is neither a question nor a locked release.
 func (f Facts) remedies(w Words) (parts []Part) {
 	for _, o := range f.stop().Objects {
+		dismiss := w.command("state recover", "--dismiss", shell.Quote(o.Address))
 		switch o.Kind {
 		case cause.Busy:
 			parts = append(parts, say("If "+o.Address+" is stuck, correct it in its cloud."))
@@ -17,21 +19,31 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		case cause.Stuck:
 			parts = append(parts, say("Correct what keeps "+o.Address+" from becoming ready, unless that has been done."))
 		case cause.RanOnce:
-			parts = append(parts, say("Check what "+o.Address+" has done. The next apply runs it again, unless you keep it as it is:", untaint(w, o)).as(Choice))
+			parts = append(parts, f.untaint(w, "Check what "+o.Address+" has done. The next apply runs it again, unless you keep it as it is", o.Address).as(Choice))
 		case cause.Unconfirmed:
 			parts = append(parts, say("Check that "+o.Address+" works"+advice.Aside(f.reasonFor(o))+"."))
 		case cause.Unsent:
 			parts = append(parts, say("Give the "+o.Attribute+" of "+o.Address+" another value in the root, or set it by hand."))
+		case cause.Action:
+			parts = append(parts, say("Check what "+o.Address+" has done, and finish it by hand. Then dismiss it:", dismiss).as(Choice))
 		case cause.StaleSecret:
 			parts = append(parts, say("Only a replacement gives "+o.Address+" the new "+o.Attribute+"."))
 		}
+		if f.isHeldUpBy(o.Address) {
+			parts = append(parts, say("A repeat does not get past "+o.Address+" until it is ready. To go on without that:", dismiss).as(Choice))
+		}
 	}
 	if f.stop().More > 0 {
-		parts = append(parts, say("The log names the other objects:", w.command("logs", shell.Quote(f.Latest().ID()))).as(Look))
+		parts = append(parts, say("The log names the other objects:", w.logOf(f.Latest())).as(Look))
 	}
 	return parts
 }
 
-func untaint(w Words, o cause.Object) string {
-	return w.command("launch exec", "-- untaint", shell.Quote(o.Address))
+// isHeldUpBy reports whether the next apply would stop at the cut-off update of this resource again.
+func (f Facts) isHeldUpBy(address string) bool {
+	if f.Approvals == nil {
+		return false
+	}
+	update := f.Approvals.CutOff[address]
+	return update.HeldUp != "" && update.Wait != approval.GivenUp
 }

@@ -105,12 +105,14 @@ func (f Facts) Step(w Words) Step {
 func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 	why := f.whyNewPlan()
 	newer := f.newerPlan()
-	recoverFirst := say("A plan gets no hash until the objects of the stopped run are recovered:", w.command("launch recover"))
+	recoverFirst := f.recoverFirst(w)
 	hasHashlessPlan := f.Plan != nil && f.Plan.Plan.Hash == "" && !hasQuestions
 	if hasQuestions || f.recoveryIsDue() { // no plan shows yet what an apply would do
 		newer = nil
 	}
 	switch {
+	case f.lacksSavedState():
+		return history.Restore, []Part{say("Its state has to be restored first:", w.command("state rescue")).as(Look), say("Only then create the Job again.")}
 	case why == "" && hasHashlessPlan:
 		return history.Recovery, []Part{recoverFirst}
 	case why != "" && newer == nil && (hasHashlessPlan || f.recoveryIsDue()):
@@ -120,7 +122,7 @@ func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 	case why != "":
 		return history.Approval, append([]Part{say(why)}, f.offer(w, newer, Needed)...)
 	case newer != nil && (f.failedByItself() || f.Superseded): // the newer plan is likely to be the fix
-		return history.Approval, append(f.offer(w, newer, Needed), say("If that plan is not the fix, remove the cause, and repeat the launch that has failed."))
+		return history.Approval, append(f.offer(w, newer, Needed), say("If that plan is not the fix, remove the cause, and repeat the "+f.attempt()+" that has failed."))
 	case newer != nil:
 		return history.Approval, append(f.repeat(w, hasQuestions), f.offer(w, newer, Choice)...)
 	}
@@ -161,7 +163,7 @@ func (f Facts) whyNewPlan() string {
 	case replaces && run.Approved == "" && f.Run.Unfinished:
 		return "Without an approval, --replace could replace an object twice."
 	case f.goesBack():
-		return "The rollback needs a new plan. If you still want the upgrade that was cut off, skip the rollback and the plan, and repeat its launch."
+		return "The rollback needs a new plan. If you still want the upgrade that was cut off, skip the rollback and the plan, and repeat its " + f.attempt() + "."
 	}
 	return ""
 }
@@ -191,7 +193,9 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	latest := f.judged(f.Latest())
 	text := "Launch it again:"
 	inspect := func(text string) {
-		if w.Inspect != nil && latest.UID != "" {
+		if w.PodLog != nil && f.Latest().Plain != nil {
+			parts = append(parts, say(text, w.logOf(f.Latest())).as(Look))
+		} else if w.Inspect != nil && latest.UID != "" {
 			parts = append(parts, say(text, w.Inspect(latest)).as(Look))
 		}
 	}
@@ -218,6 +222,9 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	}
 	if !hasQuestions {
 		parts = append(parts, f.mayStopAgain()...)
+	}
+	if f.isPlain() {
+		return append(parts, createAgain(text))
 	}
 	return append(parts, w.launch(text, f.command(f.repeated())))
 }

@@ -110,6 +110,8 @@ func verbOf(r *history.Run) string {
 		return "was interrupted"
 	case r.Outcome == string(launch.StateUnsaved):
 		return "could not save its state"
+	case r.Outcome == history.Unknown && r.Plain != nil:
+		return "may still be running"
 	case r.Outcome == history.Unknown:
 		return "lost its Job"
 	}

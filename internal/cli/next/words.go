@@ -18,6 +18,8 @@ type Words struct {
 	// Inspect returns a command that shows why a run has failed or never started. It is nil if the person has just
 	// seen the run's log.
 	Inspect func(launch.Run) string
+	// PodLog returns the command that prints the log of a plain Job's pod. It is nil where Inspect is.
+	PodLog func(pod string) string
 }
 
 // command returns a command of captf for the stack. The words are quoted already.

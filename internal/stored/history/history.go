@@ -1,7 +1,7 @@
 // Package history is the stored format of what has happened to a state: its runs, and the ends of their
 // logs. It makes no requests; package store does.
 //
-// The runs of a state are in one Secret, which launchers write. Each log is in a Secret of its own, which
+// The runs of a state are in one Secret, which launchers and runners with --stack write. Each log is in a Secret of its own, which
 // the runner writes. Both are found by the state's suffix. Neither has an owner, because they outlive the
 // Jobs and the object.
 package history
@@ -82,7 +82,7 @@ func (h History) With(runs ...Run) History {
 }
 
 // WithJobs returns the history as a reader is to see it, given the runs of all Jobs that exist now. The
-// history may be a digest.
+// history may be a digest. Plain runs need [History.WithPods] too.
 func (h History) WithJobs(jobs []Run) History {
 	// An ended Job that started no later than the newest recorded run was recorded with that. If it is missing,
 	// it decides nothing, and within one second it could not be put in its place.
@@ -91,7 +91,7 @@ func (h History) WithJobs(jobs []Run) History {
 	}
 	h = h.With(slices.DeleteFunc(slices.Clone(jobs), superseded)...)
 	for i, r := range h.Runs {
-		if r.Outcome == Running && !slices.ContainsFunc(jobs, r.is) {
+		if r.Outcome == Running && r.Plain == nil && !slices.ContainsFunc(jobs, r.is) {
 			h.Runs[i].Outcome, h.Runs[i].Reason = Unknown, "job-deleted"
 		}
 	}

@@ -23,7 +23,7 @@ const MaxText = 256
 // The outcomes of a run, besides the verdicts of package launch.
 const (
 	Running = "Running"
-	// Unknown is for a Job that was deleted before a launcher saw its end. It is never stored.
+	// Unknown is for a Job that was deleted before a launcher saw its end, or whose pod cannot be read. It is never stored.
 	Unknown = "Unknown"
 )
 
@@ -43,7 +43,7 @@ const reasonUnrecorded = "unrecorded"
 // ReasonStopping marks a [Running] Job whose pod has been told to stop. It is never stored.
 const ReasonStopping = "stopping"
 
-// Run is what is kept of one Job.
+// Run is what is kept of one Job of a launcher, or of one start of a runner with --stack.
 type Run struct {
 	UID      string    `json:"uid"` // of the Job, whose name may be used again
 	Job      string    `json:"job"`
@@ -57,6 +57,9 @@ type Run struct {
 	Unplaced bool `json:"-"`
 	// Settled is set by [History.Settle].
 	Settled bool `json:"-"`
+
+	// Plain is nil for the Job of a launcher.
+	Plain *Plain `json:"plain,omitempty"`
 
 	Who          string `json:"who,omitempty"`
 	Note         string `json:"note,omitempty"`
@@ -118,7 +121,7 @@ func (r Run) stage() int {
 	switch {
 	case r.Outcome == Running:
 		return stageRunning
-	case r.Unrecorded():
+	case r.Unrecorded(), r.Plain != nil && r.Finished.IsZero(): // the runner of a force-deleted pod may yet record its end
 		return stageEnded
 	}
 	return stageRecorded

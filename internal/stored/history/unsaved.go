@@ -11,8 +11,11 @@ import (
 // state until a restore succeeds or that Job is deleted. jobs has the runs of the Jobs that exist, oldest first.
 func Unsaved(jobs []Run, i int) bool {
 	r := jobs[i]
-	return r.Outcome == stateUnsaved && !r.Journaled && !r.Settled && !slices.ContainsFunc(jobs[i+1:], hasRestored)
+	return r.NeedsRestore() && !r.Settled && !slices.ContainsFunc(jobs[i+1:], hasRestored)
 }
+
+// NeedsRestore reports whether the run could not save its state, and has left no journal from which the next one recovers.
+func (r Run) NeedsRestore() bool { return r.Outcome == stateUnsaved && !r.Journaled }
 
 func hasRestored(r Run) bool { return r.Op == naming.Restore && r.Outcome == succeeded }
 

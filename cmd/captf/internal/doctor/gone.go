@@ -8,10 +8,10 @@ import (
 
 // ofGoneSuccess returns a finding if the last run has succeeded and only the history knows it. The newest Job then
 // says nothing about the stack. That is usual after the restore of a cluster, which brings back only Jobs that have
-// not completed. There must be a Job.
+// not completed. There must be a Job, or a plain run.
 func (s Observed) ofGoneSuccess() []Finding {
 	last := s.Summary.Last
-	if last == nil || last.Outcome != string(launch.Succeeded) {
+	if last == nil || last.Plain != nil || last.Outcome != string(launch.Succeeded) {
 		return nil
 	}
 	hasJob := slices.ContainsFunc(s.Runs, func(r launch.Run) bool { return string(r.UID) == last.UID })

@@ -16,7 +16,7 @@ func (s Observed) hasIncident() bool { return s.Stopped != nil && !s.Stopped.Man
 
 // InterruptedAlone returns the last run if it is no incident of the stack, but was interrupted, and nothing will repeat it.
 func (s Observed) InterruptedAlone() *launch.Run {
-	if s.Stopped != nil || s.Summary.Waits == history.Restore || len(s.Runs) == 0 {
+	if s.Stopped != nil || s.Summary.Waits == history.Restore || len(s.Runs) == 0 || s.lastIsPlain() {
 		return nil
 	}
 	last := &s.Runs[len(s.Runs)-1]
@@ -32,7 +32,7 @@ func (s Observed) covers(r launch.Run) bool {
 }
 
 func (s Observed) step() next.Step {
-	return s.Stopped.Step(next.Words{Captf: s.Captf, Stack: s.Name + " -n " + s.Object.Namespace, Now: s.Now, Inspect: s.inspect})
+	return s.Stopped.Step(next.Words{Captf: s.Captf, Stack: s.Name + " -n " + s.Object.Namespace, Now: s.Now, Inspect: s.inspect, PodLog: s.podLog})
 }
 
 // Incident returns the finding for a run that a person has to launch again, or false if there is none.
@@ -54,7 +54,8 @@ func (s Observed) Incident() (Finding, bool) {
 		sentences = append(sentences, text)
 	}
 	f.Text = strings.Join(sentences, " ")
-	if f.Next == "" || len(step.Asks) > 0 { // a person has to choose among the steps
+	needsChoice := len(step.Asks) > 0 || (f.Next == "" && s.Stopped.Latest().Plain == nil) // no command creates a plain Job again
+	if needsChoice {
 		f.Next = s.command("state recover")
 	}
 	return f, true

@@ -15,10 +15,10 @@ import (
 // ofJobs covers the last Job, all running ones, those whose state is still not saved, and what checks and
 // plans have left to do.
 func (s Observed) ofJobs() []Finding {
-	if len(s.Runs) == 0 {
+	if len(s.Runs) == 0 && !s.lastIsPlain() {
 		return slices.Concat([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork(), s.ofUpdates())
 	}
-	later := s.ofGoneSuccess()
+	later := slices.Concat(s.ofGoneSuccess(), s.ofPlainRun())
 	var all []Finding
 	for i, r := range s.Runs {
 		if s.covers(r) {
@@ -27,7 +27,7 @@ func (s Observed) ofJobs() []Finding {
 		//lint:ignore SA1019 captf must judge by the launcher's own rule
 		isUnsaved := launch.Unsaved(s.Runs, i)
 		wasUnsaved := r.Outcome != nil && r.Outcome.Verdict == launch.StateUnsaved && !r.Outcome.Recoverable()
-		isLast := i == len(s.Runs)-1 && len(later) == 0
+		isLast := i == len(s.Runs)-1 && len(later) == 0 && !s.lastIsPlain()
 		switch {
 		case !r.Finished:
 			all = append(all, s.running(r))

@@ -18,7 +18,7 @@ func (s Observed) ofOpenWork() (all []Finding) {
 	if check != nil && check.Drift != nil && check.Drift.Detected {
 		d := check.Drift
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(check), Text: fmt.Sprintf(
-			"%s found drift, which an apply would undo: %s", check.Job, plural.Changes(d.Create, d.Update, d.Replace, d.Delete))})
+			"%s found drift, which an apply would undo: %s", check.Name(), plural.Changes(d.Create, d.Update, d.Replace, d.Delete))})
 	}
 	for _, err := range s.Unread {
 		if !errors.Is(err, next.ErrJournal) { // that has its own area
@@ -33,7 +33,7 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		return all
 	}
 	if apply := s.Summary.Unfinished; apply != nil { // something else comes first
-		all = append(all, Finding{Level: Note, Text: apply.Job + " has begun to change resources, and is unfinished until an apply succeeds"})
+		all = append(all, Finding{Level: Note, Text: apply.Name() + " has begun to change resources, and is unfinished until an apply succeeds"})
 	}
 	cause := s.Summary.Cause
 	if cause == nil {
@@ -41,15 +41,22 @@ func (s Observed) ofOpenWork() (all []Finding) {
 	}
 	planned := cause.Op == naming.Plan && cause.Outcome == string(launch.Succeeded)
 	isLast := len(s.Runs) > 0 && s.Runs[len(s.Runs)-1].Name == cause.Job
+	if s.lastIsPlain() {
+		isLast = s.Summary.Last.UID == cause.UID
+	}
 	switch {
 	case s.Summary.Waits == history.Approval && planned:
 		all = append(all, Finding{Level: Note, Next: s.command("plan show"), Text: fmt.Sprintf(
-			"the plan of %s waits for approval: %s; hash %s", cause.Job, cause.Plan.Summary(), cause.Plan.Hash)})
+			"the plan of %s waits for approval: %s; hash %s", cause.Name(), cause.Plan.Summary(), cause.Plan.Hash)})
 	case s.Summary.Waits == history.Recovery && planned:
-		all = append(all, Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Job + " has no hash, because it lacks what a killed run has created"})
+		f := Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Name() + " has no hash, because it lacks what a killed run has created"}
+		if cause.Plain != nil {
+			f = f.with(do("run a Job with --op=recover, and plan again"))
+		}
+		all = append(all, f)
 	case isLast: // that Job has a finding of its own
 	case s.Summary.Waits == history.Approval, s.Summary.Waits == history.Recovery:
-		all = append(all, Finding{Level: Note, Next: s.whatHappened(cause), Text: fmt.Sprintf("%s has stopped, and waits for %s", cause.Job, s.Summary.Waits)})
+		all = append(all, Finding{Level: Note, Next: s.whatHappened(cause), Text: fmt.Sprintf("%s has stopped, and waits for %s", cause.Name(), s.Summary.Waits)})
 	}
 	return all
 }
@@ -57,6 +64,9 @@ func (s Observed) ofOpenWork() (all []Finding) {
 // whatHappened returns the command that shows a run, whose Job may be gone.
 func (s Observed) whatHappened(run *history.Run) string {
 	i := slices.IndexFunc(s.Runs, func(r launch.Run) bool { return string(r.UID) == run.UID })
+	if run.Plain != nil {
+		return s.podLog(run.Plain.Pod)
+	}
 	if i < 0 {
 		return s.command("logs", run.ID())
 	}

@@ -1,0 +1,45 @@
+package doctor
+
+import (
+	"fmt"
+
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// lastIsPlain reports whether the stack's last run is that of a plain Job, which only the history knows.
+func (s Observed) lastIsPlain() bool { return s.Summary.Last != nil && s.Summary.Last.Plain != nil }
+
+// ofPlainRun covers the last run if it is that of a plain Job, unless the finding of an incident does.
+func (s Observed) ofPlainRun() []Finding {
+	r := s.Summary.Last
+	if !s.lastIsPlain() || (s.hasIncident() && s.Stopped.Includes(r.UID)) {
+		return nil
+	}
+	o := launch.Outcome{Verdict: launch.Verdict(r.Outcome), Reason: r.Reason, Message: r.Message}
+	f := Finding{Level: Problem, Text: describe(r.Name(), o), Next: s.podLog(r.Plain.Pod)}
+	switch {
+	case r.Stopping():
+		f.Level, f.Text = Note, r.Name()+" is stopping: its pod has been told to save the state and to end"
+	case r.Outcome == history.Running:
+		f.Level, f.Text = Fine, r.Name()+" runs"
+	case o.Verdict == launch.Succeeded, r.Reason == string(result.ReasonDeclined):
+		f.Level, f.Next = Fine, ""
+	case o.Verdict == launch.Interrupted, r.Outcome == history.Unknown, o.Verdict == launch.PlanChanged && history.NothingToApprove(r.Plan):
+		f.Level, f.Next = Note, ""
+	case r.Refused():
+		f.Text += "; a person has to approve its plan"
+	case r.NeedsRestore():
+		f.Text += "; restore its state before running anything else"
+		f.Next = s.command("state rescue")
+	default:
+		f = f.with(do("", f.Next), do("remove the cause, and create the Job again"))
+	}
+	return []Finding{f}
+}
+
+func (s Observed) podLog(pod string) string {
+	return fmt.Sprintf("%s logs -n %s %s", s.Kubectl, s.Object.Namespace, shell.Quote(pod))
+}

@@ -1,0 +1,22 @@
+package doctor
+
+import (
+	"testing"
+
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+func TestLastPlainRunTakesThePlaceOfTheLastJob(t *testing.T) {
+	for outcome, want := range map[string]Level{"Succeeded": Fine, "Running": Fine, "Interrupted": Note, "Failed": Problem, "Blocked": Problem, "StateUnsaved": Problem} {
+		last := history.Run{UID: "plain", Op: naming.Drift, Outcome: outcome, Plain: &history.Plain{Pod: "pod"}}
+		older := launch.Run{Name: "launched", Finished: true, Outcome: &launch.Outcome{Verdict: launch.Failed}}
+		for _, jobs := range [][]launch.Run{nil, {older}} {
+			got := Observed{Runs: jobs, Summary: history.Summarize([]history.Run{last}, nil)}.ofJobs()
+			if len(got) != 1 || got[0].Level != want {
+				t.Errorf("%s: the findings are %+v, want one of the level %s", outcome, got, want)
+			}
+		}
+	}
+}

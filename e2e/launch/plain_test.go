@@ -1,0 +1,114 @@
+//go:build integration
+
+package launch
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/state/backup"
+)
+
+// beforeRecords is the last release whose plain Jobs kept no history and no backups.
+const beforeRecords = "fbfa05a081bc96d03ec6d980021faedda874f19f"
+
+func (s *site) backups() (backup.Store, []backup.Set) {
+	store := backup.Store{Secrets: s.client.CoreV1().Secrets(s.object.Namespace)}
+	sets, err := store.List(s.Context(), s.object)
+	s.check(err)
+	return store, sets
+}
+
+func TestPlainJobKeepsItsRecord(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		sh := s.newShift()
+		sh.commit(page(`content = "one"`))
+		sh.plainJob(0, "plan")
+		hash := planHash.FindString(sh.wantSaid("captf plan show prod", 0, `"one"`, "1 to create"))
+		sh.wantSaid("captf status", 0, "approval")
+		sh.wantSaid("captf doctor prod", 0, "waits for approval", hash)
+		sh.plainJob(0, "apply", "--expect-plan", hash)
+		sh.wantSaid("captf plan show prod", 0, "this plan was applied by job plain-apply-")
+		sh.wantSaid("captf history prod -o wide", 0, hash[:11], "+1 ~0 -0", "plain-apply-")
+
+		sh.check(os.Remove(filepath.Join(sh.world, "page")))
+		sh.plainJob(0, "drift")
+		sh.wantSaid("captf status", 0, "drift", "found")
+		sh.wantSaid("captf doctor prod", 0, "found drift", "kubectl logs -n "+sh.object.Namespace+" plain-drift-")
+		sh.wantSaid("captf plan show prod --drift", 0, "probe_file.page")
+
+		for i := range backup.Keep {
+			sh.commit(page(fmt.Sprintf(`content = "%d"`, i)))
+			sh.plainJob(0, "apply")
+		}
+		sh.plainJob(0, "destroy")
+		store, sets := sh.backups()
+		if len(sets) != backup.Keep || sets[0].Serial != sh.state().Serial {
+			sh.Fatalf("the backups are %+v, want five up to the empty state", sets)
+		}
+		sh.check(store.CheckMissing(sh.Context(), sh.object))
+		sh.wantSaid("captf state pull prod@"+sets[1].Name, 0, `"content": "4"`)
+	})
+}
+
+const encryptedRoot = `
+terraform {
+  encryption {
+    key_provider "pbkdf2" "k" { passphrase = "a passphrase of some length" }
+    method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
+    state { method = method.aes_gcm.m }
+  }
+}
+resource "terraform_data" "a" { input = "hidden-value" }`
+
+func TestPlainJobKeepsNoDiffBesideAnEncryptedState(t *testing.T) {
+	s := newSite(t, tools.Runtimes(t)[0], encryptedRoot)
+	s.plainJob(0, "plan")
+	s.newPerson().wantSaid("captf plan show prod", 1, "no such plan")
+	s.plainJob(0, "apply")
+	store, _ := s.backups()
+	if store.CheckMissing(t.Context(), s.object) == nil {
+		t.Error("no backup shows that the stack has resources")
+	}
+	s.plainJob(0, "destroy")
+	s.check(store.CheckMissing(t.Context(), s.object))
+}
+
+func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		older := s.TempDir()
+		build := exec.Command("sh", "-c", `git -C "$0" archive "$1" | tar -x && go build -o bin/ ./cmd/captf ./cmd/captf-runner`, tools.Root(s), beforeRecords)
+		build.Dir = older
+		if out, err := build.CombinedOutput(); err != nil {
+			s.Fatalf("build %s: %v\n%s", beforeRecords, err, out)
+		}
+		sh := s.newShift()
+		sh.useLedger()
+		sh.commit(page(`content = "one"`))
+		sh.plainJobOf(older+"/bin/captf-runner", 0, "apply")
+		sh.commit(page(`content = "two"`))
+		sh.plainJob(0, "apply")
+		sh.commit(page(`content = "three"`))
+		sh.takeAt("before-update-page", syscall.SIGKILL, func() bool { return true })
+		sh.plainJob(-1, "apply")
+
+		outcomes := func(captf string) string {
+			said := sh.wantSaid(captf+" history prod -o json", 0)
+			return strings.Join(regexp.MustCompile(`Succeeded|Interrupted|Unknown|Running`).FindAllString(said, -1), " ")
+		}
+		if now, then := outcomes("captf"), outcomes(older+"/bin/captf"); now != "Interrupted Succeeded" || then != "Unknown Succeeded" {
+			sh.Errorf("captf reads %q, and the older one %q", now, then)
+		}
+		sh.wantSaid(older+"/bin/captf status", 0, "prod")
+		sh.wantSaid("captf doctor prod", 1, "was killed", "Create the Job again.")
+		sh.plainJobOf(older+"/bin/captf-runner", 0, "apply")
+		sh.wantCalls("create page", "update page", "update page")
+	})
+}

@@ -1,0 +1,124 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/captf/captf-runner/internal/options/statecmd"
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/internal/bookkeeping"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// record is what a run with --stack keeps of itself. Its zero value keeps nothing.
+type record struct {
+	stack    *bookkeeping.Stack
+	entry    *bookkeeping.Entry // nil if the run does not know its pod
+	targeted bool
+	// allowed is true if the checks before the run have passed. A refused run is not recorded, just as a refused launch has no Job.
+	allowed bool
+	begun   bool
+	// ownersDiff is true if the diff goes to the Job that owns the pod, although no flag has asked for that.
+	ownersDiff bool
+}
+
+// openRecord comes after the preparation, even if that has failed.
+func (s *setup) openRecord(ctx context.Context, o Options) {
+	if s.plain.stack == nil || s.plain.cluster == nil || o.DryRun || o.Op == naming.Fetch {
+		return
+	}
+	stack := bookkeeping.Stack{Object: s.plain.stack.Object, Cluster: s.plain.cluster, Steps: s.steps}
+	r := &s.plain.record
+	*r = record{stack: &stack, targeted: o.Scope.Targeted()}
+	s.recovery.NameJournal(stack.Object.Name, "-n", stack.Object.Namespace)
+
+	pod, podUID, err := s.plain.process.Bound()
+	if err != nil {
+		s.steps.Console.Warn("the run is not recorded in the stack's history, because it does not know its pod", "error", err)
+		return
+	}
+	job := s.findJob(ctx, o, pod)
+	run := history.NewPlain(s.plain.runID(), o.Op, history.Plain{Pod: pod, PodUID: podUID, Scope: o.Scope, Reusable: !o.ApproveOnce}, time.Now())
+	run.Job = job.Name
+	run.Commit = s.request.Commit
+	run.Approved = result.Cut(o.ExpectPlan, history.MaxText)
+	run.Asks = o.AwaitApproval > 0
+	r.entry = &bookkeeping.Entry{Stack: stack, Run: run}
+	if s.reviews == nil && s.own == nil && job.Name != "" {
+		s.reviews = stack.Cluster.Reviews(job.Name, string(job.UID))
+		r.ownersDiff = true
+	}
+}
+
+// findJob returns a Job without a name if the pod has none. It leaves o.JobName alone, on which the hashes of plans depend.
+func (s *setup) findJob(ctx context.Context, o Options, pod string) metav1.OwnerReference {
+	if o.JobName != "" && o.JobUID != "" {
+		return metav1.OwnerReference{Name: o.JobName, UID: types.UID(o.JobUID)}
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
+	defer cancel()
+	job, err := s.plain.cluster.JobOf(ctx, pod)
+	if err != nil {
+		s.steps.Console.Warn("the run does not know its Job, and keeps no diff", "error", err)
+	}
+	return job
+}
+
+// beginRecord comes once it is this run's turn, and before anything may write the state.
+func (s *setup) beginRecord(ctx context.Context) error {
+	r := &s.plain.record
+	if r.stack == nil {
+		return nil
+	}
+	r.begun = true
+	if r.entry != nil {
+		r.entry.Begin(ctx)
+	}
+	if statecmd.Writes(s.request.Op, s.request.Exec) {
+		r.stack.BackUpBefore(ctx)
+	}
+	return nil
+}
+
+var errEncrypted = errors.New("the state is encrypted")
+
+// withholdDiff keeps no diff beside a state that is not known to be stored in plain text, because the diff has its
+// values. It follows init, which writes the first state.
+func (s *setup) withholdDiff(ctx context.Context) error {
+	if !s.plain.record.ownersDiff {
+		return nil
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
+	defer cancel()
+	encrypted, err := s.plain.cluster.Encrypted(ctx)
+	if encrypted != nil {
+		err = errEncrypted
+	}
+	if err != nil {
+		s.operation.Reviews = nil
+		s.steps.Console.Info("no diff is kept for captf plan show", "because", err)
+	}
+	return nil
+}
+
+// backUpAfter comes while it is still this run's turn. failure is the error of the run, or nil.
+func (s *setup) backUpAfter(ctx context.Context, failure error) {
+	r := s.plain.record
+	if r.begun && s.request.Op != naming.Plan {
+		r.stack.BackUpAfter(ctx, copies.Run{Op: s.request.Op, Succeeded: failure == nil}, r.targeted, s.recovery.Pull)
+	}
+}
+
+// endRecord follows the result, which matters more if the time for a stop runs out.
+func (s *setup) endRecord(res *result.Result) {
+	if r := s.plain.record; r.entry != nil && r.allowed {
+		r.entry.End(context.Background(), res)
+	}
+}
