@@ -88,6 +88,11 @@ func (w *worklist) withOutcomes(found []finding) []finding {
 				found[i].become(s.outcome)
 			}
 		}
+		for _, u := range w.unprovisioned {
+			if f.awaitsTaint() && u.run == f.run && u.address == f.address {
+				found[i].become(u.outcome)
+			}
+		}
 	}
 	return slices.DeleteFunc(found, func(f finding) bool { return f.fate() == "" })
 }

@@ -79,7 +79,7 @@ func judgeSaved(run journal.Run, e journal.Entry, state tfstate.File) (outcome, 
 	case canBeRemade(e):
 		return outcome{kind: madeAgain}, e.Provisioning
 	}
-	return outcome{kind: unknown, givenUp: true}, e.Provisioning
+	return outcome{kind: sought}, e.Provisioning
 }
 
 // judgeUnsaved returns the first outcome for an object that the state lacks, and false if nothing was lost.
@@ -128,7 +128,7 @@ func (f finding) encode() journal.Entry {
 
 // staysInJournal reports whether the next run needs the entry. changes is true if this run goes on to change resources.
 func (f finding) staysInJournal(changes bool) bool {
-	return f.fate() == result.FateUnknown || f.destroyOnly() || (!changes && !f.is(imported))
+	return f.fate() == result.FateUnknown || f.destroyOnly() || f.awaitsTaint() || (!changes && !f.is(imported) && !f.outcome.askedOnce)
 }
 
 // canBeRemade reports whether the object lives only in the state, and nobody has asked for its import.

@@ -14,7 +14,7 @@ func (f finding) defect(change object.Change, status provider.Status) string {
 	hiddenStep := provider.HiddenStep(kind, change.After)
 	switch {
 	case f.entry.Provisioning || change.Provisioned:
-		return "its provisioners have not ended"
+		return provisionersOpen
 	case provider.CutOff(kind, change.Before):
 		return "its create has not ended"
 	case f.entry.ImportID != "":

@@ -114,7 +114,6 @@ func TestWhatIsNotImportedIsNamed(t *testing.T) {
 		"a generated value":                {goesOn, "", "WARN.*makes new ones", func(s *stack) { s.created("random_id.a", "1") }},
 		"a replacement that had not begun": {goesOn, "a=old", "not seen to begin", func(s *stack) { s.replacing(s.accepted("aws_instance.a", "1")).Status = journal.Planned }},
 		"one that may have begun":          {goesOn, "a=old", orphans, func(s *stack) { s.unseen(s.replacing(s.started("aws_vm.a", "x", "name", "x"))).DeletesFirst = true }},
-		"saved during its provisioner":     {goesOn, "a=1", orphans, func(s *stack) { s.started("aws_vm.a", "1").Provisioning = true; s.save("aws_vm.a", "1", "") }},
 		"a replacement without an ID": {goesOn, "a=", orphans, func(s *stack) {
 			b := s.started("aws_vm.a", "1")
 			b.Replaces, b.OldID = true, "old"

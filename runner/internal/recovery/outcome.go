@@ -15,6 +15,7 @@ type outcome struct {
 
 	givenUp    bool          // for unknown: no later run looks for the object
 	cause      questionCause // for asked
+	askedOnce  bool          // for asked: there may be nobody to answer, so the next run goes on
 	candidates []candidate   // for asked: the objects that a person may accept
 	object     provenObject  // for imported, and for a question about an object that is known to be the one
 }
@@ -91,7 +92,12 @@ func (f finding) inSearch() bool { return f.known == mayExist && !f.outcome.give
 func (f finding) importable() bool { return f.known == exists && f.open() }
 
 // awaitsUntaint reports whether a plan has yet to show if an object that a stop has tainted is complete.
-func (f finding) awaitsUntaint() bool { return f.known == unfinished && f.open() }
+func (f finding) awaitsUntaint() bool {
+	return f.known == unfinished && f.open() && !f.entry.Provisioning
+}
+
+// awaitsTaint reports whether the state has the object as complete, although its provisioners were not seen to end.
+func (f finding) awaitsTaint() bool { return f.known == unfinished && f.open() && f.entry.Provisioning }
 
 // awaitsRemoval reports whether the state has to forget the object, so that its provisioners run again.
 func (f finding) awaitsRemoval() bool { return f.known == unfinished && f.fate() == result.FateRemade }

@@ -79,6 +79,8 @@ func (r *Recovery) whyStuck(f finding) string {
 		why = "its provider cannot import this type"
 	case !f.is(asked):
 		why = "it may exist, and --on-unknown is stop"
+	case f.outcome.askedOnce:
+		why += ", because the next run keeps it as it is"
 	}
 	separator := "; it may be "
 	for _, c := range f.outcome.candidates {
@@ -109,7 +111,8 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 		}
 	case halfMade:
 		o.Kind = cause.HalfMade
-		o.Tainted = made.undeletable != "" || !provider.SucceedsAtStop(address.Type(f.address))
+		isSavedAsComplete := f.entry.Provisioning || provider.SucceedsAtStop(address.Type(f.address))
+		o.Tainted = made.undeletable != "" || !isSavedAsComplete
 	}
 	for _, c := range f.outcome.candidates {
 		if !c.failed {

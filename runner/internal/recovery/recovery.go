@@ -13,6 +13,7 @@
 // Each step moves a finding from one outcome to the next (outcome.go). docs/architecture.md has a diagram of those.
 //
 // An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
+// One that a checkpoint has saved before its provisioners had ended gets a taint (provisioner.go).
 //
 // The cloud may also still be working on an update or a delete that was cut off. Package wait deals with that.
 package recovery
@@ -78,7 +79,7 @@ type Recovery struct {
 	findings []finding // as last reported
 	due      bool      // [result.Recovery.Due]
 
-	hasDestroyOnly bool // the journal keeps an entry that is [journal.Entry.DestroyOnly]
+	leftToDestroy map[string]bool // the addresses whose entries the journal keeps until a destroy has taken their objects
 
 	withoutImport []string // the types of which a provider has said that it cannot import them
 }
@@ -134,7 +135,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		if err := r.Resumption.Recovering(ctx, j, sought); err != nil {
 			return err
 		}
-		resources := len(r.worklist.attempts) + len(r.worklist.stopped)
+		resources := len(r.worklist.attempts) + len(r.worklist.stopped) + len(r.worklist.unprovisioned)
 		if resources > 0 {
 			r.reportResult(found, changes) // in case this run is killed too
 			r.Steps.Console.Info("recovering what an earlier run was creating, before anything else", "resources", resources)
@@ -146,7 +147,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	state = r.worklist.withoutReplaced(state)
 	findings := func(j journal.Journal) []finding { return r.worklist.withOutcomes(triage(j, state)) }
 	found := findings(j)
-	r.hasDestroyOnly = slices.ContainsFunc(found, finding.destroyOnly)
+	r.leftToDestroy = addresses(found, func(f finding) bool { return f.destroyOnly() || f.awaitsTaint() })
 	found = r.inTheWay(found)
 	stuck := stuck(found, r.StopOnUnknown)
 	changesNow := changes && len(stuck) == 0

@@ -25,7 +25,10 @@ const maxRounds = 10
 // workOff deals with the whole worklist. The stopped creates come first: once their objects are refreshed,
 // their receipts can be told from the others.
 func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate.File, run step.RunFunc) (err error) {
-	if len(r.worklist.stopped) > 0 {
+	if len(r.worklist.unprovisioned) > 0 && !r.Destroys {
+		state, err = r.taintUnprovisioned(ctx, state)
+	}
+	if err == nil && len(r.worklist.stopped) > 0 {
 		state, err = r.keepStopped(ctx, state, run)
 	}
 	if err != nil || len(r.worklist.attempts) == 0 {

@@ -51,18 +51,23 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 }
 
 // inTheWay returns the findings that matter to this run. For a destroy or the plan of one, it leaves out the objects
-// that are in the state without their lost secret, because a destroy does not need that secret.
+// that are in the state without their lost secret, or whose provisioners were cut off, because a destroy needs neither.
 func (r *Recovery) inTheWay(found []finding) []finding {
-	return slices.DeleteFunc(found, func(f finding) bool { return r.Destroys && f.destroyOnly() && f.is(asked) })
+	return slices.DeleteFunc(found, func(f finding) bool {
+		lacksSecret := f.destroyOnly() && f.is(asked)
+		return r.Destroys && (lacksSecret || f.awaitsTaint())
+	})
 }
 
-// forgetDestroyed ends the questions about lost secrets once a destroy has taken their objects.
+// forgetDestroyed ends the questions about those objects once a destroy has taken them.
 func (r *Recovery) forgetDestroyed(ctx context.Context) {
-	if r.Op != naming.Destroy || !r.hasDestroyOnly {
+	if r.Op != naming.Destroy || len(r.leftToDestroy) == 0 {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run sees that they are gone
-		j.Dismiss(func(e journal.Entry) bool { return e.DestroyOnly })
+		j.Dismiss(func(e journal.Entry) bool {
+			return e.DestroyOnly || (e.Provisioning && e.Status == journal.Started && r.leftToDestroy[e.Address])
+		})
 	})
 }
 

@@ -16,13 +16,14 @@ import (
 // worklist has all that one recovery tries to import. It decides what the next plan imports and what the next
 // search looks for, and judges what a plan has shown. It does no I/O.
 type worklist struct {
-	attempts  []*attempt
-	byAddress map[string]*attempt
-	graph     graph.Graph
-	receipts  []*receipt
-	stopped   []*stoppedCreate
-	made      map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
-	named     map[namedImport]bool         // the answers that the journal had at the start
+	attempts      []*attempt
+	byAddress     map[string]*attempt
+	graph         graph.Graph
+	receipts      []*receipt
+	stopped       []*stoppedCreate
+	unprovisioned []*unprovisioned
+	made          map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
+	named         map[namedImport]bool         // the answers that the journal had at the start
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -42,6 +43,10 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 			if f.awaitsUntaint() {
 				id, _ := state.Current(f.address)
 				w.stopped = append(w.stopped, &stoppedCreate{finding: f, storedID: id, receipts: receiptsOf(run), sameInputs: sameInputs})
+				continue
+			}
+			if f.awaitsTaint() {
+				w.unprovisioned = append(w.unprovisioned, &unprovisioned{finding: f, lock: run.Lock})
 				continue
 			}
 			_, occupied := state.Current(f.address)
