@@ -79,7 +79,8 @@ type Entry struct {
 	ImportID string `json:"importID,omitempty"`
 	// Unseen is true for an Unknown entry that was only Planned. Most of those never began.
 	Unseen bool `json:"unseen,omitempty"`
-	// Provisioning is true while its provisioners run. Terraform may save it as complete meanwhile.
+	// Provisioning is true while its provisioners run. Terraform may save it as complete meanwhile. It is also true once
+	// a failed action has tainted the object.
 	Provisioning bool `json:"provisioning,omitempty"`
 	// Replaces is true if the address had an object before. OldID is its ID, if that was seen.
 	Replaces bool   `json:"replaces,omitempty"`

@@ -24,26 +24,39 @@ const (
 // that had no answer yet. It returns well within the time that is left.
 //
 // The providers are processes of their own. First only they run, and get their answers. Then only the runtime
-// runs, which cannot start a change without them.
-func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan struct{}, left time.Duration) {
+// runs, which cannot start a change without them. It reports whether the group must not be continued, but killed.
+func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan struct{}, left time.Duration) (mustKill bool) {
 	sleep := func(d time.Duration) {
 		select {
 		case <-ended:
 		case <-time.After(min(d, left/4)):
 		}
 	}
+	isGuarding := func() bool { return p.Guarding != nil && p.Guarding() }
 	group := -runtime.Pid
 	_ = runtime.Signal(syscall.SIGSTOP)
 	sleep(answerTime)
 	_ = syscall.Kill(group, syscall.SIGSTOP)
 	awaitPause(runtime.Pid, min(pauseTime, left/4))
+	if isGuarding() {
+		// The runtime reads the answers without a SIGINT, because it needs no provider to change a terraform_data.
+		_ = runtime.Signal(syscall.SIGCONT)
+		sleep(noticeTime)
+		if isGuarding() {
+			return true
+		}
+	}
 	_ = runtime.Signal(os.Interrupt)
 	_ = runtime.Signal(syscall.SIGCONT)
 	sleep(noticeTime)
+	if isGuarding() { // it has begun just before the SIGINT
+		return true
+	}
 	if p.EndingPause != nil {
 		p.EndingPause(func(provider string) bool { return killPlugins(runtime.Pid, provider) })
 	}
 	_ = syscall.Kill(group, syscall.SIGCONT)
+	return false
 }
 
 // awaitPause waits until the providers in a process group have paused. A SIGSTOP takes effect only once the thread that
@@ -62,15 +75,30 @@ func awaitPause(group int, limit time.Duration) {
 // killProvider kills the processes of a provider such as aws, and reports whether there were any.
 type killProvider = func(provider string) bool
 
-// pauseSink is a [Sink] that decides which providers outlive the pause of a stop.
+// pauseSink is a [Sink] that has a say in the pause of a stop.
 type pauseSink interface {
+	// NeedsPause reports whether a stop begins with a pause even if no create or update is in flight.
+	NeedsPause(sofar *Output) bool
+	// Guarding is [process.Guarding].
+	Guarding(sofar *Output) bool
+	// EndingPause decides which providers outlive the pause.
 	EndingPause(sofar *Output, kill killProvider)
 }
 
 func (r *reader) writing() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if sink, decides := r.sink.(pauseSink); decides && sink.NeedsPause(r.output) {
+		return true
+	}
 	return slices.ContainsFunc(r.output.Changes, func(c Started) bool { return !c.Ended && (c.Action == "create" || c.Action == "update") })
+}
+
+func (r *reader) guarding() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	sink, decides := r.sink.(pauseSink)
+	return decides && sink.Guarding(r.output)
 }
 
 func (r *reader) endingPause(kill killProvider) {

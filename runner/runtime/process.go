@@ -32,8 +32,11 @@ type process struct {
 	// Inherited is an open file that the process and its descendants inherit, or nil. A flock on it
 	// is held until the last of them has ended.
 	Inherited *os.File
-	// Writing, unless it is nil, reports whether a create or an update is in flight. A stop then begins with a pause.
+	// Writing, unless it is nil, reports whether a create, an update or an action may be in flight. A stop then begins with a pause.
 	Writing func() bool
+	// Guarding, unless it is nil, reports whether an action is open that a SIGINT would end as if it had succeeded, so
+	// that the change which waits for it would be made. The pause then ends with SIGKILL.
+	Guarding func() bool
 	// EndingPause, unless it is nil, is called at the end of that pause, before the providers learn of the stop.
 	EndingPause func(kill killProvider)
 }
@@ -42,7 +45,7 @@ type process struct {
 type Exit struct {
 	Code      int            // 128 plus the signal's number if a signal ended the process
 	Signal    syscall.Signal // 0 if the process ended by itself
-	Asked     bool           // the runner sent it a SIGINT
+	Asked     bool           // the runner has stopped it, normally with a SIGINT
 	Pressed   bool           // the runner sent it a second SIGINT
 	Killed    bool           // the runner sent SIGKILL to its group
 	GroupGone bool           // no process of its group is left
@@ -117,8 +120,11 @@ func (p process) waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 		writing := p.Writing != nil && p.Writing()
 		if writing && !statOf(cmd.Process.Pid).paused { // the runner ends no pause but its own
 			exit.Asked = true
-			p.interruptBetweenRequests(cmd.Process, ended, stop.ladder().again)
-			escalate(cmd, ended, stop.ladder(), &exit)
+			if p.interruptBetweenRequests(cmd.Process, ended, stop.ladder().again) {
+				killGroup(cmd, ended, &exit)
+			} else {
+				escalate(cmd, ended, stop.ladder(), &exit)
+			}
 		} else {
 			press(cmd, ended, stop.ladder(), &exit)
 		}
@@ -158,12 +164,16 @@ func escalate(cmd *exec.Cmd, ended <-chan struct{}, l ladder, exit *Exit) {
 			exit.Pressed = true
 			_ = cmd.Process.Signal(os.Interrupt)
 		case <-kill.C:
-			exit.Killed = true
-			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-			<-ended
+			killGroup(cmd, ended, exit)
 			return
 		}
 	}
+}
+
+func killGroup(cmd *exec.Cmd, ended <-chan struct{}, exit *Exit) {
+	exit.Killed = true
+	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+	<-ended
 }
 
 func exitOf(state *os.ProcessState, exit Exit) Exit {

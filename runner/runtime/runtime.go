@@ -100,6 +100,7 @@ func (r *Runtime) RunInput(ctx context.Context, args []string, input io.Reader, 
 	p := r.process(args)
 	p.Stdin, p.Stdout, p.Stderr = input, paced{stdout.lines, reader.begun}, stderr.lines
 	p.Writing = reader.writing
+	p.Guarding = reader.guarding
 	p.EndingPause = reader.endingPause
 	if r.MaxPlanned > 0 {
 		var halt context.CancelCauseFunc

@@ -17,7 +17,10 @@ import (
 // unnamedAction stands for a Terraform action whose address is not known.
 const unnamedAction = "an action of this root"
 
-var actionTrigger = lazyregexp.New(`\baction_trigger\b`)
+var (
+	actionTrigger = lazyregexp.New(`\baction_trigger\b`)
+	destroyEvent  = lazyregexp.New(`\b(before|after)_destroy\b`)
+)
 
 // plannedActions returns the invocations of a saved plan, which its apply does not announce.
 func plannedActions(p *tfjson.Plan) (all []runtime.Invocation) {
@@ -35,7 +38,10 @@ func (o *Operation) mayInvokeActions() bool {
 	if o.Approval.needsPlan() {
 		return o.approved.Actions > 0
 	}
-	return !o.Destroys() && o.Root.Mentions(actionTrigger())
+	if o.Destroys() {
+		return o.Root.Mentions(destroyEvent())
+	}
+	return o.Root.Mentions(actionTrigger())
 }
 
 // unfinishedActions returns the actions that a command which has ended early may have cut off or skipped.

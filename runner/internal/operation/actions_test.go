@@ -197,3 +197,23 @@ func TestActionThatHadFailedBeforeAStopEndsTheRunAsFailed(t *testing.T) {
 		s.apply(code)
 	}
 }
+
+func TestDestroyHasActionsOnlyIfTheRootNamesTheirEvents(t *testing.T) {
+	for text, want := range map[string]string{"# create_before_destroy": "", "# before_destroy": unnamedAction, "# after_destroy": unnamedAction} {
+		s := newStack(t, "action")
+		s.writeInRoot("more.tf", text)
+		kept := s.keepHandover()
+		if s.run(naming.Destroy, 0); kept.Actions != want {
+			t.Errorf("%q: the handover has %+v", text, kept.Hazards)
+		}
+	}
+}
+
+func TestDestroyStopsForAnActionThatADeleteHasTriggered(t *testing.T) {
+	s := newStack(t, "action")
+	s.keepAsking()
+	s.editRecord(func(r *approval.Ledger) {
+		r.AddActions([]approval.Action{{Action: migration, Resource: shop, Event: "AfterDestroy"}})
+	})
+	s.run(naming.Destroy, result.ExitPerson, skipsAction)
+}

@@ -149,6 +149,8 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 		env, remove := o.Root.RelativeDataDir()
 		defer remove()
 		c.Override = slices.Concat(c.Override, env)
+	}
+	if c.Changes && o.mayInvokeActions() {
 		o.Steps.FollowActions(&c, o.invocations, o.Destroys())
 	}
 	settled, err := o.watchHazards(ctx, &c)

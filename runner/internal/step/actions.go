@@ -67,6 +67,11 @@ const PlannedAction = "planned_action_invocation"
 
 const actionErrored = "action_errored"
 
+// ActionTaints reports whether an event says that an action has failed, and has tainted its resource.
+func ActionTaints(e runtime.Event) bool {
+	return e.Type == actionErrored && e.Hook != nil && e.Hook.OnFailure == "Taint"
+}
+
 func (a *Actions) end(i runtime.Invocation) {
 	a.left = withoutOne(a.left, i)
 	a.open = withoutOne(a.open, i)

@@ -1,6 +1,7 @@
 package step
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -26,6 +27,7 @@ type sink struct {
 	begun    func([]runtime.Started) // a change to a resource began or ended
 
 	watch       []func(runtime.Event, *runtime.Output)
+	actions     *Actions // nil unless the step may invoke any
 	endingPause func(sofar *runtime.Output, kill func(provider string) bool)
 
 	quiet bool // show nothing unless the step fails
@@ -76,6 +78,17 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 // folds reports whether a message would only tell a person at a terminal of a stop that the runner has announced.
 func (s *sink) folds(message string) bool {
 	return s.console.Terminal && s.stop.Cause() != nil && fold.OfStop(message)
+}
+
+// NeedsPause reports whether a stop has to pause the step, because an action may begin at any moment.
+func (s *sink) NeedsPause(sofar *runtime.Output) bool {
+	return s.actions != nil && invokesWithinChanges(sofar)
+}
+
+// Guarding reports whether an action is open that has to end before the change of its resource, such as a last backup.
+func (s *sink) Guarding(sofar *runtime.Output) bool {
+	precedesChange := func(i runtime.Invocation) bool { return strings.HasPrefix(i.Event, "Before") }
+	return s.NeedsPause(sofar) && slices.ContainsFunc(s.actions.Progress().Open, precedesChange)
 }
 
 // EndingPause is called at the end of a stop's pause, while the providers are still paused.

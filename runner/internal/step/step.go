@@ -67,7 +67,7 @@ type Command struct {
 	OwnLock func(id string)
 	// Receipts, if not nil, returns those that the command's creates have got so far.
 	Receipts func() []journal.Receipt
-	// Actions is nil unless [Runner.FollowActions] has set it.
+	// Actions is nil unless the command may invoke any. [Runner.FollowActions] sets it.
 	Actions *Actions
 }
 
@@ -215,7 +215,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	out = &sink{
 		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
-		quiet: c.Quiet, watch: c.Watch,
+		quiet: c.Quiet, watch: c.Watch, actions: c.Actions,
 	}
 	out.endingPause = func(sofar *runtime.Output, kill func(string) bool) { r.endPause(c, sofar, kill) }
 	if c.Changes {

@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"context"
 	"io"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
 )
 
 func TestJournalKnowsThePlanTheStateAndTheRootBeforeTheFirstEvent(t *testing.T) {
@@ -133,6 +135,26 @@ func TestApplyWarnsOfWhatItCannotKeep(t *testing.T) {
 			a.create("apply_start", "aws_vpc.a")
 			end(step.Outcome{}, Ending{})
 			a.wantLog(t, want)
+		})
+	}
+}
+
+// A recovery removes the taint of a stopped create only if its entry is not Provisioning.
+func TestTaintOfAFailedActionIsNotTakenForThatOfAStop(t *testing.T) {
+	for onFailure, want := range map[string]bool{"Taint": true, "Halt": false} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newApply(t, "other", "")
+			defer a.Record(t.Context(), &a.command)(step.Outcome{}, Ending{})
+			a.send("apply_start", plan.Create, "aws_vpc.a", "")
+			a.Steps.Stop.Request(context.Canceled)
+			for _, see := range a.command.Watch {
+				see(runtime.Event{Type: "action_errored", Hook: &runtime.Hook{OnFailure: onFailure}, Invocation: runtime.Invocation{Resource: "aws_vpc.a"}}, &runtime.Output{})
+			}
+			a.send("apply_errored", plan.Create, "aws_vpc.a", "")
+			time.Sleep(time.Second)
+			if run, _ := a.stored(t); !run.Entries[0].Stopped || run.Entries[0].Provisioning != want {
+				t.Errorf("%s: the journal has %+v", onFailure, run.Entries)
+			}
 		})
 	}
 }

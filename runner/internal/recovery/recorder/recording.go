@@ -153,6 +153,8 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 				r.plan(c.Resource.Addr, c.Action)
 			}
 		})
+	case step.ActionTaints(e):
+		r.note(func() { r.keepTaint(e.Invocation.Resource) })
 	case isChange && (len(r.index) > 0 || e.Hook.Action == plan.Create):
 		r.note(func() {
 			r.change(e, r.Steps.CutOff(e))

@@ -76,6 +76,14 @@ func (t *createTracker) change(event runtime.Event, cancelled bool) {
 	}
 }
 
+// keepTaint notes that an action has failed during a create, and has tainted the object. That counts as a provisioner
+// that has not ended, so that no recovery, not even an older runner's, takes the taint for that of a stop.
+func (t *createTracker) keepTaint(address string) {
+	if i, known := t.index[address]; known && t.entries[i].Status == journal.Started {
+		t.entries[i].Provisioning = true
+	}
+}
+
 // MadeBy returns the IDs of the objects whose create a run has finished, by address. An object that a
 // person has named may be older than the run.
 func MadeBy(run journal.Run) map[string]string {
