@@ -173,7 +173,8 @@ func (s *subject) apply(t *testing.T, object runtime.Object) {
 	kubectlIn(t, string(text), "-n", s.object.Namespace, "apply", "-f", "-")
 }
 
-// awaitReceipt returns the UID of the Deployment once the journal has its receipt.
+// awaitReceipt returns the UID of the Deployment once the journal has its receipt, and is up to date. While the journal
+// is busy, it does not rule out that the Secret was begun. No search finds that Secret, so --on-unknown=stop would ask.
 func (s *subject) awaitReceipt(t *testing.T) (uid string) {
 	t.Helper()
 	poll(t, "a receipt", func(ctx context.Context) (bool, error) {
@@ -182,7 +183,7 @@ func (s *subject) awaitReceipt(t *testing.T) (uid string) {
 			return false, nil // it may not exist yet
 		}
 		j, err := journal.Decode(secret.Data[journal.DataKey])
-		if len(j.Runs) > 0 && len(j.Runs[0].Receipts) > 0 {
+		if len(j.Runs) > 0 && len(j.Runs[0].Receipts) > 0 && !j.Runs[0].Busy {
 			uid = j.Runs[0].Receipts[0].Identifiers["metadata.0.uid"]
 		}
 		return uid != "", err
