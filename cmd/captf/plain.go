@@ -18,7 +18,7 @@ import (
 // withPods judges the plain runs that have not recorded their end. It lists each pod by its name, because status has no
 // right to get any. For a user who may not list pods, the outcome of such a run is unknown.
 func (cl *cluster) withPods(ctx context.Context, namespace string, h history.History) (history.History, error) {
-	pods, stopping := map[string]history.Pod{}, map[string]bool{}
+	pods, reasons := map[string]history.Pod{}, map[string]string{}
 	for _, r := range h.Runs {
 		if !r.RunsInPod() {
 			continue
@@ -34,7 +34,7 @@ func (cl *cluster) withPods(ctx context.Context, namespace string, h history.His
 		pods[name] = history.Pod{}
 		for _, pod := range list.Items {
 			pods[name] = history.Pod{UID: string(pod.UID), Ended: pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed}
-			stopping[name] = pod.DeletionTimestamp != nil
+			reasons[name] = reasonOf(pod)
 		}
 	}
 	h = h.WithPods(pods)
@@ -44,11 +44,32 @@ func (cl *cluster) withPods(ctx context.Context, namespace string, h history.His
 		}
 		if _, wasRead := pods[r.Plain.Pod]; !wasRead {
 			h.Runs[i].Outcome, h.Runs[i].Reason = history.Unknown, "pod-unreadable"
-		} else if stopping[r.Plain.Pod] {
-			h.Runs[i].Reason = history.ReasonStopping
+		} else {
+			h.Runs[i].Reason = reasons[r.Plain.Pod]
 		}
 	}
 	return h, nil
+}
+
+// reasonOf returns the reason of a run whose pod has not ended. In a pod that somebody else has written, the runner's
+// container is known only by the result that it has left.
+func reasonOf(pod corev1.Pod) string {
+	statuses := pod.Status.ContainerStatuses
+	runs := func(c corev1.ContainerStatus) bool { return c.State.Running != nil }
+	isEndedRunner := func(c corev1.ContainerStatus) bool {
+		if c.State.Terminated == nil {
+			return false
+		}
+		_, err := result.Decode([]byte(c.State.Terminated.Message))
+		return err == nil
+	}
+	switch {
+	case pod.DeletionTimestamp != nil:
+		return history.ReasonStopping
+	case pod.Spec.RestartPolicy == corev1.RestartPolicyNever && slices.ContainsFunc(statuses, isEndedRunner) && slices.ContainsFunc(statuses, runs):
+		return history.ReasonRunnerEnded
+	}
+	return ""
 }
 
 // plainPlans returns the plain runs that have ended, with as much as [shownPlan.fate] needs of a launched one.

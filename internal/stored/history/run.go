@@ -43,6 +43,9 @@ const reasonUnrecorded = "unrecorded"
 // ReasonStopping marks a [Running] Job whose pod has been told to stop. It is never stored.
 const ReasonStopping = "stopping"
 
+// ReasonRunnerEnded marks a [Running] plain run whose pod only a sidecar keeps alive. It is never stored.
+const ReasonRunnerEnded = "runner-ended"
+
 // Run is what is kept of one Job of a launcher, or of one start of a runner with --stack.
 type Run struct {
 	UID      string    `json:"uid"` // of the Job, whose name may be used again

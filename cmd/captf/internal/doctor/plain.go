@@ -23,6 +23,9 @@ func (s Observed) ofPlainRun() []Finding {
 	switch {
 	case r.Stopping():
 		f.Level, f.Text = Note, r.Name()+" is stopping: its pod has been told to save the state and to end"
+	case r.Reason == history.ReasonRunnerEnded:
+		f.Text = fmt.Sprintf("%s has died, but a sidecar keeps its pod %s running, and every other run waits for that pod", r.Name(), r.Plain.Pod)
+		f = f.with(do("delete the pod, without --force:", fmt.Sprintf("%s delete pod -n %s %s", s.Kubectl, s.Object.Namespace, shell.Quote(r.Plain.Pod))))
 	case r.Outcome == history.Running:
 		f.Level, f.Text = Fine, r.Name()+" runs"
 	case o.Verdict == launch.Succeeded, r.Reason == string(result.ReasonDeclined):

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -18,5 +19,13 @@ func TestLastPlainRunTakesThePlaceOfTheLastJob(t *testing.T) {
 				t.Errorf("%s: the findings are %+v, want one of the level %s", outcome, got, want)
 			}
 		}
+	}
+}
+
+func TestPodThatHasOutlivedItsRunnerIsNamed(t *testing.T) {
+	last := history.Run{UID: "plain", Op: naming.Apply, Outcome: history.Running, Reason: history.ReasonRunnerEnded, Plain: &history.Plain{Pod: "meshed"}}
+	got := Observed{Object: naming.Object{Namespace: "ns"}, Kubectl: "kubectl", Summary: history.Summarize([]history.Run{last}, nil)}.ofJobs()
+	if len(got) != 1 || got[0].Level != Problem || !strings.Contains(got[0].Next, "kubectl delete pod -n ns meshed") {
+		t.Errorf("the findings are %+v", got)
 	}
 }
