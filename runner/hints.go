@@ -31,9 +31,7 @@ func hintsFor(o Options, besideState bool) failure.Hints {
 		hints.DiskFull = "give the pod more ephemeral storage"
 		hints.LeftLock = func(string) string { return "the next launch releases it" }
 	case o.UnlockStale:
-		hints.LeftLock = func(id string) string {
-			return "the next run releases it if this pod has ended, and otherwise with --force-unlock " + id
-		}
+		hints.LeftLock = func(string) string { return "the next run releases it once this pod has ended" }
 	case besideState && o.Dialect != result.CAPTF:
 		hints.DeadHolder += " (and add --unlock-stale for the next time)"
 	}

@@ -35,8 +35,8 @@ func findPod(ctx context.Context, s *setup, o Options) error {
 	switch {
 	case !o.UnlockStale:
 		return nil
-	case s.settings.Kind != "kubernetes":
-		return pod.Unfit("the state is not in Secrets, so nothing keeps a late write of a dead pod out of it")
+	case s.settings.Kind != "kubernetes" && s.own == nil:
+		return pod.Unfit("the state is not in Secrets, and the run has no Lease to record its pod in, as --stack with --own-backend would give it")
 	case o.DryRun:
 		return nil
 	case s.plain.cluster == nil:

@@ -35,7 +35,7 @@ func TestOnlyTheLockOfARecordedPodThatHasEndedIsReleased(t *testing.T) {
 					r.ends(reachedInit)
 					r.wantRecord("", "")
 				} else {
-					r.ends(result.ExitRetry, "pod old", "--force-unlock lock-id")
+					r.ends(result.ExitRetry, "pod old", "delete that pod without --force")
 				}
 				r.wantLocked(!ended || recorded == "not")
 			})
@@ -61,7 +61,7 @@ func TestRunWaitsForAPodThatHasNoLockYet(t *testing.T) {
 	r := newPodRun(t)
 	r.turnOf("old")
 	r.pod("old", lock.PodRunning, oneRunner)
-	r.ends(result.ExitRetry, "pod old", "--force-unlock run-id")
+	r.ends(result.ExitRetry, "pod old", "delete that pod without --force")
 	r.wantRecord("old", "")
 	if all := strings.Join(r.requests, "\n"); strings.Contains(all, "secrets") {
 		t.Errorf("it has read what the other run may still write:\n%s", all)

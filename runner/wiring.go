@@ -15,13 +15,15 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	s.steps.Console.Notify("RunStarted", string(o.Op))
 	s.inJob = o.JobUID != ""
 	s.locks = locking.New(s.backend, s.steps, s.realStaleLock())
-	if s.plain.pod != nil {
-		s.plain.turn = locking.NewTurn(s.plain.cluster, *s.plain.pod, s.locks)
-	} else {
-		s.locks.AdoptEarlier(ctx, o.JobName)
-	}
+	inCluster := s.locks
 	if s.own != nil {
 		s.lockProxy = locking.NewProxy(s.own.Cluster, s.staleLock, s.locks)
+		inCluster = s.lockProxy.OfLease
+	}
+	if s.plain.pod != nil {
+		s.plain.turn = locking.NewTurn(s.plain.cluster, *s.plain.pod, inCluster)
+	} else {
+		s.locks.AdoptEarlier(ctx, o.JobName)
 	}
 	s.saver = rescue.New(s.steps, s.locks, s.dir, s.places)
 

@@ -136,9 +136,14 @@ func TestPodThatOutlivesItsRunnerKeepsItsLock(t *testing.T) {
 		job.Template.Spec.Containers = append(job.Template.Spec.Containers, sidecar)
 	})
 	id := g.kill(t, meshed)
-	g.fails(t, g.applyExample(t, "waits", g.once("--lock-timeout=3")), result.ExitRetry, "pod "+g.pod(t, meshed), "--force-unlock "+id)
+	waits := g.applyExample(t, "waits", g.once("--lock-timeout=3"))
+	g.fails(t, waits, result.ExitRetry, "pod "+g.pod(t, meshed), "delete that pod without --force")
+	if text := g.end(t, waits).document; strings.Contains(text, "--force-unlock") {
+		t.Errorf("the error offers the lock %s of a living pod: %s", id, text)
+	}
 	g.captfSays(t, "lock show demo", "Alive")
-	wantReleased(t, g.succeeds(t, g.applyExample(t, "told", g.once("--force-unlock="+id))))
+	g.kubectl(t, "delete", "pod", g.pod(t, meshed), "--grace-period=1")
+	wantReleased(t, g.succeeds(t, g.applyExample(t, "next", g.once())))
 }
 
 // The provider ignores the stop, so only a stop timeout within the default grace period lets the runner release the lock.

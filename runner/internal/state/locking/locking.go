@@ -26,6 +26,7 @@ type Tracker struct {
 	backend backend.Backend
 	steps   *step.Runner
 	host    string
+	pods    lock.Pods // nil unless the run may read the pods of its namespace
 
 	stale  string       // ID of the dead holder's lock that the run releases first
 	unlock *lock.Unlock // what became of that; nil until it is known

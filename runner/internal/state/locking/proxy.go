@@ -30,8 +30,10 @@ type Lease interface {
 //
 // A run that dies before it has released the real lock passes those hosts on, in the Lease's info.
 type Proxy struct {
+	// OfLease follows the Lease. Its stale ID is handed down by a launcher, or by a [Turn].
+	OfLease *Tracker
+
 	lease  Lease
-	stale  string   // ID of the Lease that was handed down
 	behind *Tracker // follows the real lock
 
 	id   string   // of this run's Lease, once it may have been taken
@@ -40,20 +42,21 @@ type Proxy struct {
 
 // NewProxy returns a proxy for the lock that behind follows, which must have no stale lock of its own.
 func NewProxy(lease Lease, stale string, behind *Tracker) *Proxy {
-	return &Proxy{lease: lease, stale: stale, behind: behind}
+	return &Proxy{OfLease: New(lease, behind.steps, stale), lease: lease, behind: behind}
 }
 
 // Enter takes the Lease, before anything may take the real lock.
 func (p *Proxy) Enter(ctx context.Context) error {
-	t := New(p.lease, p.behind.steps, p.stale)
+	t := p.OfLease
+	p.behind.pods = t.pods
 	holder, err := t.look(ctx, timeout.BeforeStep)
 	if err != nil {
 		return t.failed(step.Init, err)
 	}
 	if t.isStale(holder) {
 		p.dead = append(strings.Fields(holder.Info), holder.Host())
-	} else if p.stale != "" {
-		t.unlocked(backend.Compare(holder, p.stale))
+	} else if t.stale != "" {
+		t.unlocked(backend.Compare(holder, t.stale))
 	}
 	if holder != nil && !t.isStale(holder) {
 		if err := t.Wait(ctx, step.Init); err != nil {
@@ -64,7 +67,9 @@ func (p *Proxy) Enter(ctx context.Context) error {
 	defer cancel()
 	p.id = tfstate.NewUUID()
 	own := lock.Info{ID: p.id, Operation: naming.OperationProxy, Who: "captf-runner@" + t.host, Info: strings.Join(p.dead, " "), Created: time.Now()}
-	return t.failed(step.Init, p.lease.Acquire(ctx, own, p.stale))
+	err = p.lease.Acquire(ctx, own, t.stale)
+	t.maybeHeld = err != nil // the request may still arrive
+	return t.failed(step.Init, err)
 }
 
 // ForceUnlock releases the real lock after init, if a dead host holds it.
@@ -98,7 +103,7 @@ func (p *Proxy) realHolder(ctx context.Context) (lock.Info, error) {
 	}
 	asking, cancel := timeout.BeforeStep(ctx, p.behind.steps.Stop)
 	defer cancel()
-	found, err := p.behind.backend.Release(asking, p.stale, func() (lock.Unlock, error) { return p.probe(ctx) })
+	found, err := p.behind.backend.Release(asking, p.OfLease.stale, func() (lock.Unlock, error) { return p.probe(ctx) })
 	return found.Holder, err
 }
 
@@ -127,6 +132,6 @@ func (p *Proxy) Leave(ctx context.Context) {
 	ctx, cancel := timeout.AfterStep(ctx, t.steps.Stop)
 	defer cancel()
 	if _, err := p.lease.Release(ctx, p.id, nil); err != nil {
-		t.steps.Console.Warn("the lock Lease could not be released: the next launch takes it over", "id", p.id, "error", err)
+		t.steps.Console.Warn("the lock Lease could not be released: the next Job takes it over", "id", p.id, "error", err)
 	}
 }

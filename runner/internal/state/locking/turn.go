@@ -49,13 +49,14 @@ type Turn struct {
 
 // NewTurn returns the turn of the run that tracker follows.
 func NewTurn(namespace Namespace, pod Pod, tracker *Tracker) *Turn {
+	tracker.pods = namespace.Phase
 	return &Turn{namespace: namespace, tracker: tracker, pod: pod, run: tfstate.NewUUID()}
 }
 
 // Enter returns once it is this run's turn, and its pod is on record. It comes before anything may take the lock.
 func (t *Turn) Enter(ctx context.Context) error {
 	steps := t.tracker.steps
-	var announced rival
+	announced := ""
 	for {
 		start := time.Now()
 		other, err := t.try(ctx)
@@ -65,13 +66,13 @@ func (t *Turn) Enter(ctx context.Context) error {
 			return t.tracker.failed(step.Init, err)
 		case err != nil:
 			steps.Console.Warn("cannot find out whether another pod works on the state: trying again", "error", err)
-		case other == nil:
+		case other == "":
 			return nil
 		case steps.Budget.Left() == 0:
-			return t.stillTaken(*other)
-		case *other != announced:
-			announced = *other
-			steps.Console.Info("waiting for the run of another pod", "pod", other.pod, "id", other.id, "for at most", steps.Budget.Left().Round(time.Second))
+			return t.stillTaken(other)
+		case other != announced:
+			announced = other
+			steps.Console.Info("waiting for the run of another pod", "pod", other, "for at most", steps.Budget.Left().Round(time.Second))
 		}
 		paused := timeout.Pause(ctx, steps.Stop, min(turnPoll, steps.Budget.Left()))
 		steps.Budget.Use(time.Since(start))
@@ -81,31 +82,31 @@ func (t *Turn) Enter(ctx context.Context) error {
 	}
 }
 
-// try takes the turn, or returns whom the run has to wait for.
+// try takes the turn, or returns the pod that the run has to wait for.
 //
 // Every write is followed by another look. If the write has lost a race, that look finds the winner. If it has won,
 // that look finds a lock which the last pod took just before it died.
-func (t *Turn) try(ctx context.Context) (*rival, error) {
+func (t *Turn) try(ctx context.Context) (rival string, _ error) {
 	ctx, cancel := t.tracker.steps.Stop.Context(ctx)
 	defer cancel()
 	for {
 		stored, seen, err := t.look(ctx)
 		if err != nil {
-			return nil, err
+			return "", err
 		}
-		if other := seen.rival(t.tracker.stale); other != nil {
+		if other := seen.rival(t.tracker.stale); other != "" {
 			t.tracker.saw(&seen.lock.Lock.Info)
 			return other, nil
 		}
 		if stored.Run == t.run {
 			t.handDown(seen.lock)
-			return nil, nil
+			return "", nil
 		}
 		t.recorded = true
 		err = t.namespace.ReplacePodLease(ctx, stored, podlease.Record{Run: t.run, Pod: t.pod.Name, Earlier: seen.earlier()})
 		lostRace := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err)
 		if err != nil && !lostRace {
-			return nil, err
+			return "", err
 		}
 	}
 }
@@ -153,9 +154,10 @@ func (t *Turn) handDown(found lock.Finding) {
 	t.tracker.stale = found.Lock.ID()
 }
 
-func (t *Turn) stillTaken(other rival) error {
+// stillTaken offers no ID for --force-unlock: the runner of a living pod may still write the state.
+func (t *Turn) stillTaken(pod string) error {
 	return failure.New(result.ReasonLocked, step.Init, fmt.Errorf("pod %s still has the state after --lock-timeout %s: try again when that pod has ended; "+
-		"if it has outlived its runner, as with a sidecar, take over with --force-unlock %s", other.pod, t.tracker.steps.Budget.Total, other.id))
+		"if it has outlived its runner, as with a sidecar, delete that pod without --force, and the next run releases the lock", pod, t.tracker.steps.Budget.Total))
 }
 
 // Leave ends the run's turn. A pod that may have left the lock stays on record.

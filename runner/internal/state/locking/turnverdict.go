@@ -14,31 +14,30 @@ type others struct {
 	lock   lock.Finding    // it is foreign unless its host is in record
 }
 
-// rival is a run whose pod has not ended.
-type rival struct {
-	pod string
-	id  string // with which --force-unlock takes over from it
-}
-
-// rival returns the run to wait for, or nil. given is the value of --force-unlock, by which a person says that
+// rival returns the pod to wait for, or "". given is the value of --force-unlock, by which a person says that
 // a run is dead although its pod lives. A foreign lock is left to the [Tracker], which waits for it.
-func (o others) rival(given string) *rival {
+func (o others) rival(given string) string {
 	holder := o.lock.Lock.Info.Host()
 	switch {
 	case o.lock.Verdict == lock.Alive && o.lock.Lock.ID() != given:
-		return &rival{pod: holder, id: o.lock.Lock.ID()}
+		return holder
 	case o.lock.Verdict == lock.Alive && holder == o.record.Pod:
-		return nil
+		return ""
 	case o.turnVerdict() == lock.Alive && o.record.Run != given:
-		return &rival{pod: o.record.Pod, id: o.record.Run}
+		return o.record.Pod
 	}
-	return nil
+	return ""
 }
 
 // turnVerdict judges the turn by the rule for a lock.
 func (o others) turnVerdict() lock.Verdict {
 	turn := lock.Lock{Holder: o.record.Run, Info: lock.Info{Who: "@" + o.record.Pod}}
 	return lock.Judge(turn, o.record.Has, o.phase)
+}
+
+// lives judges the pod of any holder by the rule for a lock.
+func lives(holder lock.Info, phase lock.PodPhase) bool {
+	return lock.Judge(lock.Lock{Holder: holder.ID, Info: holder}, func(string) bool { return true }, phase) == lock.Alive
 }
 
 // earlier returns the pods that stay on record when a run takes the turn: the holder of the lock, and the pod that

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -98,7 +99,7 @@ func (t *Tracker) pause(ctx context.Context, o step.Outcome, pause time.Duration
 	t.lookAfter(ctx, timeout.BeforeStep, o.Output)
 	left := t.steps.Budget.Left()
 	if left < time.Second {
-		f := t.stillLocked(o.Name)
+		f := t.stillLocked(ctx, o.Name)
 		if t.holder.ID == "" { // otherwise the runtime's text may name itself as the holder
 			f.Tail = o.Output.Tail()
 		}
@@ -125,9 +126,9 @@ func (t *Tracker) Wait(ctx context.Context, name string) error {
 func (t *Tracker) waitFor(ctx context.Context, name string, holder *lock.Info) error {
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()
-	ctx, cancelWait := context.WithTimeoutCause(ctx, t.steps.Budget.Left(), errNotFree)
+	waiting, cancelWait := context.WithTimeoutCause(ctx, t.steps.Budget.Left(), errNotFree)
 	defer cancelWait()
-	wait, err := t.backend.WaitFree(ctx)
+	wait, err := t.backend.WaitFree(waiting)
 	t.steps.Budget.Use(wait.Waited)
 	t.saw(holder)
 	switch {
@@ -136,22 +137,39 @@ func (t *Tracker) waitFor(ctx context.Context, name string, holder *lock.Info) e
 		return nil
 	case t.steps.Stop.Cause() != nil:
 		return failure.Interrupted(t.steps.Stop, name, "waiting for the lock")
-	case errors.Is(context.Cause(ctx), errNotFree):
+	case errors.Is(context.Cause(waiting), errNotFree):
 		if wait.Holder.ID != "" {
 			t.saw(&wait.Holder)
 		}
-		return t.stillLocked(name)
+		return t.stillLocked(ctx, name)
 	}
 	return nil
 }
 
-func (t *Tracker) stillLocked(name string) *failure.Error {
+func (t *Tracker) stillLocked(ctx context.Context, name string) *failure.Error {
+	holder := t.holder
+	wayOn := fmt.Sprintf("try again when it is free, or %s if its holder is dead", t.steps.Hints.DeadHolder)
+	if t.mayBeLivingPod(ctx, holder) {
+		holder.ID = "" // whoever used it would make two runtimes write
+		wayOn = fmt.Sprintf("try again when pod %s has ended; if it has outlived its runner, delete it without --force", holder.Host())
+	}
 	by := backend.ErrUnknownHolder
 	if t.holder.ID != "" {
-		by = errors.New(t.holder.String())
+		by = errors.New(holder.String())
 	}
-	f := failure.New(result.ReasonLocked, name, fmt.Errorf("the state is still locked after %s of --lock-timeout %s: %w; "+
-		"try again when it is free, or %s if its holder is dead", t.steps.Budget.Used.Round(time.Second), t.steps.Budget.Total, by, t.steps.Hints.DeadHolder))
+	f := failure.New(result.ReasonLocked, name, fmt.Errorf("the state is still locked after %s of --lock-timeout %s: %w; %s",
+		t.steps.Budget.Used.Round(time.Second), t.steps.Budget.Total, by, wayOn))
 	t.backend.Explain(f)
 	return f
+}
+
+// mayBeLivingPod reports whether a holder is a pod of the run's namespace that is not known to have ended.
+func (t *Tracker) mayBeLivingPod(ctx context.Context, holder lock.Info) bool {
+	if t.pods == nil || len(validation.IsDNS1123Subdomain(holder.Host())) > 0 {
+		return false
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, t.steps.Stop)
+	defer cancel()
+	phase, err := t.pods(ctx, holder.Host())
+	return err != nil || lives(holder, phase)
 }
