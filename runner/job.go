@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -166,6 +167,11 @@ func (j job) Doubt(err error) error {
 
 func (j job) Conclude(err error, end func(error) error) (*result.Result, error) {
 	err = end(err)
+	if j.plain.stack != nil && j.operation != nil { // no launcher prints how the run has ended
+		var summary strings.Builder
+		j.steps.Report.Summarise(&summary, j.plain.stack.Name, nil)
+		j.steps.Console.Print(strings.TrimSuffix(summary.String(), "\n"))
+	}
 	res, unwritten := j.steps.Report.Finish()
 	return res, errors.Join(err, unwritten)
 }

@@ -11,8 +11,12 @@ import (
 )
 
 // ClearPlanJSON removes the file of --plan-json, which only a plan that succeeds may leave. [Run] does
-// that by itself. Another operation refuses the flag, and leaves the file that was checked.
+// that by itself. Another operation refuses the flag, and leaves the file that was checked. It removes the file
+// of --outputs-file by the same rule.
 func (o Options) ClearPlanJSON() error {
+	if err := o.clearOutputsFile(); err != nil {
+		return err
+	}
 	op, err := naming.ParseOp(string(o.Op))
 	isOtherOp := err == nil && op != naming.Plan
 	if o.PlanJSON == "" || o.DryRun || isOtherOp {

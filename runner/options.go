@@ -107,6 +107,7 @@ type Options struct {
 	DryRun           bool   // print the steps and run nothing
 
 	PlanJSON       string // file for the runtime's JSON of the plan, which contains secrets
+	OutputsFile    string // file for the outputs of an apply, refresh or drift check that succeeds; it contains secrets
 	AttachPlanJSON bool   // keep that JSON in Secrets of the Job
 	BackedUp       bool   // exec makes no copy of the state that BackendConfig names
 
@@ -207,6 +208,9 @@ func (o Options) validateScope() error {
 	if (o.PlanJSON != "" || o.AttachPlanJSON) && o.Op != naming.Plan {
 		return failure.Usagef("--plan-json and --attach-plan-json work with --op plan, not %s", o.Op)
 	}
+	if o.OutputsFile != "" && !writesOutputs(o.Op) {
+		return failure.Usagef("--outputs-file works with --op apply, refresh and drift, not %s", o.Op)
+	}
 	if o.BackedUp && o.Op != naming.Exec {
 		return failure.Usagef("--backed-up works with --op exec, not %s", o.Op)
 	}
@@ -266,7 +270,8 @@ func (o Options) validateStack() error {
 	case o.Local && (o.Stack != "" || o.UnlockStale):
 		return failure.Usagef("--local keeps the state itself, and releases a stale lock: leave out --stack and --unlock-stale")
 	case o.Stack != "" && o.Backend != "" && o.Backend != "kubernetes":
-		return failure.Usagef("--backend %s contradicts --stack, whose state is in Secrets: leave out one of them", o.Backend)
+		return failure.Usagef("--backend %s contradicts --stack, whose state is in Secrets: leave out one of them, "+
+			"or declare that backend in the root and give --own-backend", o.Backend)
 	}
 	return nil
 }
@@ -281,7 +286,7 @@ func (o Options) validateEvents() error {
 
 // absolute makes the paths that the steps use absolute, because they run in another directory.
 func (o Options) absolute() (Options, error) {
-	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.ProviderCache, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog, &o.PlanJSON}
+	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.ProviderCache, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog, &o.PlanJSON, &o.OutputsFile}
 	o.Bin = slices.Clone(o.Bin)
 	if len(o.Bin) > 0 && strings.ContainsRune(o.Bin[0], filepath.Separator) { // otherwise it is a name on PATH
 		paths = append(paths, &o.Bin[0])

@@ -54,6 +54,7 @@ func readOptions(s *setup, o *Options) (err error) {
 	}
 	s.workdir = o.Workdir
 	s.rescueDir = o.RescueDir
+	s.outputsFile = o.OutputsFile
 	s.recovery.StopOnUnknown = o.StopOnUnknown
 	s.recorder.NoReceipts = o.NoReceipts
 	s.resumption.Once = o.ApproveOnce

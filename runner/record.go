@@ -37,6 +37,7 @@ func (s *setup) openRecord(ctx context.Context, o Options) {
 	stack := bookkeeping.Stack{Object: s.plain.stack.Object, Cluster: s.plain.cluster, Steps: s.steps}
 	r := &s.plain.record
 	*r = record{stack: &stack, targeted: o.Scope.Targeted()}
+	s.request.PrintDiff = true // no launcher prints it
 	s.recovery.NameJournal(stack.Object.Name, "-n", stack.Object.Namespace)
 
 	pod, podUID, err := s.plain.process.Bound()
@@ -89,10 +90,10 @@ func (s *setup) beginRecord(ctx context.Context) error {
 
 var errEncrypted = errors.New("the state is encrypted")
 
-// withholdDiff keeps no diff beside a state that is not known to be stored in plain text, because the diff has its
+// withholdDiff neither logs nor keeps a diff beside a state that is not known to be stored in plain text, because the diff has its
 // values. It follows init, which writes the first state.
 func (s *setup) withholdDiff(ctx context.Context) error {
-	if !s.plain.record.ownersDiff {
+	if s.plain.record.stack == nil || s.own != nil {
 		return nil
 	}
 	ctx, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
@@ -101,7 +102,11 @@ func (s *setup) withholdDiff(ctx context.Context) error {
 	if encrypted != nil {
 		err = errEncrypted
 	}
-	if err != nil {
+	if err == nil {
+		return nil
+	}
+	s.operation.PrintDiff = s.host.Terminal
+	if s.plain.record.ownersDiff {
 		s.operation.Reviews = nil
 		s.steps.Console.Info("no diff is kept for captf plan show", "because", err)
 	}

@@ -55,6 +55,7 @@ type setup struct {
 	terragrunt  input.TerragruntUse
 	staleLock   string
 	rescueDir   string
+	outputsFile string
 	recorder    recorder.Recorder
 	recovery    recovery.Recovery
 	resumption  resume.Tracker

@@ -18,10 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-const (
-	managedResource = `{"mode": "managed", "type": "terraform_data", "name": "a", "instances": [{"attributes": {"id": "1"}}]}`
-	launchersJob    = "captf-prod-apply-a1-0123ab"
-)
+const launchersJob = "captf-prod-apply-a1-0123ab"
 
 // newPlainRun is a podRun without --unlock-stale.
 func newPlainRun(t *testing.T) *podRun {
@@ -56,12 +53,12 @@ func TestNamespaceOfTheBlockWinsUnlessThePodsIsInUse(t *testing.T) {
 		"nothing yet":             {func(_, _ *podRun) {}, "states"},
 		"a plan has left a state": {func(own, _ *podRun) { own.state("s", "", "") }, "states"},
 		"no rights in the pod's":  {func(own, _ *podRun) { own.fail("GET secrets/tfstate-default-s", http.StatusForbidden) }, "states"},
-		"resources":               {func(own, _ *podRun) { own.state("s", "", managedResource) }, "ns"},
+		"resources":               {func(own, _ *podRun) { own.state("s", "", resourceInState) }, "ns"},
 		"a journal": {func(own, _ *podRun) {
 			own.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret("s")}, Data: map[string][]byte{journal.DataKey: pending}})
 		}, "ns"},
 		"no rights in the block's": {func(own, states *podRun) {
-			own.state("s", "", managedResource)
+			own.state("s", "", resourceInState)
 			states.fail("GET secrets/tfstate-default-s", http.StatusForbidden)
 		}, "ns"},
 	} {
@@ -82,8 +79,8 @@ func TestNamespaceOfTheBlockWinsUnlessThePodsIsInUse(t *testing.T) {
 
 func TestNamespaceInDoubtIsRefused(t *testing.T) {
 	r, states := besideStates(t)
-	r.state("s", "", managedResource)
-	states.state("s", "", managedResource)
+	r.state("s", "", resourceInState)
+	states.state("s", "", resourceInState)
 	r.ends(result.ExitUsage, "both have resources", "--backend-config namespace=NAME")
 
 	r.fail("GET secrets/tfstate-default-s", http.StatusInternalServerError)
@@ -132,7 +129,7 @@ func TestSelectedWorkspaceInSecrets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newPlainRun(t)
-			r.inWorkspace("prod", managedResource)
+			r.inWorkspace("prod", resourceInState)
 			selects("prod")(r)
 			row.change(r)
 			if row.code == result.ExitUsage {
@@ -179,15 +176,30 @@ func TestStateOfTheBlockWaitsForTheNetwork(t *testing.T) {
 	}
 }
 
-// played makes a run on the backend s3, whose runtime is a script with these cases. It returns the run's steps and its error.
-func (r *podRun) played(code int, cases string) (steps, message string) {
-	r.t.Helper()
-	r.write("src/main.tf", "terraform {\n  backend \"s3\" {}\n}\n")
-	r.write("runtime", "#!/bin/sh\ncase $1 in\n"+cases+"\napply) exit 1 ;;\nesac\necho 'It has been successfully initialized!'\n")
+const s3Block = "terraform {\n  backend \"s3\" {}\n}\n"
+
+// useScript makes the runtime a script with these cases. Its other commands succeed.
+func (r *podRun) useScript(cases string) {
+	r.write("runtime", "#!/bin/sh\ncase $1 in\n"+cases+"\nesac\necho 'It has been successfully initialized!'\n")
 	r.options.Bin = []string{filepath.Join(r.dir, "runtime")}
 	if err := os.Chmod(r.options.Bin[0], 0o700); err != nil {
 		r.t.Fatal(err)
 	}
+}
+
+// keepOwnBackend gives the root the backend s3, beside the Secrets.
+func (r *podRun) keepOwnBackend() {
+	r.write("src/main.tf", s3Block)
+	r.write("kubeconfig", fmt.Sprintf(`{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, r.url))
+	r.options.BackendConfig = []string{"secret_suffix=s", "namespace=ns", "config_path=" + filepath.Join(r.dir, "kubeconfig")}
+	r.options.OwnBackend = true
+}
+
+// played makes a run on the backend s3, whose runtime is a script with these cases. It returns the run's steps and its error.
+func (r *podRun) played(code int, cases string) (steps, message string) {
+	r.t.Helper()
+	r.write("src/main.tf", s3Block)
+	r.useScript(cases + "\napply) exit 1 ;;")
 	res, err := Run(r.t.Context(), r.options, Host{Environ: r.environ})
 	if res.ExitCode() != code {
 		r.t.Errorf("exit %d, want %d: %v", res.ExitCode(), code, err)
@@ -217,9 +229,7 @@ func TestWhatInitRecordsIsConfirmed(t *testing.T) {
 
 func TestWorkspaceThatThePointerNamesIsNotToBeCreated(t *testing.T) {
 	r := newPlainRun(t)
-	r.write("kubeconfig", fmt.Sprintf(`{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, r.url))
-	r.options.BackendConfig = []string{"secret_suffix=s", "namespace=ns", "config_path=" + filepath.Join(r.dir, "kubeconfig")}
-	r.options.OwnBackend = true
+	r.keepOwnBackend()
 	r.options.Workspace = "staging"
 	_, message := r.played(result.ExitUsage, selectsDefault)
 	if _, pointed := r.objects["secrets/tfstate-default-s"]; pointed || !strings.Contains(message, "workspace new") {
@@ -253,7 +263,7 @@ func TestUnsavedStateIsNotPushedToAnotherWorkspace(t *testing.T) {
 	r.options.Workspace = "prod"
 	const records = `init) echo '{"backend": {"type": "s3"}}' >"$TF_DATA_DIR/terraform.tfstate" ;;`
 	r.played(result.ExitFailed, records)
-	r.write("work/root/errored.tfstate", `{"version": 4, "serial": 1, "lineage": "l", "resources": [`+managedResource+`]}`)
+	r.write("work/root/errored.tfstate", `{"version": 4, "serial": 1, "lineage": "l", "resources": [`+resourceInState+`]}`)
 	r.options.Workspace = "staging"
 	if _, message := r.played(result.ExitUsage, records); !strings.Contains(message, "could not save") {
 		t.Errorf("want a refusal of the kept state: %s", message)

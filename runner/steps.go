@@ -68,6 +68,7 @@ func (s *setup) operate(ctx context.Context) error {
 		s.checkTerragruntState,
 		s.operation.Recover,
 		s.runCommands, // the operation itself
+		s.writeOutputsFile,
 	)
 }
 

@@ -20,7 +20,7 @@ var harmless = []runflag.Flag{
 	runflag.AllowDeletesHash, runflag.AttachPlanJSON, runflag.BackedUp, runflag.Backend, runflag.Bin, runflag.Checkpoint,
 	runflag.CLIConfig, runflag.Config, runflag.Deadline, runflag.DebugLog, runflag.Destroy, runflag.Dialect,
 	runflag.EventObject, runflag.ForceUnlock, runflag.Image, runflag.InitRetries, runflag.InputsHash, runflag.JobName,
-	runflag.JobUID, runflag.KeepDiff, runflag.KeepHandover, runflag.KeepLog, runflag.Local, runflag.LockTimeout, runflag.Module, runflag.Op, runflag.OwnBackend,
+	runflag.JobUID, runflag.KeepDiff, runflag.KeepHandover, runflag.KeepLog, runflag.Local, runflag.LockTimeout, runflag.Module, runflag.Op, runflag.OutputsFile, runflag.OwnBackend,
 	runflag.Parallelism, runflag.PlanJSON, runflag.PlanKeyFile, runflag.ProviderCache, runflag.Providers, runflag.Refresh,
 	runflag.P3Prefix, runflag.Replace, runflag.RestoreChunks, runflag.Result, runflag.StopTimeout, runflag.Workdir,
 }

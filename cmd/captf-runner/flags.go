@@ -67,6 +67,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.BoolVar(&o.ApproveOnce, "approve-once", false, "let a plan hash approve nothing more once its apply has succeeded")
 	f.BoolVar(&o.P3Prefix, "p3-prefix", false, "start the plan hash with p3: also with --job-name; older launchers only take p2:")
 	f.StringVar(&o.PlanJSON, "plan-json", "", "with --op plan: the `file` for the runtime's own JSON of the plan, which holds secrets; a run that fails leaves none")
+	f.StringVar(&o.OutputsFile, "outputs-file", "", "with --op apply, refresh or drift: the `file` for what the runtime's output -json prints, which holds secrets; a run that fails leaves none")
 	f.BoolVar(&o.AttachPlanJSON, "attach-plan-json", false, "with --op plan: keep that JSON, with its secrets, in the Secret <job name>-plan-json")
 	f.BoolVar(&o.BackedUp, "backed-up", false, "with --op exec: you have a backup of the state that --backend-config names, so the run makes none")
 	f.IntVar(&o.RestoreChunks, "restore-chunks", 0, "the `number` of chunks in the folder restore of --config")

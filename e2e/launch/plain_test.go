@@ -30,8 +30,11 @@ func TestPlainJobKeepsItsRecord(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		sh := s.newShift()
 		sh.commit(page(`content = "one"`))
-		sh.plainJob(0, "plan")
+		log := sh.plainJob(0, "plan")
 		hash := planHash.FindString(sh.wantSaid("captf plan show prod", 0, `"one"`, "1 to create"))
+		if !strings.Contains(log, `"one"`) || !strings.HasSuffix(log, "; hash "+hash+"\n") {
+			sh.Errorf("the log does not end with the diff and the hash:\n%s", log)
+		}
 		sh.wantSaid("captf status", 0, "approval")
 		sh.wantSaid("captf doctor prod", 0, "waits for approval", hash)
 		sh.plainJob(0, "apply", "--expect-plan", hash)
@@ -39,7 +42,9 @@ func TestPlainJobKeepsItsRecord(t *testing.T) {
 		sh.wantSaid("captf history prod -o wide", 0, hash[:11], "+1 ~0 -0", "plain-apply-")
 
 		sh.check(os.Remove(filepath.Join(sh.world, "page")))
-		sh.plainJob(0, "drift")
+		if log := sh.plainJob(0, "drift"); !strings.HasSuffix(log, "drift prod: drift: probe_file.page (deleted outside)\n") {
+			sh.Errorf("the log does not end with the drift:\n%s", log)
+		}
 		sh.wantSaid("captf status", 0, "drift", "found")
 		sh.wantSaid("captf doctor prod", 0, "found drift", "kubectl logs -n "+sh.object.Namespace+" plain-drift-")
 		sh.wantSaid("captf plan show prod --drift", 0, "probe_file.page")
@@ -54,7 +59,7 @@ func TestPlainJobKeepsItsRecord(t *testing.T) {
 			sh.Fatalf("the backups are %+v, want five up to the empty state", sets)
 		}
 		sh.check(store.CheckMissing(sh.Context(), sh.object))
-		sh.wantSaid("captf state pull prod@"+sets[1].Name, 0, `"content": "4"`)
+		sh.wantSaid("captf state pull prod@"+sets[1].Name, 0, `"4"`)
 	})
 }
 

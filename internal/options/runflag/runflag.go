@@ -77,6 +77,7 @@ var (
 	LockTimeout      = define("lock-timeout", Duty)
 	OnUnknown        = define("on-unknown", Duty)
 	Op               = define("op", Duty)
+	OutputsFile      = define("outputs-file", Duty)
 	P3Prefix         = define("p3-prefix", Duty)
 	PlanJSON         = define("plan-json", Duty)
 	PlanKeyFile      = define("plan-key-file", Duty)

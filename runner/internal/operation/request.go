@@ -25,7 +25,7 @@ type Request struct {
 	// without one, and newer ones go by [result.Recovery.Due].
 	AlwaysHash       bool
 	RestoreResources int
-	PrintDiff        bool // a person reads the output, and no log keeps it
+	PrintDiff        bool // the output is where a person reads the diff
 	Checkpoints      recorder.Checkpoints
 	PlanJSON         []Keep // each gets the JSON of the plan
 	Exec             statecmd.Command

@@ -41,6 +41,7 @@ const (
 	Query        = "query"
 	Lookup       = "lookup-plan"
 
+	Output        = "output"
 	WorkspaceList = "workspace-list"
 )
 
