@@ -167,7 +167,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	settled(out, ending.Stored())
 	o.Waits.WarnOfFailedUpdates(out)
 	if c.Changes {
-		o.Waits.NoteEnd(ctx, out)
+		o.Waits.NoteEnd(ctx, out, ending.Stored())
 	}
 	if err != nil || out.TooLarge() {
 		return out, err

@@ -2,11 +2,13 @@ package operation
 
 import (
 	"errors"
+	"syscall"
 	"testing"
 
 	"github.com/captf/captf-runner/runner/internal/recovery/replay"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -64,4 +66,17 @@ func TestFailureBeforeAStopEndsTheRunAsFailed(t *testing.T) {
 		s.Arrive(deployment)
 		s.apply(0)
 	})
+}
+
+func TestFailureIsNotReportedByARunThatHasLostItsState(t *testing.T) {
+	s := newStack(t, "kubernetes", deployment, dependent)
+	created := replay.Update("shop_thing.a", "apply_complete")
+	created[0].Hook.Action = plan.Create
+	s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+		return append(replay.Update(deployment, "apply_start", "apply_errored"), created...), runtime.Exit{Code: 137, Signal: syscall.SIGKILL}
+	}
+	s.apply(result.ExitPerson)
+	if record, _ := s.record(); !record.CutOff[deployment].Unreported {
+		t.Errorf("the record has %+v", record.CutOff)
+	}
 }

@@ -42,13 +42,14 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 	return f
 }
 
-// NoteEnd takes off the record what the end of a command that changes resources has settled.
-func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome) {
+// NoteEnd takes off the record what the end of a command that changes resources has settled. stored is true if the
+// backend has the last state that the command wrote.
+func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if out.Output == nil {
 		return
 	}
 	actions := out.Actions.Progress()
-	isReported := out.Failure != nil && exitsAsFailed(out.Failure)
+	isReported := out.Failure != nil && stored && exitsAsFailed(out.Failure)
 	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded() && len(out.Abandoned()) == 0
 	w.record(ctx, func(r *approval.Ledger) {
 		if isReported {
