@@ -90,7 +90,9 @@ func (a *apiServer) answer(w io.Writer, r *http.Request, key string) int {
 	if r.Method == http.MethodGet && name == "" {
 		return a.list(w, resource, r.URL.Query().Get("labelSelector"))
 	}
-	if r.Method != http.MethodGet {
+	if r.Method == http.MethodDelete {
+		defer delete(a.objects, key)
+	} else if r.Method != http.MethodGet {
 		var sent apiObject
 		if json.NewDecoder(r.Body).Decode(&sent) != nil {
 			return http.StatusBadRequest

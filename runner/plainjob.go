@@ -3,11 +3,11 @@ package runner
 import (
 	"context"
 
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
 )
 
@@ -18,6 +18,7 @@ type plainJob struct {
 	stack   *backend.Stack      // nil without --stack
 	pod     *locking.Pod        // nil without --unlock-stale
 	turn    *locking.Turn       // likewise; it is set by wire
+	run     preflight.Run       // as its checks see it
 	record  record
 	id      string // see runID
 }
@@ -60,29 +61,10 @@ func findPod(ctx context.Context, s *setup, o Options) error {
 // awaitTurn returns once the run may work on the state. Whatever an earlier run may still write, such as the journal
 // and the approvals, must be read only afterwards.
 func (s *setup) awaitTurn(ctx context.Context) error {
-	if err := s.checkStack(ctx); err != nil || s.plain.turn == nil {
-		return err
-	}
-	if err := s.plain.turn.Enter(ctx); err != nil || s.steps.Budget.Used == 0 {
-		return err
-	}
-	return s.checkStack(ctx) // a launcher may have come during the wait
-}
-
-func (s *setup) checkStack(ctx context.Context) error {
-	if s.plain.stack == nil {
-		return nil
-	}
-	if s.plain.cluster == nil {
-		return failure.Usagef("--stack: %w", kubernetes.ErrNoAccess)
-	}
-	err := s.askCluster(ctx, "checking the stack", func(ctx context.Context) error {
-		isNew, err := s.plain.cluster.CheckStack(ctx, s.plain.stack, s.request.Op)
-		if isNew && err == nil {
-			s.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", s.plain.stack.Name)
+	if s.plain.turn != nil {
+		if err := s.plain.turn.Enter(ctx); err != nil {
+			return err
 		}
-		return err
-	})
-	s.plain.record.allowed = err == nil
-	return err
+	}
+	return s.checkStack(ctx)
 }

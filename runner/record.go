@@ -23,8 +23,8 @@ type record struct {
 	entry    *bookkeeping.Entry // nil if the run does not know its pod
 	targeted bool
 	// allowed is true if the checks before the run have passed. A refused run is not recorded, just as a refused launch has no Job.
-	allowed bool
-	begun   bool
+	checked, allowed bool
+	begun            bool
 	// ownersDiff is true if the diff goes to the Job that owns the pod, although no flag has asked for that.
 	ownersDiff bool
 }
@@ -123,7 +123,15 @@ func (s *setup) backUpAfter(ctx context.Context, failure error) {
 
 // endRecord follows the result, which matters more if the time for a stop runs out.
 func (s *setup) endRecord(res *result.Result) {
-	if r := s.plain.record; r.entry != nil && r.allowed {
-		r.entry.End(context.Background(), res)
+	r := &s.plain.record
+	if r.entry == nil {
+		return
+	}
+	ctx := context.Background()
+	if !r.checked { // it has failed before its turn
+		_ = s.checkStack(ctx)
+	}
+	if r.allowed {
+		r.entry.End(ctx, res)
 	}
 }

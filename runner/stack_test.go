@@ -103,7 +103,7 @@ func TestStackStartsNoStateBesideANamesake(t *testing.T) {
 func TestStackOnlyReadsWhatALauncherLooksAfter(t *testing.T) {
 	for _, secret := range []string{"captf-applied-s", "captf-unfinished-s", "captf-targeted-s", "captf-require-approval-s"} {
 		r := newStackRun(t)
-		r.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: secret}})
+		r.put("secrets", launchedRoot(secret))
 		for _, op := range []naming.Op{naming.Apply, naming.Destroy, naming.Refresh, naming.Recover} {
 			r.options.Op = op
 			r.ends(result.ExitUsage, "only plan and drift", "--backend-config=secret_suffix="+naming.Suffix(r.stack.Object))

@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/state/outputs"
@@ -18,10 +19,8 @@ func (s *setup) prepare(ctx context.Context, o Options) error {
 		prepare = prepareLocal
 	}
 	err := prepare(ctx, s, o)
+	s.plain.run = s.preflightRun(o, preflight.PlainJob)
 	s.openRecord(ctx, o)
-	if err != nil && s.plain.record.entry != nil {
-		_ = s.checkStack(ctx) // it only decides whether the failure is recorded
-	}
 	if err == nil && !o.DryRun {
 		s.warnOfUnkept(o)
 	}
@@ -67,6 +66,7 @@ func (s *setup) operate(ctx context.Context) error {
 		s.checkCluster,
 		s.checkTerragruntState,
 		s.operation.Recover,
+		s.takeCustody,
 		s.runCommands, // the operation itself
 		s.writeOutputsFile,
 	)

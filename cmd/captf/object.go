@@ -14,7 +14,6 @@ import (
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -100,7 +99,7 @@ func (a *app) storedState(ctx context.Context, f *objectFlags, args []string) (*
 	if err != nil {
 		return nil, o, "", err
 	}
-	o.Name = cmp.Or(store.OwnerOf(runs.ObjectMeta).Name, o.Name)
+	o.Name = cmp.Or(history.OwnerOf(runs.ObjectMeta).Name, o.Name)
 	return cl, o, found.Suffix, nil
 }
 

@@ -12,7 +12,10 @@ import (
 	"syscall"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
@@ -115,5 +118,38 @@ func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
 		sh.wantSaid("captf doctor prod", 1, "was killed", "Create the Job again.")
 		sh.plainJobOf(older+"/bin/captf-runner", 0, "apply")
 		sh.wantCalls("create page", "update page", "update page")
+	})
+}
+
+func TestPlainJobHasTheChecksOfALaunch(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		sh := s.newShift()
+		wantLog := func(log, text string) {
+			sh.Helper()
+			if !strings.Contains(log, text) {
+				sh.Errorf("the log lacks %q:\n%s", text, log)
+			}
+		}
+		sh.useLedger()
+		sh.commit(page(`content = "one"`))
+		sh.plainJob(0, "apply")
+		sh.run(0, "apply")
+		sh.plainJob(0, "apply")
+		if root := sh.kept(); root != "" {
+			sh.Errorf("the root of the launch is still recorded:\n%s", root)
+		}
+
+		sh.wantSaid("captf state pull prod | captf state push renamed -", 0)
+		wantLog(sh.plainJob(4, "destroy"), "both manage probe_file.page")
+
+		sh.check(sh.client.CoreV1().Secrets(sh.object.Namespace).Delete(sh.Context(), naming.StateSecret(naming.Suffix(sh.object), 0), metav1.DeleteOptions{}))
+		wantLog(sh.plainJob(4, "apply"), "captf state forget prod")
+		sh.wantSaid("captf doctor prod", 1, "captf launch restore prod")
+		sh.wantCalls("create page")
+		sh.consent("captf state forget prod")
+		wantLog(sh.plainJob(0, "plan"), "was forgotten")
+
+		sh.run(0, "apply")
+		wantLog(sh.plainJob(2, "apply"), "only plan and drift")
 	})
 }

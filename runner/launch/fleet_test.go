@@ -206,7 +206,7 @@ func TestRequestsOfWholeApplies(t *testing.T) {
 		requests, client := newMortal(t, 1<<20, false)
 		m.launcher = &Launcher{Clients: NewClients(client, m.object.id.Namespace), MaxRunning: 10}
 		m.wholeApply(func() {})
-		if got, lists := since(requests, 0); len(got) != 51 || lists != 19 {
+		if got, lists := since(requests, 0); len(got) != 52 || lists != 20 {
 			t.Errorf("the first apply takes %d requests, %d of them lists: %q", len(got), lists, got)
 		}
 	})

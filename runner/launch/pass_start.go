@@ -58,6 +58,10 @@ func (p *pass) start(ctx context.Context) error {
 	if !current {
 		return err
 	}
+	passes, err := p.passesPreflight(ctx, order)
+	if !passes {
+		return err
+	}
 	p.spec.markGeneration(job)
 	p.addCaller(ctx, job)
 	p.addRequests(ctx, job)

@@ -138,8 +138,10 @@ func (all records) deletedJob(chosen *storedRecord, existing []Run) string {
 		exists := slices.ContainsFunc(existing, func(r Run) bool { return string(r.UID) == run.UID })
 		mayHaveBegun := run.Op == naming.Apply && (run.Outcome == history.Running || run.Unfinished)
 		hasRecord := run.Targeted && run.Unfinished && all.hasTargeted(run.Started)
-		if mayHaveBegun && !exists && !hasRecord {
-			return run.Job
+		// A plain Job deletes the recorded roots, but not that of an apply which is booked only afterwards.
+		isPlainApply := run.Plain != nil && run.Op == naming.Apply && run.Succeeded()
+		if (mayHaveBegun && !exists && !hasRecord) || isPlainApply {
+			return run.Name()
 		}
 	}
 	return ""

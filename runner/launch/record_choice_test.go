@@ -23,16 +23,17 @@ func TestRootOfADestroy(t *testing.T) {
 		runs               []Run
 		byHand, controller string
 	}{
-		"no record":                   {records{}, unfinished, "", ""},
-		"applied":                     {records{applied: older}, nil, "older", "older"},
-		"unfinished":                  {records{applied: older, unfinished: newer}, unfinished, "newer", "newer"},
-		"unfinished, and not stored":  {records{applied: older}, unfinished, held, held},
-		"deleted while it ran":        {records{applied: older, past: deleted(history.Running)}, nil, held, held},
-		"deleted after a failed plan": {records{applied: older, past: deleted(string(Failed))}, nil, "older", "older"},
-		"history not read":            {records{applied: older, pastErr: errors.New("timeout")}, nil, held, held},
-		"targeted, with another root": {records{applied: older, targeted: &storedRecord{Record: Record{Diverged: true}}}, nil, held, held},
-		"lost before its lock":        {records{applied: older}, second(Outcome{Verdict: Interrupted, Untouched: true}), "older", "older"},
-		"lost during its plan":        {records{applied: older}, second(Outcome{Verdict: Interrupted}), held, "older"},
+		"no record":                    {records{}, unfinished, "", ""},
+		"applied":                      {records{applied: older}, nil, "older", "older"},
+		"unfinished":                   {records{applied: older, unfinished: newer}, unfinished, "newer", "newer"},
+		"unfinished, and not stored":   {records{applied: older}, unfinished, held, held},
+		"deleted while it ran":         {records{applied: older, past: deleted(history.Running)}, nil, held, held},
+		"deleted after a failed plan":  {records{applied: older, past: deleted(string(Failed))}, nil, "older", "older"},
+		"applied by a plain Job since": {records{applied: older, past: []history.Run{{Op: naming.Apply, Outcome: "Succeeded", Plain: &history.Plain{Pod: "pod"}}}}, nil, held, held},
+		"history not read":             {records{applied: older, pastErr: errors.New("timeout")}, nil, held, held},
+		"targeted, with another root":  {records{applied: older, targeted: &storedRecord{Record: Record{Diverged: true}}}, nil, held, held},
+		"lost before its lock":         {records{applied: older}, second(Outcome{Verdict: Interrupted, Untouched: true}), "older", "older"},
+		"lost during its plan":         {records{applied: older}, second(Outcome{Verdict: Interrupted}), held, "older"},
 	} {
 		for byHand, want := range map[bool]string{true: tt.byHand, false: tt.controller} {
 			choice := tt.all.choose(Observed{Desired: Desired{Op: naming.Destroy}, Runs: tt.runs}, byHand)

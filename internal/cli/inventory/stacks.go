@@ -42,7 +42,7 @@ func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error
 	stackOf := func(suffix string, meta metav1.ObjectMeta) *Stack {
 		e := entryOf(entries, meta.Namespace, suffix, meta.Labels)
 		if !e.Exact() {
-			e.Object = store.OwnerOf(meta)
+			e.Object = history.OwnerOf(meta)
 		}
 		stacks[e] = cmp.Or(stacks[e], &Stack{Entry: e})
 		return stacks[e]
@@ -59,7 +59,7 @@ func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error
 		}
 	}
 	err = n.eachJob(ctx, selector+","+jobmark.Op, func(job *batchv1.Job) {
-		o := store.OwnerOf(job.ObjectMeta)
+		o := history.OwnerOf(job.ObjectMeta)
 		_, ours := naming.ParseJob(o, job.Name)
 		if ours {
 			s := stackOf(naming.Suffix(o), job.ObjectMeta)

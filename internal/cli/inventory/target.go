@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/text/stackname"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -54,7 +55,7 @@ func ParseTarget(arg string) (Target, error) {
 func ParseKind(text string) (naming.Kind, bool) {
 	for _, k := range naming.Kinds() {
 		name := strings.ToLower(string(k))
-		if slices.Contains([]string{name, name + "s", k.Short(), ShortKind(k)}, strings.ToLower(text)) {
+		if slices.Contains([]string{name, name + "s", k.Short(), stackname.Kind(k)}, strings.ToLower(text)) {
 			return k, true
 		}
 	}
@@ -86,16 +87,8 @@ func suffixOf(name string) (string, bool) {
 	return "", false
 }
 
-// ShortKind returns how commands print a kind.
-func ShortKind(k naming.Kind) string {
-	if !slices.Contains(naming.Kinds(), k) {
-		return string(k)
-	}
-	return "t" + k.Short()
-}
-
 // Name returns the full name of an object, as JSON has it. [ParseTarget] reads it back with its kind.
-func Name(o naming.Object) string { return ShortKind(o.Kind) + "/" + o.Name }
+func Name(o naming.Object) string { return stackname.Full(o) }
 
 // PlainNames returns a function that gives the name by which a person knows one of these objects. That has a
 // kind only if the name alone is ambiguous, and for the machines of Cluster API.

@@ -2,7 +2,11 @@
 // type of k8s.io/api, which would add 3 MB to it.
 package secret
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"context"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // Secret has the fields of kube.Secret, so that each converts to the other.
 type Secret struct {
@@ -12,3 +16,6 @@ type Secret struct {
 	Data      map[string][]byte
 	Type      string
 }
+
+// Each visits the Secrets that match a label selector, with their data. It holds only a few of them at a time.
+type Each func(ctx context.Context, selector string, visit func(*Secret)) error

@@ -7,6 +7,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -45,6 +46,15 @@ const (
 
 // SecretName returns the name of the Secret with the runs of a state.
 func SecretName(suffix string) string { return "captf-history-" + suffix }
+
+// OwnerOf returns the object that the labels of a Job or a Secret name. A name that is too long for a label
+// is in an annotation.
+func OwnerOf(meta metav1.ObjectMeta) naming.Object {
+	return naming.Object{
+		Kind: naming.Kind(meta.Labels[naming.LabelOwnerKind]), Namespace: meta.Namespace,
+		Name: cmp.Or(meta.Annotations[jobmark.OwnerName], meta.Labels[naming.LabelOwnerName]),
+	}
+}
 
 // History has the runs of one state.
 type History struct {

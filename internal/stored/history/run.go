@@ -97,6 +97,9 @@ type Run struct {
 // ID returns the name by which people refer to the run.
 func (r Run) ID() string { return r.UID[:min(len(r.UID), 8)] }
 
+// Succeeded reports whether the run has ended well.
+func (r Run) Succeeded() bool { return r.Outcome == succeeded }
+
 // Unrecorded reports whether the Job has ended, and no launcher has judged how.
 func (r Run) Unrecorded() bool { return r.Reason == reasonUnrecorded }
 
@@ -152,8 +155,7 @@ func FromJob(job metav1.ObjectMeta, end End) Run {
 		Started: job.CreationTimestamp.UTC(), Finished: end.At.UTC(), Outcome: Running, Asks: approval.Await > 0,
 		Who: text(jobmark.Who), Note: text(jobmark.Note), Commit: text(jobmark.Commit), LocalChanges: text(jobmark.LocalChanges) == "true",
 	}
-	_, digits, _ := strings.Cut(approval.ExpectPlan, ":")
-	if strings.Trim(digits, "0") != "" { // a controller expects a hash of zeros if it allows no change at all
+	if IsApproval(approval.ExpectPlan) {
 		r.Approved = result.Cut(approval.ExpectPlan, MaxText)
 	}
 	var outcome struct {
@@ -171,6 +173,13 @@ func FromJob(job metav1.ObjectMeta, end End) Run {
 		r.Outcome, r.Reason = failed, reasonUnrecorded
 	}
 	return r
+}
+
+// IsApproval reports whether a run that expects this hash is approved. A controller expects a hash of zeros if it allows
+// no change at all.
+func IsApproval(hash string) bool {
+	_, digits, _ := strings.Cut(hash, ":")
+	return strings.Trim(digits, "0") != ""
 }
 
 // Outcome has the fields of launch.Outcome that a run keeps.

@@ -1,7 +1,16 @@
 // Package rootslot names the Secrets in which a launcher records the roots of a stack's applies.
 package rootslot
 
-import "github.com/captf/captf-runner/runner/naming"
+import (
+	"encoding/json"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Annotation has the JSON of launch.Record, on the first Secret of a root.
+const Annotation = "captf.io/module"
 
 // Slot says which of a stack's applies a recorded root is of.
 type Slot string
@@ -24,4 +33,11 @@ func (s Slot) Secret(suffix string) string {
 		return naming.AppliedSecret(suffix)
 	}
 	return "captf-" + string(s) + "-" + suffix
+}
+
+// IsControllers reports whether the root in this Secret may be that of a controller, and not one that was launched by hand.
+func IsControllers(first metav1.ObjectMeta) bool {
+	var record struct{ ByHand bool }
+	_ = json.Unmarshal([]byte(first.Annotations[Annotation]), &record) // a damaged record may be anybody's
+	return !record.ByHand
 }

@@ -176,7 +176,7 @@ func (k Kubelet) endJob(ctx context.Context, job *batchv1.Job, e End) error {
 func (k Kubelet) WriteState(ctx context.Context, serial int, outputs string) error {
 	resources := make([]string, k.Resources)
 	for i := range resources {
-		resources[i] = fmt.Sprintf(`{"mode":"managed","type":"a","name":"r%d","instances":[{"attributes":{"id":"i"}}]}`, i)
+		resources[i] = fmt.Sprintf(`{"mode":"managed","type":"a","name":"r%d","instances":[{"attributes":{"id":%q}}]}`, i, naming.Suffix(k.Object)) // no two stacks share an object
 	}
 	var data bytes.Buffer
 	z := gzip.NewWriter(&data)

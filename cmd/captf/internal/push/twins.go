@@ -9,8 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/byhand"
-	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/kube/secret/core"
 	"github.com/captf/captf-runner/internal/kube/upsert"
+	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/internal/stored/requirement"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -18,7 +19,7 @@ import (
 
 // Twin is another state of the namespace with the lineage of the pushed one. Both probably have the same resources.
 type Twin struct {
-	inventory.Stored
+	twin.Stored
 	RequiresApproval bool // and the stack of the push does not
 	// HasJournal is true if killed runs have left a journal there. GivesJournal is true if that goes along with the
 	// pushed state. It does so only at the same serial, because an edited state may be meant for other resources.
@@ -28,7 +29,7 @@ type Twin struct {
 }
 
 func (r Request) findTwins(ctx context.Context) (twins []Twin, err error) {
-	others, err := inventory.OthersOfLineage(ctx, r.Clients.Secrets, r.File.Lineage, r.Suffix)
+	others, err := twin.OthersOfLineage(ctx, core.Each(r.Clients.Secrets), r.File.Lineage, r.Suffix)
 	if err != nil || len(others) == 0 {
 		return nil, err
 	}

@@ -2,7 +2,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -28,15 +26,6 @@ type Secrets interface {
 
 // Store has the histories of one namespace.
 type Store struct{ Secrets Secrets }
-
-// OwnerOf returns the object that the labels of a Job or a Secret name. A name that is too long for a label
-// is in an annotation.
-func OwnerOf(meta metav1.ObjectMeta) naming.Object {
-	return naming.Object{
-		Kind: naming.Kind(meta.Labels[naming.LabelOwnerKind]), Namespace: meta.Namespace,
-		Name: cmp.Or(meta.Annotations[jobmark.OwnerName], meta.Labels[naming.LabelOwnerName]),
-	}
-}
 
 // End adds these runs to the history, and records that the state was deleted. [Store.Expire] counts from then.
 func (s Store) End(ctx context.Context, o naming.Object, now time.Time, runs ...history.Run) error {
@@ -76,7 +65,7 @@ func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff tim
 	if !absent.Is(err) {
 		return err
 	}
-	owner := OwnerOf(expired)
+	owner := history.OwnerOf(expired)
 	if owner.Validate() == nil && naming.Suffix(owner) == suffix {
 		if err := removeJobs(ctx, owner); err != nil {
 			return err

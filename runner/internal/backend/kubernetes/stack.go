@@ -8,23 +8,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/internal/stored/approval"
-	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// CheckStack returns an error unless a run may do op on the state that it has only named with --stack. isNew says
-// that there is no such state yet.
-func (b *Backend) CheckStack(ctx context.Context, stack *backend.Stack, op naming.Op) (isNew bool, err error) {
+// CheckName returns an error if the name of --stack may mean another state. isNew says that the stack has no state yet.
+func (b *Backend) CheckName(ctx context.Context, stack *backend.Stack) (isNew bool, err error) {
 	suffixes, err := b.statesNamed(ctx, stack.Name)
 	if err == nil {
 		err = b.checkNamesakes(ctx, stack, suffixes)
-	}
-	if err == nil && op != naming.Plan && op != naming.Drift {
-		err = b.checkUnlaunched(ctx, stack, op)
 	}
 	return !slices.Contains(suffixes, b.suffix), err
 }
@@ -62,25 +55,4 @@ func (b *Backend) statesNamed(ctx context.Context, name string) (suffixes []stri
 		}
 	}
 	return suffixes, nil
-}
-
-// checkUnlaunched refuses a stack that a launcher looks after. The run would pass by its demand for an approval, and
-// outdate the root with which the launcher later checks and destroys the stack.
-func (b *Backend) checkUnlaunched(ctx context.Context, stack *backend.Stack, op naming.Op) error {
-	type mark struct{ secret, meaning string }
-	marks := []mark{{approval.RequirementSecret(b.suffix), "requires an approval"}}
-	for _, slot := range rootslot.All() {
-		marks = append(marks, mark{slot.Secret(b.suffix), "has a root that a launcher has recorded"})
-	}
-	for _, m := range marks {
-		_, err := b.secrets.GetMetadata(ctx, m.secret, metav1.GetOptions{})
-		if err == nil {
-			return failure.Usagef("stack %s %s, so --stack allows only plan and drift: use captf launch, or, to run %s without the launcher, replace --stack with %s",
-				stack.Name, m.meaning, op, stack.Flags())
-		}
-		if !absent.Is(err) {
-			return classified(fmt.Errorf("get %s: %w", b.where(m.secret), err))
-		}
-	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/kube/upsert"
+	"github.com/captf/captf-runner/internal/stored/rootslot"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -36,7 +37,7 @@ const (
 	// annotationKeep is [Config.Keep]. It is stored because another launcher may book the run.
 	annotationKeep = "captf.io/keep"
 	// annotationRecord is [Config.Record] and [Copy.Record].
-	annotationRecord = "captf.io/module"
+	annotationRecord = rootslot.Annotation
 	// annotationOrigin is [Copy.Origin]. It is the same on all parts of one copy.
 	annotationOrigin = "captf.io/copy-of"
 )

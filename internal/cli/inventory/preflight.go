@@ -1,0 +1,74 @@
+package inventory
+
+import (
+	"context"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/secret/core"
+	"github.com/captf/captf-runner/internal/state/preflight"
+	"github.com/captf/captf-runner/internal/state/twin"
+	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/chunks"
+)
+
+// Facts reads what the checks before a launch need. The error is that of the API server.
+func (n Namespace) Facts(ctx context.Context, run preflight.Run) (f preflight.Facts, err error) {
+	if run.Needs(preflight.SharedObjects) {
+		f.Twin, err = n.twinOf(ctx, run.Stack)
+	}
+	if err == nil && run.Needs(preflight.ForgottenName) {
+		f.Forgotten, err = n.forgotten(ctx, run.Stack)
+	}
+	return f, err
+}
+
+// TwinWarning returns "" unless a destroy of the stack would take an object of another one.
+func (n Namespace) TwinWarning(ctx context.Context, o naming.Object) (string, error) {
+	other, err := n.twinOf(ctx, o)
+	if other == nil {
+		return "", err
+	}
+	return preflight.DescribeTwin(o, *other, n.Captf), nil
+}
+
+// ForgottenWarning returns "" unless the stack's state was forgotten, and the name has not been put to use since.
+func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (string, error) {
+	f, err := n.forgotten(ctx, o)
+	return f.Describe(o), err
+}
+
+func (n Namespace) twinOf(ctx context.Context, o naming.Object) (*twin.Twin, error) {
+	return twin.Find(ctx, core.Each(n.Client.CoreV1().Secrets(n.Name)), naming.Suffix(o))
+}
+
+func (n Namespace) forgotten(ctx context.Context, o naming.Object) (f preflight.Forgotten, _ error) {
+	suffix := naming.Suffix(o)
+	list, err := n.listSecrets(ctx, metav1.ListOptions{LabelSelector: naming.LabelCopySuffix + "=" + suffix})
+	if err != nil {
+		return f, fmt.Errorf("list the backups of %s: %w", Name(o), err)
+	}
+	for _, item := range list.Items {
+		f.Note(item.ObjectMeta)
+	}
+	if f.At.IsZero() {
+		return f, nil
+	}
+	secrets := n.Client.CoreV1().Secrets(n.Name)
+	now, err := chunks.API{Secrets: secrets}.GatherByName(ctx, o)
+	if err != nil {
+		return f, err
+	}
+	f.Empty = isEmpty(now)
+	past, _ := store.Store{Secrets: secrets}.Read(ctx, suffix) // without it, the warning stands
+	f.Runs = past.Runs
+	return f, nil
+}
+
+// isEmpty reports whether a stack has no state, or the empty one that a plan leaves.
+func isEmpty(set *chunks.Set) bool {
+	sum, err := set.Read(false)
+	return len(set.Found) == 0 || set.Unfilled() || (err == nil && sum.Resources == 0)
+}

@@ -1,0 +1,124 @@
+// Package twin finds another state of the namespace that has the same objects, as between the push and the forget of
+// a rename.
+package twin
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/captf/captf-runner/internal/kube/secret"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/text/stackname"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Stored is a state of the namespace.
+type Stored struct {
+	Suffix string
+	Object naming.Object // according to its labels
+	Serial uint64
+}
+
+// Names returns the state's name for a sentence, and the words that select it in a command.
+func (s Stored) Names() (name, target string) {
+	if naming.Suffix(s.Object) != s.Suffix {
+		return "the suffix " + s.Suffix, "--suffix " + s.Suffix
+	}
+	return stackname.Full(s.Object), stackname.Full(s.Object)
+}
+
+// Twin is a state that shares an object with another.
+type Twin struct {
+	Stored
+	// Shared is the address of the first such object.
+	Shared string
+}
+
+// Find returns nil if the state with this suffix has no twin. A state that cannot be read has none. The error is that
+// of the API server.
+func Find(ctx context.Context, each secret.Each, suffix string) (*Twin, error) {
+	own, err := read(ctx, each, suffix)
+	if err != nil || len(own.Instances) == 0 {
+		return nil, err
+	}
+	others, err := OthersOfLineage(ctx, each, own.Lineage, suffix)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range others {
+		theirs, err := read(ctx, each, other.Suffix)
+		if err != nil {
+			return nil, err
+		}
+		if shared := sharedObject(own, theirs); shared != "" {
+			return &Twin{other, shared}, nil
+		}
+	}
+	return nil, nil
+}
+
+// OthersOfLineage returns the states that have this lineage, and not this suffix.
+func OthersOfLineage(ctx context.Context, each secret.Each, lineage, suffix string) (others []Stored, _ error) {
+	err := each(ctx, naming.LabelState+"=true,"+naming.LabelManaged+"=true", func(s *secret.Secret) {
+		if other, has := withLineage(s, lineage); has && other.Suffix != suffix {
+			others = append(others, other)
+		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("look for other states of this lineage: %w", err)
+	}
+	return others, nil
+}
+
+// withLineage reads only the start of a state, which is in its first Secret.
+func withLineage(s *secret.Secret, lineage string) (Stored, bool) {
+	suffix := s.Labels[naming.LabelStateSuffix]
+	if s.Name != naming.StateSecret(suffix, 0) {
+		return Stored{}, false
+	}
+	plain, err := gzip.NewReader(bytes.NewReader(s.Data[state.DataKey]))
+	if err != nil {
+		return Stored{}, false // a pointer, or a damaged state
+	}
+	header := tfstate.ReadHeader(plain)
+	return Stored{Suffix: suffix, Object: history.OwnerOf(s.ObjectMeta), Serial: header.Serial}, header.Lineage == lineage
+}
+
+// sharedObject returns the first address at which two states have the same ID, or "". For a type without IDs, such
+// as kubernetes_manifest, the address has to do.
+func sharedObject(one, other tfstate.File) string {
+	for _, at := range slices.Sorted(maps.Keys(one.Instances)) {
+		isInOther := func(i tfstate.Instance) bool { return other.Has(at, i.ID) }
+		if slices.ContainsFunc(one.Instances[at], isInOther) {
+			return at
+		}
+	}
+	return ""
+}
+
+// read returns a file without instances if the state is missing, damaged, encrypted or in another backend.
+func read(ctx context.Context, each secret.Each, suffix string) (tfstate.File, error) {
+	source := state.Source{Suffix: suffix}
+	err := each(ctx, labels.Set(naming.StateSelector(suffix)).String(), func(s *secret.Secret) {
+		source.Chunks = append(source.Chunks, state.Chunk{Name: s.Name, Data: s.Data[state.DataKey]})
+	})
+	if err != nil {
+		return tfstate.File{}, fmt.Errorf("read the state with the suffix %s: %w", suffix, err)
+	}
+	plain, err := source.Open()
+	if err != nil {
+		return tfstate.File{}, nil
+	}
+	text, _ := io.ReadAll(plain) // Parse finds nothing in a part of a state
+	file, _ := tfstate.Parse(text)
+	return file, nil
+}

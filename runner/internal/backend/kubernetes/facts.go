@@ -1,0 +1,137 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/kube/secret"
+	"github.com/captf/captf-runner/internal/state/preflight"
+	"github.com/captf/captf-runner/internal/state/twin"
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/rootslot"
+	"github.com/captf/captf-runner/runner/lease"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Facts reads what the checks before a run with --stack need.
+func (b *Backend) Facts(ctx context.Context, run preflight.Run) (preflight.Facts, error) {
+	f, err := b.CustodyFacts(ctx, run)
+	if err != nil {
+		return f, err
+	}
+	found, err := b.ReadState(ctx, run.Stack)
+	if err != nil {
+		return f, err
+	}
+	sum, unread := found.Source.Read()
+	f.Forgotten.Empty = errors.Is(unread, state.NotFound) || (unread == nil && sum.Resources == 0)
+	switch {
+	case !run.Needs(preflight.LostState):
+	case sum != nil:
+		err = b.Copies().CheckReplaced(ctx, run.Stack, sum.Lineage)
+	case errors.Is(unread, state.NotFound):
+		err = b.Copies().CheckMissing(ctx, run.Stack)
+	}
+	if errors.Is(err, state.Lost) || errors.Is(err, state.Replaced) {
+		f.Lost, err = err, nil
+	}
+	if err == nil && run.Needs(preflight.SharedObjects) {
+		f.Twin, err = twin.Find(ctx, b.eachSecret, b.suffix)
+	}
+	return f, classified(err)
+}
+
+// CustodyFacts reads only the facts that a launcher may change while the run has its turn. It reads no state.
+func (b *Backend) CustodyFacts(ctx context.Context, run preflight.Run) (f preflight.Facts, err error) {
+	backups, err := converted{b.secrets}.List(ctx, naming.LabelCopySuffix+"="+b.suffix)
+	if err != nil {
+		return f, classified(fmt.Errorf("list the backups: %w", err))
+	}
+	for _, backup := range backups {
+		f.Forgotten.Note(backup.ObjectMeta)
+	}
+	stored, err := b.state.Get(ctx, history.SecretName(b.suffix))
+	if err != nil {
+		return f, classified(err)
+	}
+	if run.Needs(preflight.LaunchersState) {
+		f.Custody, err = b.custody(ctx)
+	}
+	if stored != nil {
+		past, _ := history.Decode(stored.Data) // a damaged history shows no apply
+		f.Custody.Runs, f.Forgotten.Runs = past.Runs, past.Runs
+	}
+	return f, classified(err)
+}
+
+// custody reads the Lease first, because a launcher gives that up only after it has recorded the root.
+func (b *Backend) custody(ctx context.Context) (c preflight.Custody, _ error) {
+	held, err := b.leases.Get(ctx, naming.RunLease(b.suffix), metav1.GetOptions{})
+	if err != nil && !absent.Is(err) {
+		return c, fmt.Errorf("get lease %s: %w", naming.RunLease(b.suffix), err)
+	}
+	if err == nil && lease.FromLease(held).Op == naming.Apply {
+		c.Applying = lease.FromLease(held).Job
+	}
+	for _, slot := range rootslot.All() {
+		root, err := b.metadata(ctx, slot.Secret(b.suffix))
+		if err != nil {
+			return c, err
+		}
+		if root.Name != "" {
+			c.Roots = append(c.Roots, root)
+		}
+	}
+	first, err := b.metadata(ctx, naming.StateSecret(b.suffix, 0))
+	if err != nil {
+		return c, err
+	}
+	c.Owners = first.OwnerReferences
+	requirement, err := b.metadata(ctx, approval.RequirementSecret(b.suffix))
+	c.RequiresApproval = requirement.Name != ""
+	return c, err
+}
+
+// metadata returns the zero value if there is no such Secret.
+func (b *Backend) metadata(ctx context.Context, name string) (metav1.ObjectMeta, error) {
+	found, err := b.secrets.GetMetadata(ctx, name, metav1.GetOptions{})
+	if absent.Is(err) {
+		return metav1.ObjectMeta{}, nil
+	}
+	if err != nil {
+		return metav1.ObjectMeta{}, fmt.Errorf("get %s: %w", b.where(name), err)
+	}
+	return found.ObjectMeta, nil
+}
+
+// eachSecret is a [secret.Each].
+func (b *Backend) eachSecret(ctx context.Context, selector string, visit func(*secret.Secret)) error {
+	listed, err := converted{b.secrets}.List(ctx, selector)
+	if err != nil {
+		return err
+	}
+	for _, item := range listed {
+		found, err := b.state.Get(ctx, item.Name)
+		if err != nil {
+			return err
+		}
+		if found != nil {
+			visit((*secret.Secret)(found))
+		}
+	}
+	return nil
+}
+
+// DropRoot deletes a recorded root, by the name of its first Secret. That goes first, so no launcher finds a part of the root.
+func (b *Backend) DropRoot(ctx context.Context, first string) error {
+	if err := b.dropSet(ctx, first); err != nil {
+		return classified(fmt.Errorf("delete %s: %w", b.where(first), err))
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package runner
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/forgotten"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/rootslot"
+	"github.com/captf/captf-runner/runner/lease"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+func launchedRoot(name string) apiObject {
+	return apiObject{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}}
+}
+
+func (r stackRun) stateKey() string { return "secrets/" + naming.StateSecret(r.suffix, 0) }
+
+func TestLostStateIsNotMadeAgain(t *testing.T) {
+	r := newRecordedRun(t)
+	r.state(r.suffix, "prod", resourceInState)
+	r.ends(reachedInit)
+	empty := r.objects[r.stateKey()]
+	delete(r.objects, r.stateKey())
+	r.ends(result.ExitPerson, "captf state forget prod -n ns", "restores it")
+
+	empty.Data = map[string][]byte{state.DataKey: tfstate.Compress([]byte(`{"version": 4, "serial": 1, "lineage": "of-a-plan"}`))}
+	r.put("secrets", empty)
+	r.ends(result.ExitPerson, "captf state forget prod -n ns", "of-a-plan")
+	if runs := r.history().Runs; len(runs) != 1 {
+		t.Errorf("a refused run is in the history: %+v", runs)
+	}
+
+	marks := r.objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)].Annotations
+	marks[forgotten.Annotation], marks[forgotten.At] = "true", "2026-01-02T03:04:05Z"
+	r.ends(reachedInit)
+	if !strings.Contains(r.log.String(), "was forgotten at 2026-01-02") {
+		t.Errorf("the log does not say that the name was forgotten:\n%s", &r.log)
+	}
+}
+
+func TestDestroyLeavesTheObjectsOfARenamedStack(t *testing.T) {
+	r := newRecordedRun(t)
+	r.options.Op = naming.Destroy
+	r.state(r.suffix, "prod", resourceInState)
+	r.state("new", "new", strings.Replace(resourceInState, `"1"`, `"2"`, 1))
+	r.objects["secrets/"+naming.StateSecret("new", 0)].Labels[naming.LabelManaged] = "true"
+	r.ends(reachedInit)
+	r.state("new", "new", resourceInState)
+	r.objects["secrets/"+naming.StateSecret("new", 0)].Labels[naming.LabelManaged] = "true"
+	r.ends(result.ExitPerson, "both manage terraform_data.a")
+	r.options.ExpectPlan = "p3:" + strings.Repeat("1", 64)
+	r.ends(reachedInit)
+}
+
+func TestStackOnlyReadsTheStateOfAController(t *testing.T) {
+	r := newRecordedRun(t)
+	r.state(r.suffix, "prod", resourceInState)
+	owned := r.objects[r.stateKey()]
+	owned.OwnerReferences = []metav1.OwnerReference{{Kind: "TerraformCluster", Name: "prod"}}
+	r.put("secrets", owned)
+	r.ends(result.ExitUsage, "belongs to TerraformCluster prod")
+	r.options.Op = naming.Drift
+	r.ends(reachedInit)
+}
+
+// passesInit gives the run a runtime whose apply fails, and returns a function that says whether that apply was started.
+func (r stackRun) passesInit() (applied func() bool) {
+	r.write("runtime", `case $1 in
+version) echo '{"terraform_version": "1.9.1"}' ;;
+apply) : >"$0.applied"; exit 1 ;;
+esac`)
+	path := filepath.Join(r.dir, "runtime")
+	r.options.Bin = []string{"sh", path}
+	return func() bool { return os.Remove(path+".applied") == nil }
+}
+
+func TestLaunchersFirstApplyStopsARunThatHasPassedItsChecks(t *testing.T) {
+	r := newRecordedRun(t)
+	applied := r.passesInit()
+	r.at(1, "POST secrets", func() { r.lease(naming.RunLease(r.suffix), "first", map[string]string{lease.AnnotationOp: "apply"}) })
+	s := newSetup(t.Context(), r.options, Host{})
+	s.plain.process, s.plain.stack = r.process, r.stack
+	res, err := s.run(t.Context(), r.options)
+	s.close()
+	if res.ExitCode() != result.ExitUsage || len(res.Steps) == 0 || applied() {
+		t.Errorf("exit %d after the steps %v: %v", res.ExitCode(), res.Steps, err)
+	}
+	r.ends(result.ExitUsage, "job first")
+}
+
+func TestPlainJobDeletesTheRootOfALaunchOnItsStack(t *testing.T) {
+	r := newRecordedRun(t)
+	applied := r.passesInit()
+	r.record(history.Run{UID: "earlier", Op: naming.Apply, Outcome: "Succeeded", Plain: &history.Plain{}})
+	root := naming.AppliedSecret(r.suffix)
+	r.put("secrets", launchedRoot(root))
+	r.put("secrets", launchedRoot(naming.Part(root, 1)))
+	r.at(1, "DELETE secrets/"+root, func() {
+		if applied() {
+			t.Error("the root is deleted only after the apply")
+		}
+	})
+	r.ends(reachedInit)
+	_, hasFirst := r.objects["secrets/"+root]
+	_, hasSecond := r.objects["secrets/"+naming.Part(root, 1)]
+	if hasFirst || hasSecond || !applied() {
+		t.Errorf("the Secrets of the root exist: %t and %t, or there was no apply", hasFirst, hasSecond)
+	}
+}
