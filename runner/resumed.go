@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/internal/text/advice"
@@ -28,20 +29,18 @@ func refuseUnsafeResume(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return nil // connect reports the error
 	}
-	var earlier handover.Facts
+	var earlier *handover.Facts
 	err = s.askCluster(ctx, "reading the handover of an earlier pod", func(ctx context.Context) (err error) {
 		earlier, err = cluster.Handover(o.JobName, o.JobUID).Get(ctx)
 		return err
 	})
-	if err != nil {
+	if err != nil || earlier == nil {
 		return err
 	}
-	return refuseHazards(earlier.Hazards)
-}
-
-// refuseHazards returns nil if there are none.
-func refuseHazards(h handover.Hazards) error {
-	checks := advice.Checks(h)
+	checks := advice.Checks(earlier.Hazards)
+	if refusal, _ := preflight.Check(s.preflightRun(o, preflight.Queue), preflight.Facts{}); refusal != nil {
+		checks = append(checks, refusal.Text)
+	}
 	if len(checks) == 0 {
 		return nil
 	}

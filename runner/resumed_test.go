@@ -21,13 +21,15 @@ func TestSecondPodGoesByHandoverOfFirst(t *testing.T) {
 		owner, handover string
 		want            int
 	}{
-		"a provisioner":        {http.StatusOK, "uid", `{"provisioners":"a.b"}`, result.ExitPerson},
-		"write-only arguments": {http.StatusOK, "uid", `{"writeOnly":"a.b, a.c"}`, result.ExitPerson},
-		"an action":            {http.StatusOK, "uid", `{"provisioners":"action.a.b","actions":"action.a.b"}`, result.ExitPerson},
-		"no hazard":            {http.StatusOK, "uid", `{"commit":"c0ffee"}`, goesOn},
-		"of another Job":       {http.StatusOK, "other", `{"provisioners":"a.b"}`, goesOn},
-		"damaged":              {http.StatusOK, "uid", `{`, result.ExitRetry},
-		"no answer":            {http.StatusInternalServerError, "uid", `{}`, result.ExitRetry},
+		"a provisioner":            {http.StatusOK, "uid", `{"provisioners":"a.b"}`, result.ExitPerson},
+		"write-only arguments":     {http.StatusOK, "uid", `{"writeOnly":"a.b, a.c"}`, result.ExitPerson},
+		"an action":                {http.StatusOK, "uid", `{"provisioners":"action.a.b","actions":"action.a.b"}`, result.ExitPerson},
+		"no hazard":                {http.StatusOK, "uid", `{"commit":"c0ffee"}`, goesOn},
+		"--replace":                {http.StatusOK, "uid", `{}`, result.ExitPerson},
+		"--replace in a first pod": {http.StatusOK, "other", `{}`, goesOn},
+		"of another Job":           {http.StatusOK, "other", `{"provisioners":"a.b"}`, goesOn},
+		"damaged":                  {http.StatusOK, "uid", `{`, result.ExitRetry},
+		"no answer":                {http.StatusInternalServerError, "uid", `{}`, result.ExitRetry},
 	} {
 		var askedMore atomic.Bool
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -44,6 +46,9 @@ func TestSecondPodGoesByHandoverOfFirst(t *testing.T) {
 		o := rootOptions("m", "work")
 		o.Backend, o.BackendConfig = "kubernetes", []string{"secret_suffix=s", "namespace=n", "host=" + server.URL}
 		o.KeepHandover, o.JobName, o.JobUID = true, "job", "uid"
+		if strings.HasPrefix(name, "--replace") {
+			o.Scope.Replace = []string{"a.b"}
+		}
 		res, err := Run(t.Context(), o, Host{})
 		server.Close()
 		if res.ExitCode() != row.want || askedMore.Load() != (row.want == goesOn) {

@@ -22,22 +22,23 @@ type Handover struct {
 // Handover returns the store for a run of this Job.
 func (b *Backend) Handover(job, uid string) Handover { return Handover{b, job, uid} }
 
-// Get returns what an earlier pod of the Job has recorded, or no facts if none has.
-func (h Handover) Get(ctx context.Context) (facts handover.Facts, err error) {
+// Get returns what an earlier pod of the Job has recorded, or nil if there was none, or if it has ended undisturbed.
+func (h Handover) Get(ctx context.Context) (*handover.Facts, error) {
 	name := handover.SecretName(h.job)
 	secret, err := h.backend.secrets.Get(ctx, name, metav1.GetOptions{})
 	if absent.Is(err) {
-		return facts, nil
+		return nil, nil
 	}
 	if err != nil {
-		return facts, classified(fmt.Errorf("get secret %s: %w", name, err))
+		return nil, classified(fmt.Errorf("get secret %s: %w", name, err))
 	}
 	isThisJob := func(owner metav1.OwnerReference) bool { return string(owner.UID) == h.uid }
 	if !slices.ContainsFunc(secret.OwnerReferences, isThisJob) { // the name of a Job may be used again
-		return facts, nil
+		return nil, nil
 	}
-	if err := json.Unmarshal(secret.Data[handover.DataKey], &facts); err != nil {
-		return facts, fmt.Errorf("secret %s: %w", name, err)
+	facts := &handover.Facts{}
+	if err := json.Unmarshal(secret.Data[handover.DataKey], facts); err != nil {
+		return nil, fmt.Errorf("secret %s: %w", name, err)
 	}
 	return facts, nil
 }
