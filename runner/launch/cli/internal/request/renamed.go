@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -13,21 +14,22 @@ import (
 var ErrTwin = errors.New("no job was created")
 
 // checkRenamed guards the old name of a renamed stack: against a destroy before its state is forgotten, and against
-// an apply afterwards. A root with a backend of its own is where a forgotten state is meant to go.
-func (e Env) checkRenamed(ctx context.Context, in inventory.Namespace, id naming.Object, o *Options, hasOwnBackend bool) (err error) {
-	var warning string
-	switch {
-	case o.op == naming.Destroy || o.planDestroy:
-		warning, err = in.TwinWarning(ctx, id)
-	case (o.op == naming.Apply || o.op == naming.Plan) && !hasOwnBackend:
-		warning, err = in.ForgottenWarning(ctx, id)
+// an apply afterwards.
+func (e Env) checkRenamed(ctx context.Context, in inventory.Namespace, id naming.Object, o *Options, hasOwnBackend bool) error {
+	run := preflight.Run{
+		By: preflight.Launch, Stack: id, Op: o.op, Scope: naming.Scope{Destroy: o.planDestroy},
+		Approved: o.approve != "", OwnBackend: hasOwnBackend, Captf: in.Captf,
 	}
-	if warning == "" {
+	facts, err := in.Facts(ctx, run)
+	if err != nil {
 		return err
 	}
-	if o.op == naming.Destroy && o.approve == "" {
-		return fmt.Errorf("%w, because %s; a destroy of the shared objects needs --approve", ErrTwin, warning)
+	refusal, warnings := preflight.Check(run, facts)
+	if refusal != nil {
+		return fmt.Errorf("%w, because %s", ErrTwin, refusal.Text)
 	}
-	e.Say("warning: %s", warning)
+	for _, w := range warnings {
+		e.Say("warning: %s", w.Text)
+	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/stored/handover"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 	"github.com/captf/captf-runner/runner/launch"
@@ -169,8 +170,7 @@ func refuseBeyondLimits(f facts) *Refusal {
 
 func (f facts) replacesUnapproved() bool {
 	d := f.launch.Desired
-	replaces := d.Op == naming.Apply && d.Scope != nil && len(d.Scope.Replace) > 0
-	return replaces && f.approved == "" && d.Approval.Await == 0
+	return d.Scope != nil && preflight.Run{Op: d.Op, Scope: *d.Scope, Approved: f.approved != "", Asks: d.Approval.Await > 0}.ReplacesUnapproved()
 }
 
 // neverStarted reports whether a node has refused the pod, and nothing shows that its runner ran before that.
