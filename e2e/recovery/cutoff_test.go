@@ -238,3 +238,22 @@ func slowDelete(t *testing.T, root, refusal string, flags ...string) {
 		t.Errorf("want only the objects of the root: %v", world)
 	}
 }
+
+func TestRolloutThatHadFailedBeforeTheKillFailsTheRetry(t *testing.T) {
+	t.Parallel()
+	s := newWorkloadSite(t, tools.EitherRuntime(t)[0], deployment.declare(`timeouts { update = "2s" }`))
+	s.rollOut(t, s.Start(t, "apply"), "one", 1)
+	s.Write(t, "after.tf", dependent(deployment))
+	s.Write(t, "slow.tf", `resource "time_sleep" "slow" { create_duration = "5m" }`)
+	s.Write(t, "terraform.tfvars.json", `{"image": "bad"}`)
+	l := s.Start(t, "apply")
+	l.Says(t, "Modifications errored")
+	l.Await(t, "the failure is on record", func() bool {
+		record, err := approval.Decode[approval.Ledger](s.kube.Read(t, approval.SecretName(s.kube.Suffix)).Data[approval.DataKey])
+		return err == nil && record.CutOff[deployment.address()].Unreported
+	})
+	l.KillPod(t)
+	s.Write(t, "slow.tf", "")
+	harness.CheckText(t, s.Must(t, result.ExitFailed, "apply", s.nextJob(t)...).LastLine(), []string{deployment.address(), "did not live to report it"})
+	s.wantNoDependent(t)
+}
