@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
@@ -18,11 +17,12 @@ import (
 // networkWait is how long a new pod may be without its network, as it is until the sidecar of a mesh has started.
 const networkWait = time.Minute
 
+func (s *setup) inPod() bool { return s.getenv("KUBERNETES_SERVICE_HOST") != "" }
+
 // awaitNetwork returns once a pod gets any answer from the API server. It comes before a root is fetched from git, and
 // again if only the root names the state.
 func awaitNetwork(ctx context.Context, s *setup, o Options) error {
-	inPod := input.Getenv(s.host.Environ, "KUBERNETES_SERVICE_HOST") != ""
-	if !inPod || o.DryRun {
+	if !s.inPod() || o.DryRun {
 		return nil
 	}
 	cluster, err := kubernetes.Open(s.settings, workdir.At(o.Workdir).Root)

@@ -67,6 +67,7 @@ func (s *setup) operate(ctx context.Context) error {
 		s.checkTerragruntState,
 		s.operation.Recover,
 		s.takeCustody,
+		s.startRelay,
 		s.runCommands, // the operation itself
 		s.writeOutputsFile,
 	)

@@ -91,7 +91,7 @@ func BenchmarkApproval(b *testing.B) {
 				if err := errors.Join(os.WriteFile(filepath.Join(j.dir, "made", "action"), []byte("s3:Get"), 0o600), os.WriteFile(key, make([]byte, 32), 0o600)); err != nil {
 					b.Fatal(err)
 				}
-				return j
+				return j.asInAPod()
 			}
 			go approveAll(b.Context(), kubetest.Shared(b).Clientset())
 			comparePairs(b, func() *exec.Cmd { return next().shell(b, "plan -out=saved", "apply saved") }, func() *exec.Cmd {
@@ -126,7 +126,7 @@ func BenchmarkCloud(b *testing.B) {
 				j, cloud := newJob(b, runtime.Path, "cloud", "kubernetes", settings()), mototest.Start(b)
 				cloud.Query(b, "ec2", "Action=DescribeVpcs") // the first request takes the simulator seconds
 				j.env = append(j.env, cloud.Env()...)
-				return j
+				return j.asInAPod()
 			}
 			comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().runner(b) })
 		})

@@ -4,6 +4,8 @@ package bench
 
 import (
 	"bytes"
+	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,17 +39,37 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkCheckpoints is BenchmarkApply with checkpoints, where they cost most: the resources take no
-// time, and the kubernetes backend allows five requests a second.
+// BenchmarkCheckpoints is BenchmarkApply in a pod, with checkpoints. They cost most here, because the resources take no time.
 func BenchmarkCheckpoints(b *testing.B) {
 	for _, runtime := range tools.Runtimes(b) {
 		for _, size := range [][2]string{{"20", "bare"}, {"200", "200"}, {"2000", "large"}} {
 			b.Run(runtime.Name+"/"+size[0], func(b *testing.B) {
 				settings := onAPIServer(b)
 				next := func() job { return newJob(b, runtime.Path, size[1], "kubernetes", settings()) }
-				comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().runner(b, "--checkpoint") })
+				comparePairs(b, func() *exec.Cmd { return next().shell(b) }, func() *exec.Cmd { return next().asInAPod().runner(b) })
 			})
 		}
+	}
+}
+
+// BenchmarkRelayMemory reports the runner's peak memory in an apply whose state grows to nearly the size of one Secret.
+func BenchmarkRelayMemory(b *testing.B) {
+	for _, runtime := range tools.Runtimes(b) {
+		b.Run(runtime.Name, func(b *testing.B) {
+			settings, most := onAPIServer(b), 0
+			for b.Loop() {
+				j := newJob(b, runtime.Path, "ballast", "kubernetes", settings())
+				random := make([]byte, 950<<10)
+				_, _ = rand.Read(random)
+				errWrite := os.WriteFile(filepath.Join(j.dir, "made", "ballast"), random, 0o600)
+				kib, err := peak(b, j.asInAPod().runner(b))
+				if err := errors.Join(errWrite, err); err != nil {
+					b.Fatal(err)
+				}
+				most = max(most, kib)
+			}
+			b.ReportMetric(float64(most), "resident-KiB")
+		})
 	}
 }
 

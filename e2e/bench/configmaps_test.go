@@ -5,6 +5,8 @@ package bench
 import (
 	"bytes"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,9 +24,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-const (
-	configMapCount  = 150
-	configMapModule = `
+const configMapModule = `
 provider "kubernetes" { config_path = %q }
 resource "kubernetes_config_map_v1" "it" {
   count = %d
@@ -33,51 +33,68 @@ resource "kubernetes_config_map_v1" "it" {
     namespace     = %q
   }
 }`
-)
 
 // configMapName matches only a name that the API server has picked, so no plan can have it.
 var configMapName = regexp.MustCompile(`quick-\w{5}`)
 
-// BenchmarkConfigMaps is the worst real case of checkpoints: a first apply with default flags, in which a real provider
+// BenchmarkConfigMaps is the worst real case of checkpoints: a first apply in a pod, in which a real provider
 // creates objects in no time. It also reports for how long some object exists that neither the state nor the journal
 // names. A kill in that time leaves an object without proof.
 func BenchmarkConfigMaps(b *testing.B) {
 	for _, runtime := range tools.Runtimes(b) {
-		b.Run(runtime.Name, func(b *testing.B) {
-			unproven := map[string][]<-chan time.Duration{}
-			next := func(side string) job {
-				j, namespace := newConfigMapJob(b, runtime.Path)
-				unproven[side] = append(unproven[side], watchProof(b, namespace))
-				return j
-			}
-			comparePairs(b, func() *exec.Cmd { return next("shell").shell(b) }, func() *exec.Cmd { return next("runner").runner(b) })
-			for side, runs := range unproven {
-				var times []cost
-				for _, run := range runs {
-					times = append(times, cost{wall: milliseconds(<-run)})
+		for _, size := range []configMaps{{count: 150}, {count: 20}, {count: 150, latency: 20 * time.Millisecond}} {
+			b.Run(fmt.Sprint(runtime.Name, "/", size.count, "/", size.latency), func(b *testing.B) {
+				unproven := map[string][]<-chan time.Duration{}
+				next := func(side string) job {
+					j, namespace := size.newJob(b, runtime.Path)
+					unproven[side] = append(unproven[side], watchProof(b, namespace, size.count))
+					return j
 				}
-				b.ReportMetric(median(times).wall, side+"-unproven-ms")
-			}
-		})
+				comparePairs(b, func() *exec.Cmd { return next("shell").shell(b) }, func() *exec.Cmd { return next("runner").runner(b) })
+				for side, runs := range unproven {
+					var times []cost
+					for _, run := range runs {
+						times = append(times, cost{wall: milliseconds(<-run)})
+					}
+					b.ReportMetric(median(times).wall, side+"-unproven-ms")
+				}
+			})
+		}
 	}
 }
 
-// newConfigMapJob has its state and its objects in a new namespace.
-func newConfigMapJob(b *testing.B, runtime string) (j job, namespace string) {
+// configMaps is a root with that many ConfigMaps. The backend and the provider wait for the latency before each request.
+type configMaps struct {
+	count   int
+	latency time.Duration
+}
+
+// newJob has its state and its objects in a new namespace.
+func (c configMaps) newJob(b *testing.B, runtime string) (j job, namespace string) {
 	server := kubetest.Shared(b)
 	namespace = server.Namespace(b)
 	ofJob := server.Kubeconfig(b, namespace, server.RunnerRules())
 	ofProvider := server.Kubeconfig(b, namespace, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"*"}}})
+	if c.latency > 0 {
+		forward := server.Forward(b)
+		proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			time.Sleep(c.latency)
+			forward.ServeHTTP(w, r)
+		}))
+		b.Cleanup(proxy.Close)
+		ofJob = kubetest.Redirect(b, ofJob, proxy.URL, proxy.Certificate())
+		ofProvider = kubetest.Redirect(b, ofProvider, proxy.URL, proxy.Certificate())
+	}
 	j = newJob(b, runtime, "kubernetes", "kubernetes", []string{"secret_suffix=bench", "namespace=" + namespace, "config_path=" + ofJob})
-	module := fmt.Appendf(nil, configMapModule, ofProvider, configMapCount, namespace)
+	module := fmt.Appendf(nil, configMapModule, ofProvider, c.count, namespace)
 	if err := os.WriteFile(filepath.Join(j.dir, "config", "maps.tf"), module, 0o600); err != nil {
 		b.Fatal(err)
 	}
-	return j, namespace
+	return j.asInAPod(), namespace
 }
 
 // watchProof delivers the time in which some ConfigMap was named in no Secret, once all of them have been.
-func watchProof(b *testing.B, namespace string) <-chan time.Duration {
+func watchProof(b *testing.B, namespace string, count int) <-chan time.Duration {
 	events := func(w watch.Interface, err error) <-chan watch.Event {
 		if err != nil {
 			b.Fatal(err)
@@ -91,7 +108,7 @@ func watchProof(b *testing.B, namespace string) <-chan time.Duration {
 	go func() {
 		var sum time.Duration
 		proven, open := map[string]bool{}, map[string]bool{}
-		for last := time.Now(); len(proven) < configMapCount && b.Context().Err() == nil; {
+		for last := time.Now(); len(proven) < count && b.Context().Err() == nil; {
 			var e watch.Event
 			select {
 			case e = <-objects:

@@ -7,10 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/mototest"
 	"github.com/captf/captf-runner/internal/test/tools"
 )
@@ -22,6 +24,7 @@ type job struct {
 	settings []string // of the backend
 	env      []string
 	mirror   string
+	inPod    bool // the runner works as in the Job of a launcher, or with --stack
 }
 
 // jobModules are the modules to apply: "bare" is the least that a runtime can do, "provider" the
@@ -39,6 +42,13 @@ resource "terraform_data" "it" {
 	"aws-quick":  quickModule,
 	"cloud":      mototest.Stack,
 	"200":        `resource "terraform_data" "it" { count = 200 }`,
+	"ballast": `
+resource "terraform_data" "ballast" { triggers_replace = filebase64("${var.dir}/ballast") }
+resource "terraform_data" "it" {
+  count      = 20
+  depends_on = [terraform_data.ballast]
+}
+`,
 	"provider": `
 terraform {
   required_providers {
@@ -86,6 +96,12 @@ func newJob(b *testing.B, runtime, module, backend string, settings []string) jo
 	return j
 }
 
+// asInAPod returns the job for a runner in a pod.
+func (j job) asInAPod() job {
+	j.inPod = true
+	return j
+}
+
 // runner returns the command that does the job through the runner.
 func (j job) runner(b *testing.B, flags ...string) *exec.Cmd {
 	b.Helper()
@@ -96,6 +112,9 @@ func (j job) runner(b *testing.B, flags ...string) *exec.Cmd {
 	}
 	cmd := exec.Command(tools.Build(b, "./cmd/captf-runner"), append(args, flags...)...)
 	cmd.Dir, cmd.Env = j.dir, j.env
+	if j.inPod {
+		cmd.Env = slices.Concat(j.env, harness.Relayed)
+	}
 	return cmd
 }
 

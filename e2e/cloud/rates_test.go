@@ -120,6 +120,7 @@ var changeBegins = regexp.MustCompile(`: (Creat|Modify|Destroy)ing\.\.\.`)
 func (s *site) begin(t *testing.T, flags ...string) *harness.Live {
 	urgent := *s.Fixture
 	urgent.Binary = tools.Build(t, "./cmd/captf-runner")
+	urgent.Env = slices.Concat(s.Env, harness.Relayed)
 	l := urgent.Start(t, "apply", s.nextJob(t, flags...)...)
 	l.AwaitLong(t, "the first change", func() bool { return changeBegins.MatchString(l.Stdout.String()) })
 	return l

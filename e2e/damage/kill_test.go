@@ -4,6 +4,7 @@ package damage
 
 import (
 	"bytes"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -177,4 +178,24 @@ func TestRestoreWithoutRoomForCopies(t *testing.T) {
 			t.Errorf("locked before: %v; now the holder is %q, and the result names %q", locked, id, o.Result.Lock.ID)
 		}
 	}
+}
+
+// The relay creates a new chunk with its data, where a runtime creates it empty first.
+func TestKillBetweenChunksOfTheRelay(t *testing.T) {
+	t.Parallel()
+	s := applied(t, terraform, small)
+	s.Env = append(s.Env, harness.Relayed...)
+	s.Write(t, "ballast", ballast(large/2))
+	createsChunk := func(r *http.Request) bool {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		return r.Method == http.MethodPost && bytes.Contains(body, []byte(s.name(1)))
+	}
+	l := s.startUntil(t, 1, createsChunk, "apply")
+	l.Await(t, "the journal names a copy", func() bool { return s.kube.Journal(t).Mender(s.kube.Holder(t)) != nil })
+	l.KillPod(t)
+	if o := s.Must(t, 0, "apply", "--force-unlock", s.kube.Holder(t)); o.Result.Recovery == nil || !o.Result.Recovery.Mended {
+		t.Errorf("want that it has mended the state\n%s", o)
+	}
+	s.pull(t)
 }

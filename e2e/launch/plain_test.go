@@ -5,7 +5,6 @@ package launch
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -90,17 +89,12 @@ func TestPlainJobKeepsNoDiffBesideAnEncryptedState(t *testing.T) {
 }
 
 func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
+	olderRunner, olderCaptf := tools.BuildRelease(t, beforeRecords, "./cmd/captf-runner"), tools.BuildRelease(t, beforeRecords, "./cmd/captf")
 	eachRuntime(t, "", func(s *site) {
-		older := s.TempDir()
-		build := exec.Command("sh", "-c", `git -C "$0" archive "$1" | tar -x && go build -o bin/ ./cmd/captf ./cmd/captf-runner`, tools.Root(s), beforeRecords)
-		build.Dir = older
-		if out, err := build.CombinedOutput(); err != nil {
-			s.Fatalf("build %s: %v\n%s", beforeRecords, err, out)
-		}
 		sh := s.newShift()
 		sh.useLedger()
 		sh.commit(page(`content = "one"`))
-		sh.plainJobOf(older+"/bin/captf-runner", 0, "apply")
+		sh.plainJobOf(olderRunner, 0, "apply")
 		sh.commit(page(`content = "two"`))
 		sh.plainJob(0, "apply")
 		sh.commit(page(`content = "three"`))
@@ -111,12 +105,12 @@ func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
 			said := sh.wantSaid(captf+" history prod -o json", 0)
 			return strings.Join(regexp.MustCompile(`Succeeded|Interrupted|Unknown|Running`).FindAllString(said, -1), " ")
 		}
-		if now, then := outcomes("captf"), outcomes(older+"/bin/captf"); now != "Interrupted Succeeded" || then != "Unknown Succeeded" {
+		if now, then := outcomes("captf"), outcomes(olderCaptf); now != "Interrupted Succeeded" || then != "Unknown Succeeded" {
 			sh.Errorf("captf reads %q, and the older one %q", now, then)
 		}
-		sh.wantSaid(older+"/bin/captf status", 0, "prod")
+		sh.wantSaid(olderCaptf+" status", 0, "prod")
 		sh.wantSaid("captf doctor prod", 1, "was killed", "Create the Job again.")
-		sh.plainJobOf(older+"/bin/captf-runner", 0, "apply")
+		sh.plainJobOf(olderRunner, 0, "apply")
 		sh.wantCalls("create page", "update page", "update page")
 	})
 }

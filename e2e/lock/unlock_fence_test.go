@@ -143,7 +143,7 @@ func TestStopDuringFence(t *testing.T) {
 // TestFenceOfOwnLock kills a runtime whose write arrives late: it must be refused once the run has
 // released the lock that its child left.
 func TestFenceOfOwnLock(t *testing.T) {
-	harness.EitherOnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+	harness.OnEachPath(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		f.SlowSecond(t, "5m")
 		l := f.Start(t, "apply")
 		l.Says(t, harness.CreatingSecond)

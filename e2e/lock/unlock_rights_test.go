@@ -47,7 +47,7 @@ func TestForbidden(t *testing.T) {
 		{"read Leases, force-unlock", may("get"), false, []string{"--force-unlock", harness.StaleID}, "force-unlock", "update", "leases"},
 		{"no Secrets", []rbacv1.PolicyRule{rule("coordination.k8s.io", "leases", "get", "create", "update")}, true, nil, "init", "list", "secrets"},
 	}
-	harness.EitherOnKubernetes(t, func(t *testing.T, f *harness.Fixture, first *harness.Kubernetes) {
+	harness.OnEachPath(t, func(t *testing.T, f *harness.Fixture, first *harness.Kubernetes) {
 		f.Must(t, 0, "apply")
 		empty := harness.NewKubernetes(t, f)
 		for _, row := range rows {

@@ -20,7 +20,7 @@ import (
 // it has lost its lock, and leave the other holder's lock alone, although that is younger than the
 // run.
 func TestRobbed(t *testing.T) {
-	harness.EitherOnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+	harness.OnEachPath(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		f.Must(t, 0, "apply")
 		f.Write(t, "slow_override.tf", "resource \"probe_file\" \"first\" {\n  delay = \"3s\"\n}\n")
 		f.Variables(t, map[string]string{"content": `"two"`})
@@ -47,7 +47,7 @@ func TestRobbed(t *testing.T) {
 // has lost its lock.
 func TestLeaseDeleted(t *testing.T) {
 	t.Parallel()
-	harness.EitherOnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+	harness.OnEachPath(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		reached, open := f.Hold(t, "before-create-first")
 		l := f.Start(t, "apply")
 		reached(l)

@@ -74,18 +74,21 @@ func TestReplacementsAndMoves(t *testing.T) {
 func TestCheckpoint(t *testing.T) {
 	for _, release := range tools.Releases(t) {
 		t.Run(release.String(), func(t *testing.T) {
-			s := newSite(t, release.Runtime, `resource "random_password" "p" { length = 20 }`)
-			s.Write(t, "site.tf", "")
-			s.killAt(t, "random_password.p", "--checkpoint")
-			o := s.Must(t, 0, "apply", s.nextJob(t, "--checkpoint")...)
-			checkpoint, remade := result.CheckpointOn, 0
-			if release.String() == "terraform-1.5.7" {
-				checkpoint, remade = result.CheckpointOff, 1
-			}
-			harness.WantChanges(t, o, result.Changes{Add: remade})
-			if wantRecovery(t, o, result.Recovery{Remade: remade}); o.Result.Checkpoint != checkpoint {
-				t.Errorf("checkpoint = %q, want %q", o.Result.Checkpoint, checkpoint)
-			}
+			harness.EachPath(t, func(t *testing.T, env []string) {
+				s := newSite(t, release.Runtime, `resource "random_password" "p" { length = 20 }`)
+				s.Env = append(s.Env, env...)
+				s.Write(t, "site.tf", "")
+				s.killAt(t, "random_password.p", "--checkpoint")
+				o := s.Must(t, 0, "apply", s.nextJob(t, "--checkpoint")...)
+				checkpoint, remade := result.CheckpointOn, 0
+				if release.String() == "terraform-1.5.7" {
+					checkpoint, remade = result.CheckpointOff, 1
+				}
+				harness.WantChanges(t, o, result.Changes{Add: remade})
+				if wantRecovery(t, o, result.Recovery{Remade: remade}); o.Result.Checkpoint != checkpoint {
+					t.Errorf("checkpoint = %q, want %q", o.Result.Checkpoint, checkpoint)
+				}
+			})
 		})
 	}
 }

@@ -21,21 +21,25 @@ import (
 // child has left, and save the state, so that nothing is left to do.
 func TestRescueAfterOutage(t *testing.T) {
 	t.Parallel()
-	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+	harness.EachPath(t, func(t *testing.T, env []string) {
 		t.Parallel()
-		f, k, h := harness.FaultyCluster(t, runtime)
-		f.Must(t, 0, "plan", "--plan-key-file", f.PlanKey(t)) // creates the first state
-		f.Slow(t, "4s", true)
-		l := f.Start(t, "apply", "--lock-timeout", "2m")
-		l.Says(t, harness.CreatingFirst)
-		l.Await(t, "the lock is known", func() bool { r := l.Partial(); return r != nil && r.Lock.ID != "" })
-		h.Harms(harness.When(harness.Everything, harness.Cut))
-		l.Says(t, "rescuing it")
-		if k.Holder(t) == "" {
-			t.Error("the lock is free: this test shows nothing")
-		}
-		h.Harms(nil)
-		wantSavedAfterOutage(t, f, l.Finish(t))
+		harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+			t.Parallel()
+			f, k, h := harness.FaultyCluster(t, runtime)
+			f.Env = append(f.Env, env...)
+			f.Must(t, 0, "plan", "--plan-key-file", f.PlanKey(t)) // creates the first state
+			f.Slow(t, "4s", true)
+			l := f.Start(t, "apply", "--lock-timeout", "2m")
+			l.Says(t, harness.CreatingFirst)
+			l.Await(t, "the lock is known", func() bool { r := l.Partial(); return r != nil && r.Lock.ID != "" })
+			h.Harms(harness.When(harness.Everything, harness.Cut))
+			l.Says(t, "rescuing it")
+			if k.Holder(t) == "" {
+				t.Error("the lock is free: this test shows nothing")
+			}
+			h.Harms(nil)
+			wantSavedAfterOutage(t, f, l.Finish(t))
+		})
 	})
 }
 
@@ -53,6 +57,16 @@ func wantSavedAfterOutage(t *testing.T, f *harness.Fixture, o harness.Outcome) {
 		t.Errorf("the lock is still held by %s", id)
 	}
 	harness.WantInFlight(t, o)
+	wantNothingLost(t, f, o)
+}
+
+// wantNothingLost checks that the state has all that a run has made. A checkpoint that fails ends an apply before its second file.
+func wantNothingLost(t *testing.T, f *harness.Fixture, o harness.Outcome) {
+	t.Helper()
+	if o.Result.Checkpoint == result.CheckpointOn {
+		f.WantState(t, "probe_file.first")
+		harness.WantChanges(t, f.Must(t, 0, "apply"), result.Changes{Add: 1})
+	}
 	f.WantNothingToDo(t)
 }
 
@@ -100,7 +114,7 @@ func TestRescueSecretsAreRefused(t *testing.T) {
 // lost with its pod.
 func TestRescueWaitsForRights(t *testing.T) {
 	t.Parallel()
-	harness.EitherOnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
+	harness.OnEachPath(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		t.Parallel()
 		f.Slow(t, "4s", true)
 		l := f.Start(t, "apply")
@@ -120,7 +134,7 @@ func TestRescueWaitsForRights(t *testing.T) {
 		if left := keptStates(t, f); len(left) > 0 {
 			t.Errorf("%v are still there, though the state is where it belongs", left)
 		}
-		f.WantNothingToDo(t)
+		wantNothingLost(t, f, o)
 	})
 }
 

@@ -80,3 +80,16 @@ func TempDir(name string) (string, error) {
 	}
 	return os.MkdirTemp(filepath.Dir(self), name+"-")
 }
+
+// BuildRelease compiles a command as a released commit has it, and returns its path.
+func BuildRelease(tb testing.TB, commit, pkg string) string {
+	tb.Helper()
+	dir := tb.TempDir()
+	build := exec.Command("sh", "-c", `git -C "$0" archive "$1" | tar -x && go build -trimpath -o bin/ "$2"`, Root(tb), commit, pkg)
+	build.Dir = dir
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		tb.Fatalf("build %s of %s: %v\n%s", pkg, commit, err, out)
+	}
+	return filepath.Join(dir, "bin", path.Base(pkg))
+}

@@ -3,13 +3,22 @@
 package backend_test
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
 	"testing"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	typedv1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 func TestKubernetes(t *testing.T) {
@@ -24,4 +33,42 @@ func TestKubernetes(t *testing.T) {
 	testContract(t, subject{Backend: b, sees: true, take: func(id string) bool {
 		return b.Acquire(t.Context(), lock.Info{ID: id, Who: "runner@pod", Created: time.Now()}, "") == nil
 	}})
+	testRelayed(t, b, server.Clientset().CoreV1().Secrets(namespace))
+}
+
+func testRelayed(t *testing.T, b *kubernetes.Backend, secrets typedv1.SecretInterface) {
+	const base, second = "tfstate-default-x", "tfstate-default-x-part-1"
+	ctx, relayed := t.Context(), b.Relayed(true)
+	saves := func(what string, size int, wantSecond bool) {
+		t.Helper()
+		want := bytes.Repeat([]byte(what[:1]), size)
+		errSave := relayed.Save(ctx, want)
+		got, errLoad := b.Relayed(true).Load(ctx)
+		_, noSecond := secrets.Get(ctx, second, metav1.GetOptions{})
+		if errSave != nil || !bytes.Equal(got, want) || (noSecond == nil) != wantSecond {
+			t.Fatalf("%s: %d of %d bytes: %v", what, len(got), size, errors.Join(errSave, errLoad, noSecond))
+		}
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	saves("first", 10, false)
+	must(b.Fence(ctx, "id"))
+	saves("outdated", 10, false)
+	must(secrets.Delete(ctx, base, metav1.DeleteOptions{}))
+	saves("deleted", 10, false)
+	saves("grown", state.ChunkSize+1, true)
+	saves("shrunk", 10, false)
+	if err := b.Relayed(false).Save(ctx, make([]byte, state.ChunkSize+1)); !result.TooLarge(fmt.Sprint(err)) {
+		t.Errorf("for a runtime without chunks: %v", err)
+	}
+
+	_, err := secrets.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: second}, Data: map[string][]byte{state.DataKey: []byte("of x-part-1")}}, metav1.CreateOptions{})
+	must(err)
+	_, err = relayed.Load(ctx)
+	must(err)
+	saves("beside another state", 10, true)
 }

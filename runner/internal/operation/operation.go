@@ -35,6 +35,7 @@ type Operation struct {
 	Handover  HandoverStore // nil if none is kept
 	Cluster   helm.Cluster
 	Providers providercache.Shared
+	Relay     step.Relay // nil unless the plan and the apply reach the state through the runner
 
 	handover     handover.Facts
 	handoverErr  error    // of the last write of that record
@@ -104,6 +105,7 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 	done := map[string]step.Outcome{}
 	for _, c := range commands {
 		c.Planned = o.approved.Resources
+		c.Relay = o.Relay
 		switch {
 		case c.Name == step.Show:
 			o.approved, err = o.review(ctx, done[step.Plan])

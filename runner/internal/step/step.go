@@ -58,6 +58,9 @@ type Command struct {
 	Env      []string      // NAME=value pairs, for those that the user has not set
 	Override []string      // NAME=value pairs that replace those of the run
 
+	// Relay, if not nil, takes the place of the runtime's own backend.
+	Relay Relay
+
 	// MaxPlanned is [runtime.Runtime.MaxPlanned].
 	MaxPlanned int
 
@@ -161,7 +164,17 @@ func (r *Runner) Argv(c Command) []string {
 }
 
 // Run runs a command. The error says that its process could not be started.
-func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outcome, err error) {
+func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (Outcome, error) {
+	o, err := r.runOnce(ctx, c, observer)
+	if err != nil || c.Relay == nil || !o.failedBeforePlan() || r.Stop.Cause() != nil || !c.Relay.FallBack() {
+		return o, err
+	}
+	c.Retries++
+	return r.runOnce(ctx, c, observer)
+}
+
+// runOnce is [Runner.Run] without a second attempt.
+func (r *Runner) runOnce(ctx context.Context, c Command, observer Observer) (o Outcome, err error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	rt := r.Runtime.WithDefaults(c.Env...)
@@ -171,9 +184,11 @@ func (r *Runner) Run(ctx context.Context, c Command, observer Observer) (o Outco
 	}
 	o = r.Begin(c)
 	out, end := r.watch(ctx, o.Command, observer, giveUp)
+	endRelay := r.beginRelay(ctx, c)
 	o.Exit, o.Output, err = rt.Run(ctx, r.Argv(c), out)
 	o.GaveUp = context.Cause(ctx)
 	end()
+	endRelay(o.Output)
 	if err != nil {
 		return o, r.notStarted(c.Name, err)
 	}

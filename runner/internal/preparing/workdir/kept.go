@@ -124,6 +124,9 @@ func WorkspaceNote(kept string) string { return kept + ".workspace" }
 // noteBackends records the backend of the states that the last run left. The directory still has the
 // configuration of that run.
 func (d *Dir) noteBackends() error {
+	if err := d.PutBackConfigured(); err != nil { // that run may have been killed with a relay in place
+		return err
+	}
 	kept, err := d.KeptStates()
 	if err != nil {
 		return err

@@ -77,8 +77,8 @@ func intervalFor(size int64) time.Duration {
 	return min(max(time.Duration(seconds)*time.Second, shortestInterval), longestInterval)
 }
 
-// maxCheckpoints is the number of changes up to which the state is saved after each. One save takes
-// 0.2 to 0.4 s on the kubernetes backend.
+// maxCheckpoints is the number of changes up to which the state is saved after each. The work of those saves
+// grows with the square of the plan.
 const maxCheckpoints = 200
 
 // The oldest versions that `make matrix` shows to have that setting.
@@ -160,6 +160,16 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 		c.Retries++
 	}
 	return r.runSaving(ctx, c, intervalFor(size), run)
+}
+
+// CanCheckpointIn reports whether checkpoints work, and the runner has read the Secret that init has left. That shows
+// that the runner and the runtime mean the same Secret.
+func (r *Recorder) CanCheckpointIn(ctx context.Context, secrets backend.Secrets) bool {
+	tofu, release, _ := r.Steps.Runtime.Identify(ctx)
+	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
+	size := secrets.SecretSize(ctx)
+	return size > 0 && againstCheckpoints(tofu, release, size) == ""
 }
 
 // runSaving runs a command with a setting that stands for this interval, and checks that it takes

@@ -1,0 +1,55 @@
+package relay
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// The http backend prints nothing of a failed request but its status. So each error gets a status of its own, from a
+// range that means nothing to a runtime or to [runtime.Classify].
+const (
+	firstStatus = 452
+	lastStatus  = 499
+)
+
+var printedStatus = lazyregexp.New(`(?:HTTP\s+error:|Unexpected\s+HTTP\s+response\s+code)\s+(4\d\d)\b`)
+
+// faults has the errors of one command's requests, in the order of their statuses.
+type faults []string
+
+// add returns the status for an error. Once all are in use, the last stands for the newest error.
+func (f *faults) add(err error) (status int) {
+	i := slices.Index(*f, err.Error())
+	if i < 0 {
+		i = min(len(*f), lastStatus-firstStatus)
+		*f = append((*f)[:i], err.Error())
+	}
+	return firstStatus + i
+}
+
+// explain puts each error in the place of its status. The output then says what it would with the kubernetes backend,
+// and the failure gets the same reason.
+func (f faults) explain(out *runtime.Output) {
+	if len(f) == 0 {
+		return
+	}
+	explained := func(text string) string {
+		return printedStatus().ReplaceAllStringFunc(text, func(printed string) string {
+			status, _ := strconv.Atoi(printedStatus().FindStringSubmatch(printed)[1])
+			if i := status - firstStatus; i >= 0 && i < len(f) {
+				return f[i]
+			}
+			return printed
+		})
+	}
+	out.Errors = out.Diagnostics() // a plan for people has them only in its text
+	for i, d := range out.Errors {
+		if d.Address == "" { // a provider may speak of a status too
+			out.Errors[i].Summary = explained(d.Summary)
+			out.Errors[i].Detail = explained(d.Detail)
+		}
+	}
+}

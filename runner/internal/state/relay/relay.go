@@ -1,0 +1,131 @@
+// Package relay serves a state in Secrets to the runtime on loopback, as an http backend. The runtime's own kubernetes
+// backend allows itself five requests a second, so a save after each resource takes far longer than a quick resource.
+// The relay writes the same Secrets and the same Lease, and a save costs it one request.
+package relay
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// State is the state behind a relay. The relay calls one method at a time.
+type State interface {
+	// Load returns the compressed state, or nil if there is none.
+	Load(context.Context) ([]byte, error)
+	// Save returns once the compressed state is stored. It must not keep the slice.
+	Save(ctx context.Context, compressed []byte) error
+
+	Holder(context.Context) (*lock.Info, error)
+	Acquire(ctx context.Context, own lock.Info, dead string) error
+	Release(ctx context.Context, id string, command backend.UnlockFunc) (lock.Unlock, error)
+}
+
+// Relay is a [step.Relay]. It keeps its address for the whole run, because a saved plan has that.
+type Relay struct {
+	dir      *workdir.Dir
+	steps    *step.Runner
+	server   *http.Server
+	address  string
+	password string
+	givenUp  bool
+
+	mu sync.Mutex // is held for a whole request, and guards the rest
+	handler
+	requests context.Context // nil unless a command runs
+	reached  bool            // a runtime has made a request
+}
+
+// Listen starts a relay for the runtime that works in dir. Call [Relay.Close] when the run ends.
+func Listen(state State, dir *workdir.Dir, steps *step.Runner) (*Relay, error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	r := &Relay{dir: dir, steps: steps, address: "http://" + listener.Addr().String() + "/", password: rand.Text(), handler: handler{state: state}}
+	steps.Console.Secrets.Add(r.password)
+	r.server = &http.Server{Handler: r, ErrorLog: slog.NewLogLogger(steps.Console.Handler(), slog.LevelWarn)}
+	go func() { _ = r.server.Serve(listener) }() // a runtime reports a relay that has stopped
+	return r, nil
+}
+
+// Close stops the relay.
+func (r *Relay) Close() { _ = r.server.Close() }
+
+// Begin implements [step.Relay].
+func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
+	if !r.givenUp {
+		if err := redirect(r.dir, r.address, r.password); err != nil {
+			r.giveUp(err)
+		}
+	}
+	// A request outlasts its runtime, since a write that is cancelled could still arrive.
+	requests, abandon := context.WithCancel(context.WithoutCancel(ctx))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.requests = requests
+	r.faults = nil
+	return func(out *runtime.Output) error {
+		waiting, cancel := timeout.AfterStep(ctx, r.steps.Stop)
+		defer cancel()
+		context.AfterFunc(waiting, abandon)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.requests = nil
+		r.faults.explain(out)
+		return r.dir.PutBackConfigured()
+	}
+}
+
+var errUnreached = errors.New("the runtime has failed without a request to it")
+
+// FallBack implements [step.Relay].
+func (r *Relay) FallBack() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.reached || r.givenUp {
+		return false
+	}
+	r.giveUp(errUnreached)
+	return true
+}
+
+func (r *Relay) giveUp(why error) {
+	r.givenUp = true
+	WarnOfNone(r.steps, why)
+}
+
+// WarnOfNone says that the run goes on without a relay.
+func WarnOfNone(steps *step.Runner, why error) {
+	steps.Console.Info("the runtime uses its own backend in place of the runner's relay, so checkpoints are slower", "because", why)
+}
+
+func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+	if !hasPassword(request, r.password) {
+		w.WriteHeader(http.StatusUnauthorized)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.requests == nil { // its runtime has been killed, and the state may have another writer by now
+		w.WriteHeader(http.StatusGone)
+		return
+	}
+	r.reached = true
+	if err := r.serve(r.requests, w, request); err != nil {
+		status := r.faults.add(err)
+		r.steps.Console.Warn("a request for the state has failed", "status", status, "error", err)
+		w.WriteHeader(status)
+	}
+}
