@@ -91,7 +91,9 @@ func prepareConfig(ctx context.Context, s *setup, o Options, state backend.Sourc
 	if err := cmp.Or(chooseState(ctx, s, o, state), s.checkRestorable()); err != nil {
 		return err
 	}
-	s.selection = s.ignoredSelection(o, cmp.Or(from.Origin(), o.Config))
+	if err := s.checkMounted(o, state, cmp.Or(from.Origin(), o.Config)); err != nil {
+		return err
+	}
 	added, err := s.settings.Declare(s.root.Module, s.dir)
 	if added {
 		s.steps.Console.Info(fmt.Sprintf("the root declares no backend: added %s, which declares backend %q", root.OverrideName, s.settings.Kind))
@@ -156,7 +158,7 @@ type job struct{ *setup }
 func (j job) State() string                 { return j.settings.String() }
 func (job) Recovered(context.Context) error { return nil }
 
-// Doubt only warns a run that may drop what is not harmless.
+// Doubt refuses an apply or a destroy that nobody reviews, and warns any other run.
 func (j job) Doubt(err error) error {
 	if j.dropRule.IsStrict() {
 		return refusal(err)

@@ -254,7 +254,7 @@ func (o Options) validateLocal() error {
 		return failure.Usagef("--provider-cache is for Jobs: leave it out with --local")
 	}
 	if o.Local && o.Workspace != "" {
-		return failure.Usagef("--workspace is for a root's own backend: with --local, --state chooses the state")
+		return failure.Usagef("--workspace is for a backend of yours: with --local, --state chooses the state")
 	}
 	if o.Local && o.OwnBackend {
 		return failure.Usagef("--local keeps the state itself: leave out --own-backend")

@@ -56,9 +56,8 @@ func TestIDOfALivingPodIsNeverOffered(t *testing.T) {
 
 func TestStackWithItsOwnBackendReleasesBothLocks(t *testing.T) {
 	const bucket = `state) printf 'Error: Error acquiring the state lock\n\nError message: held\nLock Info:\n  ID:        in-bucket\n  Who:       captf@%s\n' >&2; exit 1 ;;
-version) echo '{"terraform_version": "1.9.1"}'; exit ;;
 force-unlock) echo "$*" >"$HOME/unlocked"; echo 'The state has been successfully unlocked!'; exit ;;
-apply) exit 1 ;;`
+apply) exit 1 ;;` + printsVersion
 	for name, row := range map[string]struct {
 		phase    lock.PodPhase
 		inBucket string

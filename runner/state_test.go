@@ -93,6 +93,16 @@ func TestNamespaceInDoubtIsRefused(t *testing.T) {
 	r.ends(reachedInit)
 }
 
+func TestHandoverIsReadBesideTheStateThatTheRootNames(t *testing.T) {
+	r, states := besideStates(t)
+	r.options.KeepHandover = true
+	r.options.JobName = "job"
+	r.options.JobUID = "uid"
+	meta := metav1.ObjectMeta{Name: "job-handover", OwnerReferences: []metav1.OwnerReference{{UID: "uid"}}}
+	states.put("secrets", apiObject{ObjectMeta: meta, Data: map[string][]byte{"handover.json": []byte(`{"provisioners":"a.b"}`)}})
+	r.ends(result.ExitPerson, "an earlier pod")
+}
+
 // inWorkspace stores a state with the suffix "s".
 func (r *podRun) inWorkspace(workspace, resources string) {
 	r.state("moved", "", resources)
@@ -137,6 +147,26 @@ func TestSelectedWorkspaceInSecrets(t *testing.T) {
 			} else {
 				r.ends(row.code)
 			}
+		})
+	}
+}
+
+func TestRootThatWasInitialisedForAnotherStateIsRefused(t *testing.T) {
+	for name, row := range map[string]struct {
+		recorded string
+		code     int
+	}{
+		"the same state":      {`"type": "kubernetes", "config": {"secret_suffix": "s", "token": "t"}`, reachedInit},
+		"another suffix":      {`"type": "kubernetes", "config": {"secret_suffix": "prod"}`, result.ExitUsage},
+		"a flag overrides it": {`"type": "kubernetes", "config": {"namespace": "old"}`, reachedInit},
+		"it has been moved":   {`"type": "s3", "config": {"key": "prod"}`, reachedInit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newPlainRun(t)
+			r.options.BackendConfig = r.options.BackendConfig[1:]
+			r.write("src/main.tf", kubernetesBlock(`secret_suffix = "s"`))
+			r.write("src/.terraform/terraform.tfstate", `{"backend": {`+row.recorded+`}}`)
+			r.ends(row.code)
 		})
 	}
 }
@@ -211,12 +241,15 @@ func (r *podRun) played(code int, cases string) (steps, message string) {
 	return strings.Join(names, " "), fmt.Sprint(err)
 }
 
+const printsVersion = `version) echo '{"terraform_version": "1.9.1"}'; exit ;;`
+
 const selectsDefault = `init) printf default >"$TF_DATA_DIR/environment" ;;`
 
 func TestWhatInitRecordsIsConfirmed(t *testing.T) {
 	for says, cases := range map[string]string{
-		"`workspace new staging`":     selectsDefault,
-		`configured backend "consul"`: `init) echo '{"backend": {"type": "consul"}}' >"$TF_DATA_DIR/terraform.tfstate" ;;`,
+		"`workspace new staging`":             selectsDefault,
+		"does not exist: nothing was changed": `init) echo 'Error: Currently selected workspace "staging" does not exist' >&2; exit 1 ;;` + printsVersion,
+		`configured backend "consul"`:         `init) echo '{"backend": {"type": "consul"}}' >"$TF_DATA_DIR/terraform.tfstate" ;;`,
 	} {
 		r := newPlainRun(t)
 		r.options.BackendConfig = nil

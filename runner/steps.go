@@ -37,9 +37,9 @@ func (s *setup) printCommands() error {
 func (s *setup) initBackend(ctx context.Context) error {
 	op := s.operation
 	if s.own == nil {
-		return inOrder(ctx, s.awaitTurn, s.beginRecord, op.OpenHandover, op.Init, s.confirmBackend)
+		return inOrder(ctx, s.awaitTurn, s.beginRecord, op.OpenHandover, s.runInit, s.confirmBackend)
 	}
-	return inOrder(ctx, s.awaitTurn, s.beginRecord, op.OpenHandover, s.own.CheckVacant, s.lockProxy.Enter, op.Init, s.confirmBackend, s.own.Point)
+	return inOrder(ctx, s.awaitTurn, s.beginRecord, op.OpenHandover, s.own.CheckVacant, s.lockProxy.Enter, s.runInit, s.confirmBackend, s.own.Point)
 }
 
 // forceUnlock releases the lock whose ID the run was given, or has found with --unlock-stale. It is no error if that lock is gone.

@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/barestate"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
@@ -28,26 +30,30 @@ type selection struct {
 	root      string // the root as its author keeps it
 }
 
-// ignoredSelection returns the selection that an apply or a destroy has to look into. origin is the root as its author
-// keeps it. The runner never refuses the Job of a launcher or of CAPTF for this, because its deletion could get stuck.
-func (s *setup) ignoredSelection(o Options, origin string) selection {
+// checkMounted looks at what else the bare runtime would go by in origin, which is the root as its author keeps it: the
+// settings of its last init, and the selected workspace. The runner never refuses the Job of a launcher or of CAPTF for
+// these, because its deletion could get stuck.
+func (s *setup) checkMounted(o Options, from backend.Sources, origin string) error {
 	changes := o.Op == naming.Apply || o.Op == naming.Destroy
-	if !changes || o.Workspace != "" || jobmark.IsLaunched(o.JobName) || o.Dialect == result.CAPTF {
-		return selection{}
+	if !changes || jobmark.IsLaunched(o.JobName) || o.Dialect == result.CAPTF {
+		return nil
 	}
+	data := cmp.Or(s.getenv("TF_DATA_DIR"), ".terraform")
 	found := selection{workspace: s.getenv("TF_WORKSPACE"), by: "TF_WORKSPACE", root: origin}
 	if found.workspace == "" {
-		data := cmp.Or(s.getenv("TF_DATA_DIR"), ".terraform")
 		found.by = filepath.Join(data, "environment")
-		if !filepath.IsAbs(data) {
-			data = filepath.Join(origin, data)
-		}
-		found.workspace = barestate.SelectedIn(data)
 	}
-	if found.workspace == "" || found.workspace == backend.DefaultWorkspace {
-		return selection{}
+	if !filepath.IsAbs(data) {
+		data = filepath.Join(origin, data)
 	}
-	return found
+	found.workspace = cmp.Or(found.workspace, barestate.SelectedIn(data), backend.DefaultWorkspace)
+	if found.workspace != backend.DefaultWorkspace && o.Workspace == "" {
+		s.selection = found
+	}
+	if data == s.dir.Data() { // that is what the runner's last init has recorded
+		return nil
+	}
+	return from.CheckInitialised(s.settings, data)
 }
 
 // refusal returns the error for a selected workspace that has a state in this type of backend.
@@ -99,6 +105,17 @@ func (s *setup) checkListedWorkspace(ctx context.Context) error {
 	}
 	if exists {
 		return s.selection.refusal(s.settings.Kind)
+	}
+	return err
+}
+
+var noSuchWorkspace = lazyregexp.New(`Currently\s+selected\s+workspace\s+\S+\s+does\s+not\s+exist`)
+
+// runInit runs init. That fails for a workspace which does not exist, unless the backend has only one.
+func (s *setup) runInit(ctx context.Context) error {
+	err := s.operation.Init(ctx)
+	if f, failed := errors.AsType[*failure.Error](err); failed && noSuchWorkspace().MatchString(f.Tail) {
+		return s.explainNoWorkspace(ctx, backend.ErrNoWorkspace)
 	}
 	return err
 }

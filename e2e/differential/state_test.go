@@ -84,6 +84,10 @@ var ways = map[string]way{
 		m.declare(m.access, m.place, m.neighbour())
 		m.Env = append(m.Env, "TF_CLI_ARGS_init="+strings.Join(m.placeFlags(), " "))
 	}, "TF_CLI_ARGS_init has -backend-config"},
+	"earlier init": {func(m *move) {
+		m.declare(m.access, m.place, m.neighbour())
+		m.bare(append([]string{"init", "-input=false"}, m.placeFlags()...)...)
+	}, "was initialised with another"},
 	"TF_WORKSPACE": {func(m *move) {
 		m.declare(m.access, m.place)
 		m.createWorkspace()
@@ -134,6 +138,11 @@ func TestMissingWorkspaceIsNotReplacedByDefault(t *testing.T) {
 		m.declare(m.access, m.place)
 		m.bareApply()
 		m.refuses("apply", "workspace new staging", "--workspace=staging")
+		if !testing.Short() { // with several workspaces, init fails
+			m.bare("workspace", "new", "prod")
+			m.bare("workspace", "select", "default")
+			m.refuses("apply", "workspace new staging", "--workspace=staging")
+		}
 	})
 }
 
@@ -221,7 +230,9 @@ func (m *move) createWorkspace() {
 }
 
 func (m *move) bareApply() {
-	m.bare(append([]string{"init", "-input=false"}, m.initFlags...)...)
+	if !harness.Exists(filepath.Join(m.Config, ".terraform")) {
+		m.bare(append([]string{"init", "-input=false"}, m.initFlags...)...)
+	}
 	m.bare("apply", "-input=false", "-auto-approve")
 }
 

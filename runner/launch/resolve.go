@@ -111,6 +111,7 @@ func (r resolved) nextStep(o Observed) nextStep {
 		s.Paused = true
 		missing = r.values.Missing[0]
 	}
+	s.Remediate = s.Remediate && r.undeclared == nil // that is an apply too, and the object stays Ready without it
 	step := s.nextStep(o, r.inputsHash)
 	step.missing = missing
 	if r.undeclared != nil && !s.Paused && !s.Deleting && !step.applied {

@@ -1,10 +1,11 @@
 package launch
 
 import (
-	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -24,21 +25,27 @@ func (s Spec) checkDeclared() error {
 		return nil
 	}
 	root, isRendered := RenderedRoot(s.Files)
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(root.Declared, name) || mayDeclareBeside(s.Files, name) })
-	if !isRendered || len(names) == 0 {
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return !isRendered || slices.Contains(root.Declared, name) || declaresBeside(s.Files, name)
+	})
+	if len(names) == 0 {
 		return nil
 	}
 	return fmt.Errorf("the rendered root does not pass %s to the module, which would use its default: the controller has to name each variable in Root.Declared",
 		strings.Join(names, ", "))
 }
 
-// mayDeclareBeside reports whether a file that the controller has added to a rendered root may declare the variable, for
+// declaresBeside reports whether a file that the controller has added to a rendered root declares the variable, for
 // example to configure a provider.
-func mayDeclareBeside(files map[string][]byte, variable string) bool {
+func declaresBeside(files map[string][]byte, variable string) bool {
+	block := regexp.MustCompile(`\bvariable\s+"?` + regexp.QuoteMeta(variable) + `"?\s*\{`)
 	for name, content := range files {
-		stem := strings.TrimSuffix(name, ".json")
-		isConfig := strings.HasSuffix(stem, ".tf") || strings.HasSuffix(stem, ".tofu")
-		if isConfig && name != mainFile && bytes.Contains(content, []byte(variable)) {
+		stem, isJSON := strings.CutSuffix(name, ".json")
+		if !strings.HasSuffix(stem, ".tf") && !strings.HasSuffix(stem, ".tofu") {
+			continue
+		}
+		var inJSON struct{ Variable map[string]json.RawMessage }
+		if isJSON && json.Unmarshal(content, &inJSON) == nil && inJSON.Variable[variable] != nil || !isJSON && block.Match(content) {
 			return true
 		}
 	}

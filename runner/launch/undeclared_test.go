@@ -54,5 +54,10 @@ func TestObjectThatWasAppliedWithAnUndeclaredVariableStaysReady(t *testing.T) {
 	}
 	m.spec.Schedule.DriftEvery = time.Minute
 	m.ahead = time.Hour
-	m.starts(naming.Drift)
+	m.spec.Schedule.Remediate = true
+	m.run(naming.Drift, reports(`"drift":{"detected":true,"update":1}`))
+	m.spec.Schedule.DriftEvery = 0
+	m.comesTo(ReasonDone)
+	m.shows(ConditionReady, "True Applied")
+	m.shows(ConditionDrifted, "True DriftDetected")
 }

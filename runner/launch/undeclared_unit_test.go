@@ -17,7 +17,7 @@ func TestWhichVariablesAreUndeclared(t *testing.T) {
 		"somebody has written root": {func(s *Spec) { s.Variables["zone"], s.Files[mainFile] = []byte("1"), []byte("{}") }, false},
 	} {
 		files, _ := Root{Declared: []string{"size"}}.Files()
-		files["providers.tf"] = []byte(`variable "region" {}`)
+		files["providers.tf"] = []byte(`variable "region" {}` + "\n" + `provider "a" { zone = 1 }`)
 		files["notes.txt"] = []byte("zone")
 		spec := Spec{Files: files, Variables: map[string]json.RawMessage{"size": []byte("3")}}
 		row.change(&spec)

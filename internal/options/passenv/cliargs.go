@@ -40,7 +40,7 @@ func (r Rule) CheckCLIArgs(getenv func(string) string) error {
 					"name the resources to change with --target, or unset the variable", variable, flag, r.op)
 			case !limits && r.IsStrict():
 				return fmt.Errorf("%s has %s, but the runtime never gets that variable, so the %s could do something else than you mean: "+
-					"take it out of the variable, and use a flag such as --var, --var-file or --backend-config in its place", variable, flag, r.op)
+					"give our own flag for that if there is one, such as --var-file or --replace, read a plan, and only then take it out of the variable", variable, flag, r.op)
 			}
 		}
 	}

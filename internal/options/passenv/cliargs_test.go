@@ -66,6 +66,7 @@ func TestVariableOfTheBackendMattersUnlessASettingOverridesIt(t *testing.T) {
 		{"KUBE_CTX", "kubernetes", "config_path", true},
 		{"KUBE_CTX", "kubernetes", "in_cluster_config", false},
 		{"TF_HTTP_LOCK_ADDRESS", "http", "address", true},
+		{"TF_HTTP_UNLOCK_ADDRESS", "http", "address lock_address", true},
 		{"TF_HTTP_LOCK_ADDRESS", "http", "address lock_address", false},
 	} {
 		err := RuleFor(naming.Destroy, nil, false).Check(map[string]string{row.variable: "x"}, Use{Backend: row.backend, Settings: strings.Fields(row.settings)})

@@ -43,14 +43,16 @@ type backendVariable struct {
 	overriddenBy     []string
 }
 
-// backendVariables has those without which a backend works all the same, but in another cluster or without a lock.
+// backendVariables has those without which a backend works all the same, but in another cluster, or without taking or releasing its lock.
 var backendVariables = map[string]backendVariable{
-	"KUBE_CONFIG_PATH":     {"kubernetes", "config_path", []string{"config_paths", "in_cluster_config", "host"}},
-	"KUBE_CONFIG_PATHS":    {"kubernetes", "config_paths", []string{"config_path", "in_cluster_config", "host"}},
-	"KUBE_CTX":             {"kubernetes", "config_context", []string{"in_cluster_config", "host"}},
-	"KUBE_CTX_CLUSTER":     {"kubernetes", "config_context_cluster", []string{"in_cluster_config", "host"}},
-	"KUBE_HOST":            {"kubernetes", "host", []string{"in_cluster_config"}},
-	"TF_HTTP_LOCK_ADDRESS": {"http", "lock_address", nil},
+	"KUBE_CONFIG_PATH":       {"kubernetes", "config_path", []string{"config_paths", "in_cluster_config", "host"}},
+	"KUBE_CONFIG_PATHS":      {"kubernetes", "config_paths", []string{"config_path", "in_cluster_config", "host"}},
+	"KUBE_CTX":               {"kubernetes", "config_context", []string{"in_cluster_config", "host"}},
+	"KUBE_CTX_CLUSTER":       {"kubernetes", "config_context_cluster", []string{"in_cluster_config", "host"}},
+	"KUBE_HOST":              {"kubernetes", "host", []string{"in_cluster_config"}},
+	"TF_HTTP_LOCK_ADDRESS":   {"http", "lock_address", nil},
+	"TF_HTTP_UNLOCK_ADDRESS": {"http", "unlock_address", nil},
+	"TF_HTTP_UNLOCK_METHOD":  {"http", "unlock_method", nil},
 }
 
 func (v backendVariable) mattersTo(use Use) bool {

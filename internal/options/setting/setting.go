@@ -104,5 +104,10 @@ var Locating = []string{
 	"schema_name", "secret_suffix", "storage_account_name", "table_name",
 }
 
+// Locates reports whether a setting says where the state of some workspace is.
+func Locates(key string) bool {
+	return slices.Contains(Locating, key) || key == "workspace_key_prefix" || key == "workspace_dir"
+}
+
 // Placing has the settings by which a launcher names an object's place in its cluster.
 var Placing = []string{"secret_suffix", "namespace", "labels", "in_cluster_config", "config_path"}

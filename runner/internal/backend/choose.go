@@ -10,6 +10,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/options/backendconfig"
 	"github.com/captf/captf-runner/internal/options/setting"
+	"github.com/captf/captf-runner/internal/state/barestate"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -109,7 +110,7 @@ func (from Sources) choose(given []backendconfig.Setting, own bool) (Choice, err
 	}
 	s.Incomplete = slices.ContainsFunc(b.computed, func(key string) bool { return s.Values[key] == "" })
 	if kind != "" || from.Module != nil { // the type says which settings are secret
-		err = s.handOver(given)
+		err = s.handOver(given, b)
 	}
 	if err != nil || from.Module == nil {
 		return c, err
@@ -124,6 +125,23 @@ func (from Sources) getenv(name string) string { return input.Getenv(from.Enviro
 func (from Sources) InNamespace(namespace string) Sources {
 	from.Given = backendconfig.Effective(append(slices.Clone(from.Given), backendconfig.Setting{Key: "namespace", Value: namespace}))
 	return from
+}
+
+// CheckInitialised returns an error if an init with -backend-config has chosen another state in the data directory of a
+// root, and no flag overrides that. The bare runtime would go on with that state.
+func (from Sources) CheckInitialised(chosen *Settings, data string) error {
+	recorded := Configured(filepath.Join(data, barestate.File))
+	if recorded.Kind != chosen.Kind || from.Stack != nil && chosen.Kind == "kubernetes" {
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(recorded.Values)) {
+		isDecided := indexOf(from.Given, key) >= 0 || slices.Contains(chosen.computed, key)
+		if setting.Locates(key) && !isDecided && recorded.Values[key] != chosen.Values[key] {
+			return failure.Usagef("root: %s was initialised with another %s than the run would use, so everything could be created again: "+
+				"name the one that you mean with --backend-config %[2]s=VALUE, or remove that folder", data, key)
+		}
+	}
+	return nil
 }
 
 // block has the settings of the root's backend block. It is empty if there is none, or if the root is not read yet.

@@ -35,8 +35,7 @@ func (s *Settings) Declare(module *root.Module, dir *workdir.Dir) (added bool, e
 	return true, nil
 }
 
-// ErrNoWorkspace means that init has selected another workspace. It does so without a word if the chosen one does not
-// exist, and the backend has only one.
+// ErrNoWorkspace means that the chosen workspace does not exist. If the backend has only one, init selects that without a word.
 var ErrNoWorkspace = errors.New("the workspace does not exist")
 
 // Confirm compares the state with the type of backend and the workspace that init has recorded in dir.
@@ -91,7 +90,7 @@ func (s *Settings) Fingerprint(configured string, getenv func(string) string) st
 		fmt.Fprintf(hash, "%q", cmp.Or(recorded.Values[key], s.Values[key]))
 	}
 	if s.Workspace != "" {
-		fmt.Fprintf(hash, "%q", []string{s.Workspace, recorded.Values["workspace_key_prefix"]})
+		fmt.Fprintf(hash, "%q", []string{s.Workspace, cmp.Or(recorded.Values["workspace_key_prefix"], s.Values["workspace_key_prefix"])})
 	}
 	if s.Kind == "pg" { // usually set in the environment
 		server := cmp.Or(recorded.Values["conn_str"], getenv("PG_CONN_STR"))

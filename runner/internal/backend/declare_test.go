@@ -109,6 +109,20 @@ func TestNamespaceComesInTheRuntimesOrder(t *testing.T) {
 	}
 }
 
+func TestCredentialOfAFlagOverridesTheBlock(t *testing.T) {
+	choose := func(kind, key string) (*Settings, error) {
+		dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{"main.tf": "terraform {\nbackend \"" + kind + "\" { " + key + " = \"block\" }\n}\n"})}
+		module, _ := root.Scan(dir.Root)
+		return chosen(Sources{Module: module, Dir: dir}, key+"=flag")
+	}
+	if s, err := choose("http", "password"); err != nil || string(s.File()) != `{"password":"flag"}` || len(s.Args) > 0 {
+		t.Errorf("init gets %q and the file %s: %v", s.Args, s.File(), err)
+	}
+	if _, err := choose("pg", "conn_str"); failure.ReasonOf(err) != result.ReasonUsage {
+		t.Errorf("with two databases: %v", err)
+	}
+}
+
 func TestFingerprintFollowsTheStateAndNotTheLogin(t *testing.T) {
 	of := func(server string) string {
 		return (&Settings{Kind: "pg"}).Fingerprint("", func(name string) string { return map[string]string{"PG_CONN_STR": server}[name] })

@@ -33,13 +33,16 @@ type Settings struct {
 
 // handOver makes each given setting an argument of init or, if it may be secret, an environment variable or a part
 // of [Settings.File].
-func (s *Settings) handOver(given []backendconfig.Setting) error {
+func (s *Settings) handOver(given []backendconfig.Setting, b block) error {
 	for _, g := range given {
 		variable := setting.Credentials[s.Kind][g.Key]
+		overridesBlock := b.differs(g.Key, g.Value) // which a variable would not do
 		switch {
-		case variable != "" && variable != setting.InFile:
+		case overridesBlock && g.Key == "conn_str": // releases up to fbfa05a0 have used the block's database
+			return failure.Usagef("--backend-config: %s sets conn_str too, and either database may have the state: remove the one that you do not mean", b.file)
+		case variable != "" && variable != setting.InFile && !overridesBlock:
 			s.Env[variable] = g.Value
-		case variable == setting.InFile || g.FromFile:
+		case variable != "" || g.FromFile:
 			s.inFile = append(s.inFile, g)
 		default:
 			if err := setting.CheckPublic(s.Kind, g.Key, g.Value); err != nil {

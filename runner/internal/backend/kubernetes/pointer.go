@@ -57,7 +57,7 @@ func (b *Backend) CheckNeverPointed(p Place, location string, missing error) err
 	if !p.pointer || p.secret.Annotations[naming.AnnotationLocation] != location {
 		return nil
 	}
-	return failure.Usagef("%w; earlier runs of this stack have used that one too, so do not create the workspace, or everything is created again: "+
+	return failure.Usagef("%w; earlier runs of this stack have used default in its place, so do not create the workspace, or everything is created again: "+
 		"run `%s`, and then plan without --workspace", missing, b.stateCommand("forget"))
 }
 

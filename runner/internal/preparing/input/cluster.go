@@ -26,7 +26,7 @@ func (r *Root) CheckCluster() error {
 	}
 	advice := "pass it with --pass-env 'KUBE_*', or unset it"
 	if passenv.Redirects(lost[0], r.backend) {
-		advice = "choose the cluster in the provider's block, since the variable would redirect the backend too"
+		advice = "choose the cluster in the provider's block and unset the variable, since it would redirect the backend too"
 	}
 	for _, source := range r.dir.Providers() {
 		if provider := path.Base(source); slices.Contains(kubeProviders, provider) {

@@ -55,7 +55,7 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 	for _, name := range dropped {
 		if name == "TF_WORKSPACE" {
 			log.Warn("TF_WORKSPACE is dropped, so the run uses the same state whatever it says: " +
-				"give each environment a state of its own, in a local run with --state NAME, and on a root's own backend with --workspace NAME")
+				"only --workspace chooses a workspace, and in a local run --state chooses a state")
 		}
 		if loss := lostWith(name, module); loss != "" {
 			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")

@@ -92,8 +92,7 @@ func checkInit(dir string, block *root.Backend, given func() []string) error {
 			continue
 		}
 		_, set := settings[key]
-		locates := slices.Contains(setting.Locating, key) || key == "workspace_key_prefix"
-		if settings[key] != used && (set || locates) {
+		if settings[key] != used && (set || setting.Locates(key)) {
 			return cmdline.Usagef("-f %s was initialised with another %s than the Job would get, so the Job may use another state: "+
 				"add %s, or remove %s if the Job's settings are right", dir, key, shell.Join("--backend-config", key+"="+used), data)
 		}
