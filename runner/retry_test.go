@@ -218,3 +218,13 @@ func (j *retriedJob) restoreRecords(records map[string]string) {
 		filetest.Put(j.t, path, data)
 	}
 }
+
+func TestRunThatReleasesStaleLocksKeepsAsking(t *testing.T) {
+	for _, unlocks := range []bool{true, false} {
+		r := newPodRun(t)
+		r.options.UnlockStale = unlocks
+		if got := r.ends(reachedInit).waits.KeepAsking; got != unlocks {
+			t.Errorf("with UnlockStale %t, the run keeps asking: %t", unlocks, got)
+		}
+	}
+}
