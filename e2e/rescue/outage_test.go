@@ -63,7 +63,7 @@ func wantSavedAfterOutage(t *testing.T, f *harness.Fixture, o harness.Outcome) {
 // wantNothingLost checks that the state has all that a run has made. A checkpoint that fails ends an apply before its second file.
 func wantNothingLost(t *testing.T, f *harness.Fixture, o harness.Outcome) {
 	t.Helper()
-	if o.Result.Checkpoint == result.CheckpointOn {
+	if o.Result.Checkpoint != "" {
 		f.WantState(t, "probe_file.first")
 		harness.WantChanges(t, f.Must(t, 0, "apply"), result.Changes{Add: 1})
 	}
