@@ -142,7 +142,9 @@ type ending struct {
 func TestFailuresEndAsWithTheRuntimesOwnBackend(t *testing.T) {
 	type harm = func(*http.Request) harness.Fate
 	reads := func(s site) func(*http.Request) bool {
-		return func(r *http.Request) bool { return r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/secrets") }
+		return func(r *http.Request) bool {
+			return r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/secrets")
+		}
 	}
 	rows := []struct {
 		name  string
