@@ -47,9 +47,9 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		return ctrl.Result{}, client.IgnoreNotFound(r.Patch(ctx, w, patch))
 	}
 	for _, c := range status.Conditions {
-		c.ObservedGeneration = w.Generation
 		meta.SetStatusCondition(&w.Status.Conditions, c)
 	}
+	w.Status.ApplyStarted = status.ApplyStarted
 	w.Status.Applied = w.Status.Applied || meta.IsStatusConditionTrue(status.Conditions, launch.ConditionReady)
 	if outputs := status.Outputs(); outputs != nil {
 		w.Status.Outputs = w.Spec.shown(outputs)

@@ -139,9 +139,9 @@ type VariableSource struct {
 // +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 type ObjectName string
 
-// WorkspaceStatus is for people: decisions read only Applied.
+// WorkspaceStatus is for people: decisions read only Applied and ApplyStarted.
 type WorkspaceStatus struct {
-	// Ready, Drifted and Fetched.
+	// Ready, Drifted, Fetched and StateReadable.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
@@ -151,6 +151,8 @@ type WorkspaceStatus struct {
 	Outputs map[string]json.RawMessage `json:"outputs,omitempty"`
 	// It has been Ready, so a missing state is lost.
 	Applied bool `json:"applied,omitempty"`
+	// An apply has started, so there may be resources even if the deletion of the namespace has removed the state.
+	ApplyStarted bool `json:"applyStarted,omitempty"`
 	// The hash of the plan that waits for approval.
 	Plan string `json:"plan,omitempty"`
 }

@@ -80,14 +80,14 @@ const (
 	ReasonOtherJobAppeared = "JobsChanged"
 	ReasonTooManyJobs      = "TooManyJobs"
 
+	ReasonRootUnknown          = "RootUnknown"
+	ReasonMisplacedState       = "MisplacedState"
+	ReasonNamespaceTerminating = "NamespaceTerminating"
+
 	reasonOwnerChanged = "ObjectChanged"
 	reasonNameTaken    = "NameTaken"
 	reasonNoTakeOver   = "CannotTakeOver"
-	reasonRootUnknown  = "RootUnknown"
-	reasonMisplaced    = "MisplacedState"
 	reasonReaders      = "WaitingForReaders"
-
-	reasonNamespaceDeleted = "NamespaceTerminating"
 )
 
 const (
@@ -111,7 +111,7 @@ func waitForVariable(missing error) Decision {
 
 // waitForRoot is the decision while the root of the last apply is not known.
 func waitForRoot(message string) *Decision {
-	return &Decision{Action: Wait, Reason: reasonRootUnknown, Message: message, After: leaseAfter}
+	return &Decision{Action: Wait, Reason: ReasonRootUnknown, Message: message, After: leaseAfter}
 }
 
 // The decisions below overrule [decide]. They are about what other launchers do meanwhile, so

@@ -167,6 +167,8 @@ type memory struct {
 	watch         atomic.Pointer[reader.Watch] // nil without [Launcher.Watch]
 	slots         *slots.Pool
 	orphanMarkers orphan.Registry
+	// owners has the corev1.ObjectReference of each state's object, by suffix. A state need not name its object.
+	owners sync.Map
 
 	caller    cached[string]
 	unbounded cached[bool] // the namespace has no LimitRange

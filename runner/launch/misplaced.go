@@ -104,7 +104,7 @@ func refuseMisplaced(o Observed) *Decision {
 	if found.chunked {
 		push += " --runtime " + RuntimeTerraform
 	}
-	return refuse(reasonMisplaced, "the stack has no state, but one with its name lies under the suffix %s, as after a restore from another namespace, "+
+	return refuse(ReasonMisplacedState, "the stack has no state, but one with its name lies under the suffix %s, as after a restore from another namespace, "+
 		"so a Job would create everything again. Make sure that the original stack no longer runs, because both would change the same resources. "+
 		"Then copy the state with `captf state pull %s | captf state push %s`, and give up the old suffix with `captf state forget %s`",
 		found.suffix, old, push, old)

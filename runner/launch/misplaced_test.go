@@ -48,10 +48,10 @@ func TestWhichMisplacedStatesCount(t *testing.T) {
 		other, journal bool
 		want           string
 	}{
-		"resources":       {data: gzipped(withResources), want: reasonMisplaced},
-		"encrypted":       {data: gzipped(`{"serial":2,"lineage":"l","encrypted_data":"eA==","encryption_version":"v0"}`), want: reasonMisplaced},
-		"damaged":         {data: gzipped(withResources)[:40], want: reasonMisplaced},
-		"only a journal":  {data: gzipped(withoutResources), journal: true, want: reasonMisplaced},
+		"resources":       {data: gzipped(withResources), want: ReasonMisplacedState},
+		"encrypted":       {data: gzipped(`{"serial":2,"lineage":"l","encrypted_data":"eA==","encryption_version":"v0"}`), want: ReasonMisplacedState},
+		"damaged":         {data: gzipped(withResources)[:40], want: ReasonMisplacedState},
+		"only a journal":  {data: gzipped(withoutResources), journal: true, want: ReasonMisplacedState},
 		"empty":           {data: gzipped(withoutResources), want: ReasonDue},
 		"pointer":         {data: state.Pointer("s3"), want: ReasonDue},
 		"of another name": {data: gzipped(withResources), other: true, want: ReasonDue},
@@ -82,9 +82,9 @@ func TestMisplacedStateStopsAWorkspaceButNotItsDeletion(t *testing.T) {
 			suffix := m.restored(m.object.id, statetest.Gzip([]byte(withResources)))
 			m.watch()
 			m.spec.Schedule = Schedule{OnDelete: policy, Applied: true} // a tool may restore the status too
-			m.comesTo(reasonMisplaced)
+			m.comesTo(ReasonMisplacedState)
 			m.spec.Schedule.Applied = false
-			m.comesTo(reasonMisplaced)
+			m.comesTo(ReasonMisplacedState)
 			m.shows(ConditionReady, "False MisplacedState: "+suffix)
 
 			m.spec.Schedule.Deleting = true
@@ -103,7 +103,7 @@ func TestMisplacedStateOfAStackThatWasTakenOver(t *testing.T) {
 	m := manage(t)
 	m.restored(m.launched().object.id, statetest.Gzip([]byte(withResources)))
 	m.spec.TakeOver = true
-	m.comesTo(reasonMisplaced)
+	m.comesTo(ReasonMisplacedState)
 }
 
 func TestOwnStateComesBeforeAMisplacedOne(t *testing.T) {

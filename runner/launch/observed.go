@@ -75,6 +75,8 @@ type StateView struct {
 	Unclaimed bool
 
 	journalUnreadable bool
+	// outputsHeld is true if the state has annotationOutputsHeld.
+	outputsHeld bool
 	// keptBy is the UID of the last object that has left the state behind.
 	keptBy types.UID
 }
@@ -214,6 +216,11 @@ func (o Observed) blocked() bool {
 // applied reports whether there must be a state, according to the object or its runs.
 func (o Observed) applied() bool {
 	return o.Desired.Applied || Applied(o.Runs)
+}
+
+// showsApply reports whether the Jobs or the state show that an apply has started.
+func (o Observed) showsApply() bool {
+	return o.State.Booked || o.State.resources() > 0 || slices.ContainsFunc(o.Runs, func(r Run) bool { return r.Op == naming.Apply })
 }
 
 // unsaved returns the newest run whose state is still not saved to the backend.

@@ -54,6 +54,7 @@ func fixedFiles(files map[string][]byte) renderFunc {
 }
 
 func (l *Launcher) newPass(id naming.Object, ref corev1.ObjectReference, t Template, files renderFunc, read reader.Reader) *pass {
+	l.noteOwner(id, ref)
 	c := l.Clients
 	c.Jobs = read.Clients().Jobs
 	c.Secrets = read.Clients().Secrets
@@ -100,8 +101,14 @@ func (p *pass) run(ctx context.Context) error {
 	}
 	p.decide(d)
 	stands, err := p.checkConflicts(ctx)
+	if stands && p.mayLoseResources() {
+		stands, err = p.checkNamespace(ctx)
+	}
 	if stands {
 		err = p.act(ctx)
+	}
+	if p.report.Gone {
+		p.memory().owners.Delete(naming.Suffix(p.id))
 	}
 	if p.schedule != nil {
 		err = p.blameNamespace(ctx, err)
@@ -207,13 +214,25 @@ func (p *pass) status(ctx context.Context) Status {
 			p.report.State, _ = set.Read(false)
 		}
 	}
-	s := p.spec.status(p.report, conditions(p.seen, p.report.Decision))
+	d := p.report.Decision
+	s := p.statusWith(conditions(p.seen, d))
+	if d.Action == Follow && len(s.Conditions) == 0 && p.spec.isOutdatedDuring(d.Run, p.report.State) {
+		s.Conditions = append(s.Conditions, newCondition(ConditionReady, metav1.ConditionFalse, d.Reason, "the inputs have changed, and their apply has to wait: "+d.Message))
+	}
 	if p.nextStep.applied && p.seen.Desired.Op == naming.Fetch { // a fetch may keep failing
 		s.Conditions = append(s.Conditions, readyOnceApplied(p.seen))
 	}
 	if p.nextStep.Unapproved != nil {
 		s.Plan = p.nextStep.Unapproved.plan()
 	}
+	return s
+}
+
+// statusWith returns the part of the status that holds even if the pass has failed.
+func (p *pass) statusWith(conditions []metav1.Condition) Status {
+	s := p.spec.status(p.report, conditions)
+	startsApply := p.report.Created != "" && p.seen.Desired.Op == naming.Apply
+	s.ApplyStarted = startsApply || p.seen.showsApply()
 	return s
 }
 

@@ -129,7 +129,13 @@ func (b *booking) keepState(ctx context.Context) (err error) {
 		return err
 	}
 	baseHash := b.workloads[r.Name].job.Annotations[AnnotationBaseHash]
-	err = b.annotateState(ctx, r.stateAnnotations(baseHash))
+	annotations := r.stateAnnotations(baseHash)
+	hold, changes := r.outputsHold()
+	isManaged := len(historyOf(firstChunk(b.set, b.id))) > 0 // only a controller passes outputs on
+	if changes && (isManaged || hold == "") {
+		annotations[annotationOutputsHeld] = hold
+	}
+	err = b.annotateState(ctx, annotations)
 	if err != nil || r.Outcome.Untouched {
 		return err
 	}

@@ -132,6 +132,7 @@ func (p *pass) readState() {
 	if base == nil {
 		return
 	}
+	p.seen.State.outputsHeld = base.Annotations[annotationOutputsHeld] != ""
 	p.seen.State.keptBy = types.UID(base.Annotations[annotationKeptBy])
 	if p.seen.State.elsewhere() && !p.seen.Ownerless {
 		outputs, _ := ownoutputs.Decode(base.Data)

@@ -259,10 +259,13 @@ func (p *pass) prepare(ctx context.Context, o Order, parts rootstore.Parts) ([]r
 	if err := p.read.Confirm(ctx); err != nil {
 		return written, err
 	}
-	// A Job that is deleted while it runs is never booked, so an apply first takes the inputs hash off
-	// the state, unless someone else may be writing that.
-	if o.Desired.Op == naming.Apply && o.BaseHash != "" && p.seen.Lock.Verdict != lock.Foreign {
+	// A Job that is deleted while it runs is never booked, so the state is marked first, unless someone else may be writing it.
+	switch {
+	case p.seen.Lock.Verdict == lock.Foreign:
+	case o.Desired.Op == naming.Apply && o.BaseHash != "":
 		err = p.annotateState(ctx, map[string]string{state.AnnotationInputsHash: PartialInputs})
+	case o.Desired.Op == naming.Drift && p.spec.OutputsTo != "":
+		err = p.annotateState(ctx, map[string]string{annotationOutputsHeld: o.Name})
 	}
 	return written, err
 }

@@ -3,10 +3,7 @@ package launch
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,7 +12,6 @@ import (
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/vars"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state"
 )
 
 // Spec is what [Launcher.Reconcile] needs to know about an object.
@@ -35,7 +31,8 @@ type Spec struct {
 	Variables     map[string]json.RawMessage
 	VariablesFrom []VariableSource
 	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
-	// It has a key for each, with a string as it is and any other value as JSON.
+	// It has a key for each, with a string as it is and any other value as JSON. From the start of a drift check, an
+	// existing Secret keeps its values until an apply, a refresh or a check without drift has succeeded.
 	OutputsTo string
 	// TakeOver makes the object manage the stack that captf launch has started under the same name. The
 	// state, its copies and its history keep their names, so TakeOver has to stay set.
@@ -77,6 +74,18 @@ const passesAtOnce = 3
 // object or one of its Jobs changes, and after Status.After. With an error, the status has a Ready
 // condition that names it if it kept an apply or a destroy from starting.
 func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
+	status, err := l.reconcile(ctx, s)
+	status.ApplyStarted = status.ApplyStarted || s.Schedule.hasStartedApply()
+	if c := status.Condition; c.Type != "" {
+		status.Conditions = append(status.Conditions, newCondition(c.Type, metav1.ConditionStatus(c.Status), c.Reason, c.Message))
+	}
+	for i := range status.Conditions {
+		status.Conditions[i].ObservedGeneration = s.Schedule.generation
+	}
+	return status, err
+}
+
+func (l *Launcher) reconcile(ctx context.Context, s Spec) (Status, error) {
 	switch {
 	case s.Owner.UID == "":
 		return Status{}, fmt.Errorf("launch %s: the owner has no UID", s.ownIdentity())
@@ -94,7 +103,7 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	}
 	p, err := l.passes(ctx, id, spec)
 	if err != nil {
-		return spec.status(p.report, notStarted(p.seen, p.report, err)), err
+		return p.statusWith(notStarted(p.seen, p.report, err)), err
 	}
 	status := p.status(ctx)
 	p.warnOfUndeclared(ctx)
@@ -108,12 +117,7 @@ func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	if len(s.VariablesFrom) > 0 || s.OutputsTo != "" {
 		status.After = sooner(status.After, SourceInterval)
 	}
-	ready := slices.IndexFunc(status.Conditions, func(c metav1.Condition) bool { return c.Type == ConditionReady && c.Status == metav1.ConditionTrue })
-	if s.OutputsTo != "" && ready >= 0 {
-		if err := s.writeOutputs(ctx, p.Clients, p.seen, vars.Outputs{Plain: status.Outputs()}); err != nil {
-			status.Conditions[ready] = newCondition(ConditionReady, metav1.ConditionFalse, ReasonNoOutputs, fmt.Sprintf("Secret %s: %v", s.OutputsTo, err))
-		}
-	}
+	p.publishOutputs(ctx, status)
 	return status, nil
 }
 
@@ -143,22 +147,4 @@ func (l *Launcher) passes(ctx context.Context, id naming.Object, spec resolved) 
 		}
 		booked = p.report.Booked
 	}
-}
-
-// writeOutputs makes the Secret of OutputsTo hold the outputs of the state. out says how.
-func (s Spec) writeOutputs(ctx context.Context, c Clients, o Observed, out vars.Outputs) error {
-	if o.State.Encrypted || o.State.Summary == nil {
-		return errors.New("the state is encrypted or cannot be read")
-	}
-	out.Secret = s.OutputsTo
-	out.Of = o.Object
-	out.Owners = []metav1.OwnerReference{plainOwner(s.Owner)}
-	out.Values = maps.Clone(o.State.Summary.Outputs)
-	if o.State.elsewhere() {
-		if out.Values == nil {
-			return errors.New("the last Job has left no copy of the outputs of its root's own backend: its log says why")
-		}
-		maps.DeleteFunc(out.Values, func(_ string, v state.Output) bool { return v.Sensitive }) // the copy lacks their values
-	}
-	return c.vars().WriteOutputs(ctx, out)
 }

@@ -22,6 +22,9 @@ type Schedule struct {
 	// Applied says that the object has been Ready. Keep it in the status: a missing state then counts as
 	// lost even if Jobs and backups are gone too.
 	Applied bool
+	// ApplyStarted is the last [Status.ApplyStarted]. The deletion of a namespace removes every other trace of an apply,
+	// and without this field the object would then go as if it had no resources.
+	ApplyStarted bool
 	// Paused prevents new Jobs.
 	Paused bool
 	// DriftEvery and RefreshEvery are the times between drift checks and between refreshes; 0 means
@@ -57,6 +60,8 @@ func (s Schedule) For(object metav1.Object) Schedule {
 	s.Paused = s.Paused || s.collecting
 	return s
 }
+
+func (s Schedule) hasStartedApply() bool { return s.ApplyStarted || s.Applied }
 
 // Review says which applies need an approved plan.
 type Review string

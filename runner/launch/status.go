@@ -23,9 +23,11 @@ type Status struct {
 	// State is set while a Job runs, too, unless the Job is just writing it. Runs may be empty
 	// if nothing is due.
 	Report
-	// Conditions has Ready, Drifted and Fetched, for meta.SetStatusCondition. One that is missing stays as
-	// it was.
+	// Conditions has Ready, Drifted, Fetched and, as the last one, StateReadable, for meta.SetStatusCondition. One that is
+	// missing stays as it was. Their ObservedGeneration is the generation that [Schedule.For] has read.
 	Conditions []metav1.Condition
+	// ApplyStarted is true once an apply has started. Keep it in the object's status, for [Schedule.ApplyStarted].
+	ApplyStarted bool
 	// Plan is the plan that waits for approval, or nil. It says nothing unless there is a Ready condition.
 	Plan *result.Plan
 
@@ -105,6 +107,15 @@ func conditions(o Observed, d Decision) []metav1.Condition {
 	return all
 }
 
+// isOutdatedDuring reports whether the inputs are known not to be applied, while a run that applies nothing is at work.
+// saved is the state, and may be nil.
+func (r resolved) isOutdatedDuring(run *Run, saved *state.Summary) bool {
+	if run.Owner.UID == r.Owner.UID {
+		return run.InputsHash != r.inputsHash
+	}
+	return saved != nil && saved.InputsHash != r.inputsHash
+}
+
 // readable returns the StateReadable condition. An unreadable state comes first, then a foreign
 // lock, then changed inputs.
 func (o Observed) readable() state.Condition {
@@ -121,7 +132,7 @@ func (o Observed) readable() state.Condition {
 
 func ready(o Observed, d Decision) metav1.Condition {
 	applied := checks(o.Desired.Op) || (o.Desired.Op == naming.Apply && o.done())
-	isHeld := slices.Contains([]string{ReasonNoVariables, reasonRootUnknown, reasonNameTaken, reasonNoTakeOver, reasonNamespaceDeleted}, d.Reason)
+	isHeld := slices.Contains([]string{ReasonNoVariables, ReasonRootUnknown, reasonNameTaken, reasonNoTakeOver, ReasonNamespaceTerminating}, d.Reason)
 	if !applied || isHeld {
 		return pending(ConditionReady, metav1.ConditionFalse, o, d)
 	}

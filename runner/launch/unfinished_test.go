@@ -67,7 +67,7 @@ func TestDeletionDoesNotDestroyWithTheHeadOfABranch(t *testing.T) {
 	m.spec.Template.Root = "git::https://git.example/infra.git?ref=main"
 	m.run(naming.Apply, jobtest.Unfinished) // its result has no commit
 	m.spec.Schedule.Deleting = true
-	m.comesTo(reasonRootUnknown)
+	m.comesTo(ReasonRootUnknown)
 	m.shows(ConditionReady, "False RootUnknown: the commit of the unfinished apply is not known")
 }
 
@@ -79,7 +79,7 @@ func TestDeletionWaitsIfTheRootOfAnApplyIsLostWithItsJob(t *testing.T) {
 	m.must(m.launcher.Clients.deleteJobs(t.Context(), m.jobs()))
 	m.spec.Schedule.Deleting = true
 	m.ahead = time.Hour
-	m.comesTo(reasonRootUnknown)
+	m.comesTo(ReasonRootUnknown)
 	record := "captf-applied-" + naming.Suffix(m.object.id)
 	m.shows(ConditionReady, "False RootUnknown: the root of job "+job.Name+" is not recorded, and may protect more than the older one: delete secret "+record)
 
@@ -126,7 +126,7 @@ func TestDeletionWaitsWhileTheHistoryCannotBeRead(t *testing.T) {
 	m.spec.Schedule.Deleting = true
 	secrets := m.client.CoreV1().Secrets(m.object.id.Namespace)
 	m.launcher.Clients.Secrets = secretsWithFault{SecretInterface: secrets, unreadable: "captf-history-"}
-	m.comesTo(reasonRootUnknown)
+	m.comesTo(ReasonRootUnknown)
 	m.shows(ConditionReady, "False RootUnknown: etcd is away")
 	m.launcher.Clients.Secrets = secrets
 	m.starts(naming.Destroy)
@@ -138,5 +138,5 @@ func TestDeletionWaitsIfAQuotaHasKeptTheRootOfAnApplyFromBeingStored(t *testing.
 	m.inputs("new")
 	m.run(naming.Apply, jobtest.Unfinished)
 	m.spec.Schedule.Deleting = true
-	m.comesTo(reasonRootUnknown)
+	m.comesTo(ReasonRootUnknown)
 }

@@ -24,8 +24,8 @@ var watchTiming = reader.Timing{Patience: 2 * time.Second, Lifetime: time.Minute
 // stalls without an error counts as broken after at most 90 seconds.
 //
 // wake is called with an object that is due for a pass: one of its Jobs has appeared, finished or
-// gone, or it has waited for [Launcher.MaxRunning] and its turn has come. The object may be of any
-// kind that has Jobs in the namespace. wake is called concurrently, and must not block.
+// gone, a Secret of its state was deleted, or it has waited for [Launcher.MaxRunning] and its turn has come.
+// The object may be of any kind that has Jobs in the namespace. wake is called concurrently, and must not block.
 //
 // Watch returns once the watches run. config needs the verbs list and watch on jobs, pods and secrets.
 func (l *Launcher) Watch(ctx context.Context, config *rest.Config, wake func(object corev1.ObjectReference)) error {
@@ -50,6 +50,12 @@ func (l *Launcher) watch(ctx context.Context, config *rest.Config, wake func(cor
 				wake(owner)
 			}
 		},
+		StateDeleted: func(suffix string) {
+			owner, known := mem.owners.LoadAndDelete(suffix) // its next pass notes it again
+			if known {
+				wake(owner.(corev1.ObjectReference))
+			}
+		},
 	})
 	if err == nil && !mem.watch.CompareAndSwap(nil, w) {
 		err = errors.New("the launcher is watching already")
@@ -64,6 +70,15 @@ func (l *Launcher) watch(ctx context.Context, config *rest.Config, wake func(cor
 		mem.watch.Store(nil)
 	}()
 	return nil
+}
+
+// noteOwner lets the watch wake an object whose state is deleted. A pass calls it before it reads the state.
+func (l *Launcher) noteOwner(id naming.Object, owner corev1.ObjectReference) {
+	if owner.UID != "" && l.watching() != nil {
+		l.memory().owners.Store(naming.Suffix(id), corev1.ObjectReference{
+			APIVersion: owner.APIVersion, Kind: owner.Kind, Namespace: id.Namespace, Name: owner.Name, UID: owner.UID,
+		})
+	}
 }
 
 // watching returns the launcher's watch, or nil.

@@ -248,13 +248,18 @@ spec:
             - image
             type: object
           status:
-            description: 'WorkspaceStatus is for people: decisions read only Applied.'
+            description: 'WorkspaceStatus is for people: decisions read only Applied
+              and ApplyStarted.'
             properties:
               applied:
                 description: It has been Ready, so a missing state is lost.
                 type: boolean
+              applyStarted:
+                description: An apply has started, so there may be resources even
+                  if the deletion of the namespace has removed the state.
+                type: boolean
               conditions:
-                description: Ready, Drifted and Fetched.
+                description: Ready, Drifted, Fetched and StateReadable.
                 x-kubernetes-preserve-unknown-fields: true
               outputs:
                 type: object

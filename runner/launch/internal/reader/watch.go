@@ -35,7 +35,9 @@ type WatchOptions struct {
 	Booked func(*batchv1.Job) bool
 	// JobChanged is called with a Job that has appeared, finished or gone, once the lists show that.
 	JobChanged func(*batchv1.Job)
-	Log        *slog.Logger
+	// StateDeleted is called with the suffix of a state that has lost a Secret.
+	StateDeleted func(suffix string)
+	Log          *slog.Logger
 }
 
 // Watch has a namespace's Jobs, their pods, and the names and labels of its Secrets in memory. It is safe
@@ -79,6 +81,7 @@ func StartWatch(ctx context.Context, config *rest.Config, o WatchOptions) (*Watc
 			Timing: o.Timing, resource: "secrets", // no selector: a stray Secret need not have our labels
 			client:   clientOf(untyped.Resource(corev1.SchemeGroupVersion.WithResource("secrets")).Namespace(o.Namespace)),
 			indexers: byLabels(naming.LabelOwnerName, naming.LabelStateSuffix, naming.LabelCopySuffix, naming.LabelRescue),
+			handler:  stateHandler(o.StateDeleted),
 			trim: func(s *metav1.PartialObjectMetadata) {
 				s.Annotations = nil // kubectl copies the data into one
 				s.OwnerReferences = nil
@@ -124,15 +127,31 @@ func jobHandler(changed func(*batchv1.Job)) cache.ResourceEventHandlerFuncs {
 				changed(is)
 			}
 		},
-		DeleteFunc: func(item any) {
-			missed, ok := item.(cache.DeletedFinalStateUnknown)
-			if ok {
-				item = missed.Obj
-			}
-			job, ok := item.(*batchv1.Job)
-			if ok {
-				changed(job)
-			}
-		},
+		DeleteFunc: onDelete(changed),
+	}
+}
+
+// stateHandler calls deleted with the suffix of each state that has lost a Secret.
+func stateHandler(deleted func(suffix string)) cache.ResourceEventHandlerFuncs {
+	return cache.ResourceEventHandlerFuncs{DeleteFunc: onDelete(func(secret *metav1.PartialObjectMetadata) {
+		suffix := secret.Labels[naming.LabelStateSuffix]
+		_, isChunk := naming.StatePart(suffix, secret.Name)
+		if isChunk {
+			deleted(suffix)
+		}
+	})}
+}
+
+// onDelete also calls deleted for a deletion that only a new list has shown.
+func onDelete[T object](deleted func(T)) func(any) {
+	return func(item any) {
+		missed, ok := item.(cache.DeletedFinalStateUnknown)
+		if ok {
+			item = missed.Obj
+		}
+		last, ok := item.(T)
+		if ok {
+			deleted(last)
+		}
 	}
 }

@@ -65,10 +65,12 @@ func (c Clients) WriteOutputs(ctx context.Context, o Outputs) error {
 	switch {
 	case absent.Is(err):
 		have = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: o.Secret}}
-	case err != nil || o.KeepExisting:
+	case err != nil:
 		return err
 	case have.Annotations[AnnotationOutputsOf] != suffix:
 		return fmt.Errorf("it exists, and is not for the outputs of %s: name another, or delete it", o.Of)
+	case o.KeepExisting:
+		return nil
 	}
 	data, jsonKeys := outputData(o.Values)
 	want := have.DeepCopy()
