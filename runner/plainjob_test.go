@@ -109,6 +109,24 @@ func TestLogGetsNoDiffOfAnEncryptedState(t *testing.T) {
 	}
 }
 
+func TestLogGetsNoDiffIfAnOwnBackendMayBeEncrypted(t *testing.T) {
+	for text, want := range map[string]bool{"# server_side_encryption {}": true, "terraform {\n  encryption {}\n}\n": false, "TF_ENCRYPTION": false} {
+		r := newStackRun(t)
+		r.keepOwnBackend()
+		if text == "TF_ENCRYPTION" {
+			r.environ = append(r.environ, "TF_ENCRYPTION=state {}")
+			r.options.PassEnv = []string{text}
+		} else {
+			r.write("src/more.tf", text)
+		}
+		s := r.ends(reachedInit)
+		_ = s.withholdDiff(t.Context())
+		if s.operation.PrintDiff != want {
+			t.Errorf("%s: the diff is printed: %t", text, s.operation.PrintDiff)
+		}
+	}
+}
+
 func TestOnlyARunThatSucceedsLeavesItsOutputs(t *testing.T) {
 	const prints = `output) echo '{"key": {"value": "hunter2"}}'; exit ;;`
 	r := newPlainRun(t)

@@ -8,7 +8,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
-	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -59,32 +58,50 @@ func (s *setup) checkStack(ctx context.Context) error {
 	return nil
 }
 
-// takeCustody comes right before the changes of a run with --stack. A launcher does not wait for this run's turn, so
-// it may have come meanwhile. If the run may go on, it deletes the recorded roots, which a launcher would apply again.
-func (s *setup) takeCustody(ctx context.Context) error {
-	run := s.plain.run
-	if s.plain.stack == nil || !run.Needs(preflight.LaunchersState) {
-		return nil
+// custodian checks a run with --stack again. A launcher does not wait for this run's turn, so it may have come meanwhile.
+type custodian struct{ *setup }
+
+func (c custodian) Admit(ctx context.Context) error {
+	if _, err := c.check(ctx); err != nil {
+		return err
 	}
-	return s.askCluster(ctx, "checking the stack again", func(ctx context.Context) error {
-		facts, err := s.plain.cluster.CustodyFacts(ctx, run)
+	c.backUpBefore(ctx)
+	return nil
+}
+
+// Take deletes the recorded roots, which a launcher would apply again.
+func (c custodian) Take(ctx context.Context) error {
+	custody, err := c.check(ctx)
+	if err != nil {
+		return err
+	}
+	for _, root := range custody.Roots {
+		err := c.askCluster(ctx, "deleting a recorded root", func(ctx context.Context) error { return c.plain.cluster.DropRoot(ctx, root.Name) })
 		if err != nil {
 			return err
 		}
-		if refusal, _ := preflight.Check(run, facts); refusal != nil {
-			return s.refusedBy(*refusal)
-		}
-		if run.Op != naming.Apply && run.Op != naming.Destroy {
-			return nil
-		}
-		for _, root := range facts.Custody.Roots {
-			if err := s.plain.cluster.DropRoot(ctx, root.Name); err != nil {
-				return err
-			}
-			s.steps.Console.Info("deleted the root that a launch has recorded, since this run outdates it", "secret", root.Name)
-		}
-		return nil
+		c.steps.Console.Info("deleted the root that a launch has recorded, since this run outdates it", "secret", root.Name)
+	}
+	return nil
+}
+
+func (c custodian) check(ctx context.Context) (preflight.Custody, error) {
+	run := c.plain.run
+	var facts preflight.Facts
+	if !run.Needs(preflight.LaunchersState) {
+		return facts.Custody, nil
+	}
+	err := c.askCluster(ctx, "checking the stack again", func(ctx context.Context) (err error) {
+		facts, err = c.plain.cluster.CustodyFacts(ctx, run)
+		return err
 	})
+	if err != nil {
+		return facts.Custody, err
+	}
+	if refusal, _ := preflight.Check(run, facts); refusal != nil {
+		return facts.Custody, c.refusedBy(*refusal)
+	}
+	return facts.Custody, nil
 }
 
 // refusedBy gives a refusal its exit code: 2 if the Job has to change, and 4 if a person has to look at the stack.

@@ -84,17 +84,22 @@ esac`)
 }
 
 func TestLaunchersFirstApplyStopsARunThatHasPassedItsChecks(t *testing.T) {
-	r := newRecordedRun(t)
-	applied := r.passesInit()
-	r.at(1, "POST secrets", func() { r.lease(naming.RunLease(r.suffix), "first", map[string]string{lease.AnnotationOp: "apply"}) })
-	s := newSetup(t.Context(), r.options, Host{})
-	s.plain.process, s.plain.stack = r.process, r.stack
-	res, err := s.run(t.Context(), r.options)
-	s.close()
-	if res.ExitCode() != result.ExitUsage || len(res.Steps) == 0 || applied() {
-		t.Errorf("exit %d after the steps %v: %v", res.ExitCode(), res.Steps, err)
+	// The second look comes before the recovery, which is all that a refresh has. The third comes before the changes.
+	for look, op := range map[int]naming.Op{2: naming.Refresh, 3: naming.Apply} {
+		r := newRecordedRun(t)
+		applied := r.passesInit()
+		r.options.Op = op
+		held := naming.RunLease(r.suffix)
+		r.at(look, "GET leases/"+held, func() { r.lease(held, "first", map[string]string{lease.AnnotationOp: "apply"}) })
+		s := newSetup(t.Context(), r.options, Host{})
+		s.plain.process, s.plain.stack = r.process, r.stack
+		res, err := s.run(t.Context(), r.options)
+		s.close()
+		if res.ExitCode() != result.ExitUsage || len(res.Steps) == 0 || applied() {
+			t.Errorf("%s: exit %d after the steps %v: %v", op, res.ExitCode(), res.Steps, err)
+		}
+		r.ends(result.ExitUsage, "job first")
 	}
-	r.ends(result.ExitUsage, "job first")
 }
 
 func TestPlainJobDeletesTheRootOfALaunchOnItsStack(t *testing.T) {
@@ -114,5 +119,17 @@ func TestPlainJobDeletesTheRootOfALaunchOnItsStack(t *testing.T) {
 	_, hasSecond := r.objects["secrets/"+naming.Part(root, 1)]
 	if hasFirst || hasSecond || !applied() {
 		t.Errorf("the Secrets of the root exist: %t and %t, or there was no apply", hasFirst, hasSecond)
+	}
+}
+
+func TestRunThatEndsBeforeItsApplyLeavesTheRootOfALaunch(t *testing.T) {
+	r := newRecordedRun(t)
+	r.record(history.Run{UID: "earlier", Op: naming.Apply, Outcome: "Succeeded", Plain: &history.Plain{}})
+	root := naming.AppliedSecret(r.suffix)
+	r.put("secrets", launchedRoot(root))
+	r.options.ExpectPlan = "p3:" + strings.Repeat("1", 64)
+	_, message := r.scripted(result.ExitFailed, "plan) exit 1 ;;")
+	if _, exists := r.objects["secrets/"+root]; !exists || !strings.Contains(message, "plan") {
+		t.Errorf("the root exists: %t, after the error %s", exists, message)
 	}
 }

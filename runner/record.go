@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"regexp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,7 +13,9 @@ import (
 	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/internal/bookkeeping"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -24,7 +27,11 @@ type record struct {
 	targeted bool
 	// allowed is true if the checks before the run have passed. A refused run is not recorded, just as a refused launch has no Job.
 	checked, allowed bool
-	begun            bool
+	// touched is true unless the state's lock is known to be as the run found it at its turn.
+	touched bool
+	// lockVersion is what it found, or empty if it could not read the lock.
+	lockVersion string
+	owesBackup  bool // of the state that the run is going to write
 	// ownersDiff is true if the diff goes to the Job that owns the pod, although no flag has asked for that.
 	ownersDiff bool
 }
@@ -78,45 +85,78 @@ func (s *setup) beginRecord(ctx context.Context) error {
 	if r.stack == nil {
 		return nil
 	}
-	r.begun = true
+	found, err := s.readLock(ctx, timeout.BeforeStep)
+	if err == nil {
+		r.lockVersion = found.Version()
+	}
+	r.touched = true
 	if r.entry != nil {
 		r.entry.Begin(ctx)
 	}
-	if statecmd.Writes(s.request.Op, s.request.Exec) {
-		r.stack.BackUpBefore(ctx)
+	r.owesBackup = statecmd.Writes(s.request.Op, s.request.Exec)
+	if !found.Held() { // or else copies of the holder's half-done work would push out the backup from before it
+		s.backUpBefore(ctx)
 	}
 	return nil
 }
 
-var errEncrypted = errors.New("the state is encrypted")
+func (s *setup) readLock(ctx context.Context, bound timeout.Bound) (lock.Lock, error) {
+	ctx, cancel := bound(ctx, s.steps.Stop)
+	defer cancel()
+	return s.plain.cluster.Lock(ctx)
+}
+
+func (s *setup) backUpBefore(ctx context.Context) {
+	if r := &s.plain.record; r.owesBackup {
+		r.owesBackup = false
+		r.stack.BackUpBefore(ctx)
+	}
+}
 
 // withholdDiff neither logs nor keeps a diff beside a state that is not known to be stored in plain text, because the diff has its
 // values. It follows init, which writes the first state.
 func (s *setup) withholdDiff(ctx context.Context) error {
-	if s.plain.record.stack == nil || s.own != nil {
+	if s.plain.record.stack == nil {
 		return nil
 	}
-	ctx, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
-	defer cancel()
-	encrypted, err := s.plain.cluster.Encrypted(ctx)
-	if encrypted != nil {
-		err = errEncrypted
-	}
+	err := s.checkPlainText(ctx)
 	if err == nil {
 		return nil
 	}
 	s.operation.PrintDiff = s.host.Terminal
 	if s.plain.record.ownersDiff {
 		s.operation.Reviews = nil
-		s.steps.Console.Info("no diff is kept for captf plan show", "because", err)
 	}
+	s.steps.Console.Info("the run keeps no diff, in its log or for captf plan show", "because", err)
 	return nil
+}
+
+// checkPlainText returns the reason why the state may be encrypted. Of one in a root's own backend, only its settings tell.
+func (s *setup) checkPlainText(ctx context.Context) error {
+	if s.own != nil {
+		encryptionBlock := regexp.MustCompile(`\bencryption\s*\{|"encryption"\s*:`)
+		if input.Getenv(s.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || s.root.Mentions(encryptionBlock) {
+			return errors.New("the state may be encrypted")
+		}
+		return nil
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, s.steps.Stop)
+	defer cancel()
+	encrypted, err := s.plain.cluster.Encrypted(ctx)
+	if encrypted != nil {
+		return errors.New("the state is encrypted")
+	}
+	return err
 }
 
 // backUpAfter comes while it is still this run's turn. failure is the error of the run, or nil.
 func (s *setup) backUpAfter(ctx context.Context, failure error) {
-	r := s.plain.record
-	if r.begun && s.request.Op != naming.Plan {
+	r := &s.plain.record
+	if r.touched && failure != nil {
+		left, err := s.readLock(ctx, timeout.AfterStep)
+		r.touched = err != nil || left.Version() != r.lockVersion
+	}
+	if r.touched && s.request.Op != naming.Plan {
 		r.stack.BackUpAfter(ctx, copies.Run{Op: s.request.Op, Succeeded: failure == nil}, r.targeted, s.recovery.Pull)
 	}
 }
@@ -132,6 +172,6 @@ func (s *setup) endRecord(res *result.Result) {
 		_ = s.checkStack(ctx)
 	}
 	if r.allowed {
-		r.entry.End(ctx, res)
+		r.entry.End(ctx, res, r.touched)
 	}
 }

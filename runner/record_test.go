@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -33,6 +34,11 @@ func newRecordedRun(t *testing.T) stackRun {
 	return r
 }
 
+// locksAtStart changes the lock's Lease once the run has begun, as a runtime would that takes and releases it.
+func (r stackRun) locksAtStart() {
+	r.at(1, "POST secrets", func() { r.lease(naming.LockLease(r.suffix), "", nil) })
+}
+
 func (r stackRun) history() history.History {
 	h, _ := history.Decode(r.objects["secrets/"+history.SecretName(r.suffix)].Data)
 	return h
@@ -58,7 +64,7 @@ func TestRunIsRecordedAtItsStartAndItsEnd(t *testing.T) {
 		t.Errorf("before its end, the history is %+v", started)
 	}
 	runs := r.history().Runs
-	if len(runs) != 2 || runs[0].Outcome != "Failed" || runs[0].Job != "nightly" || runs[0].Plain.Pod != "me" || runs[0].Untouched {
+	if len(runs) != 2 || runs[0].Outcome != "Failed" || runs[0].Job != "nightly" || runs[0].Plain.Pod != "me" {
 		t.Errorf("the history is %+v", runs)
 	}
 	if s.operation.Reviews == nil || s.request.AlwaysHash || s.request.PrefixP2 {
@@ -102,8 +108,9 @@ func TestStateIsBackedUpAroundARunThatMayWriteIt(t *testing.T) {
 		r := newRecordedRun(t)
 		r.options.Op = op
 		r.state(r.suffix, "prod", resourceInState)
+		r.locksAtStart()
 		s := r.ends(reachedInit)
-		if r.hasBackup() != want.after {
+		if r.hasBackup() != want.after || r.history().Runs[0].Untouched {
 			t.Errorf("after %s, there is a backup: %t", op, r.hasBackup())
 		}
 		delete(r.objects, "secrets/"+naming.BackupSecret(r.suffix, 1, 0))
@@ -111,6 +118,31 @@ func TestStateIsBackedUpAroundARunThatMayWriteIt(t *testing.T) {
 		if r.hasBackup() != want.before {
 			t.Errorf("before %s, there is a backup: %t", op, r.hasBackup())
 		}
+	}
+}
+
+func TestStateIsBackedUpOnlyOnceItsLockIsFree(t *testing.T) {
+	r := newRecordedRun(t)
+	r.state(r.suffix, "prod", resourceInState)
+	r.lease(naming.LockLease(r.suffix), "lock-id", map[string]string{lock.InfoAnnotation: `{"ID": "lock-id", "Who": "me@laptop"}`})
+	r.scripted(result.ExitRetry, "")
+	if run := r.history().Runs[0]; r.hasBackup() || !run.Untouched {
+		t.Errorf("behind another's lock, there is a backup: %t, and the run is %+v", r.hasBackup(), run)
+	}
+
+	r.options.LockTimeout = time.Minute
+	r.at(1, "PUT secrets/"+history.SecretName(r.suffix), func() { r.lease(naming.LockLease(r.suffix), "", nil) })
+	r.options.Op = naming.Destroy
+	s := newSetup(t.Context(), r.options, Host{})
+	defer s.close()
+	s.plain.process, s.plain.stack = r.process, r.stack
+	err := s.prepare(t.Context(), r.options)
+	if err == nil {
+		s.wire(t.Context(), r.options)
+		err = inOrder(t.Context(), s.beginRecord, s.operation.Recover)
+	}
+	if err != nil || !r.hasBackup() {
+		t.Errorf("once the lock is free, there is a backup: %t, error %v", r.hasBackup(), err)
 	}
 }
 

@@ -66,7 +66,6 @@ func (s *setup) operate(ctx context.Context) error {
 		s.checkCluster,
 		s.checkTerragruntState,
 		s.operation.Recover,
-		s.takeCustody,
 		s.startRelay,
 		s.runCommands, // the operation itself
 		s.writeOutputsFile,

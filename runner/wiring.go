@@ -37,6 +37,9 @@ func (s *setup) wire(ctx context.Context, o Options) {
 	s.operation.Handover = s.handover
 	s.operation.Cluster = s.cluster
 	s.operation.Providers = s.providers
+	if s.plain.stack != nil {
+		s.operation.Custodian = custodian{s}
+	}
 }
 
 func (s *setup) parts() recovery.Parts {

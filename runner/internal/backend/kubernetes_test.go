@@ -71,4 +71,7 @@ func testRelayed(t *testing.T, b *kubernetes.Backend, secrets typedv1.SecretInte
 	_, err = relayed.Load(ctx)
 	must(err)
 	saves("beside another state", 10, true)
+	if err := relayed.Save(ctx, make([]byte, state.ChunkSize+1)); err == nil {
+		t.Error("a chunk has overwritten the other state")
+	}
 }

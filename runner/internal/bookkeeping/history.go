@@ -26,20 +26,18 @@ type Stack struct {
 // Entry is a run's entry in the history.
 type Entry struct {
 	Stack
-	Run   history.Run
-	begun bool
+	Run history.Run
 }
 
 // Begin records the start, once it is this run's turn. So the history has the runs in the order of their changes.
 func (e *Entry) Begin(ctx context.Context) {
-	e.begun = true
 	e.Run.Started = time.Now().UTC().Truncate(time.Second)
 	e.write(ctx, timeout.BeforeStep, e.Run)
 }
 
-// End records the final result, also of a run that never got its turn.
-func (e *Entry) End(ctx context.Context, res *result.Result) {
-	e.Run.Untouched = !e.begun
+// End records the final result, also of a run that never got its turn. touched says that it may have held the state's lock.
+func (e *Entry) End(ctx context.Context, res *result.Result, touched bool) {
+	e.Run.Untouched = !touched
 	e.write(ctx, timeout.AfterStep, e.Run.Ended(res, time.Now()))
 }
 

@@ -26,6 +26,14 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
+// Custodian decides whether a run may change a stack that others change too.
+type Custodian interface {
+	// Admit is called once the run no longer waits for the lock, and before it recovers anything.
+	Admit(context.Context) error
+	// Take is called right before a command that changes resources.
+	Take(context.Context) error
+}
+
 // Operation carries out a request.
 type Operation struct {
 	Request
@@ -35,6 +43,7 @@ type Operation struct {
 	Handover  HandoverStore // nil if none is kept
 	Cluster   helm.Cluster
 	Providers providercache.Shared
+	Custodian Custodian  // nil if a launcher has decided that
 	Relay     step.Relay // nil unless the plan and the apply reach the state through the runner
 
 	handover     handover.Facts
@@ -60,6 +69,9 @@ func (o *Operation) Recover(ctx context.Context) error {
 		return nil
 	}
 	if o.Op == naming.Restore {
+		if err := o.admit(ctx); err != nil {
+			return err
+		}
 		if err := o.Resumption.Open(ctx, false, false); err != nil {
 			return err
 		}
@@ -73,6 +85,9 @@ func (o *Operation) Recover(ctx context.Context) error {
 	if err := o.Locks.Queue(ctx, first); err != nil {
 		return err
 	}
+	if err := o.admit(ctx); err != nil {
+		return err
+	}
 	if err := o.Resumption.Open(ctx, o.PlanKey != nil, o.Destroys()); err != nil {
 		return err
 	}
@@ -82,6 +97,13 @@ func (o *Operation) Recover(ctx context.Context) error {
 	}
 	o.Approval.plansFirst = o.mayReleaseHelmLock()
 	return nil
+}
+
+func (o *Operation) admit(ctx context.Context) error {
+	if o.Custodian == nil {
+		return nil
+	}
+	return o.Custodian.Admit(ctx)
 }
 
 // Run runs the commands that follow init and force-unlock.
@@ -106,6 +128,11 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 	for _, c := range commands {
 		c.Planned = o.approved.Resources
 		c.Relay = o.Relay
+		if c.Changes && o.Custodian != nil {
+			if err := o.Custodian.Take(ctx); err != nil {
+				return err
+			}
+		}
 		switch {
 		case c.Name == step.Show:
 			o.approved, err = o.review(ctx, done[step.Plan])

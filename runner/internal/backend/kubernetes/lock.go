@@ -17,17 +17,22 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-func (b *Backend) Holder(ctx context.Context) (*lock.Info, error) {
+// Lock returns the state's lock, which is the zero value if there is no Lease.
+func (b *Backend) Lock(ctx context.Context) (lock.Lock, error) {
 	lease, err := b.leases.Get(ctx, b.lease, metav1.GetOptions{})
 	if absent.Is(err) {
-		return nil, nil
+		return lock.Lock{}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("lock %s: %w", b.lease, err)
+		return lock.Lock{}, fmt.Errorf("lock %s: %w", b.lease, err)
 	}
-	l := lock.FromLease(lease)
-	if !l.Held() {
-		return nil, nil
+	return lock.FromLease(lease), nil
+}
+
+func (b *Backend) Holder(ctx context.Context) (*lock.Info, error) {
+	l, err := b.Lock(ctx)
+	if err != nil || !l.Held() {
+		return nil, err
 	}
 	info := l.Info
 	info.ID = l.Holder

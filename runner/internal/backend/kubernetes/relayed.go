@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,8 +36,7 @@ func (r *Relayed) Load(ctx context.Context) (compressed []byte, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		isChunk := secret != nil && (part == 0 || secret.Labels[naming.LabelStateSuffix] == r.suffix) // another suffix may end in -part-1
-		if !isChunk {
+		if secret == nil || r.isForeign(part, secret) {
 			break
 		}
 		chunks = append(chunks, secret)
@@ -44,6 +44,11 @@ func (r *Relayed) Load(ctx context.Context) (compressed []byte, _ error) {
 	}
 	r.known = chunks
 	return compressed, nil
+}
+
+// isForeign reports whether a Secret with the name of a chunk is another state, whose suffix ends in -part-1 or the like.
+func (r *Relayed) isForeign(part int, secret *kube.Secret) bool {
+	return part > 0 && secret.Labels[naming.LabelStateSuffix] != r.suffix
 }
 
 // Save writes the chunks in the order in which a runtime does, which is what a repair of a torn state expects. A state
@@ -80,6 +85,9 @@ func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) error {
 	written, err := backoff.RetryWithData(func() (written *kube.Secret, err error) {
 		if isOutdated {
 			current, err = r.state.Get(ctx, name)
+		}
+		if err == nil && current != nil && r.isForeign(part, current) {
+			err = errors.New("it belongs to another state")
 		}
 		if err == nil {
 			written, err = r.write(ctx, name, current, data)
