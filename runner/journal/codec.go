@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 )
 
 // DataKey is the key of the journal in its Secret.
@@ -23,6 +24,12 @@ const (
 // ErrUnreadable means that a journal is damaged, or of a later version.
 var ErrUnreadable = errors.New("the journal cannot be read")
 
+// compressors are reused, because a new one takes 1 MiB, and an apply writes its journal many times a second.
+var compressors = sync.Pool{New: func() any {
+	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
+	return z
+}}
+
 // Encode returns the journal without its empty runs, or nil if there are no others.
 func Encode(j Journal) []byte {
 	if j.Version, j.Runs = Version, slices.DeleteFunc(slices.Clone(j.Runs), Run.Empty); len(j.Runs) == 0 {
@@ -33,7 +40,9 @@ func Encode(j Journal) []byte {
 		return plain
 	}
 	var compressed bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&compressed, gzip.BestSpeed)
+	z := compressors.Get().(*gzip.Writer)
+	defer compressors.Put(z)
+	z.Reset(&compressed)
 	_, _ = z.Write(plain) // cannot fail in memory
 	_ = z.Close()
 	return compressed.Bytes()
