@@ -279,16 +279,3 @@ func (s *secondsFlag) Set(text string) error {
 	*s = secondsFlag(d)
 	return nil
 }
-
-func printUsage(f *flag.FlagSet, out io.Writer) {
-	fmt.Fprintln(out, "usage: captf-runner run --op OPERATION [flags] [-- COMMAND...]")
-	fmt.Fprintln(out, "\nEvery flag can also be set in the environment, as CAPTF_ plus its name; a repeatable one as lines\nor a JSON array of strings. An empty variable counts as unset, but is an error if the run would\nthen be less careful, as with CAPTF_EXPECT_PLAN.")
-	f.VisitAll(func(fl *flag.Flag) {
-		name, help := flag.UnquoteUsage(fl)
-		fmt.Fprintf(out, "  %s\n        %s", strings.TrimSpace("--"+fl.Name+" "+name), help)
-		if fl.DefValue != "" && fl.DefValue != "false" && fl.DefValue != "0" && fl.DefValue != "0s" {
-			fmt.Fprintf(out, " (default %s)", fl.DefValue)
-		}
-		fmt.Fprintln(out)
-	})
-}

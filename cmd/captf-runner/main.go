@@ -51,6 +51,6 @@ const usage = `usage: captf-runner COMMAND
   copy DEST            put this executable at DEST, mode 0755, atomically
   version [-o json]    version, commit and Go version
 
-captf-runner run -h lists the flags. Exit codes: 0 done, 1 failed and will fail again,
-2 usage, 3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).
+captf-runner run -h lists the flags. Exit codes: 0 done, 1 failed, 2 usage,
+3 try again later, 4 a person is needed, 5 drift (with --fail-on-drift).
 `
