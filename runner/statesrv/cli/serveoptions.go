@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"flag"
 	"io"
 	"log/slog"
 	"net"
@@ -38,7 +39,7 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 	var s serveOptions
 	o.StringVar(&o.data, "data", "", "keep the states in this `directory`: short for --store dir:DIR")
 	o.StringVar(&s.store, "store", "", "where states are kept, `dir:PATH`, s3://BUCKET/PREFIX, kubernetes://NAMESPACE/PREFIX or memory:")
-	o.StringVar(&s.host, "listen", "127.0.0.1", "`address` to listen on")
+	o.StringVar(&s.host, "listen", "127.0.0.1", "`address` to listen on, with or without a port")
 	o.IntVar(&s.port, "port", defaultPort, "`port` to listen on; 0 takes a free one")
 	o.StringVar(&s.portFile, "port-file", "", "`file` to write the port to, once connections are accepted")
 	o.BoolVar(&s.rules.RequireLock, "require-lock", false, "refuse writes without a lock")
@@ -53,6 +54,9 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 	if _, err := o.parse(args, 0); err != nil {
 		return s, err
 	}
+	if err := s.takePort(o); err != nil {
+		return s, err
+	}
 	if inside, ok := strings.CutPrefix(s.host, "["); ok { // as in a URL
 		s.host = strings.TrimSuffix(inside, "]")
 	}
@@ -63,6 +67,25 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 		s.store = "dir:" + o.data
 	}
 	return s, s.validate()
+}
+
+// takePort moves the port of --listen, if that has one, to where --port puts it.
+func (s *serveOptions) takePort(o *options) error {
+	host, text, err := net.SplitHostPort(s.host)
+	if err != nil {
+		return nil
+	}
+	port, err := strconv.ParseUint(text, 10, 16)
+	if err != nil {
+		return cmdline.Usagef("--listen %s: want a port from 0 to 65535", s.host)
+	}
+	isGiven := false
+	o.Visit(func(f *flag.Flag) { isGiven = isGiven || f.Name == "port" })
+	if isGiven && s.port != int(port) {
+		return cmdline.Usagef("--listen %s and --port %d name different ports", s.host, s.port)
+	}
+	s.host, s.port = host, int(port)
+	return nil
 }
 
 // setMaxAge accepts days, such as 90d, and everything that time.ParseDuration does.
