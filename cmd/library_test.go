@@ -28,7 +28,7 @@ var arrows = map[string][]string{
 	"launch": {"event", "internal/kube/absent", "internal/state/address", "internal/stored/approval", "internal/files/atomicfile", "internal/stored/attachment", "internal/stored/cause", "internal/state/envelope", "internal/options/gitsource", "internal/stored/history", "internal/stored/history/record", "internal/stored/history/store", "internal/stored/jobmark", "internal/stored/original", "internal/text/jsonscan", "internal/text/lazyregexp", "internal/stored/ownoutputs", "internal/options/passenv", "internal/text/plural",
 		"internal/options/runflag", "internal/text/shell", "internal/options/statecmd", "internal/state/trust", "internal/state/preflight", "internal/state/twin", "internal/state/tfstate", "internal/text/stackname", "internal/kube/upsert", "internal/kube/parts", "internal/stored/forgotten", "internal/stored/rootslot", "internal/stored/requirement", "internal/stored/podlease", "internal/state/stacklock", "journal",
 		"launch/internal/events", "launch/internal/jobspec", "launch/internal/label", "launch/internal/orphan", "launch/internal/reader", "launch/internal/rootstore",
-		"launch/internal/slots", "launch/internal/vars",
+		"launch/internal/slots", "launch/internal/vars", "internal/stored/question", "internal/stored/handover", "internal/text/advice",
 		"lease", "lock", "naming", "result", "review", "state", "state/backup", "state/chunks",
 		"internal/kube/page", "internal/kube/secret", "internal/kube/secret/core", "internal/state/copies", "internal/state/copies/clientgo"},
 	"kube":    {"internal/kube/viaproxy", "internal/text/incurable", "internal/text/lazyregexp"},

@@ -54,6 +54,12 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	if outputs := status.Outputs(); outputs != nil {
 		w.Status.Outputs = w.Spec.shown(outputs)
 	}
+	if status.Questions != nil {
+		w.Status.Questions = nil
+		for _, q := range status.Questions {
+			w.Status.Questions = append(w.Status.Questions, Question(q))
+		}
+	}
 	if status.Plan != nil {
 		w.Status.Plan = status.Plan.Hash
 	} else if meta.FindStatusCondition(status.Conditions, launch.ConditionReady) != nil {

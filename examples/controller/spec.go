@@ -38,6 +38,9 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 	for _, v := range s.VariablesFrom {
 		spec.VariablesFrom = append(spec.VariablesFrom, launch.VariableSource{Name: v.Name, Secret: string(v.Secret), ConfigMap: string(v.ConfigMap), Key: v.Key, JSON: v.JSON})
 	}
+	for _, a := range s.Answers {
+		spec.Answers = append(spec.Answers, launch.Answer(a))
+	}
 	if s.JobPatch != "" {
 		spec.Template.Patch = []byte(s.JobPatch)
 	}

@@ -74,6 +74,10 @@ type WorkspaceSpec struct {
 	Review launch.Review `json:"review,omitempty"`
 	// The hash of the plan that is approved. captf approve copies it from status.plan.
 	ApprovedPlan string `json:"approvedPlan,omitempty"`
+	// Answers to status.questions. Each holds once, so one that stays here never answers a later question.
+	// +listType=map
+	// +listMapKey=question
+	Answers []Answer `json:"answers,omitempty"`
 	// Start no Jobs.
 	Paused bool `json:"paused,omitempty"`
 	// Destroy at once (the default), destroy after an approved plan, or keep the resources and the state.
@@ -155,6 +159,35 @@ type WorkspaceStatus struct {
 	ApplyStarted bool `json:"applyStarted,omitempty"`
 	// The hash of the plan that waits for approval.
 	Plan string `json:"plan,omitempty"`
+	// What only a person can settle after a run was cut off. Answer in spec.answers.
+	Questions []Question `json:"questions,omitempty"`
+}
+
+// Question is about a create, an update, an action or a provisioner that was cut off.
+type Question struct {
+	// The name of the question in an answer. No later question has the same.
+	ID string `json:"id"`
+	// The resource or the action.
+	Address string `json:"address"`
+	// What is asked, and what each answer does.
+	Text string `json:"text"`
+	// The import IDs of objects that the create may have made.
+	Candidates []string `json:"candidates,omitempty"`
+	// The question has stopped a run. Others block nothing, such as that about a resource which may exist twice.
+	Blocks bool `json:"blocks,omitempty"`
+}
+
+// Answer settles a question, as captf state recover does.
+// +kubebuilder:validation:XValidation:rule="has(self.__import__) != (has(self.dismiss) && self.dismiss)",message="give either import or dismiss: true"
+type Answer struct {
+	// The id of the question in status.questions.
+	// +required
+	Question string `json:"question"`
+	// The ID by which the next apply or destroy imports the object of a create.
+	// +kubebuilder:validation:MinLength=1
+	Import string `json:"import,omitempty"`
+	// Forget the question, because the object does not exist or is taken care of. No object is touched.
+	Dismiss bool `json:"dismiss,omitempty"`
 }
 
 // WorkspaceList is a list of Workspaces.

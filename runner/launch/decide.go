@@ -186,7 +186,7 @@ func untrusted(o Observed) (state.Reason, bool) {
 func waitForBackoffOrLock(o Observed) *Decision {
 	n, last := failures(o.ofDesired())
 	left := last.Add(Backoff(n)).Sub(o.Now)
-	if n > 0 && left > 0 {
+	if n > 0 && left > 0 && !o.isAnswered() {
 		return &Decision{
 			Action: Wait, Reason: ReasonBackingOff, After: left,
 			Message: fmt.Sprintf("%s failed %d times: next attempt in %s", o.Desired.Op, n, left.Round(time.Second)),

@@ -93,6 +93,7 @@ const (
 const (
 	followAfter  = 30 * time.Second // a watch on Jobs and pods notices changes earlier
 	refuseAfter  = time.Minute      // no watch sees a person repair a Secret, or a policy change
+	answerAfter  = 30 * time.Second
 	lockAfter    = 15 * time.Second
 	podAfter     = 5 * time.Second
 	leaseAfter   = 10 * time.Second // a waiting cluster has to ask every lease.Grace/2

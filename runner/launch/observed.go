@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -39,6 +40,8 @@ type Observed struct {
 	recovered bool
 	// misplaced is the object's state under another suffix, if it has none under its own.
 	misplaced *misplacedState
+	// questions is [Status.Questions].
+	questions []Question
 }
 
 // StateView is what is known about the state.
@@ -77,6 +80,8 @@ type StateView struct {
 	journalUnreadable bool
 	// outputsHeld is true if the state has annotationOutputsHeld.
 	outputsHeld bool
+	// questions has the IDs of the open questions.
+	questions question.Record
 	// keptBy is the UID of the last object that has left the state behind.
 	keptBy types.UID
 }

@@ -189,12 +189,13 @@ func (p *pass) idle(ctx context.Context) bool {
 	p.consultSchedule()
 	d := nothingToStart(p.seen)
 	isApplied := d != nil && d.Reason == ReasonDone && p.seen.Desired.Op == naming.Apply
-	if !isApplied {
+	if !isApplied || p.seen.mayHaveQuestions() {
 		return false
 	}
 	if err := p.gatherLock(ctx); err != nil {
 		return false
 	}
+	p.seen.questions = []Question{}
 	p.decide(p.nextStep.refine(*d))
 	p.report.State = view.Summary
 	p.report.Condition = p.seen.readable()
@@ -222,6 +223,9 @@ func (p *pass) status(ctx context.Context) Status {
 	if p.nextStep.applied && p.seen.Desired.Op == naming.Fetch { // a fetch may keep failing
 		s.Conditions = append(s.Conditions, readyOnceApplied(p.seen))
 	}
+	if len(p.seen.blocking()) > 0 { // no watch sees an answer by captf
+		s.After = sooner(s.After, answerAfter)
+	}
 	if p.nextStep.Unapproved != nil {
 		s.Plan = p.nextStep.Unapproved.plan()
 	}
@@ -232,6 +236,7 @@ func (p *pass) status(ctx context.Context) Status {
 func (p *pass) statusWith(conditions []metav1.Condition) Status {
 	s := p.spec.status(p.report, conditions)
 	startsApply := p.report.Created != "" && p.seen.Desired.Op == naming.Apply
+	s.Questions = p.seen.questions
 	s.ApplyStarted = startsApply || p.seen.showsApply()
 	return s
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/internal/stored/ownoutputs"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
@@ -93,6 +94,11 @@ func (p *pass) assess(ctx context.Context) (err error) {
 	if err := p.gatherMisplaced(ctx); err != nil {
 		return err
 	}
+	if p.schedule != nil {
+		if err := p.gatherQuestions(ctx); err != nil {
+			return err
+		}
+	}
 	if p.completer != nil && p.seen.Desired.Op == naming.Recover && p.seen.Desired.UseApplied {
 		err := p.gatherJournal(ctx)
 		p.seen.recovered = p.seen.nothingToRecover()
@@ -132,6 +138,7 @@ func (p *pass) readState() {
 	if base == nil {
 		return
 	}
+	p.seen.State.questions = question.Decode(base.Annotations[question.Annotation])
 	p.seen.State.outputsHeld = base.Annotations[annotationOutputsHeld] != ""
 	p.seen.State.keptBy = types.UID(base.Annotations[annotationKeptBy])
 	if p.seen.State.elsewhere() && !p.seen.Ownerless {

@@ -34,6 +34,8 @@ type Spec struct {
 	// It has a key for each, with a string as it is and any other value as JSON. From the start of a drift check, an
 	// existing Secret keeps its values until an apply, a refresh or a check without drift has succeeded.
 	OutputsTo string
+	// Answers settle [Status.Questions]. They are taken while no Job runs, and a new one ends the backoff.
+	Answers []Answer
 	// TakeOver makes the object manage the stack that captf launch has started under the same name. The
 	// state, its copies and its history keep their names, so TakeOver has to stay set.
 	TakeOver bool

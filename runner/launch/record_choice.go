@@ -11,7 +11,6 @@ import (
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 // records has what is in each [rootstore.Slot] of a stack, or nil.
@@ -178,8 +177,7 @@ func (o Observed) needsCurrentRoot(unrecorded []Run) bool {
 
 // hasUntrackedObjects reports whether what is desired has to search for an object, or has failed to import one.
 func (o Observed) hasUntrackedObjects() bool {
-	failed := func(r Run) bool { return r.Outcome != nil && r.Outcome.Reason == string(result.ReasonRecovery) }
-	return o.State.Searchable || slices.ContainsFunc(o.ofDesired(), failed)
+	return o.State.Searchable || slices.ContainsFunc(o.ofDesired(), Run.needsPerson)
 }
 
 // laterRuns returns the runs after the record's own. If its Job is gone and the record has no time, those are all.

@@ -30,6 +30,9 @@ type Status struct {
 	ApplyStarted bool
 	// Plan is the plan that waits for approval, or nil. It says nothing unless there is a Ready condition.
 	Plan *result.Plan
+	// Questions has up to 100 open questions, first those that block. It is nil if they are not known, as while a Job runs,
+	// and empty if there are none.
+	Questions []Question
 
 	// withheld names the outputs that Outputs leaves out. If outputsUnchecked is true, it returns none.
 	withheld         []string
@@ -81,6 +84,8 @@ const (
 	ReasonNotChecked = "NotChecked"
 	ReasonFetched    = "Fetched"
 	ReasonNoOutputs  = "OutputsNotWritten"
+	// ReasonNeedsAnswer stands in place of ReasonFailed if a Job has stopped because of what an earlier one has left.
+	ReasonNeedsAnswer = "AnswerNeeded"
 )
 
 // conditions returns those that the pass knows something about.
@@ -166,7 +171,14 @@ func pending(kind string, status metav1.ConditionStatus, o Observed, d Decision)
 	r := o.lastFailure()
 	if r != nil && d.Action != Cleanup {
 		cause := fmt.Sprintf("job %s: %s: %s", r.Name, r.Outcome.Reason, r.Outcome.Message)
-		if d.Reason == ReasonBackingOff { // its countdown would change the status, and so cause another pass
+		if r.needsPerson() {
+			cause = "job " + r.Name + " has stopped for a person"
+		}
+		isBackingOff := d.Reason == ReasonBackingOff // its countdown would change the status, and so cause another pass
+		switch {
+		case isBackingOff && r.needsPerson():
+			return newCondition(kind, status, ReasonNeedsAnswer, cause+": "+o.whatToAnswer(*r))
+		case isBackingOff:
 			return newCondition(kind, status, ReasonFailed, cause)
 		}
 		d.Message += "; before that, " + cause

@@ -53,6 +53,34 @@ spec:
           spec:
             description: WorkspaceSpec is what a person asks for.
             properties:
+              answers:
+                description: Answers to status.questions. Each holds once, so one
+                  that stays here never answers a later question.
+                items:
+                  description: Answer settles a question, as captf state recover does.
+                  properties:
+                    dismiss:
+                      description: Forget the question, because the object does not
+                        exist or is taken care of. No object is touched.
+                      type: boolean
+                    import:
+                      description: The ID by which the next apply or destroy imports
+                        the object of a create.
+                      minLength: 1
+                      type: string
+                    question:
+                      description: The id of the question in status.questions.
+                      type: string
+                  required:
+                  - question
+                  type: object
+                  x-kubernetes-validations:
+                  - message: 'give either import or dismiss: true'
+                    rule: has(self.__import__) != (has(self.dismiss) && self.dismiss)
+                type: array
+                x-kubernetes-list-map-keys:
+                - question
+                x-kubernetes-list-type: map
               approvedPlan:
                 description: The hash of the plan that is approved. captf approve
                   copies it from status.plan.
@@ -267,6 +295,35 @@ spec:
               plan:
                 description: The hash of the plan that waits for approval.
                 type: string
+              questions:
+                description: What only a person can settle after a run was cut off.
+                  Answer in spec.answers.
+                items:
+                  description: Question is about a create, an update, an action or
+                    a provisioner that was cut off.
+                  properties:
+                    address:
+                      description: The resource or the action.
+                      type: string
+                    blocks:
+                      description: The question has stopped a run. Others block nothing,
+                        such as that about a resource which may exist twice.
+                      type: boolean
+                    candidates:
+                      description: The import IDs of objects that the create may have
+                        made.
+                      items:
+                        type: string
+                      type: array
+                    id:
+                      description: The name of the question in an answer. No later
+                        question has the same.
+                      type: string
+                    text:
+                      description: What is asked, and what each answer does.
+                      type: string
+                  type: object
+                type: array
             type: object
         required:
         - spec

@@ -7,6 +7,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -75,15 +76,10 @@ func (f Facts) isDismissed(q cause.Object) bool {
 }
 
 func (f Facts) isAnswered(q cause.Object) bool {
-	switch {
-	case f.isDismissed(q):
+	if q.Kind == cause.HalfMade && f.wasUntainted(q.Address) {
 		return true
-	case q.Kind == cause.HalfMade:
-		return f.wasUntainted(q.Address)
-	case q.Kind == cause.LostSecret:
-		return f.hasEntry(q.Address, func(e journal.Entry) bool { return e.WithoutSecret })
 	}
-	return f.hasEntry(q.Address, func(e journal.Entry) bool { return e.ImportID != "" && cause.Mark(e.ImportID) != q.Answered })
+	return f.Journal != nil && question.IsAnswered(*f.Journal, q)
 }
 
 func (f Facts) wasUntainted(at string) bool {

@@ -1,7 +1,6 @@
 package next
 
 import (
-	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -41,9 +40,5 @@ func (f Facts) remedies(w Words) (parts []Part) {
 
 // isHeldUpBy reports whether the next apply would stop at the cut-off update of this resource again.
 func (f Facts) isHeldUpBy(address string) bool {
-	if f.Approvals == nil {
-		return false
-	}
-	update := f.Approvals.CutOff[address]
-	return update.HeldUp != "" && update.Wait != approval.GivenUp
+	return f.Approvals != nil && f.Approvals.CutOff[address].HoldsUp()
 }

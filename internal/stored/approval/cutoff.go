@@ -31,6 +31,9 @@ func (u Update) IsAnsweredBy(hash string) bool {
 	return u.HeldUp != "" && hash != "" && u.HeldUp != shortened(hash)
 }
 
+// HoldsUp reports whether the next apply would stop at the update again.
+func (u Update) HoldsUp() bool { return u.HeldUp != "" && u.Wait != GivenUp }
+
 // Doubt says why an [Update] stays on record although applies succeed.
 type Doubt string
 

@@ -1,0 +1,261 @@
+package launch
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/question"
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// Question is about a create, an update, an action or a provisioner that was cut off, and that only a person can settle.
+type Question struct {
+	// ID names the question in an [Answer]. No later question has the same ID.
+	ID string `json:"id"`
+	// Address is that of the resource or the action.
+	Address string `json:"address"`
+	// Text says what is asked, and what each answer does.
+	Text string `json:"text"`
+	// Candidates has the import IDs of objects that the create may have made.
+	Candidates []string `json:"candidates,omitempty"`
+	// Blocks is true if the question has stopped a run. The others block nothing, such as that about a resource which may
+	// have been created twice.
+	Blocks bool `json:"blocks,omitempty"`
+}
+
+// Answer settles a [Question], as captf state recover does. It holds once, and is without effect from then on.
+// Exactly one of Import and Dismiss is set.
+type Answer struct {
+	// Question is the ID of the question.
+	Question string `json:"question"`
+	// Import is the ID by which the next apply or destroy imports the object of a create.
+	Import string `json:"import,omitempty"`
+	// Dismiss forgets the question, because the object does not exist or is taken care of. It touches no object.
+	Dismiss bool `json:"dismiss,omitempty"`
+}
+
+// answerTo returns the answer to the question with this ID, or nil. An error says why the answer cannot be taken.
+func answerTo(q question.Question, id string, answers []Answer) (*Answer, error) {
+	given := slices.Compact(slices.DeleteFunc(slices.Clone(answers), func(a Answer) bool { return a.Question != id }))
+	switch {
+	case len(given) == 0:
+		return nil, nil
+	case len(given) > 1:
+		return nil, errors.New("the question has several answers")
+	case given[0].Dismiss == (given[0].Import != ""):
+		return nil, errors.New("it has to be either an import or a dismissal")
+	case !given[0].Dismiss && !q.IsCreate:
+		return nil, errors.New("an update or an action has no import")
+	}
+	return &given[0], nil
+}
+
+// askers returns the last two runs that could have stopped with a question. Each may be zero.
+func (o Observed) askers() (last, before Run) {
+	for _, r := range o.Runs {
+		recovers := r.Op == naming.Apply || r.Op == naming.Destroy || r.Op == naming.Recover
+		if (recovers && r.verdict() != Interrupted) || r.needsPerson() {
+			last, before = r, last
+		}
+	}
+	return last, before
+}
+
+// needsPerson reports whether the run has stopped because of what an earlier one has left.
+func (r Run) needsPerson() bool {
+	return r.Outcome != nil && r.Outcome.Reason == string(result.ReasonRecovery)
+}
+
+// failure returns the error of the run's result, or nil.
+func (r Run) failure() *result.Error {
+	res := r.result()
+	if res == nil {
+		return nil
+	}
+	return res.Error
+}
+
+// namesUnknown reports whether the run has named a create that may have left an object.
+func (r Run) namesUnknown() bool {
+	res := r.result()
+	return res != nil && res.Recovery != nil && res.Recovery.Unknown > 0
+}
+
+// mayHaveQuestions spares a quiet object the requests for its questions. They begin with a change that does not succeed,
+// which leaves the state without the hash of any inputs, and from then on the record keeps track of them.
+func (o Observed) mayHaveQuestions() bool {
+	hash := o.State.inputsHash()
+	last, _ := o.askers()
+	isUnseen := last.namesUnknown() && o.State.questions.Job != string(last.UID) // an older launcher has kept no record
+	return o.State.questions.Unsettled || hash == "" || hash == PartialInputs || isUnseen
+}
+
+// isAnswered reports whether a person has answered a question since the last attempt at what is desired.
+func (o Observed) isAnswered() bool {
+	last := newest(o.ofDesired())
+	return last != nil && o.State.questions.Answered && o.State.questions.Job == string(last.UID)
+}
+
+// gatherQuestions takes the answers of the spec, and finds the questions that remain.
+func (p *pass) gatherQuestions(ctx context.Context) error {
+	o := &p.seen
+	base := firstChunk(p.set, p.id)
+	if base == nil || o.State.Unclaimed || o.State.Unfilled || !o.mayHaveQuestions() {
+		o.questions = []Question{}
+		return nil
+	}
+	mayBeWritten := o.Lock.Verdict == lock.Alive || o.Lock.Verdict == lock.Foreign
+	if mayBeWritten || p.set.CheckLabels() != nil {
+		return nil
+	}
+	facts, record, err := p.readQuestions(ctx, o.State.questions)
+	if errors.Is(err, journal.ErrUnreadable) || errors.Is(err, approval.ErrUnreadable) {
+		return nil // the Job reports it
+	}
+	if err != nil {
+		return err
+	}
+	taken, err := p.takeAnswers(ctx, facts.Open(), &record)
+	if err == nil && taken {
+		facts, record, err = p.readQuestions(ctx, record)
+	}
+	if err != nil {
+		return err
+	}
+	last, _ := o.askers()
+	var text string
+	if record.Unsettled || record.Answered || last.namesUnknown() {
+		text = record.Encode()
+	}
+	if text != base.Annotations[question.Annotation] {
+		if err := p.read.RequireLive(); err != nil { // a watch may not show the Job that is writing the state
+			return err
+		}
+		// No Job may start before the IDs are used up, or an answer might fit that Job's question too.
+		if err := p.annotateState(ctx, map[string]string{question.Annotation: text}); err != nil {
+			return err
+		}
+	}
+	o.State.questions = record
+	o.questions = p.spec.shown(facts.Open(), record)
+	return nil
+}
+
+// readQuestions returns the facts, and what they make of the record.
+func (p *pass) readQuestions(ctx context.Context, record question.Record) (facts question.Facts, _ question.Record, err error) {
+	last, before := p.seen.askers()
+	facts = question.Facts{Error: last.failure(), Destroyed: p.seen.destroyed()}
+	facts.Journal, err = p.Clients.Journal(naming.Suffix(p.id)).Read(ctx)
+	if err != nil {
+		return facts, record, err
+	}
+	facts.Approvals, err = p.histories().Approvals(ctx, naming.Suffix(p.id))
+	if err != nil {
+		return facts, record, err
+	}
+	repeats := last.failure() != nil && before.failure() != nil && bytes.Equal(last.failure().Cause, before.failure().Cause)
+	return facts, record.Next(facts, string(last.UID), repeats), nil
+}
+
+// takeAnswers carries out the answers to open questions, and reports whether there were any.
+func (p *pass) takeAnswers(ctx context.Context, open []question.Question, record *question.Record) (taken bool, err error) {
+	for _, q := range open {
+		answer, _ := answerTo(q, record.IDs[q.Key], p.spec.Answers) // the status shows the error
+		if answer == nil {
+			continue
+		}
+		if err := p.read.RequireLive(); err != nil {
+			return taken, err
+		}
+		current, err := p.spec.isCurrent(ctx)
+		if !current { // the answer may have been withdrawn
+			return taken, err
+		}
+		if err := p.takeAnswer(ctx, q, *answer); err != nil {
+			return taken, fmt.Errorf("take the answer to question %s: %w", answer.Question, err)
+		}
+		p.log().Info("answer taken", "object", p.id.String(), "question", answer.Question, "dismissed", answer.Dismiss)
+		record.Use(q)
+		taken = true
+	}
+	return taken, nil
+}
+
+func (p *pass) takeAnswer(ctx context.Context, q question.Question, answer Answer) error {
+	suffix := naming.Suffix(p.id)
+	if !q.IsCreate {
+		return p.histories().DismissUpdates(ctx, suffix, []string{q.Address})
+	}
+	return p.Clients.Journal(suffix).Update(ctx, func(j *journal.Journal) error {
+		switch {
+		case !q.IsIn(*j): // somebody else has just answered
+		case answer.Dismiss:
+			j.Dismiss(func(e journal.Entry) bool { return e.Address == q.Address })
+		default:
+			j.SetImportID(q.Address, answer.Import)
+		}
+		return nil
+	})
+}
+
+// shown returns the questions as a status has them. The result is not nil.
+func (r resolved) shown(open []question.Question, record question.Record) []Question {
+	all := []Question{}
+	for _, q := range open {
+		id := record.IDs[q.Key]
+		if _, err := answerTo(q, id, r.Answers); err != nil {
+			q.Text = fmt.Sprintf("the answer is not taken, because %v; %s", err, q.Text)
+		}
+		address := r.withoutSecretKeys(q.Address)
+		all = append(all, Question{ID: id, Address: address, Text: result.Plain(strings.ReplaceAll(q.Text, q.Address, address)), Candidates: q.Candidates, Blocks: q.Blocks})
+	}
+	return all
+}
+
+// withoutSecretKeys shortens an address whose keys contain a value from a Secret. Unlike a result, a journal is not masked.
+func (r resolved) withoutSecretKeys(address string) string {
+	start, keys, hasKeys := strings.Cut(address, "[")
+	quoted, _ := json.Marshal(keys) // cannot fail for a string
+	if hasKeys && r.values.Secrets.In(quoted) {
+		return start + "[...]"
+	}
+	return address
+}
+
+// blocking returns the addresses of the questions that block.
+func (o Observed) blocking() (addresses []string) {
+	for _, q := range o.questions {
+		if q.Blocks {
+			addresses = append(addresses, q.Address)
+		}
+	}
+	return addresses
+}
+
+// whatToAnswer says what a person has to do after a run that [Run.needsPerson]. The run's own message has commands, and may
+// be cut in one of them.
+func (o Observed) whatToAnswer(r Run) string {
+	const named = 3
+	addresses := o.blocking()
+	if len(addresses) == 0 {
+		return "captf doctor and the job's log say what to do"
+	}
+	text := "answer the status's questions, each by its current ID: " + plural.Some(addresses, named)
+	if failure := r.failure(); failure != nil {
+		if stop := cause.Decode(failure.Cause); stop != nil && stop.NeedsPlan {
+			text += "; then withdraw the approval, to get a new plan"
+		}
+	}
+	return text
+}
