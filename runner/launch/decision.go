@@ -82,6 +82,7 @@ const (
 
 	ReasonRootUnknown          = "RootUnknown"
 	ReasonMisplacedState       = "MisplacedState"
+	ReasonSharedObjects        = "SharedObjects"
 	ReasonNamespaceTerminating = "NamespaceTerminating"
 
 	reasonOwnerChanged = "ObjectChanged"

@@ -14,10 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-const (
-	reasonSharedObjects              = "SharedObjects"
-	eventPreflight      event.Reason = "CheckBeforeRun"
-)
+const eventPreflight event.Reason = "CheckBeforeRun"
 
 // passesPreflight applies the checks of package preflight to the Job that [Launcher.Reconcile] is about to create. It
 // reports whether the Job may start. The search for a twin reads every state of the namespace, so it comes only after the
@@ -36,7 +33,7 @@ func (p *pass) passesPreflight(ctx context.Context, o Order) (bool, error) {
 	}
 	refusal, warnings := preflight.Check(run, facts)
 	if refusal != nil { // no other rule refuses a controller
-		p.decide(*refuse(reasonSharedObjects, "%s", refusal.Text))
+		p.decide(*refuse(ReasonSharedObjects, "%s", refusal.Text))
 		return false, nil
 	}
 	for _, w := range warnings {

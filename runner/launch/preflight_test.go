@@ -33,7 +33,7 @@ func TestDeletionLeavesTheObjectsOfARenamedStack(t *testing.T) {
 	m.must(err)
 
 	m.spec.Schedule.Deleting = true
-	if held := m.comesTo(reasonSharedObjects); held.Gone || !strings.Contains(held.Decision.Message, "policy Keep") {
+	if held := m.comesTo(ReasonSharedObjects); held.Gone || !strings.Contains(held.Decision.Message, "policy Keep") {
 		t.Errorf("the status is %+v", held)
 	}
 	m.must(secrets.Delete(t.Context(), renamed.Name, metav1.DeleteOptions{}))

@@ -101,9 +101,9 @@ func (o Observed) mayHaveQuestions() bool {
 	return o.State.questions.Unsettled || hash == "" || hash == PartialInputs || isUnseen
 }
 
-// isAnswered reports whether a person has answered a question since the last attempt at what is desired.
+// isAnswered reports whether a person has answered a question since what is desired has last failed.
 func (o Observed) isAnswered() bool {
-	last := newest(o.ofDesired())
+	last := o.lastFailure()
 	return last != nil && o.State.questions.Answered && o.State.questions.Job == string(last.UID)
 }
 
