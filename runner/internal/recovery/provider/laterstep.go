@@ -29,6 +29,9 @@ var azureRestart = LaterStep{
 	Advice: "the provider may have switched the machine off, and no apply starts it: check that it runs",
 }
 
+// awsRestartsFor has the arguments whose update ends with a start of the machine, even if that was off before.
+var awsRestartsFor = []string{"instance_type", "user_data", "user_data_base64", "capacity_reservation_specification"}
+
 const leftOff = "the provider has switched the machine off for the update, and no apply starts it: start it"
 
 const unfinishedRotation = "its rotation may be unfinished: check whether the temporary node pool is left"
@@ -43,9 +46,11 @@ var laterSteps = map[string]LaterStep{
 		Advice: "its blue/green deployment may be unfinished: check which database is in use and in the state, and whether a second one is left",
 	},
 	"aws_instance": {
-		restartsFor: []string{"instance_type", "user_data", "user_data_base64", "capacity_reservation_specification"},
-		setsPower:   func(u Update) bool { return u.Read["instance_type"] != u.Planned["instance_type"] }, // a resize ends with a start
-		Advice:      leftOff,
+		restartsFor: awsRestartsFor,
+		setsPower: func(u Update) bool {
+			return slices.ContainsFunc(differing(u.Read, u.Planned), func(name string) bool { return slices.Contains(awsRestartsFor, name) })
+		},
+		Advice: leftOff,
 	},
 	"aws_lambda_function": {
 		option: "publish", repeated: true,

@@ -39,7 +39,10 @@ func TestWhichUpdateMayLackALaterStep(t *testing.T) {
 		{google, "current_status=TERMINATED", "service_account.0.email=b metadata=b", true, true},
 		{google, "current_status=TERMINATED", "network_interface.0.subnetwork=b metadata=b", true, true},
 		{google, "current_status=TERMINATED network_interface.0.access_config.0.nat_ip=a", "network_interface.0.access_config.0.nat_ip= metadata=b", false, false},
-		{"aws_instance", "instance_state=stopped", "user_data=b tags.a=b", true, true},
+		{"aws_instance", "instance_state=stopped", "user_data=b tags.a=b", true, false},
+		{"aws_instance", "instance_state=stopped user_data_base64=a", "user_data_base64=b", true, false},
+		{"aws_instance", "instance_state=stopped", "capacity_reservation_specification.0.capacity_reservation_preference=none", true, false},
+		{"aws_instance", "instance_state=stopped capacity_reservation_specification.0.capacity_reservation_preference=none", "capacity_reservation_specification.0.capacity_reservation_preference=open", true, false},
 		{google, "current_status=TERMINATED", "machine_type=2", true, true},
 		{google, "current_status=RUNNING", "machine_type=2", false, false},
 		{google, "current_status=TERMINATED", "metadata=b", false, false},
@@ -72,5 +75,12 @@ func TestWhichUpdateMayLackALaterStep(t *testing.T) {
 				t.Errorf("%+v, planned again %t: got %t", tt, isPlanned, got)
 			}
 		}
+	}
+}
+
+func TestRestOfAnUpdateDoesNotStartAnAWSMachine(t *testing.T) {
+	u := provider.Update{Stored: pairs("user_data=a"), Read: pairs("user_data=b"), Planned: pairs("user_data=b monitoring=true"), IsPlanned: true}
+	if later, _ := provider.LaterStepOf("aws_instance", u.Planned); !later.MayBeMissing(u) {
+		t.Error("the new user_data has arrived, so nothing starts the machine")
 	}
 }
