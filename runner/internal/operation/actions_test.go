@@ -217,3 +217,16 @@ func TestDestroyStopsForAnActionThatADeleteHasTriggered(t *testing.T) {
 	})
 	s.run(naming.Destroy, result.ExitPerson, skipsAction)
 }
+
+func TestActionWhoseProviderHasDiedCountsAsCutOff(t *testing.T) {
+	eitherWay(t, "action", []string{shop}, func(t *testing.T, s *stack) {
+		s.keepAsking()
+		s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+			died := runtime.Event{Diagnostic: &tfjson.Diagnostic{Summary: "Plugin did not respond"}}
+			return slices.Concat(s.untilMigration(), migrate("action_errored"), []runtime.Event{died}), runtime.Exit{Code: 1}
+		}
+		s.apply(result.ExitFailed)
+		s.hash = ""
+		s.apply(result.ExitPerson, skipsAction)
+	})
+}

@@ -149,11 +149,16 @@ func (o Outcome) Unsaved() []runtime.Started {
 // Abandoned returns the changes that have failed only because their provider has died. The state has what it had before
 // them, as after a kill. Only the errors at the end of a command tell them from changes that failed a moment earlier.
 func (o Outcome) Abandoned() []runtime.Started {
-	brokeOff := func(d runtime.Diagnostic) bool { return plugin.BrokeOff(d.Summary) }
-	if o.Output == nil || !o.Concluded() || !slices.ContainsFunc(o.Output.Errors, brokeOff) {
+	if !o.LostProvider() {
 		return nil
 	}
 	return slices.DeleteFunc(o.Output.Unanswered(), func(c runtime.Started) bool { return !c.Failed })
+}
+
+// LostProvider reports whether the command has reached its own end, and says that a provider has not answered a call.
+func (o Outcome) LostProvider() bool {
+	brokeOff := func(d runtime.Diagnostic) bool { return plugin.BrokeOff(d.Summary) }
+	return o.Output != nil && o.Concluded() && slices.ContainsFunc(o.Output.Errors, brokeOff)
 }
 
 // Argv returns the arguments that c would get now.

@@ -48,9 +48,12 @@ func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if out.Output == nil {
 		return
 	}
-	actions := out.Actions.Progress()
+	var actions step.ActionProgress
+	if !out.LostProvider() { // otherwise an action that has failed may have been cut off
+		actions = out.Actions.Progress()
+	}
 	isReported := out.Failure != nil && stored && exitsAsFailed(out.Failure)
-	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded() && len(out.Abandoned()) == 0
+	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded()
 	w.record(ctx, func(r *approval.Ledger) {
 		if isReported {
 			noteReported(r, out.Failure)
