@@ -65,11 +65,16 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 // since the plan, and any other error as it is.
 func (a Approval) orStale(err error) error {
 	f, failed := errors.AsType[*failure.Error](err)
-	if !failed || (a.Await == 0 && !a.KeepDiff) {
+	showsPlan := a.Await > 0 || a.KeepDiff
+	if !failed || (!showsPlan && !a.plansFirst) {
 		return err
 	}
 	if !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
 		return err
+	}
+	if !showsPlan {
+		return &failure.Error{Kind: result.KindInterrupted, Step: f.Step,
+			Err: errors.New("someone has written the state while the run was checking a Helm release: repeat this command")}
 	}
 	return &failure.Error{Kind: result.KindPlanChanged, Step: f.Step,
 		Err: errors.New("someone has written the state since the plan was made: nothing was changed; plan again")}

@@ -154,3 +154,9 @@ func TestOnlyACutOffUpgradeMakesAnApplyPlanFirst(t *testing.T) {
 	s.apply(0)
 	s.wantStep(step.Plan, false)
 }
+
+func TestStalePlanThatNobodyHasAskedForNeedsOnlyARepeat(t *testing.T) {
+	s := newUnapprovedHelmStack(t)
+	s.failStep(step.Apply, "Saved plan is stale")
+	s.apply(result.ExitRetry, "repeat this command")
+}
