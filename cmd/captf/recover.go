@@ -164,7 +164,7 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	case e.Status == journal.Planned:
 		return "not seen to begin"
 	case e.Status != journal.Created && e.Provisioning:
-		return "its provisioner was cut off: --import has it replaced; if the state has it, taint it, or --dismiss to keep it"
+		return "its provisioner was cut off, or its action has failed: --import has it replaced; if the state has it, taint it, or --dismiss to keep it"
 	case e.Status != journal.Created:
 		return "if one exists that the state lacks, --import it, or delete it if an apply has made another; else --dismiss"
 	case e.ID == "" && e.ImportID == "":

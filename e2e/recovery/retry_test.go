@@ -226,7 +226,7 @@ resource "terraform_data" "b" {
 
 	harness.Overwrite(t, script, "touch "+s.Files+"/ended")
 	o := s.Must(t, 0, "apply", s.nextJob(t, shippedFlags...)...)
-	if !harness.Exists(s.Files+"/ended") || !strings.Contains(o.Stderr, "run again when an apply replaces them") {
+	if !harness.Exists(s.Files+"/ended") || !strings.Contains(o.Stderr, "runs again when an apply replaces them") {
 		t.Errorf("want that the provisioner runs again, and that the run says so\n%s", o)
 	}
 	s.wantConverged(t, 1)

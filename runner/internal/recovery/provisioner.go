@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
 // unprovisioned is an object that Terraform has saved as complete while its provisioners were running, at a checkpoint
@@ -18,14 +19,15 @@ type unprovisioned struct {
 	lock string // of its run
 }
 
-const provisionersOpen = "its provisioners have not ended"
+// provisionersOpen names actions too, because the journal has one mark for both.
+const provisionersOpen = "a provisioner or an action of it has not succeeded"
 
 // judge returns the outcome for the object, which has these arguments in the state. isUntouched is true if nobody can
 // have written the state since the object's run has died.
 func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted bool) outcome {
 	if !isUntouched && !isTainted {
 		return question(halfMade, provisionersOpen+" in that run, and somebody may have finished or replaced the object since: "+
-			"to replace it and run them again, run the command taint with exec")
+			"to replace it and run that again, run "+failure.TaintCommand(u.address))
 	}
 	made := provenObject{found: true, tainted: true, undeletable: undeletable(address.Type(u.address), provisionersOpen, stored)}
 	if made.undeletable != "" {
@@ -59,6 +61,6 @@ func (r *Recovery) taintUnprovisioned(ctx context.Context, state tfstate.File) (
 	if err := r.edit(ctx, func(doc *tfstate.Document) { doc.Taint(tainted) }); err != nil {
 		return state, err
 	}
-	r.Steps.Console.Warn("the provisioners of these were cut off, and run again when an apply replaces them", "resources", strings.Join(slices.Sorted(maps.Keys(tainted)), ", "))
+	r.Steps.Console.Warn("a provisioner or an action of these has not succeeded, and runs again when an apply replaces them", "resources", strings.Join(slices.Sorted(maps.Keys(tainted)), ", "))
 	return r.Pull(ctx) // a push picks its own serial
 }

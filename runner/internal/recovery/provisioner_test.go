@@ -38,13 +38,13 @@ func (s *stack) checkpointed(arguments ...string) {
 	s.kill()
 }
 
-const mayBeFinished = "(?s)somebody may have finished or replaced.*--dismiss aws_instance.a"
+const mayBeFinished = "(?s)somebody may have finished or replaced.*exec STACK -- taint aws_instance.a`.*--dismiss aws_instance.a"
 
 func TestObjectWhoseProvisionerWasCutOffIsTainted(t *testing.T) {
 	withStack(t, "by the run that releases the lock", func(s *stack) {
 		s.checkpointed()
 		s.afterUnlock("dead", lock.Released)
-		s.want(goesOn, "a=new tainted", "provisioners of these were cut off, and run again")
+		s.want(goesOn, "a=new tainted", "of these has not succeeded, and runs again")
 		if len(s.stored.data) > 0 {
 			s.t.Error("a journal is left")
 		}
@@ -52,7 +52,7 @@ func TestObjectWhoseProvisionerWasCutOffIsTainted(t *testing.T) {
 	withStack(t, "and not replaced if it is protected", func(s *stack) {
 		s.checkpointed("deletion_protection", "true")
 		s.afterUnlock("dead", lock.Released)
-		s.want(asks, "a=new tainted", "deletion_protection is true")
+		s.want(asks, "a=new tainted", "a provisioner or an action of it has not succeeded.*deletion_protection is true")
 		s.afterUnlock("", "")
 		s.want(asks, "a=new tainted", "deletion_protection is true")
 	})

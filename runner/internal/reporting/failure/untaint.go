@@ -6,3 +6,8 @@ import "github.com/captf/captf-runner/internal/text/shell"
 func UntaintCommand(at string) string {
 	return "`captf launch exec STACK -- untaint " + shell.Quote(at) + "`"
 }
+
+// TaintCommand returns the command with which a person has an object replaced.
+func TaintCommand(at string) string {
+	return "`captf launch exec STACK -- taint " + shell.Quote(at) + "`"
+}
