@@ -118,7 +118,7 @@ func (r *Ledger) derive(hash string) string {
 }
 
 // Begin uses an approval, which takes the place of the last one. It gives up the updates that have held up an apply,
-// because the reviewer has seen them named in the plan.
+// because each plan that is made after an update was cut off names that update to its reviewer.
 func (r *Ledger) Begin(a Apply) {
 	if len(r.Used) >= maxUsed {
 		r.Generation++

@@ -136,7 +136,8 @@ func (l *lookout) examineUpdate(ctx context.Context, s *openStep, changed []stri
 	return nil
 }
 
-// hasNewApproval reports whether the run applies only what a person approves after the update has held up an apply.
+// hasNewApproval reports whether the update has held up an apply, and the run has another approval or asks for one. A
+// hash does not show when its plan was made, so that may have been before the stop.
 func (l *lookout) hasNewApproval(at string) bool {
 	update := l.Resumption.CutOff()[at]
 	return update.IsAnsweredBy(l.ExpectPlan) || (update.HeldUp != "" && l.AwaitsApproval)
