@@ -21,6 +21,9 @@ type Update struct {
 	// HeldUp is set once the update has stopped an apply or outlasted its wait, and was not given up for that. It has the
 	// first digits of that apply's approval, or [noApproval].
 	HeldUp string `json:"heldUp,omitempty"`
+	// RanOnce is true if what has failed is not an update, but the create of an object that runs once, such as a Job.
+	// It is tainted, so the next apply would run it again.
+	RanOnce bool `json:"ranOnce,omitempty"`
 }
 
 // noApproval is the value of [Update.HeldUp] for an apply without an approval.
@@ -100,6 +103,9 @@ func (r *Ledger) NoteHeldUp(at, hash string) {
 	update.HeldUp = cmp.Or(shortened(hash), update.HeldUp, noApproval)
 	r.put(at, update)
 }
+
+// NoteRanOnce puts the failed create of an object that runs once on record.
+func (r *Ledger) NoteRanOnce(at string) { r.put(at, Update{Stage: Failed, RanOnce: true}) }
 
 // NoteReported notes that a run has ended with the failure of the update at this address, if there is one.
 func (r *Ledger) NoteReported(at string) {

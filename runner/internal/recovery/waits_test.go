@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -64,6 +66,23 @@ func (s *stack) asJob(cutOff cutOffCreate, condition string) *block {
 	return b
 }
 
+func (s *stack) alsoConfigure(more func(*Recovery)) {
+	first := s.configure
+	s.configure = func(r *Recovery) {
+		first(r)
+		more(r)
+	}
+}
+
+// keepLedger lets the runs share a record of approvals.
+func (s *stack) keepLedger() {
+	ledger := &memoryStore{}
+	s.alsoConfigure(func(r *Recovery) {
+		r.Resumption.Record = ledger
+		s.must(r.Resumption.Open(s.t.Context(), false, false))
+	})
+}
+
 func TestJobIsAwaited(t *testing.T) {
 	afterKillAndStop(t, func(t *testing.T, cutOff cutOffCreate, untouched string) {
 		scenarios{
@@ -74,11 +93,32 @@ func TestJobIsAwaited(t *testing.T) {
 				s.asJob(cutOff, "unavailable").arguments["spec.0.image"], s.killed.Inputs = "fixed", "other"
 			}},
 		}.check(t)
-		withStack(t, "it fails", func(s *stack) {
-			s.asJob(cutOff, "Failed")
-			s.kill()
-			s.want(asks, "a=1 tainted", "")
-		})
+		for answer, tt := range map[string]struct {
+			objects string
+			give    func(*stack, *Recovery)
+		}{
+			"nobody can answer": {"a=1 tainted", func(_ *stack, r *Recovery) { r.Waits.KeepAsking = false }},
+			"an approval":       {"a=1 tainted", func(_ *stack, r *Recovery) { r.Waits.ExpectPlan = "p3:1" }},
+			"a question":        {"a=1 tainted", func(_ *stack, r *Recovery) { r.Waits.AwaitsApproval = true }},
+			"a destroy":         {"a=1 tainted", func(_ *stack, r *Recovery) { r.Waits.Op = naming.Destroy }},
+			"an untaint":        {"a=1", func(s *stack, _ *Recovery) { s.state = stateOf(""); s.save("kubernetes_job.a", "1", "") }},
+			"a dismissal": {"a=1 tainted", func(s *stack, r *Recovery) {
+				s.must(r.Resumption.EditCutOff(s.t.Context(), func(l *approval.Ledger) { l.Dismiss("kubernetes_job.a") }))
+			}},
+		} {
+			withStack(t, "it fails until "+answer, func(s *stack) {
+				s.asJob(cutOff, "Failed")
+				s.keepLedger()
+				s.kill()
+				for range 3 {
+					if res := s.want(asks, "a=1 tainted", ""); !strings.Contains(res.Error.Tail, "--dismiss kubernetes_job.a") {
+						s.t.Errorf("the error lacks a way on: %s", res.Error.Tail)
+					}
+				}
+				s.alsoConfigure(func(r *Recovery) { tt.give(s, r) })
+				s.want(goesOn, tt.objects, "")
+			})
+		}
 	})
 	withStack(t, "only the provider's error is known", func(s *stack) {
 		s.asJob((*stack).stopped, "unreadable")

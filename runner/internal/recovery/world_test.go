@@ -141,7 +141,7 @@ func (w *world) call(op naming.Op, do func(*Recovery) error) (*result.Result, st
 	r.Parts = Parts{Dir: w.dir, Root: w.root, Backend: backend.Opaque{}, Steps: steps, Runtime: w, Locks: locking.New(backend.Opaque{}, steps, "")}
 	r.Recorder = &recorder.Recorder{Steps: steps, NoReceipts: true, Journal: &journal.Handle{Store: &w.stored}}
 	r.Resumption = &resume.Tracker{Root: w.root, Steps: steps}
-	r.Waits = &wait.Waiter{Dir: w.dir, Steps: steps, Runtime: w, Recorder: r.Recorder, Resumption: r.Resumption, Op: op, KeepAsking: true}
+	r.Waits = &wait.Waiter{Dir: w.dir, Steps: steps, Runtime: w, Recorder: r.Recorder, Resumption: r.Resumption, Op: op, KeepAsking: true, Command: r.Command}
 	r.Saver = rescue.New(steps, r.Locks, w.dir, rescue.Places{})
 	if w.adjust != nil {
 		w.adjust(r)

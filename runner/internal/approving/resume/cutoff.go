@@ -39,6 +39,9 @@ func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
 
 // EditCutOff stores an edit of the cut-off updates and actions. It makes no request if that changes nothing.
 func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) error {
+	if t.Record == nil {
+		return nil
+	}
 	edited := t.record.Clone()
 	edit(&edited)
 	if maps.Equal(edited.CutOff, t.record.CutOff) && slices.Equal(edited.Actions, t.record.Actions) {

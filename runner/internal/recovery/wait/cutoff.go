@@ -25,6 +25,9 @@ func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
 		return nil
 	}
 	w.warnOfUnsent()
+	if err := w.stopForRanOnce(ctx); err != nil {
+		return err
+	}
 	if err := w.reportFailedUpdates(ctx, run); err != nil {
 		return err
 	}

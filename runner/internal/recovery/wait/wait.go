@@ -9,7 +9,7 @@
 //  4. A doubt stays on record (doubts.go), and plans and applies name it (warnings.go).
 //
 // The package also stops a run for what an earlier one has left and no plan shows: a failed update that nobody was told
-// of (unreported.go), and an action that was cut off (actions.go).
+// of (unreported.go), an action that was cut off (actions.go), and a failed Job that an apply would run again (ranonce.go).
 package wait
 
 import (

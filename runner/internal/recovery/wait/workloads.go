@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -144,11 +145,15 @@ func (w *Waiter) FailWorkload(at string) {
 }
 
 // RecordFailedCreates notes in the approval's progress that the creates of the failed workloads have failed. Call it
-// before their objects enter the state, so that no resumed apply replaces such an object without a new approval.
+// before their objects enter the state, so that no resumed apply replaces such an object without a new approval, and
+// no repeat runs a Job again.
 func (w *Waiter) RecordFailedCreates(ctx context.Context) error {
 	for _, load := range w.failedWorkloads() {
 		if err := w.Resumption.FailCreate(ctx, load.Address); err != nil {
 			return err
+		}
+		if w.KeepAsking && w.isQuestion(load) {
+			w.record(ctx, func(r *approval.Ledger) { r.NoteRanOnce(load.Address) })
 		}
 	}
 	return nil
@@ -212,7 +217,6 @@ func (w *Waiter) WorkloadFailure() error {
 	if w.Op != naming.Apply {
 		return nil
 	}
-	resumes := w.resumesApply()
 	f := failure.New(result.ReasonProvider, step.Recover, nil)
 	f.Cause.NeedsPlan = true
 	next := "correct the cause, plan again, and approve that plan"
@@ -221,17 +225,16 @@ func (w *Waiter) WorkloadFailure() error {
 	}
 	var names []string
 	for _, load := range w.failedWorkloads() {
-		wouldRunAgain := load.wait.RunsOnce && load.action == plan.Create
-		if !resumes && !wouldRunAgain && load.action == plan.Create {
+		if !w.resumesApply() && !w.isQuestion(load) && load.action == plan.Create {
 			continue
 		}
 		names = append(names, load.Address+" ("+load.status.Text+")")
 		f.Resources = append(f.Resources, result.ErrorResource{Address: load.Address, Summary: load.status.Text})
 		kind := cause.Stuck
-		if wouldRunAgain && (!resumes || !load.timedOut) {
+		if w.isQuestion(load) {
 			kind = cause.RanOnce
 			f.Reason = result.ReasonRecovery
-			next = "check what the " + load.wait.Kind + " has done: the apply of a new plan runs it again, unless you first run " + failure.UntaintCommand(load.Address)
+			next = w.answersAbout(load.Address)
 		}
 		f.Cause.Objects = append(f.Cause.Objects, cause.Object{Kind: kind, Address: load.Address})
 	}
