@@ -1,7 +1,9 @@
 package operation
 
 import (
+	"context"
 	"errors"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -79,4 +81,67 @@ func TestFailureIsNotReportedByARunThatHasLostItsState(t *testing.T) {
 	if record, _ := s.record(); !record.CutOff[deployment].Unreported {
 		t.Errorf("the record has %+v", record.CutOff)
 	}
+}
+
+// target gives the runs a target that leaves all changes out of their plans, and lets their applies change nothing.
+func (s *stack) target() {
+	pending, earlier := s.Pending, s.adjust
+	s.hash = ""
+	s.adjust = func(o *Operation) {
+		if earlier != nil {
+			earlier(o)
+		}
+		o.Steps.Args.Targets = []string{unrelated}
+		o.Runtime = targeted{s, pending}
+	}
+}
+
+type targeted struct {
+	*stack
+	pending []string
+}
+
+func (t targeted) Run(ctx context.Context, c step.Command) (step.Outcome, error) {
+	defer func() { t.Pending = t.pending }()
+	if strings.Contains(strings.Join(t.Steps.Argv(c), " "), "-target") {
+		t.Pending = nil
+	}
+	return t.Runtime.Run(ctx, c)
+}
+
+func TestPlanWithTargetsDoesNotShowThatAnUpdateHasGone(t *testing.T) {
+	inBubble(t, "it is planned again", func(t *testing.T) {
+		s := newStack(t, "kubernetes", deployment)
+		s.killPod(replay.Update(deployment, "apply_start", "apply_errored")...)
+		s.target()
+		s.apply(0)
+		if record, _ := s.record(); !record.CutOff[deployment].Unreported {
+			t.Errorf("the record has %+v", record.CutOff)
+		}
+	})
+	inBubble(t, "it has gone", func(t *testing.T) {
+		s := newStack(t, "kubernetes", deployment)
+		s.killPod(replay.Update(deployment, "apply_start", "apply_errored")...)
+		s.Arrive(deployment)
+		s.target()
+		s.apply(result.ExitFailed, unreported)
+	})
+}
+
+func TestPlanWithTargetsDoesNotShowThatAnActionIsSkipped(t *testing.T) {
+	inBubble(t, "it is planned again", func(t *testing.T) {
+		s := newStack(t, "action", shop)
+		s.killPod(s.untilMigration()[:2]...)
+		s.target()
+		s.apply(0)
+		if record, _ := s.record(); len(record.Actions) != 1 {
+			t.Errorf("the record has %+v", record.Actions)
+		}
+	})
+	inBubble(t, "it is skipped", func(t *testing.T) {
+		s := newStack(t, "action", shop)
+		s.killPod(s.untilMigration()...)
+		s.target()
+		s.apply(result.ExitPerson, skipsAction)
+	})
 }

@@ -32,7 +32,8 @@ func (w *Waiter) stopForActions(ctx context.Context, run step.RunFunc) error {
 	if len(skipped) == 0 || w.willBeRefused() {
 		return nil
 	}
-	_, err := w.preview(ctx, run, func(e runtime.Event, _ *runtime.Output) {
+	hasAll := func(*runtime.Output) bool { return len(skipped) == 0 }
+	err := w.preview(ctx, run, hasAll, func(e runtime.Event, _ *runtime.Output) {
 		if e.Type == step.PlannedAction {
 			skipped = slices.DeleteFunc(skipped, func(a approval.Action) bool { return a == approval.Action(e.Invocation) })
 		}

@@ -24,14 +24,13 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 	if w.Op != naming.Apply || len(failed) == 0 || w.willBeRefused() {
 		return nil
 	}
-	out, err := w.preview(ctx, run)
-	if err != nil {
+	err := w.preview(ctx, run, func(out *runtime.Output) bool {
+		changed := changedBy(out.Planned)
+		failed = slices.DeleteFunc(failed, func(at string) bool { return slices.Contains(changed, at) })
+		return len(failed) == 0
+	})
+	if err != nil || len(failed) == 0 {
 		return err
-	}
-	changed := changedBy(out.Output.Planned)
-	failed = slices.DeleteFunc(failed, func(at string) bool { return slices.Contains(changed, at) })
-	if len(failed) == 0 {
-		return nil
 	}
 	f := failure.New(result.ReasonProvider, step.Recover, fmt.Errorf("no resource was changed, because the update of %s has failed in an earlier run "+
 		"that did not live to report it, and the plan no longer shows that update: check the object, because the next apply goes on", console.Some(failed)))
@@ -78,15 +77,30 @@ func noteReported(r *approval.Ledger, f *failure.Error) {
 	}
 }
 
-// preview makes the plan that the run is about to carry out, and applies nothing.
-func (w *Waiter) preview(ctx context.Context, run step.RunFunc, watch ...func(runtime.Event, *runtime.Output)) (step.Outcome, error) {
+// preview makes the plan that the run is about to carry out, and applies nothing. hasAll reports whether a plan has all
+// that the caller looks for. If not, the run's targets may be the cause, so a plan without them follows.
+func (w *Waiter) preview(ctx context.Context, run step.RunFunc, hasAll func(*runtime.Output) bool, watch ...func(runtime.Event, *runtime.Output)) error {
 	defer os.Remove(w.Dir.Plan())
-	args := func(a runtime.Args) []string {
-		if w.Resumption.Resumes(w.ExpectPlan) {
-			a.Replace = nil // some replacements may have been made
+	planFor := func(targets []string) (step.Outcome, error) {
+		args := func(a runtime.Args) []string {
+			if w.Resumption.Resumes(w.ExpectPlan) {
+				a.Replace = nil // some replacements may have been made
+			}
+			a.Targets = targets
+			a.PlanDestroy = w.Op == naming.Destroy
+			return a.Plan(w.Dir.Plan(), true)
 		}
-		a.PlanDestroy = w.Op == naming.Destroy
-		return a.Plan(w.Dir.Plan(), true)
+		return run(ctx, step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true, Watch: watch})
 	}
-	return run(ctx, step.Command{Name: step.ImportPlan, Args: args, Locks: true, Quiet: true, Watch: watch})
+	targets := w.Steps.Args.Targets
+	out, err := planFor(targets)
+	if err != nil || hasAll(out.Output) || len(targets) == 0 {
+		return err
+	}
+	out, err = planFor(nil)
+	if err != nil {
+		return withAdvice(err, "this plan had no targets, because it has to show what an earlier run has left unfinished: `"+w.Command()+" --dismiss ADDRESS` gives that up")
+	}
+	hasAll(out.Output)
+	return nil
 }
