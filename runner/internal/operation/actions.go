@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -68,4 +69,18 @@ func orCutOff(stop *runtime.Stop, c step.Command, err error) error {
 	f.Tail = text + "\n" + cmp.Or(f.Tail, f.Err.Error())
 	f.Err = fmt.Errorf("%w; %s", f.Err, text)
 	return f
+}
+
+// judgeKillForAction lets an apply end as interrupted, although the runner's kill for an open action has cost the state
+// some creates. The next run recovers those from the journal, as after the kill of a pod.
+func (o *Operation) judgeKillForAction(out step.Outcome) {
+	f := out.Failure
+	wasKilledForAction := f != nil && f.Kind == result.KindInterrupted && out.Exit.Killed && out.Actions.Progress().Guards()
+	if !wasKilledForAction || !o.Steps.Report.LeaveToJournal() {
+		return
+	}
+	const text = "the runtime was killed so that no change follows an open action, and neither the state nor a journal has its last creates"
+	f.Kind, f.Reason = result.KindStep, result.ReasonStateWrite
+	f.Tail = text + "\n" + f.Tail
+	f.Err = fmt.Errorf("%w; %s", f.Err, text)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"syscall"
 	"testing"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -14,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/replay"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -229,4 +231,36 @@ func TestActionWhoseProviderHasDiedCountsAsCutOff(t *testing.T) {
 		s.hash = ""
 		s.apply(result.ExitPerson, skipsAction)
 	})
+}
+
+func TestKillForAnActionIsAnInterruptionIfTheJournalHasTheCreates(t *testing.T) {
+	for name, tt := range map[string]struct {
+		hasJournal bool
+		trigger    string
+		code       int
+		reason     result.Reason
+	}{
+		"with a journal":     {true, "BeforeUpdate", result.ExitRetry, ""},
+		"without one":        {false, "BeforeUpdate", result.ExitPerson, result.ReasonStateWrite},
+		"for another reason": {true, "AfterUpdate", result.ExitPerson, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStack(t, "action", shop)
+			if !tt.hasJournal {
+				s.adjust = func(o *Operation) { o.Recorder.Journal = nil }
+			}
+			created, action := replay.Update("shop_thing.a", "apply_complete"), migrate(step.PlannedAction, "action_start")
+			created[0].Hook.Action = plan.Create
+			for i := range action {
+				action[i].Invocation.Event = tt.trigger
+			}
+			s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+				s.Steps.Stop.Request(errors.New("terminated"))
+				return append(created, action...), runtime.Exit{Code: 137, Signal: syscall.SIGKILL, Asked: true, Killed: true}
+			}
+			if out := s.apply(tt.code, migration); out.Error.Reason != tt.reason || out.Unsaved == nil || (out.Journal != "") != tt.hasJournal {
+				t.Errorf("the result has %+v, %+v and the journal %q", out.Error, out.Unsaved, out.Journal)
+			}
+		})
+	}
 }

@@ -25,6 +25,7 @@ func (o *Operation) apply(ctx context.Context, c step.Command) (step.Outcome, er
 		return out, err
 	}
 	if o.Steps.Stop.Cause() != nil {
+		o.judgeKillForAction(out)
 		o.reportCutOffUpgrades(ctx, out.Output)
 		return out, err
 	}

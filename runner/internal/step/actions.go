@@ -2,6 +2,7 @@ package step
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/captf/captf-runner/runner/runtime"
@@ -94,6 +95,11 @@ type ActionProgress struct {
 	Failed, Ended []runtime.Invocation
 	// HasMore is true if a resource has changed, and an action has not ended.
 	HasMore bool
+}
+
+// Guards reports whether an action is open that has to end before the change of its resource.
+func (p ActionProgress) Guards() bool {
+	return slices.ContainsFunc(p.Open, func(i runtime.Invocation) bool { return strings.HasPrefix(i.Event, "Before") })
 }
 
 // Progress returns what is known now. a may be nil.

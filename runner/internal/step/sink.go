@@ -1,7 +1,6 @@
 package step
 
 import (
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -87,8 +86,7 @@ func (s *sink) NeedsPause(sofar *runtime.Output) bool {
 
 // Guarding reports whether an action is open that has to end before the change of its resource, such as a last backup.
 func (s *sink) Guarding(sofar *runtime.Output) bool {
-	precedesChange := func(i runtime.Invocation) bool { return strings.HasPrefix(i.Event, "Before") }
-	return s.NeedsPause(sofar) && slices.ContainsFunc(s.actions.Progress().Open, precedesChange)
+	return s.NeedsPause(sofar) && s.actions.Progress().Guards()
 }
 
 // EndingPause is called at the end of a stop's pause, while the providers are still paused.

@@ -140,6 +140,18 @@ func (r *Report) Lock(l result.Lock) {
 // State records where the run's state is.
 func (r *Report) State(s result.State) { r.locked(func() { r.doc.State = &s }) }
 
+// LeaveToJournal takes back the loss of a state that the runtime has never written, if the journal has its creates. It
+// reports whether that state stays lost.
+func (r *Report) LeaveToJournal() (isLost bool) {
+	r.locked(func() {
+		isLost = r.doc.State != nil && *r.doc.State == result.State{Saved: result.SavedLost}
+		if isLost && r.doc.Journal != "" {
+			r.doc.State, isLost = nil, false
+		}
+	})
+	return isLost
+}
+
 // Earlier records what is still unsaved of earlier runs.
 func (r *Report) Earlier(e Earlier) { r.locked(func() { r.earlier = e }) }
 
