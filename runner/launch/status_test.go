@@ -3,10 +3,13 @@
 package launch
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -117,6 +120,23 @@ func TestMissingStateInADeletedNamespace(t *testing.T) {
 				t.Errorf("Gone is %t, and ApplyStarted %t", status.Gone, status.ApplyStarted)
 			}
 		})
+	}
+}
+
+// createTimesOut is a client whose creates get no answer.
+type createTimesOut struct{ Leases }
+
+func (createTimesOut) Create(context.Context, *coordinationv1.Lease, metav1.CreateOptions) (*coordinationv1.Lease, error) {
+	return nil, context.DeadlineExceeded
+}
+
+func TestObjectStaysWhileItsNamespaceMayBeDeleted(t *testing.T) {
+	m := manage(t)
+	m.spec.Schedule = Schedule{Deleting: true, ApplyStarted: true}
+	m.launcher.Clients.Leases = createTimesOut{m.launcher.Clients.Leases}
+	status, err := m.launcher.Reconcile(t.Context(), m.spec)
+	if status.Gone || !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("Gone is %t, and the error %v", status.Gone, err)
 	}
 }
 
