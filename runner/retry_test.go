@@ -228,3 +228,15 @@ func TestRunThatReleasesStaleLocksKeepsAsking(t *testing.T) {
 		}
 	}
 }
+
+func TestRunThatEndsWithAFailureHasReportedIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := filetest.Tree(t, map[string]string{"src/main.tf": "terraform {\n  backend \"consul\" {}\n}\n# It may have an action_trigger.\n"})
+		for _, seed := range tellingSeeds {
+			j := runJob(t, dir, seed, "", -1)
+			if j.runPod(); strings.Contains(j.log.String(), "no resource was changed") {
+				t.Errorf("seed %d: the next run stops for the same failure:\n%s", seed, &j.log)
+			}
+		}
+	})
+}

@@ -92,6 +92,7 @@ func (s *setup) tidyUp(ctx context.Context, err error) {
 	}
 	s.operation.CloseHandover(ctx)
 	s.backUpAfter(ctx, err)
+	s.waits.Close(ctx) // while it is still this run's turn
 	if s.plain.turn != nil {
 		s.plain.turn.Leave(ctx)
 	}

@@ -65,6 +65,8 @@ type stack struct {
 	// first, if not nil, is a step that each run takes before its recovery.
 	first func(*Operation, context.Context) error
 	last  *Operation // of the latest run
+	// diesAtEnd is true if each run is killed once its operation has returned.
+	diesAtEnd bool
 
 	backend backend.Backend
 	program []string // runs the commands that are not replayed
@@ -154,6 +156,9 @@ func (s *stack) run(op naming.Op, code int, texts ...string) outcome {
 	}
 	if err == nil {
 		err = o.Run(s.t.Context())
+	}
+	if !s.diesAtEnd {
+		o.Waits.Close(s.t.Context())
 	}
 	err = s.Steps.Report.End(err, "", "")
 	res, unwritten := s.Steps.Report.Finish()

@@ -145,3 +145,16 @@ func TestPlanWithTargetsDoesNotShowThatAnActionIsSkipped(t *testing.T) {
 		s.apply(result.ExitPerson, skipsAction)
 	})
 }
+
+func TestFailureIsNotReportedByARunThatIsKilledWhileItTidiesUp(t *testing.T) {
+	eitherWay(t, "kubernetes", []string{deployment, dependent}, func(t *testing.T, s *stack) {
+		s.diesAtEnd = true
+		s.fail(deployment)
+		s.Arrive(deployment)
+		s.apply(result.ExitFailed, unreported)
+		s.diesAtEnd = false
+		s.apply(result.ExitFailed, unreported)
+		s.hash = ""
+		s.apply(0)
+	})
+}

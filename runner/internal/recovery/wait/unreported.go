@@ -37,12 +37,12 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 	for _, at := range failed {
 		f.Resources = append(f.Resources, result.ErrorResource{Address: at, Summary: "its update has failed in an earlier run"})
 	}
-	w.record(ctx, func(r *approval.Ledger) { noteReported(r, f) })
+	w.reported.resources = f.Resources
 	return f
 }
 
-// NoteEnd takes off the record what the end of a command that changes resources has settled. stored is true if the
-// backend has the last state that the command wrote.
+// NoteEnd takes off the record what the end of a command that changes resources has settled. After a failure it leaves
+// that to [Waiter.Close]. stored is true if the backend has the last state that the command wrote.
 func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if out.Output == nil {
 		return
@@ -51,16 +51,34 @@ func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if !out.LostProvider() { // otherwise an action that has failed may have been cut off
 		actions = out.Actions.Progress()
 	}
-	isReported := out.Failure != nil && stored && exitsAsFailed(out.Failure)
 	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded()
+	var skipped []runtime.Invocation // by the runtime's own choice
+	if wasUndisturbed {
+		skipped = actions.Due
+	}
+	settled := resume.StoredActions(skipped, actions.Failed)
+	switch {
+	case out.Failure != nil && stored && exitsAsFailed(out.Failure):
+		w.reported = failures{resources: out.Failure.Resources, actions: settled}
+	case out.Failure == nil && wasUndisturbed:
+		w.record(ctx, func(r *approval.Ledger) { r.DropActions(settled) })
+	}
+}
+
+// failures has what the error of a run reports.
+type failures struct {
+	resources []result.ErrorResource
+	actions   []approval.Action
+}
+
+// Close records that the run has ended with its failure. Call it as late as possible, because the retry of a run that
+// is killed afterwards does not report that failure again.
+func (w *Waiter) Close(ctx context.Context) {
 	w.record(ctx, func(r *approval.Ledger) {
-		if isReported {
-			noteReported(r, out.Failure)
-			r.DropActions(resume.StoredActions(actions.Failed))
+		for _, failed := range w.reported.resources {
+			r.NoteReported(failed.Address)
 		}
-		if wasUndisturbed && (isReported || out.Failure == nil) { // the runtime itself has chosen to skip these
-			r.DropActions(resume.StoredActions(actions.Due, actions.Failed))
-		}
+		r.DropActions(w.reported.actions)
 	})
 }
 
@@ -69,12 +87,6 @@ func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 func exitsAsFailed(f *failure.Error) bool {
 	ending := result.Result{Error: &result.Error{Kind: f.Kind, Reason: f.Reason}}
 	return ending.ExitCode() == result.ExitFailed
-}
-
-func noteReported(r *approval.Ledger, f *failure.Error) {
-	for _, failed := range f.Resources {
-		r.NoteReported(failed.Address)
-	}
 }
 
 // preview makes the plan that the run is about to carry out, and applies nothing. hasAll reports whether a plan has all

@@ -51,6 +51,7 @@ type Waiter struct {
 
 	resumed   map[string]resume.Step // the open steps of the plan that this run resumes, by address
 	workloads map[string]*workload   // that this run has waited for, by address
+	reported  failures
 }
 
 func (w *Waiter) resumesApply() bool {
