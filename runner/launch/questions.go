@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/question"
@@ -55,8 +57,8 @@ func answerTo(q question.Question, id string, answers []Answer) (*Answer, error)
 		return nil, errors.New("the question has several answers")
 	case given[0].Dismiss == (given[0].Import != ""):
 		return nil, errors.New("it has to be either an import or a dismissal")
-	case !given[0].Dismiss && !q.IsCreate:
-		return nil, errors.New("an update or an action has no import")
+	case !given[0].Dismiss && !q.TakesImport:
+		return nil, errors.New("this question has no import")
 	}
 	return &given[0], nil
 }
@@ -164,8 +166,25 @@ func (p *pass) readQuestions(ctx context.Context, record question.Record) (facts
 	if err != nil {
 		return facts, record, err
 	}
+	if len(facts.Journal.Runs)+len(facts.Approvals.CutOff) > 0 {
+		facts.State = p.parseState()
+	}
 	repeats := last.failure() != nil && before.failure() != nil && bytes.Equal(last.failure().Cause, before.failure().Cause)
 	return facts, record.Next(facts, string(last.UID), repeats), nil
+}
+
+// parseState returns the zero value for a state that cannot be read.
+func (p *pass) parseState() tfstate.File {
+	content, err := p.set.Source(false).Open()
+	if err != nil {
+		return tfstate.File{}
+	}
+	data, err := io.ReadAll(content)
+	if err != nil {
+		return tfstate.File{}
+	}
+	file, _ := tfstate.Parse(data)
+	return file
 }
 
 // takeAnswers carries out the answers to open questions, and reports whether there were any.

@@ -207,3 +207,30 @@ func TestQuestionThatBlocksNothing(t *testing.T) {
 		t.Errorf("a quiet object has the questions %+v, and the requests\n%s", left, calls)
 	}
 }
+
+func TestImportThatIsNotOffered(t *testing.T) {
+	for name, tt := range map[string]struct {
+		entry        journal.Entry
+		end          jobtest.End
+		reason, says string
+	}{
+		"created again": {journal.Entry{Address: "a.r0", Status: journal.Unknown}, reports(`"recovery":{"unknown":1}`), ReasonDone, "a second object"},
+		"no import":     {mayExist, asks(`{"kind":"question","address":"a.b","noImport":true}`), ReasonBackingOff, "cannot import"},
+		"half-made":     {journal.Entry{Address: "a.r0", Status: journal.Started}, asks(`{"kind":"half-made","address":"a.r0"}`), ReasonBackingOff, "once it works"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := manage(t)
+			m.journals(tt.entry)
+			m.run(naming.Apply, tt.end)
+			q := m.question(tt.reason)
+			if !strings.Contains(q.Text, tt.says) || strings.Contains(q.Text, "import it") {
+				t.Errorf("the question is %+v", q)
+			}
+			m.spec.Answers = []Answer{{Question: q.ID, Import: "i-1"}}
+			q = m.question(tt.reason)
+			if entries, _ := m.stored(); entries[0].ImportID != "" || !strings.Contains(q.Text, "is not taken") {
+				t.Errorf("the question is %+v, and the journal has %+v", q, entries)
+			}
+		})
+	}
+}

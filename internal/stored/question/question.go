@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/advice"
@@ -20,6 +21,8 @@ import (
 type Facts struct {
 	Journal   journal.Journal
 	Approvals approval.Ledger
+	// State has no instances if it cannot be read.
+	State tfstate.File
 	// Error is that of the last run which could have asked. It may be nil.
 	Error *result.Error
 	// Destroyed is true if the state is destroyed, so that an object in the journal keeps the stack from going.
@@ -35,6 +38,8 @@ type Question struct {
 	Blocks        bool
 	// IsCreate is true for a question from the journal. The others are about an update or an action, and have no import.
 	IsCreate bool
+	// TakesImport is true if an import is among the answers that Text offers.
+	TakesImport bool
 }
 
 // maxOpen keeps a status and a [Record] small.
@@ -139,11 +144,28 @@ func (f Facts) aboutCreates() (open []Question) {
 		case f.Destroyed:
 			blocks = e.ID+e.ImportID != ""
 		}
-		if blocks || needsPerson {
-			open = append(open, Question{Key: createKey(all[at]), Address: at, Text: words(q, f.why(at)), Candidates: q.Candidates, Blocks: blocks, IsCreate: true})
+		if !blocks && !needsPerson {
+			continue
 		}
+		asked := Question{Key: createKey(all[at]), Address: at, Blocks: blocks, IsCreate: true}
+		if q.Kind == cause.Question && f.isOccupied(e.Entry) {
+			asked.Text = "the state has an object for " + at + ", and an earlier create may have left a second object" + advice.Aside(f.why(at)) +
+				"; if there is one that the state lacks, delete it; then dismiss the question"
+		} else {
+			asked.Text = words(q, f.why(at))
+			asked.TakesImport = q.Kind != cause.HalfMade && !q.NoImport
+		}
+		asked.Candidates = q.Candidates
+		open = append(open, asked)
 	}
 	return open
+}
+
+// isOccupied reports whether the state has no room for an import of the entry's object.
+func (f Facts) isOccupied(e journal.Entry) bool {
+	id, occupied := f.State.Current(e.Address)
+	replacesStored := e.Replaces && id == e.OldID
+	return occupied && !replacesStored
 }
 
 // guess returns the question about an entry as far as the journal shows it.
