@@ -273,7 +273,7 @@ func (o Observed) whatToAnswer(r Run) string {
 	text := "answer the status's questions, each by its current ID: " + plural.Some(addresses, named)
 	if failure := r.failure(); failure != nil {
 		if stop := cause.Decode(failure.Cause); stop != nil && stop.NeedsPlan {
-			text += "; then withdraw the approval, to get a new plan"
+			text += "; then withdraw any approval, to get a new plan"
 		}
 	}
 	return text

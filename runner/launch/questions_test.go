@@ -234,3 +234,24 @@ func TestImportThatIsNotOffered(t *testing.T) {
 		})
 	}
 }
+
+func TestQuestionAboutAJobThatRunsOnce(t *testing.T) {
+	m := manage(t)
+	m.records(approval.Ledger{CutOff: map[string]approval.Update{"a.r0": {Stage: approval.Failed, RanOnce: true}}})
+	m.run(naming.Apply, asks(`{"kind":"ran-once","address":"a.r0"}`))
+	if all := m.comesTo(ReasonBackingOff).Questions; len(all) > 0 {
+		t.Errorf("an untainted Job has the questions %+v", all)
+	}
+
+	m.kubelet.Tainted = true
+	m.must(m.kubelet.WriteState(t.Context(), m.serial+1, ""))
+	q := m.question(ReasonBackingOff)
+	if !q.Blocks || !strings.Contains(q.Text, "to have it run again, dismiss it") {
+		t.Errorf("the question is %+v", q)
+	}
+	m.spec.Answers = []Answer{{Question: q.ID, Dismiss: true}}
+	m.comesTo(ReasonDue)
+	if _, record := m.stored(); record.Has("a.r0") {
+		t.Errorf("left is %+v", record)
+	}
+}

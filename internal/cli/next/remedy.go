@@ -18,7 +18,12 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		case cause.Stuck:
 			parts = append(parts, say("Correct what keeps "+o.Address+" from becoming ready, unless that has been done."))
 		case cause.RanOnce:
-			parts = append(parts, f.untaint(w, "Check what "+o.Address+" has done. The next apply runs it again, unless you keep it as it is", o.Address).as(Choice))
+			keep := "Check what " + o.Address + " has done. The next apply runs it again, unless you keep it as it is"
+			if f.awaitsDismissal(o.Address) {
+				parts = append(parts, say("Check what "+o.Address+" has done. To have it run again, dismiss it:", dismiss).as(Choice))
+				keep = "Or keep it as it is"
+			}
+			parts = append(parts, f.untaint(w, keep, o.Address).as(Choice))
 		case cause.Unconfirmed:
 			parts = append(parts, say("Check that "+o.Address+" works"+advice.Aside(f.reasonFor(o))+"."))
 		case cause.Unsent:
@@ -36,6 +41,11 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		parts = append(parts, say("The log names the other objects:", w.logOf(f.Latest())).as(Look))
 	}
 	return parts
+}
+
+// awaitsDismissal reports whether a failed Job stops each repeat. An approved apply needs a new plan instead.
+func (f Facts) awaitsDismissal(address string) bool {
+	return f.Approvals != nil && f.Approvals.CutOff[address].RanOnce && f.approved(f.repeated()) == ""
 }
 
 // isHeldUpBy reports whether the next apply would stop at the cut-off update of this resource again.

@@ -197,6 +197,13 @@ func TestStep(t *testing.T) {
 				f.Jobs["first"].Command.Flags = []relaunch.Flag{{Name: "replace", Value: "a.b"}}
 			}, history.Plan, []string{"twice"}, "launch apply",
 		},
+		"a failed Job without an approval": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.RanOnce, Address: "a.b"})
+				f.Run.Approved, f.Retry.Approved, f.Retry.Cause.NeedsPlan = "", "", true
+				f.Approvals.NoteRanOnce("a.b")
+			}, history.Plan, []string{"--dismiss a.b", "-- untaint a.b"}, "The next apply runs it again",
+		},
 		"a later apply": {func(f *Facts) { f.Overtaken = "the-job" }, history.Plan, []string{"the-job"}, "launch apply"},
 	} {
 		f := evicted()

@@ -36,7 +36,7 @@ type Question struct {
 	Address, Text string
 	Candidates    []string
 	Blocks        bool
-	// IsCreate is true for a question from the journal. The others are about an update or an action, and have no import.
+	// IsCreate is true for a question from the journal. The others are from the record of approvals.
 	IsCreate bool
 	// TakesImport is true if an import is among the answers that Text offers.
 	TakesImport bool
@@ -47,7 +47,7 @@ const maxOpen = 100
 
 // Open returns the first questions, beginning with those that block.
 func (f Facts) Open() []Question {
-	all := slices.Concat(f.aboutCreates(), f.aboutUpdates(), f.aboutActions())
+	all := slices.Concat(f.aboutCreates(), f.aboutUpdates(), f.aboutRanOnce(), f.aboutActions())
 	blocking := slices.DeleteFunc(slices.Clone(all), func(q Question) bool { return !q.Blocks })
 	all = append(blocking, slices.DeleteFunc(all, func(q Question) bool { return q.Blocks })...)
 	return all[:min(len(all), maxOpen)]
@@ -120,7 +120,8 @@ func isAboutCreate(o cause.Object) bool {
 func (f Facts) stopHasAnswer() bool {
 	objects, _ := f.stoppedBy()
 	return slices.ContainsFunc(objects, func(o cause.Object) bool {
-		return (isAboutCreate(o) && IsAnswered(f.Journal, o)) || (o.Kind == cause.Action && !f.Approvals.Has(o.Address))
+		isInLedger := o.Kind == cause.Action || o.Kind == cause.RanOnce
+		return (isAboutCreate(o) && IsAnswered(f.Journal, o)) || (isInLedger && !f.Approvals.Has(o.Address))
 	})
 }
 
@@ -203,8 +204,27 @@ func (f Facts) aboutUpdates() (open []Question) {
 	return open
 }
 
-func (f Facts) aboutActions() (open []Question) {
+// aboutRanOnce asks about the failed Jobs that an apply would run again.
+func (f Facts) aboutRanOnce() (open []Question) {
+	for _, at := range f.Approvals.Updates(func(u approval.Update) bool { return u.RanOnce && !u.InDoubt() }) {
+		if f.State.Instances != nil && !f.State.Tainted(at) {
+			continue
+		}
+		text := advice.Describe(cause.Object{Kind: cause.RanOnce, Address: at}) + advice.Aside(f.why(at))
+		open = append(open, Question{
+			Key: updateKey(at, f.Approvals.CutOff[at]), Address: at, Blocks: f.mayHaveStoppedAt(at),
+			Text: text + "; check what it has done; to have it run again, dismiss it; to keep it, untaint it with captf launch exec",
+		})
+	}
+	return open
+}
+
+func (f Facts) mayHaveStoppedAt(address string) bool {
 	objects, complete := f.stoppedBy()
+	return !complete || slices.ContainsFunc(objects, func(o cause.Object) bool { return o.Address == address })
+}
+
+func (f Facts) aboutActions() (open []Question) {
 	for _, a := range f.Approvals.Actions {
 		if slices.ContainsFunc(open, func(q Question) bool { return q.Address == a.Action }) {
 			continue
@@ -213,7 +233,7 @@ func (f Facts) aboutActions() (open []Question) {
 		open = append(open, Question{
 			Key: actionKey(a.Action, f.Approvals.Actions), Address: a.Action,
 			Text:   advice.Describe(about) + "; check what it has done, finish it by hand, and dismiss it",
-			Blocks: !complete || slices.ContainsFunc(objects, func(o cause.Object) bool { return o.Address == a.Action }),
+			Blocks: f.mayHaveStoppedAt(a.Action),
 		})
 	}
 	return open

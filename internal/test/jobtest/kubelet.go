@@ -35,6 +35,8 @@ type Kubelet struct {
 	Node string
 	// Resources is the number of resources in the states that it writes.
 	Resources int
+	// Tainted is true if those resources are tainted.
+	Tainted bool
 }
 
 // End is how a Job ends.
@@ -175,8 +177,12 @@ func (k Kubelet) endJob(ctx context.Context, job *batchv1.Job, e End) error {
 // WriteState writes the state as the backend does, and leaves its lock free.
 func (k Kubelet) WriteState(ctx context.Context, serial int, outputs string) error {
 	resources := make([]string, k.Resources)
+	var status string
+	if k.Tainted {
+		status = `"status":"tainted",`
+	}
 	for i := range resources {
-		resources[i] = fmt.Sprintf(`{"mode":"managed","type":"a","name":"r%d","instances":[{"attributes":{"id":%q}}]}`, i, naming.Suffix(k.Object)) // no two stacks share an object
+		resources[i] = fmt.Sprintf(`{"mode":"managed","type":"a","name":"r%d","instances":[{%s"attributes":{"id":%q}}]}`, i, status, naming.Suffix(k.Object)) // no two stacks share an object
 	}
 	var data bytes.Buffer
 	z := gzip.NewWriter(&data)
