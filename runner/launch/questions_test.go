@@ -255,3 +255,36 @@ func TestQuestionAboutAJobThatRunsOnce(t *testing.T) {
 		t.Errorf("left is %+v", record)
 	}
 }
+
+func TestAnswerDuringARetry(t *testing.T) {
+	for name, tt := range map[string]struct {
+		learns func(*journal.Entry)
+		ends   jobtest.End
+		reason string
+	}{
+		"the object exists":    {func(e *journal.Entry) { e.Status = journal.Created }, aboutCreate, ReasonBackingOff},
+		"its ID is known":      {func(e *journal.Entry) { e.ID = "i-1" }, aboutCreate, ReasonBackingOff},
+		"another candidate":    {func(*journal.Entry) {}, asks(`{"kind":"question","address":"a.b","candidates":["i-1","i-3"]}`), ReasonBackingOff},
+		"nothing is new":       {func(*journal.Entry) {}, aboutCreate, ReasonDue},
+		"it has found nothing": {func(*journal.Entry) {}, jobtest.Failed, ReasonDue},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := manage(t)
+			m.journals(mayExist)
+			m.run(naming.Apply, aboutCreate)
+			first := m.question(ReasonBackingOff)
+			m.ahead = 90 * time.Second
+			retry := m.starts(naming.Apply)
+			m.ahead = 0
+			m.spec.Answers = []Answer{{Question: first.ID, Dismiss: true}}
+			m.must(m.launcher.Clients.Journal(naming.Suffix(m.object.id)).Update(t.Context(), func(j *journal.Journal) error {
+				tt.learns(&j.Runs[0].Entries[0])
+				return nil
+			}))
+			m.end(retry, tt.ends)
+			if all := m.comesTo(tt.reason).Questions; tt.reason == ReasonBackingOff && (len(all) != 1 || all[0].ID == first.ID) {
+				t.Errorf("after %s the questions are %+v", first.ID, all)
+			}
+		})
+	}
+}

@@ -40,6 +40,8 @@ type Question struct {
 	IsCreate bool
 	// TakesImport is true if an import is among the answers that Text offers.
 	TakesImport bool
+	// findings has a digest of each thing that is known about the object, and that an answer may depend on.
+	findings []string
 }
 
 // maxOpen keeps a status and a [Record] small.
@@ -157,9 +159,20 @@ func (f Facts) aboutCreates() (open []Question) {
 			asked.TakesImport = q.Kind != cause.HalfMade && !q.NoImport
 		}
 		asked.Candidates = q.Candidates
+		asked.findings = f.findings(all[at], q.Candidates)
 		open = append(open, asked)
 	}
 	return open
+}
+
+func (f Facts) findings(entries []entry, candidates []string) (all []string) {
+	for _, e := range entries {
+		all = append(all, digest(e.run, string(e.Status), cause.Mark(e.ID), fmt.Sprint(f.isOccupied(e.Entry))))
+	}
+	for _, id := range candidates {
+		all = append(all, digest(id))
+	}
+	return all
 }
 
 // isOccupied reports whether the state has no room for an import of the entry's object.

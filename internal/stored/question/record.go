@@ -3,6 +3,7 @@ package question
 import (
 	"crypto/rand"
 	"encoding/json"
+	"slices"
 	"strings"
 )
 
@@ -14,6 +15,9 @@ const Annotation = "captf.io/questions"
 type Record struct {
 	// IDs has them by [Question.Key].
 	IDs map[string]string `json:"ids,omitempty"`
+	// Findings has, by key, what was known when the question got its ID. Anything new gives it another ID, because whoever
+	// has answered has not seen that.
+	Findings map[string][]string `json:"findings,omitempty"`
 	// Unsettled is true if anything is on record that is a question, or may become one.
 	Unsettled bool `json:"unsettled,omitempty"`
 	// Job is the UID of the last Job that could have asked.
@@ -41,7 +45,7 @@ func (r Record) Encode() string {
 // one before it. What only seems to be an answer then ends no further backoff.
 func (r Record) Next(f Facts, job string, repeats bool) Record {
 	keys := f.keys()
-	next := Record{IDs: map[string]string{}, Unsettled: len(keys) > 0, Job: job}
+	next := Record{IDs: map[string]string{}, Findings: map[string][]string{}, Unsettled: len(keys) > 0, Job: job}
 	if r.Job == job {
 		next.Answered = r.Answered
 	} else {
@@ -51,12 +55,15 @@ func (r Record) Next(f Facts, job string, repeats bool) Record {
 		switch {
 		case keys[key]:
 			next.IDs[key] = id
+			next.Findings[key] = r.Findings[key]
 		case r.Job == job || f.stops(): // any other Job may have settled it by itself
 			next.Answered = true
 		}
 	}
 	for _, q := range f.Open() {
-		if next.IDs[q.Key] == "" {
+		hasNews := slices.ContainsFunc(q.findings, func(found string) bool { return !slices.Contains(r.Findings[q.Key], found) })
+		if next.IDs[q.Key] == "" || hasNews {
+			next.Findings[q.Key] = q.findings
 			next.IDs[q.Key] = "q-" + strings.ToLower(rand.Text()[:10])
 		}
 	}
