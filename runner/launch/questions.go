@@ -262,8 +262,19 @@ func (o Observed) blocking() (addresses []string) {
 	return addresses
 }
 
-// whatToAnswer says what a person has to do after a run that [Run.needsPerson]. The run's own message has commands, and may
-// be cut in one of them.
+// whyStopped returns the message of a run that [Run.needsPerson]. It ends before the first command if the questions take
+// the place of the commands, or if one of those may be cut.
+func (o Observed) whyStopped(r Run) string {
+	message := r.Outcome.Message
+	start, _, hasCommand := strings.Cut(message, "`")
+	isCut := strings.Contains(message, "… [cut]")
+	if hasCommand && (isCut || len(o.blocking()) > 0) {
+		return start + "…"
+	}
+	return message
+}
+
+// whatToAnswer says what a person has to do after a run that [Run.needsPerson].
 func (o Observed) whatToAnswer(r Run) string {
 	const named = 3
 	addresses := o.blocking()

@@ -73,7 +73,7 @@ func TestDismissalHoldsOnce(t *testing.T) {
 		says   string
 	}{
 		"a create":        {creates(mayExist), aboutCreate, "look for its object"},
-		"an older runner": {creates(mayExist), stopsAs(`step","reason":"recovery`), "look for its object"},
+		"an older runner": {creates(mayExist), stopsAs(`step","resources":[{"address":"a.b"}],"reason":"recovery`), "look for its object"},
 		"a lost secret":   {creates(journal.Entry{Address: "a.b", Status: journal.Created, LostSecret: "key"}), asks(`{"kind":"lost-secret","address":"a.b","attribute":"key"}`), "cannot read its key"},
 		"a provisioner":   {creates(journal.Entry{Address: "a.b", Status: journal.Started, Provisioning: true}), asks(`{"kind":"half-made","address":"a.b"}`), "the state has the object"},
 		"an update": {
@@ -286,5 +286,24 @@ func TestAnswerDuringARetry(t *testing.T) {
 				t.Errorf("after %s the questions are %+v", first.ID, all)
 			}
 		})
+	}
+}
+
+func TestStopAboutNoObject(t *testing.T) {
+	m := manage(t)
+	m.journals(mayExist)
+	m.run(naming.Apply, stopsAs(`step","tail":"give this run the same --rescue-dir","reason":"recovery`))
+	if q := m.question(ReasonBackingOff); q.Blocks {
+		t.Errorf("the question is %+v", q)
+	}
+	m.shows(ConditionReady, "False AnswerNeeded: give this run the same --rescue-dir")
+}
+
+func TestReadyHasTheMessageButNoCutCommand(t *testing.T) {
+	m := manage(t)
+	m.run(naming.Apply, stopsAs(`step","tail":"the release is locked; run `+"`helm rollback "+strings.Repeat("x", 2000)+`","reason":"recovery`))
+	message := m.comesTo(ReasonBackingOff).Conditions[0].Message
+	if !strings.Contains(message, "the release is locked") || strings.Contains(message, "helm") {
+		t.Errorf("Ready says %s", message)
 	}
 }

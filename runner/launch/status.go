@@ -172,12 +172,12 @@ func pending(kind string, status metav1.ConditionStatus, o Observed, d Decision)
 	if r != nil && d.Action != Cleanup {
 		cause := fmt.Sprintf("job %s: %s: %s", r.Name, r.Outcome.Reason, r.Outcome.Message)
 		if r.needsPerson() {
-			cause = "job " + r.Name + " has stopped for a person"
+			cause = "job " + r.Name + " has stopped for a person: " + o.whyStopped(*r)
 		}
 		isBackingOff := d.Reason == ReasonBackingOff // its countdown would change the status, and so cause another pass
 		switch {
 		case isBackingOff && r.needsPerson():
-			return newCondition(kind, status, ReasonNeedsAnswer, cause+": "+o.whatToAnswer(*r))
+			return newCondition(kind, status, ReasonNeedsAnswer, cause+"; "+o.whatToAnswer(*r))
 		case isBackingOff:
 			return newCondition(kind, status, ReasonFailed, cause)
 		}

@@ -96,7 +96,7 @@ func (f Facts) stoppedBy() (objects []cause.Object, complete bool) {
 	}
 	stop := cause.Decode(f.Error.Cause)
 	if stop == nil {
-		return nil, false
+		return nil, len(f.Error.Resources) == 0 // a stop that names no resource is about something else
 	}
 	return stop.Objects, stop.More == 0
 }
