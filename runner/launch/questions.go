@@ -2,6 +2,7 @@ package launch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -236,7 +237,7 @@ func (r resolved) shown(open []question.Question, record question.Record) []Ques
 		if _, err := answerTo(q, id, r.Answers); err != nil {
 			q.Text = fmt.Sprintf("the answer is not taken, because %v; %s", err, q.Text)
 		}
-		address := r.withoutSecretKeys(q.Address)
+		address := r.withoutSecretKeys(cmp.Or(record.Masked[q.Key], q.Address))
 		all = append(all, Question{ID: id, Address: address, Text: result.Plain(strings.ReplaceAll(q.Text, q.Address, address)), Candidates: q.Candidates, Blocks: q.Blocks})
 	}
 	return all

@@ -5,6 +5,7 @@ package launch
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/redact"
 )
 
 // asks is the end of a run that has stopped for this object of a cause.
@@ -305,5 +307,42 @@ func TestReadyHasTheMessageButNoCutCommand(t *testing.T) {
 	message := m.comesTo(ReasonBackingOff).Conditions[0].Message
 	if !strings.Contains(message, "the release is locked") || strings.Contains(message, "helm") {
 		t.Errorf("Ready says %s", message)
+	}
+}
+
+func TestQuestionAboutAMaskedAddress(t *testing.T) {
+	const masked = `a.b["` + redact.Placeholder + `"]`
+	quoted, _ := json.Marshal(masked)
+	stop := asks(`{"kind":"question","address":` + string(quoted) + `,"candidates":["i-1"]}`)
+	for name, others := range map[string][]journal.Entry{
+		"alone":            nil,
+		"beside a sibling": {{Address: `a.b["bob"]`, Status: journal.Created}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := manage(t)
+			m.journals(journal.Entry{Address: `a.b["alice"]`, Status: journal.Unknown})
+			m.must(m.launcher.Clients.Journal(naming.Suffix(m.object.id)).Update(t.Context(), func(j *journal.Journal) error {
+				j.Runs[0].Entries = append(j.Runs[0].Entries, others...)
+				return nil
+			}))
+			m.run(naming.Apply, stop)
+			status := m.comesTo(ReasonBackingOff)
+			q := status.Questions[0]
+			if q.Address != masked || !q.Blocks || len(q.Candidates) != 1-len(others) {
+				t.Errorf("the question is %+v", q)
+			}
+			m.ahead = 90 * time.Second
+			m.run(naming.Apply, jobtest.Failed) // it names no address
+			m.ahead = 0
+			later := m.comesTo(ReasonBackingOff)
+			if text := fmt.Sprint(status.Questions, status.Conditions, later.Questions, later.Conditions); strings.Contains(text, "alice") {
+				t.Errorf("the status has %s", text)
+			}
+			m.spec.Answers = []Answer{{Question: q.ID, Dismiss: true}}
+			m.comesTo(ReasonDue)
+			if entries, _ := m.stored(); !slices.Equal(entries, others) {
+				t.Errorf("the journal has %+v", entries)
+			}
+		})
 	}
 }

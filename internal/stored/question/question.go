@@ -103,11 +103,12 @@ func (f Facts) stoppedBy() (objects []cause.Object, complete bool) {
 
 // why returns the last run's own words about an address, if it has any.
 func (f Facts) why(address string) string {
-	if !f.stops() {
+	name, isShared := f.nameOf(address)
+	if !f.stops() || isShared {
 		return ""
 	}
 	for _, r := range f.Error.Resources {
-		if r.Address == address {
+		if r.Address == name {
 			return r.Summary
 		}
 	}
@@ -122,6 +123,13 @@ func isAboutCreate(o cause.Object) bool {
 func (f Facts) stopHasAnswer() bool {
 	objects, _ := f.stoppedBy()
 	return slices.ContainsFunc(objects, func(o cause.Object) bool {
+		addresses := f.addressesOf(o.Address)
+		if len(addresses) > 1 { // nothing tells which of them the run has meant
+			return false
+		}
+		if len(addresses) == 1 {
+			o.Address = addresses[0]
+		}
 		isInLedger := o.Kind == cause.Action || o.Kind == cause.RanOnce
 		return (isAboutCreate(o) && IsAnswered(f.Journal, o)) || (isInLedger && !f.Approvals.Has(o.Address))
 	})
@@ -136,11 +144,17 @@ func (f Facts) aboutCreates() (open []Question) {
 		mayExist := slices.ContainsFunc(all[at], func(e entry) bool { return e.Status == journal.Unknown && !e.StateOnly() })
 		needsPerson := mayExist || q.Kind != cause.Question
 		var blocks bool
-		switch i := slices.IndexFunc(objects, func(o cause.Object) bool { return o.Address == at && isAboutCreate(o) }); {
-		case i >= 0 && IsAnswered(f.Journal, objects[i]):
-			continue
+		name, isShared := f.nameOf(at)
+		switch i := slices.IndexFunc(objects, func(o cause.Object) bool { return o.Address == name && isAboutCreate(o) }); {
 		case i >= 0:
-			q.Object, blocks = objects[i], true
+			if !isShared { // otherwise the candidates may be those of another address
+				q.Object = objects[i]
+				q.Address = at
+			}
+			if IsAnswered(f.Journal, q.Object) {
+				continue
+			}
+			blocks = true
 		case !complete: // the runner is older, or had more questions than its result has room for
 			isUnaccounted := q.Exists && !e.StateOnly() && e.ImportID == ""
 			blocks = needsPerson || isUnaccounted || f.why(at) != ""
@@ -234,7 +248,8 @@ func (f Facts) aboutRanOnce() (open []Question) {
 
 func (f Facts) mayHaveStoppedAt(address string) bool {
 	objects, complete := f.stoppedBy()
-	return !complete || slices.ContainsFunc(objects, func(o cause.Object) bool { return o.Address == address })
+	name, _ := f.nameOf(address)
+	return !complete || slices.ContainsFunc(objects, func(o cause.Object) bool { return o.Address == name })
 }
 
 func (f Facts) aboutActions() (open []Question) {

@@ -18,6 +18,8 @@ type Record struct {
 	// Findings has, by key, what was known when the question got its ID. Anything new gives it another ID, because whoever
 	// has answered has not seen that.
 	Findings map[string][]string `json:"findings,omitempty"`
+	// Masked has, by key, the address as a run has masked it. It outlasts the result of that run.
+	Masked map[string]string `json:"masked,omitempty"`
 	// Unsettled is true if anything is on record that is a question, or may become one.
 	Unsettled bool `json:"unsettled,omitempty"`
 	// Job is the UID of the last Job that could have asked.
@@ -45,11 +47,16 @@ func (r Record) Encode() string {
 // one before it. What only seems to be an answer then ends no further backoff.
 func (r Record) Next(f Facts, job string, repeats bool) Record {
 	keys := f.keys()
-	next := Record{IDs: map[string]string{}, Findings: map[string][]string{}, Unsettled: len(keys) > 0, Job: job}
+	next := Record{IDs: map[string]string{}, Findings: map[string][]string{}, Masked: map[string]string{}, Unsettled: len(keys) > 0, Job: job}
 	if r.Job == job {
 		next.Answered = r.Answered
 	} else {
 		next.Answered = !repeats && f.stopHasAnswer() // a person was quicker than the controller
+	}
+	for key, name := range r.Masked {
+		if keys[key] {
+			next.Masked[key] = name
+		}
 	}
 	for key, id := range r.IDs {
 		switch {
@@ -61,6 +68,9 @@ func (r Record) Next(f Facts, job string, repeats bool) Record {
 		}
 	}
 	for _, q := range f.Open() {
+		if name, _ := f.nameOf(q.Address); name != q.Address {
+			next.Masked[q.Key] = name
+		}
 		hasNews := slices.ContainsFunc(q.findings, func(found string) bool { return !slices.Contains(r.Findings[q.Key], found) })
 		if next.IDs[q.Key] == "" || hasNews {
 			next.Findings[q.Key] = q.findings
