@@ -223,6 +223,7 @@ func (p *pass) status(ctx context.Context) Status {
 	if p.nextStep.applied && p.seen.Desired.Op == naming.Fetch { // a fetch may keep failing
 		s.Conditions = append(s.Conditions, readyOnceApplied(p.seen))
 	}
+	p.spec.noteStrayAnswers(s)
 	if len(p.seen.blocking()) > 0 { // no watch sees an answer by captf
 		s.After = sooner(s.After, answerAfter)
 	}

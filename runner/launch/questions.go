@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
@@ -241,6 +243,22 @@ func (r resolved) shown(open []question.Question, record question.Record) []Ques
 		all = append(all, Question{ID: id, Address: address, Text: result.Plain(strings.ReplaceAll(q.Text, q.Address, address)), Candidates: q.Candidates, Blocks: q.Blocks})
 	}
 	return all
+}
+
+// noteStrayAnswers adds to Ready the answers that name none of the open questions. Without any, an answer has done its work.
+func (r resolved) noteStrayAnswers(s Status) {
+	const named = 3
+	var stray []string
+	for _, a := range slices.Backward(r.Answers) { // the used ones tend to come first
+		if !slices.ContainsFunc(s.Questions, func(q Question) bool { return q.ID == a.Question }) {
+			stray = append(stray, a.Question)
+		}
+	}
+	ready := meta.FindStatusCondition(s.Conditions, ConditionReady)
+	if ready != nil && len(s.Questions) > 0 && len(stray) > 0 {
+		message := "these answers are used, outdated or mistyped, and name no open question: " + plural.Some(stray, named)
+		*ready = newCondition(ConditionReady, ready.Status, ready.Reason, ready.Message+"; "+message)
+	}
 }
 
 // withoutSecretKeys shortens an address whose keys contain a value from a Secret. Unlike a result, a journal is not masked.

@@ -346,3 +346,12 @@ func TestQuestionAboutAMaskedAddress(t *testing.T) {
 		})
 	}
 }
+
+func TestAnswerToNoQuestionIsNamed(t *testing.T) {
+	m := manage(t)
+	m.journals(mayExist)
+	m.run(naming.Apply, aboutCreate)
+	m.spec.Answers = []Answer{{Question: "q-typo", Dismiss: true}}
+	m.question(ReasonBackingOff)
+	m.shows(ConditionReady, "False AnswerNeeded: name no open question: q-typo")
+}
