@@ -355,3 +355,12 @@ func TestAnswerToNoQuestionIsNamed(t *testing.T) {
 	m.question(ReasonBackingOff)
 	m.shows(ConditionReady, "False AnswerNeeded: name no open question: q-typo")
 }
+
+func TestCandidatesMayBeCut(t *testing.T) {
+	m := manage(t)
+	m.journals(mayExist)
+	m.run(naming.Apply, aboutCreate)
+	if q := m.question(ReasonBackingOff); !strings.Contains(q.Text, "log may have more candidates") {
+		t.Errorf("the question is %+v", q)
+	}
+}

@@ -172,6 +172,9 @@ func (f Facts) aboutCreates() (open []Question) {
 			asked.Text = words(q, f.why(at))
 			asked.TakesImport = q.Kind != cause.HalfMade && !q.NoImport
 		}
+		if len(q.Candidates) > 0 && q.Kind == cause.Question { // a cause has only the first few, and none that is masked
+			asked.Text += "; the job's log may have more candidates"
+		}
 		asked.Candidates = q.Candidates
 		asked.findings = f.findings(all[at], q.Candidates)
 		open = append(open, asked)
