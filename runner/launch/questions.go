@@ -124,6 +124,12 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 	if mayBeWritten || p.set.CheckLabels() != nil {
 		return nil
 	}
+	if p.spec.TakeOver && !o.State.Owned {
+		refusal, err := p.checkTakeOver(ctx)
+		if refusal != nil || err != nil { // the questions are somebody else's
+			return err
+		}
+	}
 	facts, record, err := p.readQuestions(ctx, o.State.questions)
 	if errors.Is(err, journal.ErrUnreadable) || errors.Is(err, approval.ErrUnreadable) {
 		return nil // the Job reports it

@@ -364,3 +364,18 @@ func TestCandidatesMayBeCut(t *testing.T) {
 		t.Errorf("the question is %+v", q)
 	}
 }
+
+func TestRefusedTakeOverAsksNothing(t *testing.T) {
+	m := applied(t)
+	stack := m.launched()
+	m.must(stack.kubelet.WriteState(t.Context(), 1, ""))
+	m.object.id = stack.object.id
+	m.journals(mayExist)
+	m.spec.TakeOver = true
+	status := m.comesTo(reasonNoTakeOver)
+	base, err := m.launcher.Clients.Secrets.Get(t.Context(), m.stateName(), metav1.GetOptions{})
+	m.must(err)
+	if record := base.Annotations["captf.io/questions"]; record != "" || len(status.Questions) > 0 {
+		t.Errorf("the questions are %+v, and the other stack has the record %s", status.Questions, record)
+	}
+}
