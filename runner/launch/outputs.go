@@ -14,8 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// annotationOutputsHeld is on a state whose outputs a drift check may have changed, and names the Job of that check. A
-// check saves what it has read, and the readers of [Spec.OutputsTo] would destroy whatever an output has lost.
+// annotationOutputsHeld is on a state whose outputs a drift check may have changed, and names the Job of that check or
+// of a restore. A check saves what it has read, and the readers of [Spec.OutputsTo] would destroy whatever an output has lost.
 const annotationOutputsHeld = "captf.io/outputs-held"
 
 // outputsHold returns the value of annotationOutputsHeld after a finished run, and false if that stays as it is.
@@ -31,6 +31,8 @@ func (r Run) outputsHold() (value string, changes bool) {
 			return "", true
 		}
 		return r.Name, !foundNoDrift && !r.Outcome.Untouched
+	case naming.Restore: // the copy may be from after a check, and does not have its hold
+		return r.Name, !r.Outcome.Untouched
 	}
 	return "", false
 }

@@ -132,7 +132,8 @@ func (b *booking) keepState(ctx context.Context) (err error) {
 	annotations := r.stateAnnotations(baseHash)
 	hold, changes := r.outputsHold()
 	isManaged := len(historyOf(firstChunk(b.set, b.id))) > 0 // only a controller passes outputs on
-	if changes && (isManaged || hold == "") {
+	mayBeManaged := isManaged || r.Op == naming.Restore      // a lost state has taken its history with it
+	if changes && (mayBeManaged || hold == "") {
 		annotations[annotationOutputsHeld] = hold
 	}
 	err = b.annotateState(ctx, annotations)

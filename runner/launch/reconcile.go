@@ -31,8 +31,8 @@ type Spec struct {
 	Variables     map[string]json.RawMessage
 	VariablesFrom []VariableSource
 	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
-	// It has a key for each, with a string as it is and any other value as JSON. From the start of a drift check, an
-	// existing Secret keeps its values until an apply, a refresh or a check without drift has succeeded.
+	// It has a key for each, with a string as it is and any other value as JSON. From the start of a drift check, and after
+	// a restore, an existing Secret keeps its values until an apply, a refresh or a check without drift has succeeded.
 	OutputsTo string
 	// Answers settle [Status.Questions]. They are taken while no Job runs, and a new one ends the backoff.
 	Answers []Answer

@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/jobtest"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // endShrunk ends a Job that has saved a state in which the output ip is empty.
@@ -57,6 +58,18 @@ func TestDriftCheckLeavesTheOutputsAlone(t *testing.T) {
 		},
 		"a deleted Job, and no drift": {
 			func(m *managed) { m.endShrunk(check(m), drift); m.deleteJobs() },
+			func(m *managed) { m.endShrunk(check(m), noDrift) },
+		},
+		"a restore, and no drift": {
+			func(m *managed) {
+				m.endShrunk(check(m), drift)
+				m.comesTo(ReasonDone)
+				sets, err := backup.Store{Secrets: m.launcher.Clients.Secrets}.List(m.Context(), m.object.id)
+				m.must(err)
+				m.collectState()
+				m.object.uid, m.object.desired = "", Desired{Op: naming.Restore, Tick: "by hand", Restore: Restore{Set: sets[0].Name}}
+				m.endShrunk(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: m.start()}}, jobtest.Succeeded)
+			},
 			func(m *managed) { m.endShrunk(check(m), noDrift) },
 		},
 		"a check by hand, and no drift": {
