@@ -34,7 +34,7 @@ var _ stacks = (*launch.Launcher)(nil)
 type networkController struct {
 	launcher stacks
 	files    map[string][]byte
-	reread   func(context.Context) (metav1.Object, error)
+	get      func(ctx context.Context, namespace, name string) (metav1.Object, error) // asks the API server
 }
 
 // reconcile changes n. Its caller has added the finalizer, and saves n even after an error.
@@ -46,7 +46,7 @@ func (c networkController) reconcile(ctx context.Context, n *network) (time.Dura
 		Template: launch.Template{Image: "example.com/network:1", RunnerImage: "example.com/captf-runner:1"},
 		Schedule: launch.Schedule{DriftEvery: time.Hour, Applied: n.Status.Applied, ApplyStarted: n.Status.ApplyStarted}.For(n),
 		Answers:  n.Spec.Answers,
-		Reread:   c.reread, // reads n from the API server
+		Reread:   func(ctx context.Context) (metav1.Object, error) { return c.get(ctx, n.Namespace, n.Name) }, // never from a cache
 	})
 	for _, condition := range status.Conditions {
 		meta.SetStatusCondition(&n.Status.Conditions, condition)
