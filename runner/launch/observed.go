@@ -42,6 +42,8 @@ type Observed struct {
 	misplaced *misplacedState
 	// questions is [Status.Questions].
 	questions []Question
+	// asked is the state's record of their IDs.
+	asked question.Record
 }
 
 // StateView is what is known about the state.
@@ -80,8 +82,6 @@ type StateView struct {
 	journalUnreadable bool
 	// outputsHeld is true if the state has annotationOutputsHeld.
 	outputsHeld bool
-	// questions has the IDs of the open questions.
-	questions question.Record
 	// keptBy is the UID of the last object that has left the state behind.
 	keptBy types.UID
 }

@@ -136,9 +136,10 @@ func (p *pass) readState() {
 	base := firstChunk(p.set, p.id)
 	p.seen.History = historyOf(base)
 	if base == nil {
+		p.seen.asked = question.Record{}
 		return
 	}
-	p.seen.State.questions = question.Decode(base.Annotations[question.Annotation])
+	p.seen.asked = question.Decode(base.Annotations[question.Annotation])
 	p.seen.State.outputsHeld = base.Annotations[annotationOutputsHeld] != ""
 	p.seen.State.keptBy = types.UID(base.Annotations[annotationKeptBy])
 	if p.seen.State.elsewhere() && !p.seen.Ownerless {

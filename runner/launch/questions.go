@@ -102,14 +102,14 @@ func (r Run) namesUnknown() bool {
 func (o Observed) mayHaveQuestions() bool {
 	hash := o.State.inputsHash()
 	last, _ := o.askers()
-	isUnseen := last.namesUnknown() && o.State.questions.Job != string(last.UID) // an older launcher has kept no record
-	return o.State.questions.Unsettled || hash == "" || hash == PartialInputs || isUnseen
+	isUnseen := last.namesUnknown() && o.asked.Job != string(last.UID) // an older launcher has kept no record
+	return o.asked.Unsettled || hash == "" || hash == PartialInputs || isUnseen
 }
 
 // isAnswered reports whether a person has answered a question since what is desired has last failed.
 func (o Observed) isAnswered() bool {
 	last := o.lastFailure()
-	return last != nil && o.State.questions.Answered && o.State.questions.Job == string(last.UID)
+	return last != nil && o.asked.Answered && o.asked.Job == string(last.UID)
 }
 
 // gatherQuestions takes the answers of the spec, and finds the questions that remain.
@@ -130,7 +130,7 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 			return err
 		}
 	}
-	facts, record, err := p.readQuestions(ctx, o.State.questions)
+	facts, record, err := p.readQuestions(ctx, o.asked)
 	if errors.Is(err, journal.ErrUnreadable) || errors.Is(err, approval.ErrUnreadable) {
 		return nil // the Job reports it
 	}
@@ -158,7 +158,7 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 			return err
 		}
 	}
-	o.State.questions = record
+	o.asked = record
 	o.questions = p.spec.shown(facts.Open(), record)
 	return nil
 }
