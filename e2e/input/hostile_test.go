@@ -332,6 +332,7 @@ func TestCommandOfTwoElements(t *testing.T) {
 		f := harness.New(t, runtime, harness.Backends["kubernetes"])
 		tr := newTrap(t)
 		f.Env = append(f.Env, tr.environ()...)
+		f.Env = append(f.Env, "CAPTF_JOB_NAME=captf-prod-apply-a1-0123ab") // any other run refuses such variables
 		calls := f.Record(t)
 		script := f.Runtime.Path
 		f.Runtime.Path = "sh" // a name on PATH
