@@ -45,6 +45,7 @@ func (s *setup) checkStack(ctx context.Context) error {
 		return err
 	}
 	refusal, warnings := preflight.Check(s.plain.run, facts)
+	s.plain.record.belongs = refusal == nil || refusal.Rule == preflight.LostState || refusal.Rule == preflight.SharedObjects
 	if refusal != nil {
 		return s.refusedBy(*refusal)
 	}
@@ -54,7 +55,6 @@ func (s *setup) checkStack(ctx context.Context) error {
 	if isNew {
 		s.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", s.plain.stack.Name)
 	}
-	s.plain.record.allowed = true
 	return nil
 }
 

@@ -35,8 +35,8 @@ func TestLostStateIsNotMadeAgain(t *testing.T) {
 	empty.Data = map[string][]byte{state.DataKey: tfstate.Compress([]byte(`{"version": 4, "serial": 1, "lineage": "of-a-plan"}`))}
 	r.put("secrets", empty)
 	r.ends(result.ExitPerson, "captf state forget prod -n ns", "of-a-plan")
-	if runs := r.history().Runs; len(runs) != 1 {
-		t.Errorf("a refused run is in the history: %+v", runs)
+	if runs := r.history().Runs; len(runs) != 3 || runs[2].Outcome != "Failed" || !runs[2].Untouched {
+		t.Errorf("the history lacks the refused runs: %+v", runs)
 	}
 
 	marks := r.objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)].Annotations

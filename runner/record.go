@@ -25,8 +25,8 @@ type record struct {
 	stack    *bookkeeping.Stack
 	entry    *bookkeeping.Entry // nil if the run does not know its pod
 	targeted bool
-	// allowed is true if the checks before the run have passed. A refused run is not recorded, just as a refused launch has no Job.
-	checked, allowed bool
+	// belongs is true unless the checks before the run have failed, or have found that the stack is another's. Such a run is not recorded.
+	checked, belongs bool
 	// touched is true unless the state's lock is known to be as the run found it at its turn.
 	touched bool
 	// lockVersion is what it found, or empty if it could not read the lock.
@@ -171,7 +171,7 @@ func (s *setup) endRecord(res *result.Result) {
 	if !r.checked { // it has failed before its turn
 		_ = s.checkStack(ctx)
 	}
-	if r.allowed {
+	if r.belongs {
 		r.entry.End(ctx, res, r.touched)
 	}
 }
