@@ -111,6 +111,27 @@ func (r *podRun) inWorkspace(workspace, resources string) {
 	r.put("secrets", secret)
 }
 
+func TestApplyReplacesNothingThatIsNamedAfterTheSelectedWorkspace(t *testing.T) {
+	const replaces = `show) echo '{"format_version": "1.2", "resource_changes": [{"address": "a.b", "mode": "managed", "change": {"actions": ["delete", "create"]}}]}'; exit ;;
+plan) exit 2 ;;
+apply) exit 1 ;;`
+	for _, row := range []struct {
+		value, selected, flag string
+		code                  int
+	}{
+		{"terraform.workspace", "prod", "", result.ExitPerson},
+		{"terraform.workspace", "prod", "default", result.ExitFailed},
+		{"terraform.workspace", "", "", result.ExitFailed},
+		{"1", "prod", "", result.ExitFailed},
+	} {
+		r := newPlainRun(t)
+		r.write("src/main.tf", "locals {\n  name = "+row.value+"\n}\n")
+		r.environ = []string{"TF_WORKSPACE=" + row.selected}
+		r.options.Workspace = row.flag
+		r.scripted(row.code, replaces)
+	}
+}
+
 func TestSelectedWorkspaceInSecrets(t *testing.T) {
 	selects := func(name string) func(*podRun) {
 		return func(r *podRun) { r.environ = []string{"TF_WORKSPACE=" + name} }

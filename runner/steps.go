@@ -65,6 +65,7 @@ func (s *setup) operate(ctx context.Context) error {
 		s.operation.SettleModules,
 		s.checkCluster,
 		s.checkTerragruntState,
+		s.guardWorkspaceName,
 		s.operation.Recover,
 		s.startRelay,
 		s.runCommands, // the operation itself

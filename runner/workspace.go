@@ -60,7 +60,8 @@ func (s *setup) checkMounted(o Options, from backend.Sources, origin string) err
 func (w selection) refusal(kind string) error {
 	wayOn := "give " + shell.Join("--workspace="+w.workspace) + ", or --workspace=default if you mean that one"
 	if kind == "kubernetes" {
-		wayOn = "move that state with the runtime's state pull and state push into the workspace default of another secret_suffix, and plan there first; " +
+		wayOn = "move that state with the runtime's state pull and state push into the workspace default of another secret_suffix, " +
+			"use a variable in place of any terraform.workspace, and plan there first; " +
 			"then, or if you mean this state, give --workspace=default"
 	}
 	return failure.Usagef("%s selects the workspace %q, which has a state, but the run would use the workspace default and could create everything again: %s",
@@ -107,6 +108,21 @@ func (s *setup) checkListedWorkspace(ctx context.Context) error {
 		return s.selection.refusal(s.settings.Kind)
 	}
 	return err
+}
+
+var workspaceName = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
+
+// guardWorkspaceName keeps an apply from replacing what is named after the selected workspace, as in a state that was
+// moved from there. It follows init, which has installed the modules.
+func (s *setup) guardWorkspaceName(context.Context) error {
+	isUnreviewedApply := s.request.Op == naming.Apply && s.dropRule.IsStrict()
+	if s.selection.workspace == "" || !isUnreviewedApply || !s.root.Mentions(workspaceName()) {
+		return nil
+	}
+	s.operation.Approval.GuardDeletes = true
+	s.steps.Console.Warn(fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
+		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", s.selection.by, s.selection.workspace))
+	return nil
 }
 
 var noSuchWorkspace = lazyregexp.New(`Currently\s+selected\s+workspace\s+\S+\s+does\s+not\s+exist`)
