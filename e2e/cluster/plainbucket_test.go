@@ -18,23 +18,6 @@ import (
 	"github.com/captf/captf-runner/internal/test/s3test"
 )
 
-const bucketBlock = `terraform {
-  backend "s3" {
-    bucket                      = "states"
-    key                         = "demo"
-    region                      = "us-east-1"
-    endpoints                   = { s3 = %q }
-    use_lockfile                = true
-    use_path_style              = true
-    skip_credentials_validation = true
-    skip_metadata_api_check     = true
-    skip_region_validation      = true
-    skip_requesting_account_id  = true
-    skip_s3_checksum            = true
-  }
-}
-`
-
 func TestPlainJobFinishesAKillWithItsStateInABucket(t *testing.T) {
 	t.Parallel()
 	bucket := filepath.Join(t.TempDir(), "states")
@@ -47,7 +30,7 @@ func TestPlainJobFinishesAKillWithItsStateInABucket(t *testing.T) {
 	}
 	endpoint, ca := serveToPods(t, httputil.NewSingleHostReverseProxy(gateway))
 	g := gated{newLauncher(t, "opentofu")}
-	root := filetest.Tree(t, map[string]string{"main.tf": gatedRoot, "backend.tf": fmt.Sprintf(bucketBlock, endpoint), "ca.pem": ca})
+	root := filetest.Tree(t, map[string]string{"main.tf": gatedRoot, "backend.tf": fmt.Sprintf("terraform {\n%s\n}\n", s3test.Backend(endpoint, "demo")), "ca.pem": ca})
 	g.kubectl(t, "create", "configmap", "demo-root", "--from-file="+root)
 
 	job := g.applyExample(t, "apply", g.once("--own-backend"), func(job *batchv1.JobSpec) {

@@ -64,19 +64,7 @@ func (s *site) onS3(t *testing.T) (holder func() string) {
 	if err := os.Mkdir(bucket, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	s.declare(t, fmt.Sprintf(`backend "s3" {
-  bucket                      = "states"
-  key                         = "prod"
-  region                      = "us-east-1"
-  endpoints                   = { s3 = %q }
-  use_lockfile                = true
-  use_path_style              = true
-  skip_credentials_validation = true
-  skip_metadata_api_check     = true
-  skip_region_validation      = true
-  skip_requesting_account_id  = true
-  skip_s3_checksum            = true
-}`, s3test.Start(t, filepath.Dir(bucket))))
+	s.declare(t, s3test.Backend(s3test.Start(t, filepath.Dir(bucket)), "prod"))
 	s.Env = append(s.Env, "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey, "AWS_EC2_METADATA_DISABLED=true")
 	return func() string {
 		var info struct{ Who string }
