@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 	"errors"
-	"regexp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/bookkeeping"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
@@ -131,11 +131,12 @@ func (s *setup) withholdDiff(ctx context.Context) error {
 	return nil
 }
 
+var encryptionBlock = lazyregexp.New(`\bencryption\s*\{|"encryption"\s*:`)
+
 // checkPlainText returns the reason why the state may be encrypted. Of one in a root's own backend, only its settings tell.
 func (s *setup) checkPlainText(ctx context.Context) error {
 	if s.own != nil {
-		encryptionBlock := regexp.MustCompile(`\bencryption\s*\{|"encryption"\s*:`)
-		if input.Getenv(s.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || s.root.Mentions(encryptionBlock) {
+		if input.Getenv(s.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || s.root.Mentions(encryptionBlock()) {
 			return errors.New("the state may be encrypted")
 		}
 		return nil
