@@ -37,7 +37,7 @@ func TestSearchEndsOnlyOnceAWholeApplyHasSucceeded(t *testing.T) {
 		b.broken = true
 		s.converge()
 		b.broken = false
-		s.want(exit, "", orphans)
+		s.want(exit, "", map[int]string{goesOn: orphans, asks: "it may be x"}[exit])
 	}
 }
 

@@ -19,30 +19,38 @@ import (
 // maxCandidates is how many candidates of one object a cause has. The log has all.
 const maxCandidates = 3
 
-// blocked returns the failure for objects that only a person can account for, or nil if there are none.
+// blocked prints the questions about objects that only a person can account for, and returns the failure that ends
+// the run. It returns nil if there are none. The error does not repeat the questions, but the result has them.
 func (r *Recovery) blocked(stuck []finding) error {
 	if len(stuck) == 0 {
 		return nil
 	}
 	stuck = begunFirst(stuck)
-	f := failure.New(result.ReasonRecovery, step.Recover, r.summaryOf(stuck))
-	tail := []string{f.Err.Error()}
+	summary := summaryOf(stuck)
+	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above", summary, r.command))
+	tail := []string{fmt.Sprintf("%s: %s; answer with `%s`: %s",
+		summary, r.whyStuck(stuck[0]), r.command, strings.Join(r.commonAnswers(stuck, ""), "; "))}
+	var unknown []finding // --on-unknown has stopped the run for these, which all have the same answers
 	for _, s := range stuck {
 		why := r.whyStuck(s)
 		f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
-		r.Steps.Console.Print(s.String() + ": " + why)
 		if s.outcome.cause == postponed { // it only waits for another object
+			r.Steps.Console.Print(s.String() + ": " + why)
 			continue
 		}
 		q := r.questionAbout(s)
 		if s.is(asked) {
-			for _, line := range answerLines(q, r.command+" ") {
-				r.Steps.Console.Print("  " + line)
-				tail = append(tail, line)
-			}
+			answers := answerLines(q, r.command+" ")
+			r.ask([]finding{s}, answers)
+			tail = append(tail, answers...)
+		} else {
+			unknown = append(unknown, s)
 		}
 		q.Candidates = q.Candidates[:min(len(q.Candidates), maxCandidates)]
 		f.Cause.Objects = append(f.Cause.Objects, q.Object)
+	}
+	if len(unknown) > 0 {
+		r.ask(unknown, r.commonAnswers(unknown, r.command+" "))
 	}
 	for _, text := range slices.Compact(r.refusals) {
 		r.Steps.Console.Print(text)
@@ -52,8 +60,18 @@ func (r *Recovery) blocked(stuck []finding) error {
 	return f
 }
 
-// summaryOf names the first object, and gives its answers in a form that also fits the others.
-func (r *Recovery) summaryOf(stuck []finding) error {
+// ask prints why each object stops the run, and then the answers.
+func (r *Recovery) ask(about []finding, answers []string) {
+	for _, f := range about {
+		r.Steps.Console.Print(f.String() + ": " + r.whyStuck(f))
+	}
+	for _, line := range answers {
+		r.Steps.Console.Print("  " + line)
+	}
+}
+
+// summaryOf says what has stopped the run, and names the first object.
+func summaryOf(stuck []finding) string {
 	first := stuck[0]
 	objects := fmt.Sprintf("%d %s that could not be recovered: %s", len(stuck), plural.Of("object", len(stuck)), first)
 	deed := "has created " + objects
@@ -63,13 +81,17 @@ func (r *Recovery) summaryOf(stuck []finding) error {
 	case slices.ContainsFunc(stuck, func(f finding) bool { return f.fate() == result.FateUnknown }):
 		deed = "may have created " + objects
 	}
-	general := r.questionAbout(first)
-	if len(stuck) > 1 {
+	return "no resource was changed, because an earlier run " + deed
+}
+
+// commonAnswers returns the answers for the first object, in a form that also fits the others.
+func (r *Recovery) commonAnswers(about []finding, command string) []string {
+	general := r.questionAbout(about[0])
+	if len(about) > 1 {
 		general.Address = "ADDRESS"
 	}
 	general.Candidates = nil
-	return fmt.Errorf("no resource was changed, because an earlier run %s: %s; answer with `%s`: %s",
-		deed, r.whyStuck(first), r.command, strings.Join(answerLines(general, ""), "; "))
+	return answerLines(general, command)
 }
 
 func (r *Recovery) whyStuck(f finding) string {

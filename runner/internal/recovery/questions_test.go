@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,5 +103,24 @@ func TestCreatesInFlightAreNamedFirst(t *testing.T) {
 	}
 	if got := fmt.Sprint(begunFirst(found)); got != "[aws_vm.b aws_vm.a (not seen to begin)]" {
 		t.Error(got)
+	}
+}
+
+func TestLogHasEachQuestionOnce(t *testing.T) {
+	for why, isSearchable := range map[string]bool{"it may be x": true, "--on-unknown is stop": false} {
+		withStack(t, why, func(s *stack) {
+			s.started("aws_vm.a", "x", "name", "x").broken = !isSearchable
+			s.configure = func(r *Recovery) { r.StopOnUnknown = true }
+			s.kill()
+			res, log := s.play(s.op)
+			for text, want := range map[string]int{why: 1, "--import": 1, "--dismiss aws_vm.a": 1, "level=WARN msg=\"an earlier run": 0} {
+				if got := strings.Count(log, text); got != want {
+					s.t.Errorf("the log has %q %d times, want %d:\n%s", text, got, want, log)
+				}
+			}
+			if tail := res.Error.Tail; !strings.Contains(tail, why) || !strings.Contains(tail, "--dismiss aws_vm.a") {
+				s.t.Errorf("the result lacks the question: %s", tail)
+			}
+		})
 	}
 }

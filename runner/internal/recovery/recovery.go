@@ -110,11 +110,13 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
 		found := triage(j, tfstate.File{})
-		r.report(found, changes)
-		if err == nil && changes {
-			err = r.blocked(stuck(found, r.StopOnUnknown))
+		if err != nil || !changes {
+			r.report(found, changes, nil)
+			return err
 		}
-		return err
+		questions := stuck(found, r.StopOnUnknown)
+		r.report(found, changes, questions)
+		return r.blocked(questions)
 	}
 	defer r.Dir.TrustProviders()()
 	if err := r.pushRescued(ctx, j); err != nil {
@@ -151,7 +153,12 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	found = r.inTheWay(found)
 	stuck := stuck(found, r.StopOnUnknown)
 	changesNow := changes && len(stuck) == 0
-	r.report(found, changesNow)
+	mayStop := changes && !r.worklist.onlyRemakesSettings(r.Steps.Args.Targets)
+	var questions []finding
+	if mayStop {
+		questions = stuck
+	}
+	r.report(found, changesNow, questions)
 	if changesNow {
 		if err := r.forgetHalfDone(ctx, found); err != nil {
 			return err
@@ -160,13 +167,13 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if err := r.settle(ctx, findings, changesNow); err != nil {
 		return err
 	}
-	if !changes || r.worklist.onlyRemakesSettings(r.Steps.Args.Targets) {
+	if !mayStop {
 		return nil
 	}
 	if err := r.Waits.WorkloadFailure(); err != nil {
 		return err
 	}
-	return r.blocked(stuck)
+	return r.blocked(questions)
 }
 
 // Due reports whether objects still wait for a recovery, after [Recovery.Recover].
@@ -217,7 +224,7 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 		return err
 	}
 	findings := func(j journal.Journal) []finding { return abandoned(triage(j, state)) }
-	r.report(findings(j), true)
+	r.report(findings(j), true, nil)
 	return r.settle(ctx, findings, true)
 }
 

@@ -48,8 +48,9 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 	return names
 }
 
-// report puts the findings into the result, the log and events.
-func (r *Recovery) report(found []finding, changes bool) {
+// report puts the findings into the result, the log and events. The log leaves out those in questions, which
+// [Recovery.blocked] is about to print.
+func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 	r.findings = found
 	con := r.Steps.Console
 	names := r.reportResult(found, changes)
@@ -62,7 +63,9 @@ func (r *Recovery) report(found []finding, changes bool) {
 		if level == slog.LevelWarn {
 			send = con.Alert
 		}
-		con.Log(context.Background(), level, text, "resources", strings.Join(all, ", "))
+		if logged := withoutQuestions(all, questions); len(logged) > 0 {
+			con.Log(context.Background(), level, text, "resources", strings.Join(logged, ", "))
+		}
 		send(reason, text+": "+console.Some(all))
 	}
 	say(result.FateImported, slog.LevelInfo, "Recovered", "imported what an earlier run had created")
@@ -97,6 +100,14 @@ func (r *Recovery) report(found []finding, changes bool) {
 		next = "an apply creates them again unless its search finds them" + byHand
 	}
 	say(result.FateUnknown, slog.LevelWarn, "PossibleOrphans", "an earlier run may have left these outside the state, and "+next)
+}
+
+func withoutQuestions(names []string, questions []finding) []string {
+	isAsked := map[string]bool{}
+	for _, f := range questions {
+		isAsked[f.String()] = true
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return isAsked[name] })
 }
 
 func (f finding) String() string {

@@ -146,7 +146,9 @@ func (w *world) call(op naming.Op, do func(*Recovery) error) (*result.Result, st
 	if w.adjust != nil {
 		w.adjust(r)
 	}
-	_ = steps.Report.End(do(r), "", "")
+	if err := steps.Report.End(do(r), "", ""); err != nil {
+		fmt.Fprintln(&log, err) // as the command does
+	}
 	res, err := steps.Report.Finish()
 	w.must(err)
 	return res, log.String()

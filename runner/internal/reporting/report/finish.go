@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -22,7 +23,7 @@ func (r *Report) End(err error, state, last string) error {
 	if state != "" {
 		r.console.Info("the run ends with an error", "state", state)
 	}
-	text := f.Error() + unsavedText(r.doc.Unsaved, r.doc.Journal != "") + journalText(r.doc.Journal)
+	text := f.Error() + savedText(&r.doc) + unsavedText(r.doc.Unsaved, r.doc.Journal != "") + journalText(r.doc.Journal)
 	op := cmp.Or(r.doc.Op, "run")
 	if f.Step != op { // the error of a step begins with its name
 		text = op + ": " + text
@@ -31,6 +32,17 @@ func (r *Report) End(err error, state, last string) error {
 		text += "; " + last
 	}
 	return errors.New(r.console.Secrets.String(text))
+}
+
+// savedText returns a clause for an apply or a destroy that was stopped and has lost nothing. The runtime's own last words
+// are about data loss even then.
+func savedText(doc *result.Result) string {
+	changesResources := doc.Error.Step == string(naming.Apply) || doc.Error.Step == string(naming.Destroy)
+	isSaved := doc.Unsaved == nil && doc.ExitCode() == result.ExitRetry
+	if doc.Error.Kind != result.KindInterrupted || !changesResources || !isSaved {
+		return ""
+	}
+	return "; the state is saved, with every change that has finished: " + cmp.Or(doc.Changes, &result.Changes{}).Summary()
 }
 
 // errorOf returns the failure as it appears in the result. It removes secrets from the tail before

@@ -2,6 +2,7 @@ package report
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -34,6 +35,27 @@ func TestInterruptedRunIsRepeatedOnlyIfNothingIsLost(t *testing.T) {
 		got := newReport(c.doc).outcome()
 		if got != c.want {
 			t.Errorf("%+v: got %q, want %q", c.doc, got, c.want)
+		}
+	}
+}
+
+func TestStopThatLosesNothingEndsWithWhatWasSaved(t *testing.T) {
+	const saved = "; the state is saved, with every change that has finished: "
+	for name, c := range map[string]struct {
+		step string
+		doc  result.Result
+		want string
+	}{
+		"two creates":   {"apply", result.Result{Changes: &result.Changes{Add: 2}}, saved + "2 added, 0 changed, 0 destroyed"},
+		"no change yet": {"apply", result.Result{}, saved + "no changes"},
+		"during init":   {"init", result.Result{}, ""},
+		"unsaved":       {"apply", result.Result{Unsaved: &result.Unsaved{Count: 1}}, ""},
+		"rescued":       {"apply", result.Result{State: &result.State{Saved: result.SavedRescued}}, ""},
+	} {
+		stopped := &failure.Error{Kind: result.KindInterrupted, Step: c.step, Err: errors.New("stopped")}
+		text := newReport(c.doc).End(stopped, "", "").Error()
+		if strings.Contains(text, saved) != (c.want != "") || !strings.HasSuffix(text, c.want) {
+			t.Errorf("%s: got %q, want it to end with %q", name, text, c.want)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (r *Report) Summarise(w io.Writer, state string, stored *result.State) {
 		if foundByNext(u) || r.doc.Journal != "" {
 			hint = "the next run finds out how far they got"
 		} else if r.doc.Recovery != nil {
-			hint = "see the warning above"
+			hint = "see above"
 		}
 		fmt.Fprintf(w, "changes that may be in no saved state (%d); %s: %s\n", u.Count, hint, ListUnsaved(u.Resources))
 	}
