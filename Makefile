@@ -81,13 +81,14 @@ recordings: tools ## record the plans that the unit tests of package operation r
 	scripts/tools/conda.sh providers aws clouds
 	. scripts/env.sh && go test -tags matrix,torture -count=1 ./runner/internal/recovery/replay
 
-lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, and the API against the releases
+lint: ## gofmt, go vet, staticcheck, shellcheck, actionlint, the reference of the commands, and the API against the releases
 	scripts/lint.sh
 
 vulncheck: ## look for known vulnerabilities in the code that is called (asks Go's database)
 	scripts/vulncheck.sh
 
-generate: ## write the example controller's CRD and deep copies from its Go types
+generate: ## write the reference of the commands from their help, and the example controller's CRD and deep copies
+	scripts/commands.sh >docs/reference/commands.md
 	cd examples/controller && gen=$$(go tool -C ../../scripts/generate -n controller-gen) && \
 		$$gen object paths=. && $$gen crd paths=. output:stdout >deploy/crd.yaml
 

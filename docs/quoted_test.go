@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,13 +31,11 @@ func TestGoIsQuoted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	guides, _ := filepath.Glob("*.md") // the patterns are valid
+	references, _ := filepath.Glob("reference/*.md")
 	found := 0
-	for _, page := range append(pages, filepath.Join(root, "README.md")) {
-		for _, block := range blocks(lines(t, page)) {
+	for _, page := range slices.Concat(guides, references, []string{"../README.md"}) {
+		for _, block := range blocks(lines(t, page), "go") {
 			found++
 			if !contains(tests, block) {
 				t.Errorf("%s: no test has this:\n%s", filepath.Base(page), block)
@@ -48,16 +47,39 @@ func TestGoIsQuoted(t *testing.T) {
 	}
 }
 
-// TestJobIsQuoted wants the container in these pages to be that of the example which the cluster's tests run.
-func TestJobIsQuoted(t *testing.T) {
-	root := tools.Root(t)
-	example := lines(t, filepath.Join(root, "deploy", "examples", "apply.yaml"))
-	for _, page := range []string{"README.md", "docs/job.md"} {
-		_, rest, found := strings.Cut(lines(t, filepath.Join(root, page)), "```yaml\n")
-		container, _, _ := strings.Cut(rest, "```")
-		if !found || !strings.Contains(example, container) {
-			t.Errorf("%s: the example lacks this:\n%s", page, container)
+// TestExamplesAreQuoted wants the first manifest or module of a page to be from the example that the cluster's tests run.
+func TestExamplesAreQuoted(t *testing.T) {
+	for _, c := range []struct{ page, language, example string }{
+		{"../README.md", "yaml", "deploy/examples/apply.yaml"},
+		{"job.md", "yaml", "deploy/examples/apply.yaml"},
+		{"controller.md", "yaml", "examples/controller/hello.yaml"},
+		{"tutorial.md", "hcl", "examples/tutorial/main.tf"},
+		{"modules.md", "hcl", "examples/modules/envs/prod/main.tf"},
+	} {
+		quoted := blocks(lines(t, c.page), c.language)
+		if len(quoted) == 0 || !strings.Contains(lines(t, "../"+c.example), quoted[0]) {
+			t.Errorf("%s does not begin with a part of %s", c.page, c.example)
 		}
+	}
+}
+
+// TestErrorsAreQuoted wants each error that a person may search the page for to be one that a program prints.
+func TestErrorsAreQuoted(t *testing.T) {
+	var code strings.Builder
+	eachSource(t, func(_, text string) { code.WriteString(text) })
+	found := 0
+	for line := range strings.Lines(lines(t, "troubleshooting.md")) {
+		message, isQuoted := strings.CutPrefix(strings.TrimSpace(line), "> ")
+		if !isQuoted {
+			continue
+		}
+		found++
+		if !strings.Contains(code.String(), message) {
+			t.Errorf("no source has %q", message)
+		}
+	}
+	if found == 0 {
+		t.Error("no error was found")
 	}
 }
 
@@ -100,9 +122,9 @@ func lines(t *testing.T, path string) string {
 	return b.String()
 }
 
-// blocks are the Go blocks of a page.
-func blocks(page string) (all []string) {
-	for _, rest := range strings.Split(page, "```go\n")[1:] {
+// blocks are the blocks of a page in one language.
+func blocks(page, language string) (all []string) {
+	for _, rest := range strings.Split(page, "```"+language+"\n")[1:] {
 		block, _, _ := strings.Cut(rest, "```\n")
 		all = append(all, block)
 	}

@@ -14,5 +14,9 @@ go vet -tags $tags ./...
 go vet -C e2e/webpage -tags $tags ./... # a module of its own
 go vet -C examples/controller -tags $tags ./...
 go tool -modfile=scripts/lint/go.mod staticcheck -tags $tags ./...
+if ! scripts/commands.sh | diff -u docs/reference/commands.md -; then
+	echo "lint: the reference differs from the commands' help: run make generate" >&2
+	exit 1
+fi
 scripts/shellcheck.sh
 scripts/apidiff.sh

@@ -23,7 +23,7 @@ export VERSION=${VERSION#v} COMMIT=${COMMIT:-$(git rev-parse HEAD)}
 
 # The manual, what its commands need, and every file that it links to.
 archive_files() {
-	local page pages=(README.md CONTRIBUTING.md SECURITY.md docs/*.md e2e/README.md)
+	local page pages=(README.md CONTRIBUTING.md SECURITY.md docs/*.md docs/reference/*.md e2e/README.md)
 	printf '%s\n' "${pages[@]}" 'LICENSE*' Dockerfile .dockerignore scripts/rootfs.sh deploy examples images/{captf,opentofu,terraform,examples/bare}
 	for page in "${pages[@]}"; do
 		grep -oE '\]\([^):#]+[)#]' "$page" | sed -E "s,^..(.*).\$,$(dirname "$page")/\\1," || true # a page may have no link

@@ -122,7 +122,7 @@ func withAdvice(err error) error {
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota"):
 		return fmt.Errorf("%w (kubectl describe quota, with the same -n, shows what is used)", err)
 	case apierrors.IsForbidden(err):
-		return fmt.Errorf("%w (the command needs the permissions listed in docs/security.md)", err)
+		return fmt.Errorf("%w (the command needs the permissions listed in docs/reference/stored.md#permissions)", err)
 	case apierrors.IsUnauthorized(err):
 		return fmt.Errorf("%w (the cluster rejected your credentials: check kubectl auth whoami, and log in again)", err)
 	case errors.As(err, new(*tls.CertificateVerificationError)):

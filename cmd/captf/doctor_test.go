@@ -436,6 +436,6 @@ func TestDoctorSaysWhatItMayNotSee(t *testing.T) {
 	p := program{kubeconfig: kubetest.Shared(t).Kubeconfig(t, c.Object.Namespace, rules)}
 	p.run(t, "doctor", "tm/worker-0").want(t, 1, "!!   state   could not be read", "ok   lock    Free", "then ask for access to secrets", "then ask for access to jobs.batch")
 	p.run(t, "lock", "show", "tm/worker-0").want(t, 0, "Free")
-	p.run(t, "lock", "show", "worker-0").want(t, 1, `find "worker-0"`, "cannot list resource", "docs/security.md")
-	p.run(t, "state", "pull", "tm/worker-0").want(t, 1, "forbidden", "docs/security.md")
+	p.run(t, "lock", "show", "worker-0").want(t, 1, `find "worker-0"`, "cannot list resource", "docs/reference/stored.md")
+	p.run(t, "state", "pull", "tm/worker-0").want(t, 1, "forbidden", "docs/reference/stored.md")
 }

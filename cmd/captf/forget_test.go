@@ -32,7 +32,7 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// forgetter returns captf with exactly the permissions that docs/security.md lists for state forget.
+// forgetter returns captf with exactly the permissions that docs/reference/stored.md lists for state forget.
 func forgetter(t *testing.T, c *statetest.Cluster) program {
 	const rights = "secrets get,list,create,update,patch,delete; leases get,list,create,update,delete; jobs get,list,delete; pods get,list"
 	return program{kubeconfig: kubetest.Shared(t).Kubeconfig(t, c.Object.Namespace, rules(rights))}

@@ -38,7 +38,7 @@ func TestLaunch(t *testing.T) {
 	p.run(t, "launch", "apply", "--nonsense").want(t, 2, "nonsense")
 	p.run(t, "launch", "attach", "nothing").want(t, 1, "neither a job nor a stack")
 	stranger := program{kubeconfig: server.Kubeconfig(t, namespace, nil)}
-	stranger.run(t, "launch", "apply", "tc/prod", "--image", "module", "-f", dir).want(t, 1, "forbidden", "the command needs the permissions listed in docs/security.md")
+	stranger.run(t, "launch", "apply", "tc/prod", "--image", "module", "-f", dir).want(t, 1, "forbidden", "the command needs the permissions listed in docs/reference/stored.md")
 	p.run(t, "launch", "apply", "tc/prod", "--image", "module", "-f", dir, "--dry-run").want(t, 0, "kind: Job")
 	job := launched("apply")
 	end := jobtest.Succeeded

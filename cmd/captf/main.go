@@ -2,7 +2,7 @@
 // the leases of its Jobs, and copies to restore from. As kubectl-captf it is a kubectl plugin.
 //
 // Exit codes: 0 for success; 1 if something failed, was refused, is missing or is not as it should
-// be; 2 for an invalid command line. See docs/captf.md for each command.
+// be; 2 for an invalid command line. See docs/reference/commands.md for each command.
 package main
 
 import (

@@ -90,7 +90,7 @@ func (e ended) decode(t *testing.T, v any) {
 	}
 }
 
-// operatorRules are the permissions listed in docs/security.md.
+// operatorRules are the permissions listed in docs/reference/stored.md.
 var operatorRules = []rbacv1.PolicyRule{
 	{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "list", "update"}},
 	{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get", "list", "create"}},

@@ -22,7 +22,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// pusher returns captf with exactly the permissions that docs/security.md lists for state push.
+// pusher returns captf with exactly the permissions that docs/reference/stored.md lists for state push.
 func pusher(t *testing.T, c *statetest.Cluster, stdin string) program {
 	const rights = "secrets get,list,create,update,patch,delete; leases get,list,create,update; jobs list; pods get,list"
 	return program{kubeconfig: kubetest.Shared(t).Kubeconfig(t, c.Object.Namespace, rules(rights)), in: stdin}

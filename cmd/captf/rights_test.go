@@ -14,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-// TestRights runs each command with exactly the permissions that docs/security.md lists for it.
+// TestRights runs each command with exactly the permissions that docs/reference/stored.md lists for it.
 func TestRights(t *testing.T) {
 	t.Parallel()
 	c := statetest.New(t, kubetest.Shared(t))

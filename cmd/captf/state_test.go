@@ -253,7 +253,7 @@ func TestStateList(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	p.run(t, "state", "ls", "-o", "wide").want(t, 0, "READABLE", "StateRead  7       1", c.Suffix)
-	p.run(t, "state", "ls", "-A").want(t, 1, "forbidden", "docs/security.md")
+	p.run(t, "state", "ls", "-A").want(t, 1, "forbidden", "docs/reference/stored.md")
 	admin(t).run(t, "state", "ls", "-A").want(t, 0, "NAMESPACE", c.Object.Namespace+"  tm/worker-0")
 	p.run(t, "state", "show", "--suffix", other.Suffix).want(t, 1, "its labels name tc/", "write KIND/NAME")
 	p.run(t, "state", "show", "tc/"+long.Name).want(t, 1, "False StateCorrupt")

@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,9 +15,14 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/mirrortest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // pageCommand is a command of a page, with the lines of its output that the page shows.
@@ -59,22 +65,67 @@ func TestTutorial(t *testing.T) {
 	followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; %s`, mirror, withMirror), "tutorial.md")
 }
 
-// TestTaskPages runs those of the task pages, on a folder that the bare runtime has applied.
+// TestControllerPage uses the tutorial's namespace, so it runs after that test, and not in parallel.
+func TestControllerPage(t *testing.T) {
+	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false", "--ignore-not-found") })
+	followPages(t, `cd "$PROJECT"; kubectl delete namespace captf --ignore-not-found`, "controller.md")
+}
+
+// TestTaskPages runs each guide for the CLI in a namespace of its own, beside a folder that the bare runtime has applied.
 func TestTaskPages(t *testing.T) {
 	t.Parallel()
-	followPages(t, `kubectl config set-context --current --namespace `+newSubject(t, "").object.Namespace+`
-image=localhost/captf-opentofu:dev
+	for _, page := range []string{"launch.md", "modules.md", "pipelines.md", "plans.md", "production.md", "state.md"} {
+		t.Run(page, func(t *testing.T) {
+			t.Parallel()
+			followPages(t, `kubectl config set-context --current --namespace `+newSubject(t, "").object.Namespace+`
 mkdir envs
 cp -r "$PROJECT/examples/tutorial" envs/prod
 ln -s "$PROJECT/examples" examples
 tofu -chdir=envs/prod init
-tofu -chdir=envs/prod apply -auto-approve`, "move-in.md", "plans.md", "outputs.md", "edit-state.md")
+tofu -chdir=envs/prod apply -auto-approve`, page)
+		})
+	}
 }
 
 func TestJobPage(t *testing.T) {
 	t.Parallel()
 	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "demo", "--wait=false", "--ignore-not-found") })
 	followPages(t, `cd "$PROJECT"`, "job.md")
+}
+
+func TestScriptOfTheJobPageOutlivesAnEviction(t *testing.T) {
+	t.Parallel()
+	s := newSubject(t, "opentofu")
+	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+`
+resource "terraform_data" "first" {}
+resource "terraform_data" "second" {
+  depends_on = [terraform_data.first]
+  provisioner "local-exec" { command = "cd `+dataDir+`; [ -e began ] || { : >began; sleep 600; }" }
+}`)
+	job := s.applyExample(t, "demo-apply", func(job *batchv1.JobSpec) {
+		s.withData(&job.Template.Spec)
+		containerOfJobPage(t, "## A script around the runner", &job.Template.Spec.Containers[0])
+	})
+	poll(t, "the provisioner", func(context.Context) (bool, error) { return s.made("began"), nil })
+	first := s.evictPod(t, job)
+	s.succeeds(t, job)
+	if end := terminated(s.pods.all()[first]); end == nil || end.ExitCode != result.ExitRetry {
+		t.Errorf("the script has not passed on the signal and the exit code: %+v", end)
+	}
+	s.captfSays(t, "lock show demo", "Free")
+	wantSaid(t, s.logs(t), "your steps after the apply, with /captf/work/outputs.json")
+}
+
+// containerOfJobPage sets the fields that the first manifest after this text has.
+func containerOfJobPage(t *testing.T, after string, container *corev1.Container) {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(tools.Root(t), "docs", "job.md"))
+	_, rest, _ := strings.Cut(string(page), after)
+	_, rest, _ = strings.Cut(rest, "```yaml\n")
+	manifest, _, found := strings.Cut(rest, "```")
+	if err := errors.Join(err, yaml.UnmarshalStrict([]byte(manifest), container)); err != nil || !found {
+		t.Fatalf("the page has no container after %q: %v", after, err)
+	}
 }
 
 // followPages runs the console blocks of pages in one shell, after the commands in before. Each command

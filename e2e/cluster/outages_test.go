@@ -88,7 +88,7 @@ func outages() []fault {
 		},
 		{
 			// Nobody knows what happened to the pod until a person says that the node is off:
-			// docs/runbooks.md.
+			// docs/troubleshooting.md.
 			name: "node out of reach, then tainted `out-of-service`", long: true, alone: true, variables: slower, locks: stale,
 			hit:  func(t *testing.T, s *subject, job *batchv1.Job) { s.giveNodeUp(t, job) },
 			ends: func(e ending) bool { return e.condition == string(launch.Interrupted) },

@@ -78,7 +78,7 @@ resource "terraform_data" "a" {
 
 func TestManualsPatchMountsTheCompanysCA(t *testing.T) {
 	s := newSite(t, tools.Runtimes(t)[0], `resource "terraform_data" "a" {}`)
-	page, err := os.ReadFile(filepath.Join(tools.Root(t), "docs/private-modules.md"))
+	page, err := os.ReadFile(filepath.Join(tools.Root(t), "docs/modules.md"))
 	s.check(err)
 	_, rest, _ := strings.Cut(string(page), "```yaml\n")
 	patch, _, _ := strings.Cut(rest, "```")

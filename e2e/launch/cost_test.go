@@ -11,7 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// It logs the figures of docs/stored.md. Sizes are those of protobuf, in which etcd stores objects.
+// It logs the figures of docs/performance.md. Sizes are those of protobuf, in which etcd stores objects.
 func TestWhatAStackCosts(t *testing.T) {
 	s := newSite(t, tools.AnyRuntime(t), `
 variable "round" {}

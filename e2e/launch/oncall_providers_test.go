@@ -213,7 +213,7 @@ func revertedUpgrade(sh *shift) {
 	sh.run(0, "plan")
 }
 
-// allowHelmSecrets gives the Jobs the rights in the release's namespace that docs/guarantees.md names.
+// allowHelmSecrets gives the Jobs the rights in the release's namespace that docs/troubleshooting.md names.
 func (sh *shift) allowHelmSecrets() {
 	meta := metav1.ObjectMeta{Name: "captf-helm"}
 	rule := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get", "list", "update"}}

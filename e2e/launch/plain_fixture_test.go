@@ -78,7 +78,7 @@ func (s *site) newPlainPod(op string) *corev1.Pod {
 	}, metav1.CreateOptions{})
 	s.check(err)
 	s.ran = append(s.ran, *job)
-	s.ownSecrets = append(s.ownSecrets, naming.PlanSecret(job.Name)) // docs/stored.md has it, with the name of a launcher's Job
+	s.ownSecrets = append(s.ownSecrets, naming.PlanSecret(job.Name)) // docs/reference/stored.md has it, with the name of a launcher's Job
 	owner := metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))
 	pod, err := s.client.CoreV1().Pods(namespace).Create(s.Context(), &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-pod", OwnerReferences: []metav1.OwnerReference{*owner}}, Spec: spec,

@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// placeholders turns the words in capitals of docs/stored.md into patterns.
+// placeholders turns the words in capitals of docs/reference/stored.md into patterns.
 var placeholders = strings.NewReplacer(
 	"SUFFIX", `[0-9a-f]{16}-[a-z0-9]+`,
 	"SERIAL", `\d+(-x[0-9a-f]{8})?`,
@@ -24,20 +24,20 @@ var placeholders = strings.NewReplacer(
 	"ID", `x?[0-9a-f]+`,
 )
 
-// wantStoredObjectsDocumented fails if the namespace has an object that the table of docs/stored.md lacks.
+// wantStoredObjectsDocumented fails if the namespace has an object that the table of docs/reference/stored.md lacks.
 // It runs at the end of every test that has a site.
 func (s *site) wantStoredObjectsDocumented() {
 	documented := s.documentedNames()
 	for _, name := range s.storedNames() {
 		if !documented.MatchString(name) && !slices.Contains(s.ownSecrets, name) {
-			s.Errorf("a run has left %s, which docs/stored.md does not list", name)
+			s.Errorf("a run has left %s, which docs/reference/stored.md does not list", name)
 		}
 	}
 }
 
 // documentedNames matches the names in the first column of the table.
 func (s *site) documentedNames() *regexp.Regexp {
-	page, err := os.ReadFile(filepath.Join(tools.Root(s), "docs", "stored.md"))
+	page, err := os.ReadFile(filepath.Join(tools.Root(s), "docs", "reference", "stored.md"))
 	s.check(err)
 	var names []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^|]+)` \\|").FindAllStringSubmatch(string(page), -1) {

@@ -26,8 +26,8 @@ func TestCommandOfTheReadme(t *testing.T) {
 	}
 	_, rest, _ := strings.Cut(read(tools.Root(t), "README.md"), "## The Job's command")
 	command := strings.Split(rest, "```")[1]
-	if !strings.Contains(read(tools.Root(t), "docs", "runner.md"), command) {
-		t.Errorf("docs/runner.md lacks%s", command)
+	if !strings.Contains(read(tools.Root(t), "docs", "reference", "runner.md"), command) {
+		t.Errorf("docs/reference/runner.md lacks%s", command)
 	}
 
 	tofu := tools.Default(t, "tofu").Runtime

@@ -6,6 +6,7 @@ import (
 	"context"
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -133,6 +134,10 @@ func TestSignalIsObeyed(t *testing.T) {
 		f.WantState(t, "probe_file.first")
 		harness.WantFree(t, f, o)
 		harness.WantInFlight(t, o)
+		lines := strings.Split(strings.TrimSpace(o.Stderr), "\n")
+		if last := lines[len(lines)-1]; !strings.Contains(last, "the state is saved, with every change that has finished: 1 added") {
+			t.Errorf("the log ends with %q", last)
+		}
 	})
 }
 

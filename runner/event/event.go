@@ -11,7 +11,7 @@ import (
 // Reason is the reason of an event.
 type Reason string
 
-// The reasons. Those of the events that a runner sends about its own run are in docs/runner.md.
+// The reasons. Those of the events that a runner sends about its own run are in docs/reference/library.md.
 const (
 	// JobSucceeded: a Job succeeded, and everything that follows from it is done.
 	JobSucceeded Reason = "JobSucceeded"

@@ -1,4 +1,4 @@
-// Package image checks a module image against the image contract (docs/images.md) without a
+// Package image checks a module image against the image contract (docs/reference/inputs.md) without a
 // container engine: where its files are and who may read them, which user it runs as, its labels,
 // and whether its provider mirror has every provider that the module needs.
 //

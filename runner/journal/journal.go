@@ -1,6 +1,6 @@
 // Package journal defines the recovery journal: what runs have created, or may have, that no saved
 // state records. A run keeps its part up to date while it works, and removes it after a clean end.
-// The next run recovers from what is left; docs/guarantees.md says how.
+// The next run recovers from what is left; docs/reference/recovery.md says how.
 //
 // A controller that calls Reconcile of package launch does not need this package, because the launcher uses it.
 //

@@ -1,6 +1,6 @@
 package naming
 
-// Paths in a module image and in the runner's container, see docs/images.md.
+// Paths in a module image and in the runner's container, see docs/reference/inputs.md#the-image-contract.
 const (
 	RuntimePath   = "/captf/runtime"   // the tofu or terraform executable
 	ModulePath    = "/captf/module"    // directory of the module

@@ -18,7 +18,7 @@ import (
 // page returns the documentation, which is the contract with readers of the result.
 func page(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/result.md")
+	text, err := os.ReadFile("../../docs/reference/result.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestPageHasEveryField(t *testing.T) {
 		row, _, _ := strings.Cut(rest, "\n")
 		missing := slices.DeleteFunc(namesBelow(field.Type), func(name string) bool { return strings.Contains(row, "`"+name+"`") })
 		if !ok || len(missing) > 0 {
-			t.Errorf("docs/result.md has no row for %s with %q", nameOf(field), missing)
+			t.Errorf("docs/reference/result.md has no row for %s with %q", nameOf(field), missing)
 		}
 	}
 	_, example, _ := strings.Cut(page(t), "```json\n")

@@ -6,7 +6,7 @@
 //
 // # Compatibility
 //
-// The document is a contract, see docs/result.md. Within version 1, fields, kinds,
+// The document is a contract, see docs/reference/result.md. Within version 1, fields, kinds,
 // reasons and outcomes may be added; none is removed or changes its meaning. Decode reads what
 // older and newer writers of version 1 produce, and keeps unknown values as they are.
 //

@@ -3,6 +3,7 @@ package linktest
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -31,11 +32,8 @@ func Check(t *testing.T, root string) {
 		for _, m := range link.FindAllStringSubmatch(read(t, files, page), -1) {
 			found++
 			target := path.Join(path.Dir(page), cmp.Or(m[1], path.Base(page)))
-			_, err := fs.Stat(files, target)
-			if err != nil {
+			if err := Follow(files, target, m[2]); err != nil {
 				t.Errorf("%s: %v", page, err)
-			} else if m[2] != "" && !strings.Contains(anchors(read(t, files, target)), "#-"+m[2]+"\n") {
-				t.Errorf("%s: %s has no heading %s", page, target, m[2])
 			}
 		}
 		return nil
@@ -43,6 +41,18 @@ func Check(t *testing.T, root string) {
 	if err != nil || found == 0 {
 		t.Errorf("%d links below %s, error %v", found, root, err)
 	}
+}
+
+// Follow returns an error unless the target exists and has the heading, which may be empty or in the form of an anchor.
+func Follow(files fs.FS, target, heading string) error {
+	if _, err := fs.Stat(files, target); err != nil || heading == "" {
+		return err
+	}
+	text, err := fs.ReadFile(files, target)
+	if err == nil && !strings.Contains(anchors(string(text)), "#-"+anchors(heading)+"\n") {
+		return fmt.Errorf("%s has no heading %s", target, heading)
+	}
+	return err
 }
 
 func read(t *testing.T, files fs.FS, page string) string {

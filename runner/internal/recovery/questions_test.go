@@ -2,6 +2,8 @@ package recovery
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -123,4 +125,17 @@ func TestLogHasEachQuestionOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestManualShowsARealQuestion(t *testing.T) {
+	withStack(t, "a VPC", func(s *stack) {
+		s.started("aws_vpc.main", "vpc-0a1b2c3d", "name", "vpc-0a1b2c3d")
+		s.configure = func(r *Recovery) { r.NameJournal("prod", "-n", "infra") }
+		s.kill()
+		page, err := os.ReadFile("../../../docs/recover.md")
+		s.must(err)
+		_, rest, _ := strings.Cut(string(page), "```text\n")
+		question, _, _ := strings.Cut(rest, "```")
+		s.want(asks, "", "(?m)^"+regexp.QuoteMeta(question)+"run: ")
+	})
 }

@@ -44,7 +44,7 @@ var examples = map[string][]string{
 }
 
 // flagGroups has the flags of the operations in the order of the help. After the common flags, the
-// groups are the tables of docs/launch.md.
+// groups order the flags in the help.
 var flagGroups = []struct {
 	title string
 	names string

@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/kubetest"
 )
 
-// TestRole does everything with exactly the permissions listed in docs/library.md.
+// TestRole does everything with exactly the permissions listed in docs/reference/library.md.
 func TestRole(t *testing.T) {
 	c := newCluster(t)
 	c.store.Secrets, _ = c.As(t, kubetest.Shared(t),

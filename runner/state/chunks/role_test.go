@@ -11,7 +11,7 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// TestRole does everything with exactly the permissions listed in docs/library.md.
+// TestRole does everything with exactly the permissions listed in docs/reference/library.md.
 func TestRole(t *testing.T) {
 	c := newCluster(t)
 	c.api.Secrets, c.api.Leases = c.As(t, shared(t),

@@ -37,7 +37,7 @@ const (
 	stop
 )
 
-// decide is the table of docs/guarantees.md, row by row.
+// decide is the table of docs/reference/recovery.md, row by row.
 func decide(f facts) decision {
 	orWarn := func(d decision) decision {
 		if f.holdsUpRun() {

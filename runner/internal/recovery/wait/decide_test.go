@@ -11,18 +11,18 @@ import (
 )
 
 // words has the manual's word for each decision.
-var words = map[decision]string{goOn: "goes on", inform: "logs it", warn: "warns", await: "waits", stop: "stops"}
+var words = map[decision]string{goOn: "continues", inform: "logs it", warn: "warns", await: "waits", stop: "stops"}
 
 // cases has the facts that each row of the manual's table stands for, by the start of its first cell.
 var cases = map[string]func(facts) bool{
-	"The object is busy": func(f facts) bool { return f.status.Phase == provider.Busy },
+	"The resource is busy":                                       func(f facts) bool { return f.status.Phase == provider.Busy },
 	"The cloud reports a failure, and the plan no longer":        func(f facts) bool { return f.status.Phase == provider.Failed && !f.planned },
 	"The update was not seen to begin":                           func(f facts) bool { return f.stage == approval.Waiting },
 	"A [later step]":                                             func(f facts) bool { return f.lacksStep && f.stage != approval.Failed },
-	"The object is ready, and the plan no longer":                func(f facts) bool { return f.status.Phase == provider.Ready && !f.planned },
+	"The resource is ready, and the plan no longer":              func(f facts) bool { return f.status.Phase == provider.Ready && !f.planned },
 	"The plan shows the update again, and":                       func(f facts) bool { return f.planned && (f.status.Phase == provider.Ready || f.status.Text == "") },
 	"The plan no longer shows the update, and the resource asks": func(f facts) bool { return !f.planned && f.asksToWait },
-	"Anything else": func(facts) bool { return true },
+	"Anything else":                                              func(facts) bool { return true },
 }
 
 func everyCombination() (all []facts) {
@@ -53,7 +53,7 @@ func column(f facts) int {
 }
 
 func TestEveryDecisionIsThatOfTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../../../../docs/guarantees.md")
+	manual, err := os.ReadFile("../../../../docs/reference/recovery.md")
 	if err != nil {
 		t.Fatal(err)
 	}
