@@ -57,7 +57,8 @@ func ParseKind(s string) (Kind, error) {
 	return "", fmt.Errorf("kind %q is unknown: use one of %v, or Kind.group in at most 63 characters", s, Kinds())
 }
 
-// Object identifies the owner of a state.
+// Object identifies the owner of a state. The manual calls it a stack.
+// No Kubernetes object of this kind and name has to exist.
 type Object struct {
 	Kind      Kind
 	Namespace string

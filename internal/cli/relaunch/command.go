@@ -23,6 +23,7 @@ type Command struct {
 	// Exec has the words after --.
 	Exec []string `json:"exec,omitempty"`
 	// Incomplete is true if the launch may have had further flags.
+	// [Command.Line] then prints OTHER_FLAGS in their place.
 	Incomplete bool `json:"-"`
 }
 

@@ -44,6 +44,7 @@ func (in *Incident) Includes(uid string) bool {
 var decidesIncident = []func(Run) bool{isAttempt, leftMark, wasCutOffMidway, supersedes, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
 
 // incidentOf returns nil if there is none, or if a run is under way that may end it. unfinished is [Summary.Unfinished].
+// An apply that succeeds also ends the incident of a destroy, which is how a person gives that destroy up.
 func incidentOf(runs []Run, unfinished *Run) *Incident {
 	if change := newest(runs, decidesChange); change == nil || change.Outcome == Running {
 		return nil

@@ -193,6 +193,7 @@ func (f Facts) findings(entries []entry, candidates []string) (all []string) {
 }
 
 // isOccupied reports whether the state has no room for an import of the entry's object.
+// It cannot see into an encrypted state or a root module's own backend. An import is then taken, and the next apply stops.
 func (f Facts) isOccupied(e journal.Entry) bool {
 	id, occupied := f.State.Current(e.Address)
 	replacesStored := e.Replaces && id == e.OldID
