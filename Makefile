@@ -88,7 +88,7 @@ vulncheck: ## look for known vulnerabilities in the code that is called (asks Go
 	scripts/vulncheck.sh
 
 generate: ## write the reference of the commands from their help, and the example controller's CRD and deep copies
-	scripts/commands.sh >docs/reference/commands.md
+	page=$$(scripts/commands.sh) && echo "$$page" >docs/reference/commands.md
 	cd examples/controller && gen=$$(go tool -C ../../scripts/generate -n controller-gen) && \
 		$$gen object paths=. && $$gen crd paths=. output:stdout >deploy/crd.yaml
 

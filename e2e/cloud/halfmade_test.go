@@ -73,7 +73,7 @@ resource "google_container_cluster" "shop" {
 		for range 2 {
 			o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
 			at := o.Result.Error.Resources[0].Address
-			harness.CheckText(t, o.LastLine(), []string{missing[at], "deletion_protection is true", "untaint " + at})
+			harness.CheckText(t, o.Result.Error.Resources[0].Summary, []string{missing[at], "deletion_protection is true", "untaint " + at})
 			wantWrites(t, cloud, map[string]int{"": 2})
 			s.Must(t, 0, "exec", "--backed-up", "--", "untaint", at)
 		}

@@ -200,7 +200,7 @@ func (r *rates) interrupt(t *testing.T, s *slowSite, trial trial) (finished bool
 		}
 	case o.Code == result.ExitPerson && s.writes.Load() == 0:
 		end = stoppedToAsk
-		t.Logf("%s\nthe objects: %q", o.LastLine(), slices.Compact(s.objects()))
+		t.Logf("%s\nthe objects: %q", o.Result.Error.Tail, slices.Compact(s.objects()))
 	default:
 		t.Errorf("exit %d after %d writes", o.Code, s.writes.Load())
 	}

@@ -37,7 +37,7 @@ func (s *site) gateAfter(t *testing.T, resources string) {
 
 func wantAsked(t *testing.T, o harness.Outcome, at, attribute string) {
 	t.Helper()
-	if !slices.Equal(asked(o), []string{at}) || !strings.Contains(o.LastLine(), " its "+attribute+",") {
+	if !slices.Equal(asked(o), []string{at}) || !strings.Contains(o.Stdout, " its "+attribute+",") {
 		t.Fatalf("want one question, about the %s of %s\n%s", attribute, at, o)
 	}
 }

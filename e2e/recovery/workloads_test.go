@@ -230,7 +230,7 @@ func TestOldDeploymentOutlivesASuccessorThatTimesOut(t *testing.T) {
 			successor := s.metaOf(t, deployment, "two").UID
 
 			o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
-			harness.CheckText(t, o.LastLine(), []string{"check that the new one works"})
+			harness.CheckText(t, o.Result.Error.Resources[0].Summary, []string{"check that the new one works"})
 			s.allowStatus(t)
 			s.Must(t, code, op, map[string][]string{"apply": approved}[op]...)
 			s.Must(t, result.ExitPerson, "apply", approved...)

@@ -4,7 +4,7 @@ package result
 const (
 	// ExitDone means that the run is done, or that there was nothing to do.
 	ExitDone = 0
-	// ExitFailed means that the run failed and would fail again with the same inputs.
+	// ExitFailed means that the run failed. Most causes need a correction first.
 	ExitFailed = 1
 	// ExitUsage means that the command line is wrong.
 	ExitUsage = 2

@@ -27,7 +27,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	stuck = begunFirst(stuck)
 	summary := summaryOf(stuck)
-	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above", summary, r.command))
+	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.command))
 	tail := []string{fmt.Sprintf("%s: %s; answer with `%s`: %s",
 		summary, r.whyStuck(stuck[0]), r.command, strings.Join(r.commonAnswers(stuck, ""), "; "))}
 	var unknown []finding // --on-unknown has stopped the run for these, which all have the same answers
@@ -39,7 +39,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 			continue
 		}
 		q := r.questionAbout(s)
-		if s.is(asked) {
+		if s.is(asked) || q.NoImport {
 			answers := answerLines(q, r.command+" ")
 			r.ask([]finding{s}, answers)
 			tail = append(tail, answers...)

@@ -159,6 +159,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		questions = stuck
 	}
 	r.report(found, changesNow, questions)
+	unanswered := r.blocked(questions) // it prints them now, so the log has them even if another error ends the run
 	if changesNow {
 		if err := r.forgetHalfDone(ctx, found); err != nil {
 			return err
@@ -173,7 +174,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if err := r.Waits.WorkloadFailure(); err != nil {
 		return err
 	}
-	return r.blocked(questions)
+	return unanswered
 }
 
 // Due reports whether objects still wait for a recovery, after [Recovery.Recover].

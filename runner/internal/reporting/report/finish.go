@@ -23,7 +23,7 @@ func (r *Report) End(err error, state, last string) error {
 	if state != "" {
 		r.console.Info("the run ends with an error", "state", state)
 	}
-	text := f.Error() + savedText(&r.doc) + unsavedText(r.doc.Unsaved, r.doc.Journal != "") + journalText(r.doc.Journal)
+	text := f.Error() + r.savedText() + unsavedText(r.doc.Unsaved, r.doc.Journal != "") + journalText(r.doc.Journal)
 	op := cmp.Or(r.doc.Op, "run")
 	if f.Step != op { // the error of a step begins with its name
 		text = op + ": " + text
@@ -36,10 +36,12 @@ func (r *Report) End(err error, state, last string) error {
 
 // savedText returns a clause for an apply or a destroy that was stopped and has lost nothing. The runtime's own last words
 // are about data loss even then.
-func savedText(doc *result.Result) string {
+func (r *Report) savedText() string {
+	doc := r.cleaned() // it also has what earlier runs have left unsaved
+	wasStopped := doc.Error.Kind == result.KindInterrupted && r.stop.Cause() != nil
 	changesResources := doc.Error.Step == string(naming.Apply) || doc.Error.Step == string(naming.Destroy)
-	isSaved := doc.Unsaved == nil && doc.ExitCode() == result.ExitRetry
-	if doc.Error.Kind != result.KindInterrupted || !changesResources || !isSaved {
+	isSaved := doc.Unsaved == nil && !doc.StateAstray()
+	if !wasStopped || !changesResources || !isSaved {
 		return ""
 	}
 	return "; the state is saved, with every change that has finished: " + cmp.Or(doc.Changes, &result.Changes{}).Summary()

@@ -48,12 +48,17 @@ func TestStopThatLosesNothingEndsWithWhatWasSaved(t *testing.T) {
 	}{
 		"two creates":   {"apply", result.Result{Changes: &result.Changes{Add: 2}}, saved + "2 added, 0 changed, 0 destroyed"},
 		"no change yet": {"apply", result.Result{}, saved + "no changes"},
+		"no signal":     {"apply", result.Result{}, ""},
 		"during init":   {"init", result.Result{}, ""},
 		"unsaved":       {"apply", result.Result{Unsaved: &result.Unsaved{Count: 1}}, ""},
 		"rescued":       {"apply", result.Result{State: &result.State{Saved: result.SavedRescued}}, ""},
 	} {
 		stopped := &failure.Error{Kind: result.KindInterrupted, Step: c.step, Err: errors.New("stopped")}
-		text := newReport(c.doc).End(stopped, "", "").Error()
+		r := newReport(c.doc)
+		if name != "no signal" {
+			r.stop.Request(stopped.Err)
+		}
+		text := r.End(stopped, "", "").Error()
 		if strings.Contains(text, saved) != (c.want != "") || !strings.HasSuffix(text, c.want) {
 			t.Errorf("%s: got %q, want it to end with %q", name, text, c.want)
 		}
