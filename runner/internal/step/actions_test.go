@@ -21,7 +21,8 @@ say() { echo '{"@level":"info","@message":"m","type":"'$1'","hook":{'$2'}}'; }
 resource='"resource":{"addr":"terraform_data.db"}'
 action='"action":{"addr":"action.a.backup"},"lifecycle":{'$resource',"trigger_event":"'$1'"}'
 trap 'rm object; stopped=1' INT
-trap 'touch continued; say $2 $action' CONT
+later=$2 # a trap may run inside say, which has arguments of its own
+trap 'touch continued; say $later $action' CONT
 echo '{"@level":"info","@message":"m","type":"version","terraform":"'$0'"}'
 say apply_start $resource',"action":"delete"'
 say action_start $action
