@@ -25,6 +25,7 @@ type sink struct {
 	planned  func([]runtime.Change)  // the step has announced all of its changes; called once
 	begun    func([]runtime.Started) // a change to a resource began or ended
 
+	changes     bool // the step changes real resources
 	watch       []func(runtime.Event, *runtime.Output)
 	actions     *Actions // nil unless the step may invoke any
 	endingPause func(sofar *runtime.Output, kill func(provider string) bool)
@@ -79,14 +80,18 @@ func (s *sink) folds(message string) bool {
 	return s.console.Terminal && s.stop.Cause() != nil && fold.OfStop(message)
 }
 
-// NeedsPause reports whether a stop has to pause the step, because an action may begin at any moment.
+// NeedsPause reports whether a stop has to pause the step, because a create, an update or an action may begin at any moment.
 func (s *sink) NeedsPause(sofar *runtime.Output) bool {
+	return s.changes && hasWritesLeft(sofar) || s.hasActionsWithinChanges(sofar)
+}
+
+func (s *sink) hasActionsWithinChanges(sofar *runtime.Output) bool {
 	return s.actions != nil && invokesWithinChanges(sofar)
 }
 
 // Guarding reports whether an action is open that has to end before the change of its resource, such as a last backup.
 func (s *sink) Guarding(sofar *runtime.Output) bool {
-	return s.NeedsPause(sofar) && s.actions.Progress().Guards()
+	return s.hasActionsWithinChanges(sofar) && s.actions.Progress().Guards()
 }
 
 // EndingPause is called at the end of a stop's pause, while the providers are still paused.

@@ -236,7 +236,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	out = &sink{
 		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
-		quiet: c.Quiet, watch: c.Watch, actions: c.Actions,
+		quiet: c.Quiet, changes: c.Changes, watch: c.Watch, actions: c.Actions,
 	}
 	out.endingPause = func(sofar *runtime.Output, kill func(string) bool) { r.endPause(c, sofar, kill) }
 	if c.Changes {

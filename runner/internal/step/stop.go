@@ -20,6 +20,23 @@ func (r *Runner) CutOff(e runtime.Event) bool {
 	return mayBeUnfinished || r.Cancelled(e)
 }
 
+// hasWritesLeft reports whether a planned create or update has not begun. A runtime goes on starting changes for a moment
+// after a SIGINT, and then cancels them, so the request of such a change could reach the cloud and get no answer.
+func hasWritesLeft(sofar *runtime.Output) bool {
+	left := 0
+	for _, c := range sofar.Planned {
+		if c.Action == plan.Create || c.Action == plan.Update || c.Action == plan.Replace {
+			left++
+		}
+	}
+	for _, c := range sofar.Changes {
+		if c.Action == plan.Create || c.Action == plan.Update {
+			left--
+		}
+	}
+	return left > 0
+}
+
 // endPause kills the providers that would cancel an update. Such a provider saves all the planned values, also those
 // that it has not sent, and no later plan shows that a password is missing.
 func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider string) bool) {

@@ -1,9 +1,15 @@
 package step
 
 import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -34,5 +40,46 @@ func TestWhichProvidersAStopKills(t *testing.T) {
 		if got := strings.Join(providersToKill(changes, receipts), " "); got != tt.want {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
 		}
+	}
+}
+
+// betweenChanges has ended a create, and has not begun its second change, whose action is its argument.
+const betweenChanges = `
+say() { echo '{"@level":"info","@message":"m","type":"'$1'","'$2'":{"resource":{"addr":"a.'$3'"},"action":"'$4'"}}'; }
+trap 'stopped=1' INT
+trap 'touch continued' CONT
+say planned_change change first create
+say planned_change change second $0
+say apply_start hook first create
+say apply_complete hook first create
+until [ $stopped ]; do sleep 1 & wait; done
+exit 1`
+
+func TestStopBetweenTwoChangesPausesIfAWriteMayBegin(t *testing.T) {
+	for action, pauses := range map[string]bool{"create": true, "update": true, "replace": true, "delete": false} {
+		t.Run(action, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			r := newRunner(io.Discard)
+			r.Stop.SetBudget(12 * time.Second)
+			r.Budget.OnUse = r.Report.Waited
+			var err error
+			r.Runtime, err = runtime.New([]string{"sh", "-c", betweenChanges}, dir, runtime.Environ{Vars: []string{"PATH=" + os.Getenv("PATH")}}, r.Stop)
+			if err != nil {
+				t.Fatal(err)
+			}
+			c := Command{Name: Apply, Changes: true, Args: func(runtime.Args) []string { return []string{action} }}
+			c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
+				if e.Completes() {
+					r.Stop.Request(context.Canceled)
+				}
+			})
+			if _, err := r.Run(t.Context(), c, Observer{}); err != nil {
+				t.Fatal(err)
+			}
+			if paused := filetest.Exists(filepath.Join(dir, "continued")); paused != pauses {
+				t.Errorf("paused: %t, want %t", paused, pauses)
+			}
+		})
 	}
 }
