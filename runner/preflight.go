@@ -52,7 +52,7 @@ func (s *setup) checkStack(ctx context.Context) error {
 	for _, w := range warnings {
 		s.steps.Console.Warn(w.Text)
 	}
-	if isNew {
+	if isNew && s.own == nil { // a root that keeps its own backend may have a state there
 		s.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", s.plain.stack.Name)
 	}
 	return nil

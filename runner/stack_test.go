@@ -146,3 +146,12 @@ func TestStackWithoutAStateSaysSo(t *testing.T) {
 		t.Errorf("want a warning from the first run only:\n%s", &r.log)
 	}
 }
+
+func TestStackWithItsOwnBackendMayHaveAState(t *testing.T) {
+	r := newStackRun(t)
+	r.keepOwnBackend()
+	r.ends(reachedInit)
+	if strings.Contains(r.log.String(), "no state yet") {
+		t.Errorf("the run has not looked into the bucket:\n%s", &r.log)
+	}
+}

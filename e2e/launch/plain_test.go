@@ -109,7 +109,7 @@ func TestPlainJobsWorkWithAnOlderRelease(t *testing.T) {
 			sh.Errorf("captf reads %q, and the older one %q", now, then)
 		}
 		sh.wantSaid(olderCaptf+" status", 0, "prod")
-		sh.wantSaid("captf doctor prod", 1, "was killed", "Create the Job again.")
+		sh.wantSaid("captf doctor prod", 1, "was killed", "retries by itself, create the Job again.")
 		sh.plainJobOf(olderRunner, 0, "apply")
 		sh.wantCalls("create page", "update page", "update page")
 	})

@@ -37,7 +37,7 @@ func (r Reader) readPlain(ctx context.Context, run *history.Run) (Job, error) {
 // createAgain rewords a sentence of [Facts.repeat] that introduces a launch.
 func createAgain(text string) Part {
 	return say(strings.NewReplacer(
-		"Launch it again:", "Create the Job again.",
+		"Launch it again:", "Unless the Job is still active and retries by itself, create the Job again.",
 		"launch it again:", "create the Job again.",
 		"Raise --memory", "Raise the memory limit",
 	).Replace(text))
