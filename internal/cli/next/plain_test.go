@@ -21,8 +21,8 @@ func TestPlainJobIsNeverToldToLaunch(t *testing.T) {
 	}
 	for says, since := range map[string]func(*Facts){
 		"retries by itself, create the Job again.": func(*Facts) {},
-		"--import a.b=i-1":      stopAt(cause.Object{Kind: cause.Question, Candidates: []string{"i-1"}}),
-		"-- untaint a.b":        stopAt(cause.Object{Kind: cause.HalfMade, Tainted: true}),
+		"--import a.b=i-1":                         stopAt(cause.Object{Kind: cause.Question, Candidates: []string{"i-1"}}),
+		"-- untaint a.b":                           stopAt(cause.Object{Kind: cause.HalfMade, Tainted: true}),
 		"--op=plan --replace=a.b": func(f *Facts) {
 			f.refuse(cause.Object{Kind: cause.StaleSecret, Address: "a.b"})
 			f.Retry.Cause.NeedsPlan = true
