@@ -49,7 +49,7 @@ if [ "$tier" = unit ]; then
 	[ $# -gt 0 ] || mapfile -t packages < <(test_files "" ./... | test_names | folders | longest_first)
 	[ $# -gt 0 ] || CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -count=1 -tags portable ./runner/runtime # as on macOS
 	# The longest of these packages mostly sleep, so more run at once than a small machine has processors.
-	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -p 4 -exec "'$timed' '$times' ." "${packages[@]}"
+	CGO_ENABLED=$RACE go test -vet=off -race="$RACE" -short="$SHORT" -count=1 -timeout "$TIMEOUT" -p 4 -exec "'$timed' '$times' ." "${packages[@]}"
 	exit
 fi
 
