@@ -123,6 +123,8 @@ resource "helm_release" "shop" {
 	if !upgradeIsPending() {
 		t.Fatalf("the stop has ended the upgrade\n%s", stopped)
 	}
-	o := s.Must(t, 1, "apply", s.nextJob(t)...)
-	harness.CheckText(t, o.LastLine(), []string{"`helm rollback --wait shop 2 -n " + namespace + "`", "`helm rollback --wait shop 1 -n " + namespace + "`"})
+	o := s.Must(t, 0, "apply", s.nextJob(t, "--var", "wait=false")...)
+	if upgradeIsPending() {
+		t.Errorf("the next apply has left the release locked\n%s", o)
+	}
 }
