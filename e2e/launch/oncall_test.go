@@ -165,7 +165,7 @@ func (sh *shift) settle(row incident) (screens string) {
 var (
 	isChange = regexp.MustCompile(`launch (apply|destroy|recover|exec)|--import|--dismiss|helm rollback`)
 	// createsAgain does not match while there is a question, after whose answer the person asks the doctor again.
-	createsAgain = regexp.MustCompile(`(Create|Then create) the Job again\.`)
+	createsAgain = regexp.MustCompile(`(itself,|Then) create the Job again\.`)
 	announces    = regexp.MustCompile(`stops with a question|stops and needs a new approval`)
 	// isChoice matches a command that is one of several answers, or its sentence.
 	isChoice    = regexp.MustCompile(`--import|--dismiss|untaint|instead`)
