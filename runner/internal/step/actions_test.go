@@ -3,11 +3,8 @@ package step
 import (
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/result"
@@ -43,14 +40,7 @@ func TestStopNeverEndsAnActionThatAChangeWaitsFor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := filetest.Tree(t, map[string]string{"object": ""})
-			r := newRunner(io.Discard)
-			r.Stop.SetBudget(12 * time.Second)
-			r.Budget.OnUse = r.Report.Waited
-			var err error
-			r.Runtime, err = runtime.New([]string{"sh", "-c", actionStandIn}, dir, runtime.Environ{Vars: []string{"PATH=" + os.Getenv("PATH")}}, r.Stop)
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := newStandInRunner(t, dir, actionStandIn)
 			c := Command{Name: "destroy", Changes: true, Args: func(runtime.Args) []string { return []string{tt.version, tt.trigger, tt.says} }}
 			r.FollowActions(&c, nil, true)
 			c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {

@@ -43,6 +43,20 @@ func TestWhichProvidersAStopKills(t *testing.T) {
 	}
 }
 
+// newStandInRunner returns a runner whose runtime is a shell script in dir. A stop has time for its pause.
+func newStandInRunner(t *testing.T, dir, script string) *Runner {
+	t.Helper()
+	r := newRunner(io.Discard)
+	r.Stop.SetBudget(12 * time.Second)
+	r.Budget.OnUse = r.Report.Waited
+	var err error
+	r.Runtime, err = runtime.New([]string{"sh", "-c", script}, dir, runtime.Environ{Vars: []string{"PATH=" + os.Getenv("PATH")}}, r.Stop)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
 // betweenChanges has ended a create, and has not begun its second change, whose action is its argument.
 const betweenChanges = `
 say() { echo '{"@level":"info","@message":"m","type":"'$1'","'$2'":{"resource":{"addr":"a.'$3'"},"action":"'$4'"}}'; }
@@ -60,14 +74,7 @@ func TestStopBetweenTwoChangesPausesIfAWriteMayBegin(t *testing.T) {
 		t.Run(action, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			r := newRunner(io.Discard)
-			r.Stop.SetBudget(12 * time.Second)
-			r.Budget.OnUse = r.Report.Waited
-			var err error
-			r.Runtime, err = runtime.New([]string{"sh", "-c", betweenChanges}, dir, runtime.Environ{Vars: []string{"PATH=" + os.Getenv("PATH")}}, r.Stop)
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := newStandInRunner(t, dir, betweenChanges)
 			c := Command{Name: Apply, Changes: true, Args: func(runtime.Args) []string { return []string{action} }}
 			c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 				if e.Completes() {
