@@ -64,8 +64,9 @@ func deadline(after time.Duration) func(*launch.Template) {
 func kills() []fault {
 	return []fault{
 		{
-			name: "runtime out of memory", variables: balloon, template: memory("300Mi"), locks: free,
-			ends: failed(result.ExitPerson, result.KindStep, result.ReasonKilled), // the first file was not saved
+			// The kernel may kill the runner too. With cgroup v2, the kubelet tells it to kill the whole container.
+			name: "runtime out of memory", variables: balloon, template: memory("300Mi"), locks: freeOrStale,
+			ends: func(e ending) bool { return outlivedItsRuntime(e) || oomKilled(e) },
 		},
 		{
 			name: "runner out of memory", variables: slower, template: filled("300Mi"), locks: stale,
@@ -73,11 +74,20 @@ func kills() []fault {
 				s.awaitSecond(t)
 				exhaust(t, preferRunner(t, job))
 			},
-			ends: func(e ending) bool {
-				return e.reason == "OOMKilled" && e.exit == 137 && e.result != nil && e.result.Partial
-			},
+			ends: oomKilled,
 		},
 	}
+}
+
+// outlivedItsRuntime reports whether a runner has released the lock of its killed runtime, and asks
+// for a person because the first file was not saved.
+func outlivedItsRuntime(e ending) bool {
+	return failed(result.ExitPerson, result.KindStep, result.ReasonKilled)(e) && e.result.Lock != nil && e.result.Lock.Released
+}
+
+// oomKilled reports whether the kernel has killed a runner, which left a partial result.
+func oomKilled(e ending) bool {
+	return e.reason == "OOMKilled" && e.exit == 137 && e.result != nil && e.result.Partial
 }
 
 // memory limits the memory of a Job's runner, and leaves recovery to the journal.
