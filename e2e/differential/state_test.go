@@ -116,6 +116,9 @@ func TestRunnerFindsTheStateOfTheBareRuntime(t *testing.T) {
 					m := newMove(t, runtime, kind)
 					way.name(m)
 					m.bareApply()
+					if name == "TF_CLI_ARGS_init" { // what init has recorded would be refused first
+						check(t, os.RemoveAll(filepath.Join(m.Config, ".terraform")))
+					}
 					if way.refusal == "" {
 						m.finds()
 						return
