@@ -32,7 +32,7 @@ var exceptions = map[string]func(j *retriedJob) bool{
 // With the retry policy of the shipped Job, a disturbed apply is complete only if the undisturbed one succeeds, and
 // leaves the same objects.
 func TestRetriedJobEndsAsTheUndisturbedOneOrAsks(t *testing.T) {
-	seeds := sequence(48)
+	seeds := append(sequence(48), busyBesideOthers)
 	if testing.Short() {
 		seeds = tellingSeeds
 	}
@@ -53,7 +53,10 @@ func TestRetriedJobEndsAsTheUndisturbedOneOrAsks(t *testing.T) {
 
 // tellingSeeds are those of a quick run. Their roots have a provisioner beside a checkpoint, an update that fails late,
 // a database that stays busy, and an action that fails.
-var tellingSeeds = []uint64{21, 26, 43, 45}
+var tellingSeeds = []uint64{21, 26, busyBesideOthers, 45}
+
+// busyBesideOthers is the seed of a rare root, in which no other change depends on the database that stays busy.
+const busyBesideOthers = 695
 
 func sequence(n uint64) (all []uint64) {
 	for i := range n {

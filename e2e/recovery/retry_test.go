@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
@@ -156,6 +157,9 @@ resource "kubernetes_config_map_v1" %[1]q {
 	rollout := func(day string) string { return "" }
 	if fails == "rollout" {
 		rollout = stuckDeployment
+		// In a pod the runner shares its account with the provider, so it can read the status.
+		get := rbacv1.PolicyRule{APIGroups: []string{"apps"}, Resources: []string{"deployments"}, Verbs: []string{"get"}}
+		s.kube.Kubeconfig = s.kube.Server.Kubeconfig(t, s.kube.Object.Namespace, append(s.kube.Server.RunnerRules(), get))
 	}
 	s.Write(t, "main.tf", resource("updated", "day", "1", "")+resource("deleted", "day", "1", "")+rollout("1"))
 	s.Must(t, 0, "apply")

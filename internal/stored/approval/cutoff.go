@@ -24,6 +24,8 @@ type Update struct {
 	// RanOnce is true if what has failed is not an update, but the create of an object that runs once, such as a Job.
 	// It is tainted, so the next apply would run it again.
 	RanOnce bool `json:"ranOnce,omitempty"`
+	// Inputs is a digest of the root and the flags of the apply that has begun the update. A retry has the same.
+	Inputs string `json:"inputs,omitempty"`
 }
 
 // noApproval is the value of [Update.HeldUp] for an apply without an approval.
@@ -59,8 +61,8 @@ const (
 	GivenUp    Wait = "given-up" // the update holds up no further apply, unless that resumes its plan
 )
 
-// NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply.
-func (r *Ledger) NoteUpdates(resources map[string]Steps) {
+// NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply that has these [Update.Inputs].
+func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs string) {
 	for at, steps := range resources {
 		known := r.CutOff[at]
 		isNews := known.Stage != steps.Update || known.Began != steps.UpdateBegan
@@ -69,7 +71,7 @@ func (r *Ledger) NoteUpdates(resources map[string]Steps) {
 		case steps.Update == Ended || steps.Delete == Ended || isNewObject:
 			delete(r.CutOff, at)
 		case steps.Update != Waiting && isNews:
-			update := Update{Stage: steps.Update, Began: steps.UpdateBegan, Unreported: steps.Update == Failed}
+			update := Update{Stage: steps.Update, Began: steps.UpdateBegan, Unreported: steps.Update == Failed, Inputs: inputs}
 			if known.InDoubt() {
 				update.Doubt = cmp.Or(known.Doubt, Unready)
 			}

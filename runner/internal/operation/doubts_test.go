@@ -83,6 +83,7 @@ func TestUnsentSecretOutlivesAnEmptyApply(t *testing.T) {
 func TestWaitOfAnEvictedRunIsNotLeftOnRecord(t *testing.T) {
 	s := newStack(t, "aws", unrelated)
 	s.cutOff(database)
+	s.changeRoot()
 	s.set(database, "status", "modifying")
 	s.editRecord(func(r *approval.Ledger) { r.NoteWait(database, approval.Awaited) })
 	s.apply(0, doubting)
@@ -128,6 +129,7 @@ func TestTimeoutOfOneUpdateUsesUpNoStopOfAnother(t *testing.T) {
 func TestFailedUpdateStopsAnUnrelatedChangeToo(t *testing.T) {
 	s := newStack(t, "aws", unrelated)
 	s.cutOff(database)
+	s.changeRoot()
 	s.set(database, "status", "incompatible-parameters")
 	s.wantStop(database, "incompatible-parameters")
 }

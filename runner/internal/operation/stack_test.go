@@ -253,6 +253,9 @@ func (s *stack) writeInRoot(name, text string) {
 	must(s.t, os.WriteFile(filepath.Join(s.dir.Root, name), []byte(text), 0o600))
 }
 
+// changeRoot makes the next apply another one than a retry.
+func (s *stack) changeRoot() { s.writeInRoot("more.tf", "locals { more = 1 }") }
+
 // replaceInPlan replaces a text in the JSON of the pending changes.
 func (s *stack) replaceInPlan(old, with string) {
 	s.Before = bytes.ReplaceAll(s.Before, []byte(old), []byte(with))

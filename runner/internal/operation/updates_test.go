@@ -88,6 +88,7 @@ func TestBusyObjectHoldsUpNoPlanThatMayBeItsFix(t *testing.T) {
 		inBubble(t, fmt.Sprint(pending), func(t *testing.T) {
 			s := newStack(t, "aws", pending...)
 			s.cutOff(database)
+			s.changeRoot()
 			s.set(database, "status", "modifying")
 			s.apply(0, doubting, "status is modifying")
 			if !slices.Contains(pending, database) { // a later plan still has to wait
@@ -98,6 +99,26 @@ func TestBusyObjectHoldsUpNoPlanThatMayBeItsFix(t *testing.T) {
 			s.wantOnRecord()
 		})
 	}
+}
+
+func TestRetryWaitsForItsUpdateWhateverElseIsLeft(t *testing.T) {
+	eitherWay(t, "aws", []string{database, unrelated}, func(t *testing.T, s *stack) {
+		s.cutOff(database)
+		s.Arrive(database)
+		s.busyFor(3*time.Minute, "modifying")
+		s.applyCalmly(waiting)
+		s.wantApplied(unrelated)
+	})
+}
+
+func TestApplyWithOtherTargetsIsNoRetry(t *testing.T) {
+	inBubble(t, "unapproved", func(t *testing.T) {
+		s := newStack(t, "aws", unrelated)
+		s.cutOff(database)
+		s.set(database, "status", "modifying")
+		s.adjust = func(o *Operation) { o.Steps.Args.Targets = []string{unrelated} }
+		s.apply(0, doubting, "status is modifying")
+	})
 }
 
 func TestUpdateThatFailedByItselfHoldsUpNothing(t *testing.T) {

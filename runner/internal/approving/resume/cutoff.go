@@ -18,6 +18,9 @@ import (
 // CutOff returns [approval.Ledger.CutOff].
 func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
 
+// IsRetryOf reports whether this run has the root and the flags of the apply that has begun an update.
+func (t *Tracker) IsRetryOf(u approval.Update) bool { return u.Inputs != "" && u.Inputs == t.inputs }
+
 // Actions returns [approval.Ledger.Actions].
 func (t *Tracker) Actions() []approval.Action { return t.record.Actions }
 
@@ -31,7 +34,7 @@ func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Acti
 
 // noteCutOff brings the cut-off updates and actions up to date with the command that is being watched.
 func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
-	r.NoteUpdates(steps)
+	r.NoteUpdates(steps, t.inputs)
 	actions := t.actions.Progress()
 	r.DropActions(StoredActions(actions.Ended))
 	r.AddActions(StoredActions(actions.Due, actions.Failed))

@@ -48,6 +48,7 @@ type Tracker struct {
 	version string // of the record in its store
 	run     string // [approval.Apply.Run], once this run has begun to apply
 	scope   string // [approval.Apply.Scope] of this run
+	inputs  string // [approval.Update.Inputs] of this run
 	stored  *storedPlan
 	actions *step.Actions // of the last command that has changed resources
 	// replaces is true for a run with --replace. Its plan may look the same after its apply, so its hash stays used.
@@ -66,6 +67,7 @@ func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
 	if t.Record == nil {
 		return nil
 	}
+	t.inputs = t.Root.ConfigDigest(t.scope)
 	err := t.load(ctx)
 	isDenied := failure.ReasonOf(err) == result.ReasonRBAC
 	isUnreadable := errors.Is(err, approval.ErrUnreadable)

@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -37,7 +40,12 @@ func must(t *testing.T, err error) {
 // open returns the tracker of a new run.
 func open(t *testing.T, path string) *Tracker {
 	steps := &step.Runner{Stop: runtime.NewStop(time.Minute), Console: console.New(io.Discard, false, slog.DiscardHandler)}
-	tracker := &Tracker{ApprovalStores: InFiles(path), Steps: steps}
+	dir := workdir.At(filetest.Tree(t, map[string]string{"root/main.tf": ""}))
+	root, err := input.Read(t.Context(), input.Sources{Bin: []string{"false"}}, dir, steps.Console, steps.Stop)
+	must(t, err)
+	_, err = root.Runtime("", nil)
+	must(t, err)
+	tracker := &Tracker{Root: root, ApprovalStores: InFiles(path), Steps: steps}
 	must(t, tracker.Open(t.Context(), true, false))
 	return tracker
 }

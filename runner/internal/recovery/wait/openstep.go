@@ -20,6 +20,7 @@ type openStep struct {
 	resume.Step
 	address string
 	run     runKind
+	isRetry bool // the run has the inputs of the apply that has begun the update
 
 	// These are what the last look has shown.
 	change   object.Change
@@ -100,6 +101,8 @@ func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 		return false
 	case slices.Contains(changed, s.address):
 		return isBusy && provider.RefusesSecondUpdate(s.kind())
+	case s.isRetry: // the undisturbed apply would have succeeded only with the update
+		return true
 	}
 	return s.status.Phase == provider.Failed || slices.ContainsFunc(changed, isDependent)
 }
