@@ -24,7 +24,8 @@ type Update struct {
 	// RanOnce is true if what has failed is not an update, but the create of an object that runs once, such as a Job.
 	// It is tainted, so the next apply would run it again.
 	RanOnce bool `json:"ranOnce,omitempty"`
-	// Inputs is a digest of the root and the flags of the apply that has begun the update. A retry has the same.
+	// Inputs has a salt, a colon, and a digest of the root, the variables and the [Apply.Scope] of the apply that has
+	// begun the update. A retry has the same digest.
 	Inputs string `json:"inputs,omitempty"`
 }
 

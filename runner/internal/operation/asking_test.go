@@ -120,6 +120,7 @@ func TestUpdateThatHoldsUpAppliesLetsAFixAndADestroyPass(t *testing.T) {
 	inBubble(t, "busy", func(t *testing.T) {
 		s := heldUpBy(t, "modifying")
 		s.apply(result.ExitRetry, waiting)
+		s.changeRoot()
 		s.Pending = []string{dependency}
 		s.apply(0, doubting)
 		s.Pending = []string{dependent}

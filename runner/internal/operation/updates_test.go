@@ -102,23 +102,33 @@ func TestBusyObjectHoldsUpNoPlanThatMayBeItsFix(t *testing.T) {
 }
 
 func TestRetryWaitsForItsUpdateWhateverElseIsLeft(t *testing.T) {
-	eitherWay(t, "aws", []string{database, unrelated}, func(t *testing.T, s *stack) {
-		s.cutOff(database)
-		s.Arrive(database)
-		s.busyFor(3*time.Minute, "modifying")
-		s.applyCalmly(waiting)
-		s.wantApplied(unrelated)
-	})
+	for _, left := range []string{unrelated, dependency} {
+		inBubble(t, left, func(t *testing.T) {
+			s := newStack(t, "aws", database, left)
+			s.cutOff(database)
+			s.Arrive(database)
+			s.busyFor(3*time.Minute, "modifying")
+			s.applyCalmly(waiting)
+			s.wantApplied(left)
+		})
+	}
 }
 
-func TestApplyWithOtherTargetsIsNoRetry(t *testing.T) {
-	inBubble(t, "unapproved", func(t *testing.T) {
-		s := newStack(t, "aws", unrelated)
-		s.cutOff(database)
-		s.set(database, "status", "modifying")
-		s.adjust = func(o *Operation) { o.Steps.Args.Targets = []string{unrelated} }
-		s.apply(0, doubting, "status is modifying")
-	})
+func TestApplyWithOtherInputsIsNoRetry(t *testing.T) {
+	for name, change := range map[string]func(*stack){
+		"a variable": func(s *stack) { s.writeInRoot("terraform.tfvars", "on = true") },
+		"targets":    func(s *stack) { s.adjust = func(o *Operation) { o.Steps.Args.Targets = []string{unrelated} } },
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			s := newStack(t, "aws", unrelated)
+			s.writeInRoot("variables.tf", `variable "on" {}`)
+			s.writeInRoot("terraform.tfvars", "on = false")
+			s.cutOff(database)
+			s.set(database, "status", "modifying")
+			change(s)
+			s.apply(0, doubting, "status is modifying")
+		})
+	}
 }
 
 func TestUpdateThatFailedByItselfHoldsUpNothing(t *testing.T) {

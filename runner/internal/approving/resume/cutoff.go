@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
@@ -18,8 +19,14 @@ import (
 // CutOff returns [approval.Ledger.CutOff].
 func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
 
-// IsRetryOf reports whether this run has the root and the flags of the apply that has begun an update.
-func (t *Tracker) IsRetryOf(u approval.Update) bool { return u.Inputs != "" && u.Inputs == t.inputs }
+// IsRetryOf reports whether this run has the inputs of the apply that has begun an update.
+func (t *Tracker) IsRetryOf(u approval.Update) bool {
+	salt, _, hasInputs := strings.Cut(u.Inputs, ":")
+	return hasInputs && u.Inputs == t.saltedInputs(salt)
+}
+
+// saltedInputs returns a value for [approval.Update.Inputs].
+func (t *Tracker) saltedInputs(salt string) string { return salt + ":" + t.Root.Digest(salt+t.scope) }
 
 // Actions returns [approval.Ledger.Actions].
 func (t *Tracker) Actions() []approval.Action { return t.record.Actions }

@@ -48,7 +48,7 @@ type Tracker struct {
 	version string // of the record in its store
 	run     string // [approval.Apply.Run], once this run has begun to apply
 	scope   string // [approval.Apply.Scope] of this run
-	inputs  string // [approval.Update.Inputs] of this run
+	inputs  string // [approval.Update.Inputs] of the command that is being watched
 	stored  *storedPlan
 	actions *step.Actions // of the last command that has changed resources
 	// replaces is true for a run with --replace. Its plan may look the same after its apply, so its hash stays used.
@@ -67,7 +67,6 @@ func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
 	if t.Record == nil {
 		return nil
 	}
-	t.inputs = t.Root.ConfigDigest(t.scope)
 	err := t.load(ctx)
 	isDenied := failure.ReasonOf(err) == result.ReasonRBAC
 	isUnreadable := errors.Is(err, approval.ErrUnreadable)

@@ -97,12 +97,12 @@ func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 		return true
 	case s.missing != nil && !mayBeStuck: // no plan is the fix for that
 		return true
+	case s.isRetry && !slices.Contains(changed, s.address): // the same inputs are no fix, and the undisturbed apply has waited
+		return true
 	case slices.ContainsFunc(changed, isDependency):
 		return false
 	case slices.Contains(changed, s.address):
 		return isBusy && provider.RefusesSecondUpdate(s.kind())
-	case s.isRetry: // the undisturbed apply would have succeeded only with the update
-		return true
 	}
 	return s.status.Phase == provider.Failed || slices.ContainsFunc(changed, isDependent)
 }
