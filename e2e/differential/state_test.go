@@ -35,6 +35,7 @@ type move struct {
 	// access and place are the backend's settings, in HCL. place is what tells the state from its neighbours.
 	access, place map[string]string
 	initFlags     []string // the runner gets them too
+	hidesInit     bool     // the runner gets the root without .terraform
 }
 
 var backends = map[string]func(*move){
@@ -83,6 +84,7 @@ var ways = map[string]way{
 	"TF_CLI_ARGS_init": {func(m *move) {
 		m.declare(m.access, m.place, m.neighbour())
 		m.Env = append(m.Env, "TF_CLI_ARGS_init="+strings.Join(m.placeFlags(), " "))
+		m.hidesInit = true // or it would be refused as an earlier init
 	}, "TF_CLI_ARGS_init has -backend-config"},
 	"earlier init": {func(m *move) {
 		m.declare(m.access, m.place, m.neighbour())
@@ -116,9 +118,6 @@ func TestRunnerFindsTheStateOfTheBareRuntime(t *testing.T) {
 					m := newMove(t, runtime, kind)
 					way.name(m)
 					m.bareApply()
-					if name == "TF_CLI_ARGS_init" { // what init has recorded would be refused first
-						check(t, os.RemoveAll(filepath.Join(m.Config, ".terraform")))
-					}
 					if way.refusal == "" {
 						m.finds()
 						return
@@ -242,6 +241,11 @@ func (m *move) bareApply() {
 // run runs the runner, which must create nothing.
 func (m *move) run(code int, op string, flags ...string) harness.Outcome {
 	m.t.Helper()
+	if m.hidesInit {
+		data, aside := filepath.Join(m.Config, ".terraform"), filepath.Join(m.Dir, "aside")
+		check(m.t, os.Rename(data, aside))
+		defer func() { check(m.t, os.Rename(aside, data)) }()
+	}
 	mounted := []string{"--root", m.Config, "--module", "/captf/module", "--config", m.t.TempDir()}
 	o := m.Must(m.t, code, op, slices.Concat(mounted, m.initFlags, flags)...)
 	harness.WantFile(m.t, filepath.Join(m.Files, "creates"), "made\n")
