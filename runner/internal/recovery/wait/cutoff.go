@@ -59,13 +59,13 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 	all := map[string]*openStep{}
 	for at, update := range w.Resumption.CutOff() {
 		s := &openStep{address: at, run: otherApply, Step: resume.Step{Action: plan.Update, Stage: update.Stage, Began: update.Began}}
-		s.isRetry = w.Resumption.IsRetryOf(update)
 		if update.Wait == approval.GivenUp {
 			s.run = warnedApply
 		}
 		mayHoldUp := s.run == otherApply && update.Stage.WasCutOff()
 		mayEndDoubt := update.InDoubt() && update.Doubt != approval.Unchecked
 		if w.Op == naming.Apply && (mayHoldUp || mayEndDoubt) {
+			s.isRetry = mayHoldUp && w.Resumption.IsRetryOf(update)
 			all[at] = s
 		}
 	}

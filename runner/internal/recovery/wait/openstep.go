@@ -97,7 +97,7 @@ func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 		return true
 	case s.missing != nil && !mayBeStuck: // no plan is the fix for that
 		return true
-	case s.isRetry && !slices.Contains(changed, s.address): // the same inputs are no fix, and the undisturbed apply has waited
+	case s.isRetry && !slices.Contains(changed, s.address): // it brings no fix, and the undisturbed apply would have waited
 		return true
 	case slices.ContainsFunc(changed, isDependency):
 		return false
