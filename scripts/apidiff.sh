@@ -13,6 +13,7 @@ releases=(
 	5941a4e84b8088030409d0591613e3e8770de8cb
 	e72d6b80a2ad3f923e913b17d7a93962c7fb7347
 	fbfa05a081bc96d03ec6d980021faedda874f19f
+	8d9c554f0a1b944d9d0ef507e5ff2013e546e197
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
