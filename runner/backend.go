@@ -57,7 +57,7 @@ func chooseState(ctx context.Context, s *setup, o Options, from backend.Sources)
 		}
 	}
 	if choice.FormerNamespace != "" && !o.DryRun {
-		if err := keepFormerNamespace(ctx, s, from, choice.FormerNamespace); err != nil {
+		if err := checkFormerNamespace(ctx, s, from, choice.FormerNamespace); err != nil {
 			return err
 		}
 	}

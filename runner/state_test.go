@@ -47,31 +47,34 @@ func besideStates(t *testing.T) (r, states *podRun) {
 func TestNamespaceOfTheBlockWinsUnlessThePodsIsInUse(t *testing.T) {
 	pending := journal.Encode(journal.Journal{Runs: []journal.Run{{ID: "run", Entries: []journal.Entry{{Address: "a.b", Status: journal.Planned}}}}})
 	for name, row := range map[string]struct {
-		arrange func(own, states *podRun)
-		want    string
+		arrange func(own *podRun)
+		refused bool
 	}{
-		"nothing yet":             {func(_, _ *podRun) {}, "states"},
-		"a plan has left a state": {func(own, _ *podRun) { own.state("s", "", "") }, "states"},
-		"no rights in the pod's":  {func(own, _ *podRun) { own.fail("GET secrets/tfstate-default-s", http.StatusForbidden) }, "states"},
-		"resources":               {func(own, _ *podRun) { own.state("s", "", resourceInState) }, "ns"},
-		"a journal": {func(own, _ *podRun) {
+		"nothing yet":             {func(*podRun) {}, false},
+		"a plan has left a state": {func(own *podRun) { own.state("s", "", "") }, false},
+		"no rights in the pod's":  {func(own *podRun) { own.fail("GET secrets/tfstate-default-s", http.StatusForbidden) }, false},
+		"resources":               {func(own *podRun) { own.state("s", "", resourceInState) }, true},
+		"a journal": {func(own *podRun) {
 			own.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret("s")}, Data: map[string][]byte{journal.DataKey: pending}})
-		}, "ns"},
-		"no rights in the block's": {func(own, states *podRun) {
-			own.state("s", "", resourceInState)
-			states.fail("GET secrets/tfstate-default-s", http.StatusForbidden)
-		}, "ns"},
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, states := besideStates(t)
-			row.arrange(r, states)
-			s := r.ends(reachedInit)
-			usesOwn := row.want == "ns"
-			if s.plain.cluster.Namespace() != row.want || slices.Contains(s.steps.Args.BackendConfig, "namespace=ns") != usesOwn {
-				t.Errorf("the runner uses %s, and init gets %q", s.plain.cluster.Namespace(), s.steps.Args.BackendConfig)
+			r, _ := besideStates(t)
+			row.arrange(r)
+			wantNamespace := func(want string) {
+				s := r.ends(reachedInit)
+				if s.plain.cluster.Namespace() != want || slices.Contains(s.steps.Args.BackendConfig, "namespace=ns") != (want == "ns") {
+					t.Errorf("the runner uses %s, and init gets %q, want %s", s.plain.cluster.Namespace(), s.steps.Args.BackendConfig, want)
+				}
 			}
-			if strings.Contains(r.log.String(), "keeps using the state that is there") != usesOwn {
-				t.Errorf("want a warning: %t\n%s", usesOwn, &r.log)
+			if !row.refused {
+				wantNamespace("states")
+				return
+			}
+			r.ends(result.ExitUsage, "has made that state, give --backend-config namespace=ns", "otherwise give --backend-config namespace=states")
+			for _, advised := range []string{"ns", "states"} {
+				r.options.BackendConfig = append(r.options.BackendConfig[:2], "namespace="+advised)
+				wantNamespace(advised)
 			}
 		})
 	}
@@ -81,7 +84,7 @@ func TestNamespaceInDoubtIsRefused(t *testing.T) {
 	r, states := besideStates(t)
 	r.state("s", "", resourceInState)
 	states.state("s", "", resourceInState)
-	r.ends(result.ExitUsage, "both have resources", "--backend-config namespace=NAME")
+	r.ends(result.ExitUsage, "both have resources", "--backend-config namespace=")
 
 	r.fail("GET secrets/tfstate-default-s", http.StatusInternalServerError)
 	r.ends(result.ExitRetry)
