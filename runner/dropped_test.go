@@ -35,7 +35,9 @@ func TestRunRefusesWhatItWouldDrop(t *testing.T) {
 				r.options.DryRun = true
 				r.environ = []string{pair}
 				run.change(r)
-				if variable, _, _ := strings.Cut(pair, "="); run.refused {
+				variable, _, _ := strings.Cut(pair, "=")
+				isInNoPlan := name == "approved" && variable == "TF_ENCRYPTION"
+				if run.refused || isInNoPlan {
 					r.ends(result.ExitUsage, variable)
 				} else {
 					r.ends(result.ExitDone)

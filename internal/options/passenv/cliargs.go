@@ -24,7 +24,7 @@ var (
 // CheckCLIArgs returns an error unless the flags in TF_CLI_ARGS and its forms for single commands are harmless. No
 // runtime gets those variables. The one for plan counts too, because a script may have applied a saved plan.
 func (r Rule) CheckCLIArgs(getenv func(string) string) error {
-	if r.op == "" {
+	if r.op == "" || r.reviewed {
 		return nil
 	}
 	variables := []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + string(r.op)}

@@ -91,3 +91,20 @@ func TestShellWordsUndoesQuoting(t *testing.T) {
 		}
 	}
 }
+
+func TestApprovalExcusesOnlyWhatAPlanShows(t *testing.T) {
+	for variable, refused := range map[string]bool{
+		"TF_ENCRYPTION": true, "TF_HTTP_LOCK_ADDRESS": true, "TF_HTTP_UNLOCK_ADDRESS": true, "TF_HTTP_UNLOCK_METHOD": true,
+		"TF_VAR_a": false, "TF_CLI_ARGS": false,
+	} {
+		rule := RuleFor(naming.Apply, nil, true)
+		dropped, use := map[string]string{variable: "-target=a.b"}, Use{Backend: "http", NeedsValue: func(string) bool { return true }}
+		if err := rule.Check(dropped, use); (err != nil) != refused || rule.IsStrict() {
+			t.Errorf("%s: strict %t: %v", variable, rule.IsStrict(), err)
+		}
+		rule.OnlyLimits = true
+		if err := rule.Check(dropped, use); err != nil {
+			t.Errorf("a launcher's Job is refused: %v", err)
+		}
+	}
+}

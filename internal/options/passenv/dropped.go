@@ -16,18 +16,19 @@ type Rule struct {
 
 	op       naming.Op // empty if nothing is refused
 	targeted bool
+	reviewed bool
 }
 
-// RuleFor returns the rule for a run. Only an apply or a destroy can do harm, and only if nobody reviews its plan.
+// RuleFor returns the rule for a run. Only an apply or a destroy can do harm. A review of its plan excuses what a plan shows.
 func RuleFor(op naming.Op, scope *naming.Scope, isReviewed bool) Rule {
-	if isReviewed || (op != naming.Apply && op != naming.Destroy) {
+	if op != naming.Apply && op != naming.Destroy {
 		return Rule{}
 	}
-	return Rule{op: op, targeted: scope.Targeted()}
+	return Rule{op: op, targeted: scope.Targeted(), reviewed: isReviewed}
 }
 
 // IsStrict reports whether the run goes on only if all that it drops is harmless.
-func (r Rule) IsStrict() bool { return r.op != "" && !r.OnlyLimits }
+func (r Rule) IsStrict() bool { return r.op != "" && !r.OnlyLimits && !r.reviewed }
 
 // Use says what a root would have taken from the environment.
 type Use struct {
@@ -63,13 +64,15 @@ func (v backendVariable) mattersTo(use Use) bool {
 // Check returns an error if the run would do something else than the bare runtime does with the dropped variables. The
 // error names a variable, and has no value.
 func (r Rule) Check(dropped map[string]string, use Use) error {
-	if err := r.CheckCLIArgs(func(name string) string { return dropped[name] }); err != nil || !r.IsStrict() {
+	if err := r.CheckCLIArgs(func(name string) string { return dropped[name] }); err != nil || r.op == "" || r.OnlyLimits {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(dropped)) {
 		variable, isVariable := strings.CutPrefix(name, VariablePrefix)
 		forBackend, isForBackend := backendVariables[name]
+		showsInPlan := name != "TF_ENCRYPTION" && forBackend.backend != "http" // no plan shows how its state is stored or locked
 		switch {
+		case r.reviewed && showsInPlan:
 		case isVariable && use.NeedsValue(variable): // an empty value counts too
 			return fmt.Errorf("%s is set, but the runtime does not get it, so the %s would use the variable's default, which may destroy resources: "+
 				"give --pass-env '%s*' and plan first, or unset the variable", name, r.op, VariablePrefix)
