@@ -8,6 +8,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -85,23 +86,40 @@ func (c custodian) Take(ctx context.Context) error {
 	return nil
 }
 
+// MaySaveDrift is false for a controller's state. The controller would pass on the outputs that this run's root leaves there.
+func (c custodian) MaySaveDrift(ctx context.Context) (bool, error) {
+	refresh := c.plain.run
+	refresh.Op = naming.Refresh
+	_, refusal, err := c.judge(ctx, refresh)
+	if refusal != nil && refusal.Rule == preflight.ControllersState {
+		c.steps.Console.Info("the state is a controller's, so this check saves nothing")
+		return false, nil
+	}
+	return err == nil, err
+}
+
 func (c custodian) check(ctx context.Context) (preflight.Custody, error) {
-	run := c.plain.run
+	custody, refusal, err := c.judge(ctx, c.plain.run)
+	if refusal != nil {
+		return custody, c.refusedBy(*refusal)
+	}
+	return custody, err
+}
+
+// judge reads who looks after the stack now, and whether that refuses a run.
+func (c custodian) judge(ctx context.Context, run preflight.Run) (_ preflight.Custody, refusal *preflight.Finding, err error) {
 	var facts preflight.Facts
 	if !run.Needs(preflight.LaunchersState) {
-		return facts.Custody, nil
+		return facts.Custody, nil, nil
 	}
-	err := c.askCluster(ctx, "checking the stack again", func(ctx context.Context) (err error) {
+	err = c.askCluster(ctx, "checking the stack again", func(ctx context.Context) (err error) {
 		facts, err = c.plain.cluster.CustodyFacts(ctx, run)
 		return err
 	})
-	if err != nil {
-		return facts.Custody, err
+	if err == nil {
+		refusal, _ = preflight.Check(run, facts)
 	}
-	if refusal, _ := preflight.Check(run, facts); refusal != nil {
-		return facts.Custody, c.refusedBy(*refusal)
-	}
-	return facts.Custody, nil
+	return facts.Custody, refusal, err
 }
 
 // refusedBy gives a refusal its exit code: 2 if the Job has to change, and 4 if a person has to look at the stack.

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -70,6 +71,23 @@ func TestStackOnlyReadsTheStateOfAController(t *testing.T) {
 	r.ends(result.ExitUsage, "belongs to TerraformCluster prod")
 	r.options.Op = naming.Drift
 	r.ends(reachedInit)
+}
+
+func TestDriftCheckSavesNothingInTheStateOfAController(t *testing.T) {
+	const refreshFails = "apply) exit 1 ;;" // a plan that cannot be read is followed by a refresh
+	r := newRecordedRun(t)
+	r.options.Op = naming.Drift
+	r.state(r.suffix, "prod", resourceInState)
+	r.put("secrets", launchedRoot(naming.AppliedSecret(r.suffix)))
+	r.scripted(result.ExitFailed, refreshFails)
+
+	owned := r.objects[r.stateKey()]
+	owned.OwnerReferences = []metav1.OwnerReference{{Kind: "TerraformCluster", Name: "prod"}}
+	r.put("secrets", owned)
+	r.scripted(result.ExitDone, refreshFails)
+
+	r.fail("GET leases/"+naming.RunLease(r.suffix), http.StatusInternalServerError)
+	r.scripted(result.ExitRetry, refreshFails)
 }
 
 // passesInit gives the run a runtime whose apply fails, and returns a function that says whether that apply was started.

@@ -30,7 +30,14 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 		d = plan.Drift(shown)
 	}
 	outside := planned.Output.Drifted
-	if o.outdated(planned.Output) {
+	saves := o.outdated(planned.Output)
+	if saves && o.Custodian != nil {
+		saves, err = o.Custodian.MaySaveDrift(ctx)
+		if err != nil {
+			return err
+		}
+	}
+	if saves {
 		debug.FreeOSMemory() // the runtime needs the memory more
 		refreshed, err := o.run(ctx, refresh)
 		if err != nil {

@@ -32,6 +32,8 @@ type Custodian interface {
 	Admit(context.Context) error
 	// Take is called right before a command that changes resources.
 	Take(context.Context) error
+	// MaySaveDrift is called before a drift check saves what it has found.
+	MaySaveDrift(context.Context) (bool, error)
 }
 
 // Operation carries out a request.
