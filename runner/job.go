@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -73,8 +74,9 @@ func prepareConfig(ctx context.Context, s *setup, o Options, state backend.Sourc
 		return err
 	}
 	s.onClose(s.dir.Close)
-	from := source.Source{Root: o.Root, Config: o.Config, Module: o.Module, Environ: s.host.Environ, Retries: o.InitRetries, Dir: s.dir, Steps: s.steps}
+	from := &source.Source{Root: o.Root, Config: o.Config, Module: o.Module, Environ: s.host.Environ, Retries: o.InitRetries, Dir: s.dir, Steps: s.steps}
 	s.onClose(from.Close)
+	s.source = from
 	err = prepareRoot(ctx, s, o, func() (string, error) {
 		fetched, err := from.Fill(ctx)
 		s.request.Commit = fetched.Commit
@@ -168,6 +170,9 @@ func (j job) Doubt(err error) error {
 }
 
 func (j job) Conclude(err error, end func(error) error) (*result.Result, error) {
+	if j.operation != nil && j.request.Op == naming.Apply {
+		j.source.WarnOfWritten()
+	}
 	err = end(err)
 	if j.plain.stack != nil && j.operation != nil { // no launcher prints how the run has ended
 		var summary strings.Builder

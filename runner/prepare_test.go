@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -37,4 +38,19 @@ func TestRunRefusesTargetsThatItWouldDrop(t *testing.T) {
 // isRefused reports whether a run has ended with a usage error before its first step.
 func isRefused(res *result.Result) bool {
 	return res.ExitCode() == result.ExitUsage && len(res.Steps) == 0
+}
+
+func TestFilesThatStayInTheCopyOfTheRootAreNamed(t *testing.T) {
+	for apply, want := range map[string]string{"echo new >app.env; mkdir out; : >out/key": `files="app.env, out/key"`, ":": ""} {
+		r := newPlainRun(t)
+		r.environ = []string{"PATH=" + os.Getenv("PATH")}
+		r.write("src/main.tf", `variable "a" {}`)
+		r.write("src/app.env", "the old one")
+		r.options.Vars = []string{"a=b"}
+		r.useScript("init) : >.terraform.lock.hcl ;;\napply) " + apply + "; exit 1 ;;")
+		r.ends(result.ExitFailed)
+		if log := r.log.String(); !strings.Contains(log, want) || strings.Contains(log, "absolute path") != (want != "") {
+			t.Errorf("after %q, the log is:\n%s", apply, log)
+		}
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
+	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
@@ -43,6 +44,7 @@ type setup struct {
 	controller  controller
 	workdir     string // the one that was asked for; dir may be a temporary one
 	dir         *workdir.Dir
+	source      *source.Source
 	root        *input.Root
 	settings    *backend.Settings
 	namedByRoot bool // the flags alone would name another state, or none

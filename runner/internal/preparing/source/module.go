@@ -33,7 +33,7 @@ func LacksModule(module string) bool {
 }
 
 // NeedsModule reports whether the root may call the module of the image.
-func (s Source) NeedsModule() bool {
+func (s *Source) NeedsModule() bool {
 	outline, err := root.ReadOutline(s.Dir.Root)
 	for _, called := range outline.Calls {
 		if strings.HasPrefix(called, "../") {

@@ -8,6 +8,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/options/runflag"
@@ -26,6 +29,8 @@ type Source struct {
 	Retries              int      // of a fetch from git
 	Dir                  *workdir.Dir
 	Steps                *step.Runner
+
+	copied *worktree.Copied // nil unless the root is a folder
 }
 
 // Fetched describes a root from git. It is empty for any other.
@@ -35,7 +40,7 @@ type Fetched struct {
 }
 
 // Fill puts the root into the working directory, which is empty. Call [Source.Close] when the run ends.
-func (s Source) Fill(ctx context.Context) (Fetched, error) {
+func (s *Source) Fill(ctx context.Context) (Fetched, error) {
 	if !gitsource.Is(s.Root) && len(checkout.ReadLogin(s.Environ).Secrets()) > 0 {
 		s.Steps.Console.Warn("the login for git is not used, because the root is not from git")
 	}
@@ -56,7 +61,7 @@ func (s Source) Fill(ctx context.Context) (Fetched, error) {
 }
 
 // Close removes the login for git.
-func (s Source) Close() {
+func (s *Source) Close() {
 	if !gitsource.Is(s.Root) {
 		return
 	}
@@ -65,7 +70,7 @@ func (s Source) Close() {
 	}
 }
 
-func (s Source) copy() error {
+func (s *Source) copy() error {
 	from, err := filepath.Abs(s.Root)
 	if err != nil {
 		return err
@@ -73,11 +78,23 @@ func (s Source) copy() error {
 	if err := s.checkRoot(from); err != nil {
 		return err
 	}
-	s.Dir.Root, err = worktree.Copy(from, s.Dir.Tree())
+	s.copied, err = worktree.Copy(from, s.Dir.Tree())
+	s.Dir.Root = s.copied.Dir()
 	return err
 }
 
-func (s Source) unpack(archive, sub string) error {
+// WarnOfWritten names the files that the bare runtime would have written into the root's folder.
+func (s *Source) WarnOfWritten() {
+	if s.copied == nil || unix.Access(s.Root, unix.W_OK) != nil {
+		return
+	}
+	if files := s.copied.Written(); len(files) > 0 {
+		s.Steps.Console.Warn("files were written into the run's copy of the root, and not into "+s.Root+": to keep a file, give it an absolute path",
+			"count", len(files), "files", strings.Join(files[:min(len(files), 10)], ", "))
+	}
+}
+
+func (s *Source) unpack(archive, sub string) error {
 	if !filepath.IsLocal(sub) {
 		return failure.Usagef("--root %s: %s is not inside the archive", s.Root, sub)
 	}
@@ -91,7 +108,7 @@ func (s Source) unpack(archive, sub string) error {
 	return s.enter(sub)
 }
 
-func (s Source) fetch(ctx context.Context) (Fetched, error) {
+func (s *Source) fetch(ctx context.Context) (Fetched, error) {
 	from, err := gitsource.Parse(s.Root)
 	if err != nil {
 		return Fetched{}, err
@@ -116,7 +133,7 @@ func (s Source) fetch(ctx context.Context) (Fetched, error) {
 }
 
 // enter makes a directory of the filled tree the root.
-func (s Source) enter(sub string) error {
+func (s *Source) enter(sub string) error {
 	s.Dir.Root = filepath.Join(s.Dir.Tree(), sub)
 	if err := s.checkRoot(s.Dir.Root); err != nil {
 		return err
@@ -125,7 +142,7 @@ func (s Source) enter(sub string) error {
 	return nil
 }
 
-func (s Source) checkRoot(dir string) error {
+func (s *Source) checkRoot(dir string) error {
 	const hint = "name the directory of a root module"
 	err := workdir.CheckConfig(dir)
 	switch {
@@ -138,7 +155,7 @@ func (s Source) checkRoot(dir string) error {
 }
 
 // Origin returns the directory in which the root of --root is as its author keeps it, or "".
-func (s Source) Origin() string {
+func (s *Source) Origin() string {
 	_, _, packed := runflag.CutArchive(s.Root)
 	if packed || gitsource.Is(s.Root) {
 		return s.Dir.Root

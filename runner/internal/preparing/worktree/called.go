@@ -25,11 +25,11 @@ func Called(work *workdir.Dir) error {
 		if err != nil || call == "" || unix.Access(link, unix.W_OK) == nil || !strings.HasPrefix(link, work.Data()) {
 			continue
 		}
-		twin, err := Copy(module, work.Called(call))
+		copied, err := Copy(module, work.Called(call))
 		if err != nil {
 			return err
 		}
-		if err := cmp.Or(os.Remove(link), os.Symlink(twin, link)); err != nil {
+		if err := cmp.Or(os.Remove(link), os.Symlink(copied.Dir(), link)); err != nil {
 			return failure.Workdir(err)
 		}
 	}

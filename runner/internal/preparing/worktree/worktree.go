@@ -79,13 +79,6 @@ func Make(module string, work *workdir.Dir) error {
 	return nil
 }
 
-// Copy makes a worktree in tree whose changes stay there, and returns the twin of the module.
-func Copy(module, tree string) (string, error) {
-	m := worktree{Tree: tree, detached: true}
-	err := m.make(module)
-	return m.twin(m.Module), err
-}
-
 func (m *worktree) make(module string) (err error) {
 	m.Made, m.Twins = time.Now(), map[string]stamp{}
 	if m.Module, err = filepath.EvalSymlinks(module); err != nil { // as the kernel does before it follows a ..
