@@ -1,63 +1,114 @@
 package runner
 
 import (
+	"bytes"
 	"context"
+	"fmt"
+	"io"
 
+	"github.com/captf/captf-runner/internal/files/atomicfile"
 	"github.com/captf/captf-runner/internal/options/planjson"
 	"github.com/captf/captf-runner/internal/stored/attachment"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// ClearPlanJSON removes the file of --plan-json, which only a plan that succeeds may leave. [Run] does
-// that by itself. Another operation refuses the flag, and leaves the file that was checked. It removes the file
-// of --outputs-file by the same rule.
-func (o Options) ClearPlanJSON() error {
-	if err := o.clearOutputsFile(); err != nil {
-		return err
+// ClearPlanJSON removes the files of --plan-json and --outputs-file, which only a run that succeeds may leave. [Run] does
+// that by itself. An operation that refuses such a flag leaves its file.
+func (o Options) ClearPlanJSON() error { return o.clearResultFiles() }
+
+func (o Options) clearResultFiles() error {
+	if o.DryRun {
+		return nil
+	}
+	if o.OutputsFile != "" && writesOutputs(o.Op) {
+		if err := planjson.Clear(o.OutputsFile); err != nil {
+			return failure.Usagef("--outputs-file: %w: name a file in a writable directory", err)
+		}
 	}
 	op, err := naming.ParseOp(string(o.Op))
 	isOtherOp := err == nil && op != naming.Plan
-	if o.PlanJSON == "" || o.DryRun || isOtherOp {
+	if o.PlanJSON != "" && !isOtherOp {
+		if err := planjson.Clear(o.PlanJSON); err != nil {
+			return failure.Usagef("--plan-json: %w: name a file in a writable directory", err)
+		}
+	}
+	return nil
+}
+
+func writesOutputs(op naming.Op) bool {
+	return op == naming.Apply || op == naming.Refresh || op == naming.Drift
+}
+
+// writeOutputsFile follows an operation that has succeeded. The run fails without the file, because whatever comes
+// next in the pod relies on it.
+func (s *setup) writeOutputsFile(ctx context.Context) error {
+	if s.options.OutputsFile == "" {
 		return nil
 	}
-	if err := planjson.Clear(o.PlanJSON); err != nil {
-		return failure.Usagef("--plan-json: %w: name a file in a writable directory", err)
+	var outputs bytes.Buffer
+	err := s.steps.Read(ctx, step.Reading{Name: step.Output, Args: []string{"output", "-json", "-no-color"}}, func(out io.Reader) error {
+		_, err := outputs.ReadFrom(out)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Write(s.options.OutputsFile, &outputs, 0o600); err != nil { // it has the sensitive values too
+		return fmt.Errorf("the %s has succeeded, but --outputs-file could not be written: %w", s.request.Op, err)
 	}
 	return nil
 }
 
 // choosePlanJSON says where the JSON of the plan goes.
-func (s *setup) choosePlanJSON(o Options) error {
+func (s *setup) choosePlanJSON() error {
+	o := &s.options
 	if o.PlanJSON != "" {
 		s.request.PlanJSON = append(s.request.PlanJSON, func(_ context.Context, document []byte) error { return planjson.Write(o.PlanJSON, document) })
 	}
 	if !o.AttachPlanJSON || o.DryRun {
 		return nil
 	}
-	if s.attachments == nil {
+	if !s.canAttach() {
 		return failure.Usagef("--attach-plan-json writes Secrets of the Job: it needs --job-name, --job-uid and access to the cluster; elsewhere use --plan-json FILE")
 	}
-	s.request.PlanJSON = append(s.request.PlanJSON, operation.Attach(s.attachments, attachment.PlanJSON(o.JobName), s.steps.Stop))
+	ofJob := s.place.Cluster.Attachments(o.JobName, o.JobUID)
+	s.request.PlanJSON = append(s.request.PlanJSON, operation.Attach(ofJob, attachment.PlanJSON(o.JobName), s.steps.Stop))
 	return nil
 }
 
 // chooseBackup says where the state goes before exec edits it. --backed-up does not cover a root's own
 // backend, which the caller cannot see.
-func (s *setup) chooseBackup(o Options) error {
+func (s *setup) chooseBackup() error {
+	o := &s.options
 	editsState := s.request.Exec.Edits && !o.DryRun
-	hasBackup := o.Local || (o.BackedUp && s.own == nil)
+	hasBackup := s.request.Backup != nil || (o.BackedUp && !s.place.IsOwnBackend())
 	if !editsState || hasBackup {
 		return nil
 	}
 	switch {
 	case o.RescueDir != "":
 		s.request.Backup = operation.BackUpToFolder(o.RescueDir)
-	case s.attachments != nil:
-		s.request.Backup = operation.BackUpToJob(s.attachments, o.JobName, s.steps.Stop)
+	case s.canAttach():
+		s.request.Backup = operation.BackUpToJob(s.place.Cluster.Attachments(o.JobName, o.JobUID), o.JobName, s.steps.Stop)
 	default:
 		return failure.Usagef("exec backs up the state before it edits it: name a directory for that with --rescue-dir, or add --backed-up if you have a backup")
 	}
 	return nil
+}
+
+// warnOfUnkept names what the options ask to keep, although the run has no place for it.
+func (s *setup) warnOfUnkept() {
+	const needs = " needs --job-name, --job-uid and the Secrets of the kubernetes backend"
+	if s.options.KeepLog && !s.canAttach() {
+		s.steps.Console.Warn("the log is not saved: --keep-log" + needs)
+	}
+	if s.request.Approval.KeepDiff && s.stores.Reviews == nil {
+		s.steps.Console.Warn("the diff is not kept: --keep-diff" + needs)
+	}
+	if s.options.KeepHandover && !s.canAttach() {
+		s.steps.Console.Warn("no handover is kept: --keep-handover" + needs)
+	}
 }

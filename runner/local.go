@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/home"
-	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/local"
+	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/preparing/worktree"
@@ -20,31 +20,32 @@ import (
 )
 
 // prepareLocal prepares a run on the http backend, with a state server of its own.
-func prepareLocal(ctx context.Context, s *setup, o Options) error {
+func (s *setup) prepareLocal(ctx context.Context) error {
+	o := &s.options
 	home, err := o.localDefaults(s.steps.Console.Logger)
 	if err != nil {
 		return refusal(err)
 	}
 	p := &local.Project{Steps: s.steps, Request: &s.request, Out: s.host.Out, Results: local.Results{Home: home, Report: s.steps.Report, Log: s.steps.Console.Logger}}
-	s.controller = p
+	s.frame = p
 	s.steps.Hints = p.Hints(o.Result == DefaultResult)
 	s.steps.QuietInit = true
 	s.onClose(p.Results.Close)
 	s.onClose(p.Dirs.Close)
-	if err := openLocalResult(s, o, p); err != nil {
+	if err := s.openLocalResult(p); err != nil {
 		return refusal(err)
 	}
-	if err := readOptions(s, &o); err != nil {
+	if err := s.readOptions(); err != nil {
 		return err
 	}
 	if err := p.GuardWorkspace(input.Getenv(s.host.Environ, "TF_WORKSPACE"), cmp.Or(o.Config, o.Module)); err != nil {
 		return err
 	}
-	if err := prepareModule(ctx, s, o, p); err != nil {
+	if err := s.prepareModule(ctx, p); err != nil {
 		return err
 	}
 	if o.DryRun {
-		return prepareSteps(ctx, s, o)
+		return s.prepareSteps(ctx)
 	}
 	s.request.Stack = home.Title // the address of its server changes with every run
 	if o.needsPlanKey() && s.request.PlanKey == nil {
@@ -53,10 +54,11 @@ func prepareLocal(ctx context.Context, s *setup, o Options) error {
 			return err
 		}
 	}
-	return serve(ctx, s, o, p)
+	return s.serve(ctx, p)
 }
 
-func openLocalResult(s *setup, o Options, p *local.Project) error {
+func (s *setup) openLocalResult(p *local.Project) error {
+	o := &s.options
 	if o.DryRun {
 		return nil
 	}
@@ -101,12 +103,13 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 }
 
 // prepareModule prepares the root: the rendered one of --config, or else the module itself.
-func prepareModule(ctx context.Context, s *setup, o Options, p *local.Project) error {
-	if err := p.Claim(ctx, claimer(s, o), o.Workdir); err != nil {
+func (s *setup) prepareModule(ctx context.Context, p *local.Project) error {
+	o := &s.options
+	if err := p.Claim(ctx, s.claimer(), o.Workdir); err != nil {
 		return err
 	}
 	s.dir = p.Dir
-	err := prepareRoot(ctx, s, o, func() (string, error) {
+	err := s.prepareRoot(ctx, func() (string, error) {
 		if o.Config != "" {
 			return "", s.dir.CopyConfig(o.Config)
 		}
@@ -119,17 +122,16 @@ func prepareModule(ctx context.Context, s *setup, o Options, p *local.Project) e
 		return failure.Usagef("%s declares backend %q: a local run would start from an empty state and create everything again; "+
 			"remove the block, or run without --local and with --backend-config", b.File, b.Type)
 	}
-	choice, err := backend.Choose(backend.Sources{Kind: "http", Module: s.root.Module, Dir: s.dir})
-	if err != nil {
+	if err := s.place.Choose(ctx, s.root.Module, s.dir); err != nil {
 		return err
 	}
-	s.settings = choice.State
-	_, err = s.settings.Declare(s.root.Module, s.dir)
+	_, err = s.place.Settings.Declare(s.root.Module, s.dir)
 	return err
 }
 
 // serve starts the state server, and hands down what earlier runs have left.
-func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
+func (s *setup) serve(ctx context.Context, p *local.Project) error {
+	o := &s.options
 	server, err := local.Serve(ctx, p.Results.Home, o.Op, s.dir, s.steps.Console)
 	s.onClose(server.Close)
 	if err == nil {
@@ -141,17 +143,17 @@ func serve(ctx context.Context, s *setup, o Options, p *local.Project) error {
 	if err != nil {
 		return err
 	}
-	s.staleLock, s.places, err = p.Leftovers(ctx, server, s.staleLock)
+	s.staleLock, s.stores.Rescue, err = p.Leftovers(ctx, server, s.staleLock)
 	if err != nil {
 		return err
 	}
-	s.backend = server
-	s.settings.Env = server.Env
-	s.reviews = server.Reviews()
+	s.place.Backend = server
+	s.place.Settings.Env = server.Env
+	s.stores.Reviews = server.Reviews()
 	s.request.PrintDiff = true
 	s.request.Backup = server.Backup
-	s.useJournalFile(server.Journal())
-	if err := prepareSteps(ctx, s, o); err != nil {
+	s.stores.Records = operation.RecordsInFiles(server.Journal())
+	if err := s.prepareSteps(ctx); err != nil {
 		return err
 	}
 	unmounted := server.WarnIfUnmounted(cmp.Or(o.Config, o.Module), local.ReadMounts(), s.steps.Console.Logger)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -33,12 +34,12 @@ func removeAll(t *testing.T, path string) {
 // saveStates saves a state for each list of resources as a runtime does, in a run that never gets to its result.
 func saveStates(t *testing.T, o Options, lineage string, resources ...string) {
 	t.Helper()
-	s := newSetup(t.Context(), o, Host{})
+	s := newSetup(t.Context(), o, Host{}, pod.Self())
 	defer s.close()
-	if err := prepareLocal(t.Context(), s, o); err != nil {
+	if err := s.prepareLocal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	env := s.settings.Env
+	env := s.place.Settings.Env
 	address := strings.Replace(env["TF_HTTP_ADDRESS"], "//", "//"+env["TF_HTTP_USERNAME"]+":"+env["TF_HTTP_PASSWORD"]+"@", 1)
 	for i, list := range resources {
 		state := fmt.Sprintf(`{"version":4,"serial":%d,"lineage":%q,"resources":[%s]}`, i+1, lineage, list)

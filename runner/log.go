@@ -6,7 +6,6 @@ import (
 	"log/slog"
 
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
 )
@@ -28,18 +27,18 @@ func (s *setup) newConsole(o Options, host Host) *console.Console {
 }
 
 // keepLog saves the log from now on, until the run has ended.
-func (s *setup) keepLog(cluster *kubernetes.Backend, o Options) {
+func (s *setup) keepLog() {
+	o := &s.options
 	if s.tail == nil {
 		return
 	}
 	run := history.Run{UID: o.JobUID, Job: o.JobName, Op: o.Op}
-	if s.plain.stack != nil {
-		run.UID = s.plain.runID()
+	if s.place.Stack != nil {
+		run.UID = s.standalone.ID
 	}
-	save := cluster.Log(run)
+	save := s.place.Cluster.Log(run)
 	finish := s.tail.Keep(save, logtail.Interval, func(err error) { s.steps.Console.Warn("the log could not be saved", "error", err) })
 	s.onClose(func() { finish(console.DrainTime(s.host.Stop)) })
-	s.keepsLog = true
 }
 
 // logEnd adds the error of the run, which is masked already. The caller of [Run] prints it only after the last save.

@@ -1,9 +1,6 @@
 package runner
 
 import (
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/captf/captf-runner/internal/options/gitsource"
@@ -11,7 +8,6 @@ import (
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
-	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -169,16 +165,6 @@ func (o Options) validateTimes() error {
 	return nil
 }
 
-func (o Options) checkpoints() recorder.Checkpoints {
-	switch {
-	case o.NoCheckpoint:
-		return recorder.CheckpointsNever
-	case o.Checkpoint || o.Stack != "":
-		return recorder.CheckpointsAlways
-	}
-	return recorder.CheckpointsByProvider
-}
-
 // needsPlanKey reports whether the run computes or compares a plan hash.
 func (o Options) needsPlanKey() bool {
 	return o.Op == naming.Plan || o.ExpectPlan != "" || o.AwaitApproval > 0
@@ -282,24 +268,4 @@ func (o Options) validateEvents() error {
 	}
 	_, err := kubernetes.ParseEventObject(o.EventObject)
 	return err
-}
-
-// absolute makes the paths that the steps use absolute, because they run in another directory.
-func (o Options) absolute() (Options, error) {
-	paths := []*string{&o.Module, &o.Config, &o.Providers, &o.ProviderCache, &o.Workdir, &o.PlanKeyFile, &o.RescueDir, &o.DebugLog, &o.PlanJSON, &o.OutputsFile}
-	o.Bin = slices.Clone(o.Bin)
-	if len(o.Bin) > 0 && strings.ContainsRune(o.Bin[0], filepath.Separator) { // otherwise it is a name on PATH
-		paths = append(paths, &o.Bin[0])
-	}
-	for _, path := range paths {
-		if *path == "" {
-			continue
-		}
-		var err error
-		*path, err = filepath.Abs(*path)
-		if err != nil {
-			return o, err
-		}
-	}
-	return o, nil
 }

@@ -55,7 +55,7 @@ func TestRootAroundOrInsideWorkdirIsCopiedOnce(t *testing.T) {
 	for root, workdir := range map[string]string{".": "work", "prod": "."} {
 		t.Chdir(filetest.Tree(t, map[string]string{filepath.Join(root, "main.tf"): "# ../root"}))
 		for range 2 {
-			s := prepared(t, prepareJob, rootOptions(root, workdir))
+			s := prepared(t, rootOptions(root, workdir))
 			nested, err := os.Lstat(filepath.Join(s.dir.Tree(), s.dir.Tree()))
 			if err == nil && nested.IsDir() {
 				t.Errorf("--root %s --workdir %s: the tree has a copy of itself", root, workdir)

@@ -21,11 +21,9 @@ func (r *podRun) scripted(code int, cases string) (out, message string) {
 	r.t.Helper()
 	r.useScript(cases)
 	var printed strings.Builder
-	s := newSetup(r.t.Context(), r.options, Host{Environ: r.environ, Out: &printed})
+	s := r.newSetup(Host{Environ: r.environ, Out: &printed})
 	defer s.close()
-	s.plain.process = r.process
-	s.plain.stack = r.stack
-	res, err := s.run(r.t.Context(), r.options)
+	res, err := s.run(r.t.Context())
 	if res.ExitCode() != code {
 		r.t.Errorf("exit %d, want %d: %v", res.ExitCode(), code, err)
 	}
@@ -102,7 +100,7 @@ func TestLogGetsNoDiffOfAnEncryptedState(t *testing.T) {
 		r.state(r.suffix, "prod", "")
 		r.objects["secrets/"+naming.StateSecret(r.suffix, 0)].Data[state.DataKey] = tfstate.Compress([]byte(text))
 		s := r.ends(reachedInit)
-		_ = s.withholdDiff(t.Context())
+		s.standalone.WithholdDiff(t.Context(), s.operation, false)
 		if s.operation.PrintDiff != want {
 			t.Errorf("%s: the diff is printed: %t", text, s.operation.PrintDiff)
 		}
@@ -120,7 +118,7 @@ func TestLogGetsNoDiffIfAnOwnBackendMayBeEncrypted(t *testing.T) {
 			r.write("src/more.tf", text)
 		}
 		s := r.ends(reachedInit)
-		_ = s.withholdDiff(t.Context())
+		s.standalone.WithholdDiff(t.Context(), s.operation, false)
 		if s.operation.PrintDiff != want {
 			t.Errorf("%s: the diff is printed: %t", text, s.operation.PrintDiff)
 		}

@@ -88,14 +88,18 @@ func (r *podRun) state(suffix, owner, resources string) {
 	r.put("secrets", apiObject{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: tfstate.Compress([]byte(text))}})
 }
 
+func (r *podRun) newSetup(host Host) *setup {
+	s := newSetup(r.t.Context(), r.options, host, r.process)
+	s.place.Stack = r.stack
+	return s
+}
+
 // ends makes the run, which must end with this exit code and an error that has these texts.
 func (r *podRun) ends(code int, texts ...string) *setup {
 	r.t.Helper()
-	s := newSetup(r.t.Context(), r.options, Host{Environ: r.environ, Log: slog.New(slog.NewTextHandler(&r.log, nil))})
+	s := r.newSetup(Host{Environ: r.environ, Log: slog.New(slog.NewTextHandler(&r.log, nil))})
 	defer s.close()
-	s.plain.process = r.process
-	s.plain.stack = r.stack
-	res, err := s.run(r.t.Context(), r.options)
+	res, err := s.run(r.t.Context())
 	if res.ExitCode() != code || (len(res.Steps) > 0) != (code == reachedInit) {
 		r.t.Errorf("exit %d after the steps %v, want %d: %v", res.ExitCode(), res.Steps, code, err)
 	}

@@ -109,9 +109,8 @@ func TestLaunchersFirstApplyStopsARunThatHasPassedItsChecks(t *testing.T) {
 		r.options.Op = op
 		held := naming.RunLease(r.suffix)
 		r.at(look, "GET leases/"+held, func() { r.lease(held, "first", map[string]string{lease.AnnotationOp: "apply"}) })
-		s := newSetup(t.Context(), r.options, Host{})
-		s.plain.process, s.plain.stack = r.process, r.stack
-		res, err := s.run(t.Context(), r.options)
+		s := r.newSetup(Host{})
+		res, err := s.run(t.Context())
 		s.close()
 		if res.ExitCode() != result.ExitUsage || len(res.Steps) == 0 || applied() {
 			t.Errorf("%s: exit %d after the steps %v: %v", op, res.ExitCode(), res.Steps, err)

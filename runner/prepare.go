@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/runner/internal/operation"
@@ -30,9 +31,10 @@ func refusal(err error) error {
 }
 
 // readOptions returns an error if something is wrong with the options or the image. It makes the
-// paths in o absolute.
-func readOptions(s *setup, o *Options) (err error) {
-	if err := cmp.Or(o.Validate(), o.ClearPlanJSON()); err != nil {
+// paths in the options absolute.
+func (s *setup) readOptions() (err error) {
+	o := &s.options
+	if err := cmp.Or(o.Validate(), o.clearResultFiles()); err != nil {
 		return err
 	}
 	*o, err = o.absolute()
@@ -43,7 +45,7 @@ func readOptions(s *setup, o *Options) (err error) {
 	if err := o.checkOverlap(); err != nil {
 		return err
 	}
-	usesModule := o.Local || (o.Root == "" && !source.LacksModule(o.Module))
+	usesModule := s.profile.starter == locally || (o.Root == "" && !source.LacksModule(o.Module))
 	if usesModule {
 		if err := source.CheckModule(o.Module, s.steps.Hints.Module); err != nil {
 			return err
@@ -52,16 +54,10 @@ func readOptions(s *setup, o *Options) (err error) {
 	if err := o.checkOutputs(); err != nil {
 		return err
 	}
-	s.workdir = o.Workdir
-	s.rescueDir = o.RescueDir
-	s.outputsFile = o.OutputsFile
-	s.recovery.StopOnUnknown = o.StopOnUnknown
-	s.recorder.NoReceipts = o.NoReceipts
-	s.resumption.Once = o.ApproveOnce
-	s.recovery.SearchDelay = cmp.Or(o.SearchDelay, DefaultSearchDelay)
 	s.request = operation.Request{
-		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: o.checkpoints(), PrintDiff: s.host.Terminal,
-		PlanDestroy: o.Scope.Destroy, AlwaysHash: o.JobName != "", PrefixP2: o.JobName != "" && !o.P3Prefix, Stack: s.stack,
+		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: s.profile.checkpoints, PrintDiff: s.host.Terminal,
+		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,
+		ApproveOnce: o.ApproveOnce, NoReceipts: o.NoReceipts, StopOnUnknown: o.StopOnUnknown, SearchDelay: cmp.Or(o.SearchDelay, DefaultSearchDelay),
 		Approval: operation.Approval{
 			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
 			KeepDiff: o.KeepDiff && o.Op == naming.Apply,
@@ -77,32 +73,14 @@ func readOptions(s *setup, o *Options) (err error) {
 	return nil
 }
 
-// checkOutputs checks that the rescue directory is writable. It creates the debug log so that only
-// its owner can read it, because it may contain credentials; if the runtime could not open the file,
-// it would log to the output of the step.
-func (o Options) checkOutputs() error {
-	if o.RescueDir != "" {
-		if err := workdir.CheckWritable(o.RescueDir, ".captf-runner-*"); err != nil {
-			return failure.Usagef("--rescue-dir: %w: name a writable directory that outlives the pod", err)
-		}
-	}
-	if o.DebugLog == "" || o.DryRun {
-		return nil
-	}
-	file, err := os.OpenFile(o.DebugLog, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return failure.Usagef("--debug-log: %w: name a writable file", err)
-	}
-	return file.Close()
-}
-
-func claimer(s *setup, o Options) workdir.Claimer {
-	return workdir.Claimer{Log: s.steps.Console.Logger, Stop: s.steps.Stop, Budget: s.steps.Budget, DryRun: o.DryRun}
+func (s *setup) claimer() workdir.Claimer {
+	return workdir.Claimer{Log: s.steps.Console.Logger, Stop: s.steps.Stop, Budget: s.steps.Budget, DryRun: s.options.DryRun}
 }
 
 // prepareRoot empties the working directory, lets fill put the root into it, and reads that. fill
 // returns [input.Sources.Origin].
-func prepareRoot(ctx context.Context, s *setup, o Options, fill func() (origin string, err error)) (err error) {
+func (s *setup) prepareRoot(ctx context.Context, fill func() (origin string, err error)) (err error) {
+	o := &s.options
 	if err := s.dir.Reset(s.steps.Console.Logger); err != nil {
 		return err
 	}
@@ -118,13 +96,14 @@ func prepareRoot(ctx context.Context, s *setup, o Options, fill func() (origin s
 }
 
 // prepareSteps prepares what the steps need, once the root has its backend.
-func prepareSteps(ctx context.Context, s *setup, o Options) error {
-	_, canAsk := s.reviews.(operation.Answers)
+func (s *setup) prepareSteps(ctx context.Context) error {
+	o := &s.options
+	_, canAsk := s.stores.Reviews.(operation.Answers)
 	if o.AwaitApproval > 0 && !canAsk && !o.DryRun {
 		return failure.Usagef("--await-approval takes its answer from a Secret of the Job: it needs --job-name, --job-uid and access to the cluster; " +
 			"elsewhere use --op plan, and then --expect-plan")
 	}
-	if err := cmp.Or(s.choosePlanJSON(o), s.chooseBackup(o)); err != nil {
+	if err := cmp.Or(s.choosePlanJSON(), s.chooseBackup()); err != nil {
 		return err
 	}
 	mirror, err := input.FindMirror(o.Providers)
@@ -144,34 +123,42 @@ func prepareSteps(ctx context.Context, s *setup, o Options) error {
 	if err != nil {
 		return err
 	}
-	s.steps.Runtime, err = s.root.Runtime(s.settings.Kind, s.settings.Env)
+	s.steps.Runtime, err = s.root.Runtime(s.place.Settings.Kind, s.place.Settings.Env)
 	if err != nil {
 		return err
 	}
 	if s.request.StartsProviders() && o.Op != naming.Fetch {
-		s.terragrunt = o.terragruntUse()
-		if err := cmp.Or(s.checkDropped(o), s.root.CheckPassed(), s.root.CheckTerragrunt(s.terragrunt)); err != nil {
+		if err := cmp.Or(s.checkDropped(), s.root.CheckPassed(), s.root.CheckTerragrunt(s.profile.terragrunt)); err != nil {
 			return err
 		}
 	}
 	s.steps.Report.Runtime(s.steps.Runtime, mirrored)
 	s.steps.Args = runtime.Args{
-		BackendConfig: s.settings.Args, Parallelism: o.Parallelism, Targets: o.Scope.Targets, Replace: o.Scope.Replace, SkipRefresh: o.Scope.SkipRefresh,
+		BackendConfig: s.place.Settings.Args, Parallelism: o.Parallelism, Targets: o.Scope.Targets, Replace: o.Scope.Replace, SkipRefresh: o.Scope.SkipRefresh,
 	}
-	if secret := s.settings.File(); secret != nil {
+	if secret := s.place.Settings.File(); secret != nil {
 		file, err := s.root.WriteBackendFile(secret)
 		if err != nil {
 			return err
 		}
-		s.steps.Args.BackendConfig = append(slices.Clone(s.settings.Args), file)
+		s.steps.Args.BackendConfig = append(slices.Clone(s.place.Settings.Args), file)
 	}
 	s.warnOfWithheld()
 	if o.RescueDir != "" {
 		s.steps.Report.AddStore(report.Folder(o.RescueDir, "captf-", false))
-		s.places.Destinations = append(s.places.Destinations, rescue.Folder(o.RescueDir))
+		s.stores.Rescue.Destinations = append(s.stores.Rescue.Destinations, rescue.Folder(o.RescueDir))
 	}
 	if o.Op == naming.Restore {
 		return operation.PrepareRestore(filepath.Join(o.Config, "restore"), o.RestoreChunks, o.RestoreResources, s.dir)
 	}
 	return nil
+}
+
+// warnOfWithheld says which credentials of the backend the providers do not get.
+func (s *setup) warnOfWithheld() {
+	variables := s.place.Settings.Withheld(s.getenv)
+	if len(variables) > 0 {
+		s.steps.Console.Warn("only the backend gets the credentials of --backend-config, so a provider may work in another account: " +
+			"if it is to use them too, set " + strings.Join(variables, ", "))
+	}
 }

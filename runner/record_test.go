@@ -114,7 +114,8 @@ func TestStateIsBackedUpAroundARunThatMayWriteIt(t *testing.T) {
 			t.Errorf("after %s, there is a backup: %t", op, r.hasBackup())
 		}
 		delete(r.objects, "secrets/"+naming.BackupSecret(r.suffix, 1, 0))
-		_ = s.beginRecord(t.Context())
+		s.standalone.Open(t.Context(), &s.request, &s.stores)
+		_ = s.standalone.Enter(t.Context())
 		if r.hasBackup() != want.before {
 			t.Errorf("before %s, there is a backup: %t", op, r.hasBackup())
 		}
@@ -133,13 +134,12 @@ func TestStateIsBackedUpOnlyOnceItsLockIsFree(t *testing.T) {
 	r.options.LockTimeout = time.Minute
 	r.at(1, "PUT secrets/"+history.SecretName(r.suffix), func() { r.lease(naming.LockLease(r.suffix), "", nil) })
 	r.options.Op = naming.Destroy
-	s := newSetup(t.Context(), r.options, Host{})
+	s := r.newSetup(Host{})
 	defer s.close()
-	s.plain.process, s.plain.stack = r.process, r.stack
-	err := s.prepare(t.Context(), r.options)
+	err := s.prepare(t.Context())
 	if err == nil {
-		s.wire(t.Context(), r.options)
-		err = inOrder(t.Context(), s.beginRecord, s.operation.Recover)
+		s.wire(t.Context())
+		err = inOrder(t.Context(), s.standalone.Enter, s.operation.Recover)
 	}
 	if err != nil || !r.hasBackup() {
 		t.Errorf("once the lock is free, there is a backup: %t, error %v", r.hasBackup(), err)

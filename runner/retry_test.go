@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
@@ -160,10 +161,10 @@ func (j *retriedJob) runPod() int {
 		RescueDir: j.recordsDir(), NoCheckpoint: true, NoReceipts: true,
 		StopOnUnknown: true, KeepAsking: true, ForceUnlock: j.world.lock, // what --stack does in a pod
 	}
-	s := newSetup(j.t.Context(), o, Host{Out: &j.log, Log: slog.New(slog.NewTextHandler(&j.log, nil))})
+	s := newSetup(j.t.Context(), o, Host{Out: &j.log, Log: slog.New(slog.NewTextHandler(&j.log, nil))}, pod.Self())
 	defer s.close()
 	standIn := &standIn{world: &j.world, t: j.t, stateFile: filepath.Join(j.dir, "state"), setup: s, root: j.root, seed: j.seed}
-	s.runtime, s.backend = standIn, standIn
+	s.runtime, s.place.Backend = standIn, standIn
 
 	var records map[string]string
 	isKilled := false
@@ -183,7 +184,7 @@ func (j *retriedJob) runPod() int {
 		isKilled = j.how == killed || j.how == killedAtOnce
 		return j.how
 	}
-	res, err := s.run(j.t.Context(), o)
+	res, err := s.run(j.t.Context())
 	if isKilled {
 		j.world = j.disturbed.clone()
 		j.restoreRecords(records)
@@ -226,7 +227,7 @@ func TestRunThatReleasesStaleLocksKeepsAsking(t *testing.T) {
 	for _, unlocks := range []bool{true, false} {
 		r := newPodRun(t)
 		r.options.UnlockStale = unlocks
-		if got := r.ends(reachedInit).waits.KeepAsking; got != unlocks {
+		if got := r.ends(reachedInit).operation.Waits.KeepAsking; got != unlocks {
 			t.Errorf("with UnlockStale %t, the run keeps asking: %t", unlocks, got)
 		}
 	}

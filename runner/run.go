@@ -14,6 +14,7 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -40,29 +41,29 @@ type Host struct {
 // code is [result.Result.ExitCode]. If the run failed, Run also returns an error, which explains
 // the failure in full for the log and contains no secrets.
 func Run(ctx context.Context, o Options, host Host) (*result.Result, error) {
-	s := newSetup(ctx, o, host)
+	s := newSetup(ctx, o, host, pod.Self())
 	defer s.close()
-	res, err := s.run(ctx, o)
+	res, err := s.run(ctx)
 	if err != nil {
-		_ = o.ClearPlanJSON() // the run has its error already
+		_ = o.clearResultFiles() // the run has its error already
 	}
 	return res, err
 }
 
 // run takes the five steps of a run, which steps.go has in the same order.
-func (s *setup) run(ctx context.Context, o Options) (*result.Result, error) {
-	err := s.prepare(ctx, o) // 1. the root, and an environment without TF_WORKSPACE
+func (s *setup) run(ctx context.Context) (*result.Result, error) {
+	err := s.prepare(ctx) // 1. the root, and an environment without TF_WORKSPACE
 	if err != nil {
 		return s.writeResult(err)
 	}
-	if o.DryRun {
+	if s.options.DryRun {
 		return s.writeResult(s.printCommands())
 	}
-	if o.Op == naming.Fetch { // preparing the root has done that
+	if s.options.Op == naming.Fetch { // preparing the root has done that
 		return s.writeResult(nil)
 	}
 
-	s.wire(ctx, o)
+	s.wire(ctx)
 	err = inOrder(ctx,
 		s.initBackend, // 2. init, with the backend's flags
 		s.forceUnlock, // 3. force-unlock, if the run has the ID of a stale lock
@@ -75,7 +76,7 @@ func (s *setup) run(ctx context.Context, o Options) (*result.Result, error) {
 // UsageResult returns the result for a command line that could not be parsed because of err. It
 // does not write it.
 func UsageResult(o Options, err error) *result.Result {
-	s := newSetup(context.Background(), o, Host{})
+	s := newSetup(context.Background(), o, Host{}, pod.Self())
 	defer s.close()
 	res, _ := s.writeResult(failure.Usagef("%w", err))
 	return res

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -72,11 +73,11 @@ func localOptions() Options {
 	return Options{Op: naming.Apply, Local: true, Module: "m", Bin: []string{"false"}, Workdir: DefaultWorkdir, Result: DefaultResult}
 }
 
-func prepared(t *testing.T, prepare func(context.Context, *setup, Options) error, o Options) *setup {
+func prepared(t *testing.T, o Options) *setup {
 	t.Helper()
-	s := newSetup(t.Context(), o, Host{})
+	s := newSetup(t.Context(), o, Host{}, pod.Self())
 	t.Cleanup(s.close)
-	if err := prepare(t.Context(), s, o); err != nil {
+	if err := s.prepare(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -93,7 +94,7 @@ func TestSecretsOfTheInputs(t *testing.T) {
 		"m/b.auto.tfvars.json":    `{"declared": {"deep": ["secret-4"]}}`,
 		"given.tfvars":            `db_password = "secret-5"`,
 	}))
-	s := prepared(t, prepareJob, Options{
+	s := prepared(t, Options{
 		Op: naming.Apply, Module: "m", Config: "m", Bin: []string{"false"}, Workdir: "work[1]", Result: "result.json", VarFiles: []string{"given.tfvars"},
 		BackendConfig: []string{"address=http://127.0.0.1:1/x", "username=some-user", "password=secret-6"},
 	})
@@ -110,7 +111,7 @@ func TestTakenResultStaysUntilTheEnd(t *testing.T) {
 	t.Chdir(filetest.Tree(t, map[string]string{
 		"m/main.tf": "", beside: `{"version":1,"op":"apply","error":null,"unsaved":{"count":1,"resources":[{"address":"a.b","action":"create"}]}}`,
 	}))
-	s := prepared(t, prepareLocal, localOptions())
+	s := prepared(t, localOptions())
 	if !filetest.Exists(beside) {
 		t.Error("the result is gone before the end")
 	}
@@ -132,10 +133,10 @@ func TestBesideLeavesState(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer living.Close()
-		s := prepared(t, prepareLocal, localOptions())
+		s := prepared(t, localOptions())
 		res, err := s.writeResult(failure.New(result.ReasonDisk, step.ForceUnlock, syscall.ENOSPC))
-		if (res.State != nil) != own || (len(s.places.Earlier) == 1) != own || strings.Contains(err.Error(), where) != own {
-			t.Errorf("%s: state = %v, to push: %v, %v", where, res.State, s.places.Earlier, err)
+		if (res.State != nil) != own || (len(s.stores.Rescue.Earlier) == 1) != own || strings.Contains(err.Error(), where) != own {
+			t.Errorf("%s: state = %v, to push: %v, %v", where, res.State, s.stores.Rescue.Earlier, err)
 		}
 	}
 }

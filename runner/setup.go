@@ -5,96 +5,65 @@ import (
 	"context"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/captf/captf-runner/internal/options/passenv"
-	"github.com/captf/captf-runner/runner/internal/approving/resume"
+	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/runner/internal/backend"
-	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
-	"github.com/captf/captf-runner/runner/internal/recovery"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
-	"github.com/captf/captf-runner/runner/internal/recovery/helm"
-	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
-	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/reporting/logtail"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
-	"github.com/captf/captf-runner/runner/internal/state/locking"
-	"github.com/captf/captf-runner/runner/internal/state/ownbackend"
-	"github.com/captf/captf-runner/runner/internal/state/rescue"
+	"github.com/captf/captf-runner/runner/internal/standalone"
+	"github.com/captf/captf-runner/runner/internal/state/place"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
-	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
 // setup has the parts of a run, as far as they are prepared. It never leaves this package.
 type setup struct {
-	host        Host
-	steps       *step.Runner
-	runtime     command.Runtime // set by wire, unless a test stands in for the runtime
-	controller  controller
-	workdir     string // the one that was asked for; dir may be a temporary one
-	dir         *workdir.Dir
-	source      *source.Source
-	root        *input.Root
-	settings    *backend.Settings
-	namedByRoot bool // the flags alone would name another state, or none
-	selection   selection
-	dropRule    passenv.Rule
-	backend     backend.Backend
-	own         *ownbackend.Run // nil unless the root keeps its own backend
-	plain       plainJob
-	providers   providercache.Shared
-	terragrunt  input.TerragruntUse
-	staleLock   string
-	rescueDir   string
-	outputsFile string
-	recorder    recorder.Recorder
-	recovery    recovery.Recovery
-	resumption  resume.Tracker
-	waits       wait.Waiter
-	places      rescue.Places
-	reviews     operation.Reviews
-	handover    operation.HandoverStore
-	cluster     helm.Cluster
-	getObject   wait.GetObject
-	attachments *kubernetes.Attachments // nil outside a Job
-	request     operation.Request
-	tail        *logtail.Tail // nil without KeepLog
-	keepsLog    bool
-	closers     []func()
+	options    Options
+	host       Host
+	profile    profile
+	steps      *step.Runner
+	place      *place.Place
+	standalone *standalone.Job
+	frame      frame
+	tail       *logtail.Tail   // nil without KeepLog
+	runtime    command.Runtime // nil unless a test stands in for the runtime
+	closers    []func()
 
-	// These are set by wire.
-	inJob     bool
-	locks     *locking.Tracker
-	lockProxy *locking.Proxy // nil unless the root keeps its own backend
-	saver     *rescue.Saver
-	operation *operation.Operation
+	// These are set by prepare.
+	source    *source.Source // nil in a local run
+	dir       *workdir.Dir
+	root      *input.Root
+	request   operation.Request
+	stores    operation.Stores
+	providers providercache.Shared
+	staleLock string
+
+	operation *operation.Operation // set by wire
 }
 
-// controller does the work before and after a run. For a Job, most of that happens outside the pod.
-type controller interface {
+// frame does the work before and after a run. For a Job, most of that happens outside the pod.
+type frame interface {
 	// State names the state in messages, as far as it is known.
 	State() string
 	// Recovered is called once the stale lock is released and the states of earlier runs are pushed.
 	Recovered(context.Context) error
-	// Doubt returns an error if the run must stop because it may not do what its environment meant.
-	Doubt(error) error
 	// Conclude calls end with the error of the run, and then [report.Report.Finish].
 	Conclude(err error, end func(error) error) (*result.Result, error)
 }
 
-func newSetup(ctx context.Context, o Options, host Host) *setup {
-	s := &setup{settings: &backend.Settings{}, backend: backend.Opaque{}, staleLock: o.ForceUnlock, plain: plainJob{process: pod.Self()}}
+func newSetup(ctx context.Context, o Options, host Host, process pod.Process) *setup {
+	s := &setup{options: o, profile: profileOf(o, host.Environ), staleLock: o.ForceUnlock}
 	if host.Out == nil {
 		host.Out = io.Discard
 	}
@@ -113,8 +82,19 @@ func newSetup(ctx context.Context, o Options, host Host) *setup {
 	}, con, host.Stop)
 	s.onClose(rep.Close)
 	s.host = host
-	s.controller = job{s}
+	s.frame = jobFrame{s}
 	s.steps = &step.Runner{Console: con, Report: rep, Stop: host.Stop, Budget: &timeout.LockBudget{Total: o.LockTimeout, OnUse: rep.Waited}}
+	from := backend.Sources{Kind: o.Backend, OwnBackend: o.OwnBackend, Workspace: o.Workspace, Environ: host.Environ, PodNamespace: process.Namespace()}
+	if s.profile.starter == locally {
+		from = backend.Sources{Kind: "http"}
+	}
+	s.place = place.New(place.Run{
+		Op: o.Op, DryRun: o.DryRun, InPod: s.profile.inPod, InitRetries: o.InitRetries, Stack: o.Stack, BackendConfig: o.BackendConfig,
+	}, from, s.steps)
+	s.standalone = standalone.New(standalone.Run{
+		Run: o.preflightRun(preflight.PlainJob), ExpectPlan: o.ExpectPlan, ApproveOnce: o.ApproveOnce,
+		StopTimeoutFromPod: o.StopTimeoutFromPod, DryRun: o.DryRun, Owner: s.profile.owner, Process: process,
+	}, s.place, s.steps)
 	return s
 }
 
@@ -127,31 +107,24 @@ func (s *setup) close() {
 	}
 }
 
-// useJournal sets where the journal is. flags name it for captf state recover.
-func (s *setup) useJournal(store journal.Store, flags ...string) {
-	s.recorder.Journal = &journal.Handle{Store: store}
-	s.recovery.NameJournal(flags...)
+func (s *setup) getenv(name string) string { return input.Getenv(s.host.Environ, name) }
+
+// preflightRun describes the run for package preflight.
+func (o Options) preflightRun(by preflight.Starter) preflight.Run {
+	return preflight.Run{By: by, Op: o.Op, Scope: o.Scope, Approved: o.ExpectPlan != "", Asks: o.AwaitApproval > 0, Captf: "captf"}
 }
 
-// useJournalFile keeps the journal in a file, and the approvals beside it.
-func (s *setup) useJournalFile(path string) {
-	s.useJournal(journal.File(path), "--file", path)
-	s.resumption.ApprovalStores = resume.InFiles(strings.TrimSuffix(path, ".journal"))
-}
-
-// stack returns a unique name for the run's state, after init. Two objects may name the same backend of their own.
-func (s *setup) stack() string {
-	location := s.settings.Fingerprint(s.dir.Configured(), s.steps.Getenv)
-	if s.own == nil {
-		return location
+// wire announces a prepared run, and makes its operation.
+func (s *setup) wire(ctx context.Context) {
+	s.steps.Console.Notify("RunStarted", string(s.options.Op))
+	ofState, ofLease := s.place.Track(s.staleLock)
+	if s.profile.takesTurns {
+		s.standalone.QueueFor(ofLease)
+	} else {
+		ofState.AdoptEarlier(ctx, s.options.JobName)
 	}
-	return location + " " + s.own.Cluster.Namespace() + "/" + s.own.Place.Values["secret_suffix"]
-}
-
-// checkCluster follows init, which installs the providers.
-func (s *setup) checkCluster(context.Context) error {
-	if err := s.root.CheckCluster(); err != nil && s.request.StartsProviders() {
-		return s.controller.Doubt(err)
-	}
-	return nil
+	s.operation = operation.New(operation.Config{
+		Request: s.request, Stores: s.stores, Dir: s.dir, Root: s.root, Backend: s.place.Backend, Steps: s.steps, Locks: ofState,
+		Providers: s.providers, Custodian: s.standalone.Custodian(), Runtime: s.runtime,
+	})
 }

@@ -84,9 +84,6 @@ func (p *Project) Hints(defaultResult bool) failure.Hints {
 // State names the state in messages.
 func (p *Project) State() string { return p.Results.Home.Title() }
 
-// Doubt stops the run: a person can correct their environment.
-func (p *Project) Doubt(err error) error { return failure.Usagef("%w", err) }
-
 // Recovered is called once the stale lock is released and the states of earlier runs are pushed.
 func (p *Project) Recovered(ctx context.Context) error {
 	p.Dirs.Tidy(ctx, p.Server, true)

@@ -84,7 +84,7 @@ func TestWhatGetsAnApplyPastAnUpdate(t *testing.T) {
 		"an approval in the run": func(s *stack) {
 			s.adjust = func(o *Operation) {
 				o.Approval.Await, o.Reviews = time.Minute, &approver{}
-				New(o.Request, o.Parts, o.Recovery)
+				o.Waits.AwaitsApproval = true
 			}
 			s.keepAsking()
 		},

@@ -13,19 +13,19 @@ import (
 
 // Print writes the exact arguments of each step, and what the environment would lose. A dry run is
 // prepared in a temporary directory, and prints the paths that a run in asked would have.
-func (o *Operation) Print(out io.Writer, state, asked, staleLock string) error {
+func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 	w := &strings.Builder{}
-	rt := o.Steps.Runtime
-	actual := func(path string) string { return asked + strings.TrimPrefix(path, o.Dir.Path) }
-	fmt.Fprintf(w, "%s on %s, in %s\n", o.Op, state, actual(o.Dir.Root))
-	for _, c := range o.Commands(workdir.At(asked), staleLock) {
-		words := slices.Concat(rt.Command, o.Steps.Argv(c))
+	rt := c.Steps.Runtime
+	actual := func(path string) string { return asked + strings.TrimPrefix(path, c.Dir.Path) }
+	fmt.Fprintf(w, "%s on %s, in %s\n", c.Op, state, actual(c.Dir.Root))
+	for _, command := range c.Commands(workdir.At(asked), staleLock) {
+		words := slices.Concat(rt.Command, c.Steps.Argv(command))
 		for i, word := range words {
-			words[i] = strings.Replace(word, "-backend-config="+o.Dir.Path+"/", "-backend-config="+asked+"/", 1)
+			words[i] = strings.Replace(word, "-backend-config="+c.Dir.Path+"/", "-backend-config="+asked+"/", 1)
 		}
 		fmt.Fprintln(w, shell.Join(words...))
 	}
-	for _, path := range o.Root.Private {
+	for _, path := range c.Root.Private {
 		fmt.Fprintln(w, "every step reads", actual(path))
 	}
 	fmt.Fprintln(w, "dropped from the environment:", cmp.Or(strings.Join(rt.Env.Dropped, ", "), "nothing"))

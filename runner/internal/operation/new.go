@@ -1,33 +1,91 @@
 package operation
 
-import "github.com/captf/captf-runner/runner/internal/recovery"
+import (
+	"strings"
 
-// New returns an operation whose parts are connected to each other. Its recovery, recorder, resumption and waits have
-// only their own options when they are handed in.
-func New(request Request, p recovery.Parts, r *recovery.Recovery) *Operation {
-	p.Recorder.Dir = p.Dir
-	p.Recorder.Root = p.Root
-	p.Recorder.Backend = p.Backend
-	p.Recorder.Steps = p.Steps
-	p.Recorder.Saver = p.Saver
+	"github.com/captf/captf-runner/runner/internal/approving/resume"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/providercache"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/recovery"
+	"github.com/captf/captf-runner/runner/internal/recovery/command"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/wait"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/rescue"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+)
 
-	p.Resumption.Root = p.Root
-	p.Resumption.Backend = p.Backend
-	p.Resumption.Steps = p.Steps
+// Config has all that an operation is made of.
+type Config struct {
+	Request
+	Stores
+	Dir       *workdir.Dir
+	Root      *input.Root
+	Backend   backend.Backend
+	Steps     *step.Runner
+	Locks     *locking.Tracker
+	Providers providercache.Shared
+	Custodian Custodian
+	Runtime   command.Runtime // nil unless a test stands in for the runtime
+}
 
-	p.Waits.Dir = p.Dir
-	p.Waits.Steps = p.Steps
-	p.Waits.Runtime = p.Runtime
-	p.Waits.Recorder = p.Recorder
-	p.Waits.Resumption = p.Resumption
-	p.Waits.Pull = r.Pull
-	p.Waits.Op = request.Op
-	p.Waits.ExpectPlan = request.Approval.ExpectPlan
-	p.Waits.AwaitsApproval = request.Approval.Await > 0
-	p.Waits.Command = r.Command
+// Stores are the places that outlive a run. A run goes without each that is not set.
+type Stores struct {
+	Records   Records
+	Rescue    rescue.Places
+	Reviews   Reviews
+	Handover  HandoverStore
+	Cluster   helm.Cluster
+	GetObject wait.GetObject
+}
 
-	r.Parts = p
-	r.Op = request.Op
-	r.Destroys = request.Destroys()
-	return &Operation{Request: request, Parts: p, Recovery: r}
+// Records says where the journal and the approvals are.
+type Records struct {
+	Journal   journal.Store
+	Flags     []string // by which captf state recover finds them
+	Approvals backend.ApprovalStores
+}
+
+// RecordsInFiles keeps the journal in a file, and the approvals beside it.
+func RecordsInFiles(path string) Records {
+	return Records{Journal: journal.File(path), Flags: []string{"--file", path}, Approvals: resume.InFiles(strings.TrimSuffix(path, ".journal"))}
+}
+
+// New makes an operation and its parts.
+func New(c Config) *Operation {
+	saver := rescue.New(c.Steps, c.Locks, c.Dir, c.Rescue)
+	if c.Runtime == nil {
+		c.Runtime = command.New(c.Steps, c.Locks, saver)
+	}
+	recording := &recorder.Recorder{Dir: c.Dir, Root: c.Root, Backend: c.Backend, Steps: c.Steps, Saver: saver, NoReceipts: c.NoReceipts}
+	resumption := &resume.Tracker{Root: c.Root, Backend: c.Backend, Steps: c.Steps, Once: c.ApproveOnce}
+	r := new(recovery.Recovery) // it and its waits call each other
+	waits := &wait.Waiter{
+		Dir: c.Dir, Steps: c.Steps, Runtime: c.Runtime, Recorder: recording, Resumption: resumption, GetObject: c.GetObject, Pull: r.Pull, Command: r.Command,
+		Op: c.Op, ExpectPlan: c.Approval.ExpectPlan, AwaitsApproval: c.Approval.Await > 0, KeepAsking: c.KeepAsking,
+	}
+	parts := recovery.Parts{
+		Dir: c.Dir, Root: c.Root, Backend: c.Backend, Steps: c.Steps, Runtime: c.Runtime, Locks: c.Locks,
+		Saver: saver, Recorder: recording, Resumption: resumption, Waits: waits,
+	}
+	*r = recovery.Recovery{Parts: parts, Op: c.Op, Destroys: c.Destroys(), StopOnUnknown: c.StopOnUnknown, SearchDelay: c.SearchDelay}
+	o := &Operation{
+		Request: c.Request, Parts: parts, Recovery: r,
+		Reviews: c.Reviews, Handover: c.Handover, Cluster: c.Cluster, Providers: c.Providers, Custodian: c.Custodian,
+	}
+	if c.Records.Journal != nil {
+		o.UseRecords(c.Records)
+	}
+	return o
+}
+
+// UseRecords is for a run whose records are named after its state, which only init tells.
+func (o *Operation) UseRecords(r Records) {
+	o.Recorder.Journal = &journal.Handle{Store: r.Journal}
+	o.Recovery.NameJournal(r.Flags...)
+	o.Resumption.ApprovalStores = r.Approvals
 }

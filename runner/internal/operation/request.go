@@ -1,6 +1,8 @@
 package operation
 
 import (
+	"time"
+
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
@@ -30,6 +32,9 @@ type Request struct {
 	PlanJSON         []Keep // each gets the JSON of the plan
 	Exec             statecmd.Command
 	Backup           Backup // before Exec edits the state; nil if the caller has one
+
+	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
+	SearchDelay                                        time.Duration
 }
 
 // Destroys reports whether the run makes the plan of a destroy.

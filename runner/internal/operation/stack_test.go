@@ -25,14 +25,10 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
-	"github.com/captf/captf-runner/runner/internal/recovery"
-	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery/replay"
-	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/report"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
-	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
@@ -117,17 +113,15 @@ func (s *stack) wire(op naming.Op, log io.Writer) *Operation {
 	s.Steps.Runtime, err = root.Runtime("", nil)
 	must(s.t, err)
 
-	request := Request{Op: op, Stack: func() string { return "shop" }, PlanKey: bytes.Repeat([]byte("k"), 32)}
+	request := Request{Op: op, Stack: func() string { return "shop" }, PlanKey: bytes.Repeat([]byte("k"), 32), NoReceipts: true, ApproveOnce: true}
 	if op == naming.Apply {
 		request.Approval.ExpectPlan = s.hash
 	}
-	p := recovery.Parts{Dir: s.dir, Root: root, Backend: s.backend, Steps: s.Steps, Runtime: s.Runtime}
-	p.Locks = locking.New(p.Backend, p.Steps, "")
-	p.Saver = rescue.New(p.Steps, p.Locks, p.Dir, rescue.Places{})
-	p.Recorder = &recorder.Recorder{NoReceipts: true, Journal: &journal.Handle{Store: journal.File(filepath.Join(s.dir.Path, "journal"))}}
-	p.Resumption = &resume.Tracker{ApprovalStores: s.stores, Once: true}
-	p.Waits = &wait.Waiter{}
-	return New(request, p, &recovery.Recovery{})
+	records := Records{Journal: journal.File(filepath.Join(s.dir.Path, "journal")), Approvals: s.stores}
+	return New(Config{
+		Request: request, Stores: Stores{Records: records},
+		Dir: s.dir, Root: root, Backend: s.backend, Steps: s.Steps, Runtime: s.Runtime, Locks: locking.New(s.backend, s.Steps, ""),
+	})
 }
 
 // outcome is how a run has ended.

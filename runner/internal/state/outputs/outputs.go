@@ -13,7 +13,6 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 // pullTime limits reading the state for its outputs.
@@ -21,44 +20,32 @@ const pullTime = 2 * time.Minute
 
 const notCopied = "the outputs could not be copied for captf output"
 
-// OfOwnBackend returns a phase that runs the operation, and then copies the outputs from the root's own backend.
+// OfOwnBackend runs the operation, and then copies the outputs from the root's own backend.
 // A failed operation may have changed them too.
-func OfOwnBackend(op *operation.Operation, cluster *kubernetes.Backend) func(context.Context) error {
-	if !mayChange(op) {
-		return op.Run
+func OfOwnBackend(ctx context.Context, op *operation.Operation, cluster *kubernetes.Backend) error {
+	failed := op.Run(ctx)
+	outputs, unread := pull(ctx, op.Steps)
+	ctx, cancel := timeout.AfterStep(ctx, op.Steps.Stop)
+	defer cancel()
+	// Without new outputs the old ones go, since they may be wrong by now.
+	err := cmp.Or(cluster.KeepOutputs(ctx, outputs), unread)
+	if err != nil && failed == nil {
+		op.Steps.Console.Warn(notCopied, "error", err)
 	}
-	return func(ctx context.Context) error {
-		failed := op.Run(ctx)
-		outputs, unread := pull(ctx, op.Steps)
-		ctx, cancel := timeout.AfterStep(ctx, op.Steps.Stop)
-		defer cancel()
-		// Without new outputs the old ones go, since they may be wrong by now.
-		err := cmp.Or(cluster.KeepOutputs(ctx, outputs), unread)
-		if err != nil && failed == nil {
-			op.Steps.Console.Warn(notCopied, "error", err)
-		}
-		return failed
-	}
+	return failed
 }
 
-// OfEncrypted returns a phase that runs the operation, and then copies the outputs if the state is encrypted.
+// OfEncrypted runs the operation, and then copies the outputs if the state is encrypted.
 // After a failure the old copy may stay, since it names the version of the state that it holds for.
-func OfEncrypted(op *operation.Operation, cluster *kubernetes.Backend) func(context.Context) error {
-	if !mayChange(op) {
-		return op.Run
+func OfEncrypted(ctx context.Context, op *operation.Operation, cluster *kubernetes.Backend) error {
+	if err := op.Run(ctx); err != nil {
+		return err
 	}
-	return func(ctx context.Context) error {
-		if err := op.Run(ctx); err != nil {
-			return err
-		}
-		if err := copyEncrypted(ctx, op.Steps, cluster); err != nil {
-			op.Steps.Console.Warn(notCopied, "error", err)
-		}
-		return nil
+	if err := copyEncrypted(ctx, op.Steps, cluster); err != nil {
+		op.Steps.Console.Warn(notCopied, "error", err)
 	}
+	return nil
 }
-
-func mayChange(op *operation.Operation) bool { return op.Op != naming.Plan && !op.OnlyReads() }
 
 // copyEncrypted reads the Secret before the outputs, so that a write between the two makes the copy void.
 func copyEncrypted(ctx context.Context, steps *step.Runner, cluster *kubernetes.Backend) error {

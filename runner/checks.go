@@ -1,0 +1,99 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/internal/state/preflight"
+	"github.com/captf/captf-runner/internal/stored/handover"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/original"
+	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// These checks depend on the run's profile. They are in the order in which a run makes them.
+
+// refuseCopy ends the run of a pod that is a copy, or whose Job is one. It comes before the backend is connected,
+// so that a copy neither releases a lock nor overwrites the log and the result of its original.
+func (s *setup) refuseCopy(ctx context.Context) error {
+	if s.profile.pod.UID == "" {
+		return nil
+	}
+	return s.place.AskEarly(ctx, "checking that the pod is no copy", func(ctx context.Context, cluster *kubernetes.Backend) error {
+		err := cluster.ClaimJob(ctx, s.getenv(original.EnvPodNamespace), s.profile.pod)
+		if errors.Is(err, kubernetes.ErrUnrecorded) { // the pod itself is known to be no copy
+			s.steps.Console.Warn("a copy of this pod may not be recognised", "error", err)
+			return nil
+		}
+		return err
+	})
+}
+
+// refuseUnsafeResume ends the run if an earlier pod of its Job was cut off in work that must not be repeated unseen.
+// A Job gets a second pod if a queue suspends and resumes it, and no launcher is asked about that. The check comes
+// before the backend is connected, so that the handover and the saved log of the earlier pod stay as they are.
+func (s *setup) refuseUnsafeResume(ctx context.Context) error {
+	if !s.profile.checksResume {
+		return nil
+	}
+	var earlier *handover.Facts
+	err := s.place.AskEarly(ctx, "reading the handover of an earlier pod", func(ctx context.Context, cluster *kubernetes.Backend) (err error) {
+		earlier, err = cluster.Handover(s.options.JobName, s.options.JobUID).Get(ctx)
+		return err
+	})
+	if err != nil || earlier == nil {
+		return err
+	}
+	checks := advice.Checks(earlier.Hazards)
+	if refusal, _ := preflight.Check(s.options.preflightRun(preflight.Queue), preflight.Facts{}); refusal != nil {
+		checks = append(checks, refusal.Text)
+	}
+	if len(checks) == 0 {
+		return nil
+	}
+	return &failure.Error{
+		Kind: result.KindBlocked, Reason: jobmark.ReasonResumed,
+		Err: fmt.Errorf("an earlier pod of this job was stopped, and this pod changes nothing: %s; then launch it again", strings.Join(checks, "; ")),
+	}
+}
+
+// checkDropped refuses a run that would do something else than its environment asks for. It follows [input.Root.Runtime].
+func (s *setup) checkDropped() error {
+	use := passenv.Use{NeedsValue: s.root.MayLackValue}
+	if s.profile.starter != locally { // the runner sets everything for its own server
+		use.Backend = s.place.Settings.Kind
+		use.Settings = s.place.Settings.Keys()
+	}
+	dropped := map[string]string{}
+	for _, name := range s.steps.Runtime.Env.Dropped {
+		dropped[name] = s.getenv(name)
+	}
+	return refusal(s.profile.dropRule.Check(dropped, use))
+}
+
+// checkCluster follows init, which installs the providers.
+func (s *setup) checkCluster(context.Context) error {
+	err := s.root.CheckCluster()
+	if err == nil || !s.request.StartsProviders() {
+		return nil
+	}
+	if s.profile.refusesDoubt {
+		return refusal(err)
+	}
+	s.steps.Console.Warn(err.Error())
+	return nil
+}
+
+// checkTerragruntState follows init, before which the state cannot be read.
+func (s *setup) checkTerragruntState(ctx context.Context) error {
+	return s.root.CheckTerragruntState(s.profile.terragrunt, func() (bool, error) {
+		state, err := s.operation.Recovery.Pull(ctx)
+		return len(state.Instances) > 0, err
+	})
+}

@@ -1,0 +1,141 @@
+package standalone
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/captf/captf-runner/internal/state/preflight"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// asChecked describes a run with --stack for package preflight.
+func (j *Job) asChecked() preflight.Run {
+	run := j.run.Run
+	run.Stack, run.OwnBackend = j.place.Stack.Object, j.place.IsOwnBackend()
+	return run
+}
+
+// checkStack applies the checks before a run with --stack.
+func (j *Job) checkStack(ctx context.Context) error {
+	if j.place.Stack == nil {
+		return nil
+	}
+	if j.place.Cluster == nil {
+		return failure.Usagef("--stack: %w", kubernetes.ErrNoAccess)
+	}
+	j.checked = true
+	var isNew bool
+	var facts preflight.Facts
+	// The facts take many requests, each with a time limit of its own.
+	reading, cancel := j.steps.Stop.Context(ctx)
+	defer cancel()
+	err := j.place.Ask(ctx, "checking the stack", func(ctx context.Context) (err error) {
+		isNew, err = j.place.Cluster.CheckName(ctx, j.place.Stack)
+		if err == nil {
+			facts, err = j.place.Cluster.Facts(reading, j.asChecked())
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	refusal, warnings := preflight.Check(j.asChecked(), facts)
+	j.belongs = refusal == nil || refusal.Rule == preflight.LostState || refusal.Rule == preflight.SharedObjects
+	if refusal != nil {
+		return j.refusedBy(*refusal)
+	}
+	for _, w := range warnings {
+		j.steps.Console.Warn(w.Text)
+	}
+	if isNew && !j.place.IsOwnBackend() { // a root that keeps its own backend may have a state there
+		j.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", j.place.Stack.Name)
+	}
+	return nil
+}
+
+// Custodian returns what checks a run with --stack again. A launcher does not wait for this run's turn, so it may have come meanwhile.
+func (j *Job) Custodian() operation.Custodian {
+	if j.place.Stack == nil {
+		return nil
+	}
+	return j
+}
+
+// Admit also takes the backup that a held lock has put off.
+func (j *Job) Admit(ctx context.Context) error {
+	if _, err := j.check(ctx); err != nil {
+		return err
+	}
+	j.backUpBefore(ctx)
+	return nil
+}
+
+// Take deletes the recorded roots, which a launcher would apply again.
+func (j *Job) Take(ctx context.Context) error {
+	custody, err := j.check(ctx)
+	if err != nil {
+		return err
+	}
+	for _, root := range custody.Roots {
+		err := j.place.Ask(ctx, "deleting a recorded root", func(ctx context.Context) error { return j.place.Cluster.DropRoot(ctx, root.Name) })
+		if err != nil {
+			return err
+		}
+		j.steps.Console.Info("deleted the root that a launch has recorded, since this run outdates it", "secret", root.Name)
+	}
+	return nil
+}
+
+// MaySaveDrift is false for a controller's state. The controller would pass on the outputs that this run's root leaves there.
+func (j *Job) MaySaveDrift(ctx context.Context) (bool, error) {
+	refresh := j.asChecked()
+	refresh.Op = naming.Refresh
+	_, refusal, err := j.judge(ctx, refresh)
+	if refusal != nil && refusal.Rule == preflight.ControllersState {
+		j.steps.Console.Info("the state is a controller's, so this check saves nothing")
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func (j *Job) check(ctx context.Context) (preflight.Custody, error) {
+	custody, refusal, err := j.judge(ctx, j.asChecked())
+	if refusal != nil {
+		return custody, j.refusedBy(*refusal)
+	}
+	return custody, err
+}
+
+// judge reads who looks after the stack now, and whether that refuses a run.
+func (j *Job) judge(ctx context.Context, run preflight.Run) (_ preflight.Custody, refusal *preflight.Finding, err error) {
+	var facts preflight.Facts
+	if !run.Needs(preflight.LaunchersState) {
+		return facts.Custody, nil, nil
+	}
+	err = j.place.Ask(ctx, "checking the stack again", func(ctx context.Context) (err error) {
+		facts, err = j.place.Cluster.CustodyFacts(ctx, run)
+		return err
+	})
+	if err == nil {
+		refusal, _ = preflight.Check(run, facts)
+	}
+	return facts.Custody, refusal, err
+}
+
+// refusedBy gives a refusal its exit code: 2 if the Job has to change, and 4 if a person has to look at the stack.
+func (j *Job) refusedBy(f preflight.Finding) error {
+	switch f.Rule {
+	case preflight.LostState:
+		return failure.New(result.ReasonStateDamaged, "", errors.New(f.Text))
+	case preflight.ControllersState:
+		return failure.Usagef("%s", f.Text)
+	case preflight.LaunchersState:
+		return failure.Usagef("%s, or, to run %s without the launcher, replace --stack with %s", f.Text, j.run.Op, j.place.Stack.Flags())
+	}
+	return &failure.Error{Kind: result.KindBlocked, Err: fmt.Errorf("nothing was changed, because %s", f.Text)}
+}

@@ -1,0 +1,63 @@
+package place
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// These checks are for a backend block that may name another state than the run's other settings.
+
+// checkFormerNamespace refuses a run if namespace has a state with its suffix, although the root's block names another.
+// An earlier release may have made that state for this root, or it may be another root's. Only a person knows.
+func (p *Place) checkFormerNamespace(ctx context.Context, namespace string) error {
+	former, err := backend.Choose(p.from.InNamespace(namespace))
+	if err != nil {
+		return err
+	}
+	differs := fmt.Sprintf("root: the backend block of %s names another namespace than %s", p.from.Module.Backend.File, namespace)
+	cluster, err := kubernetes.Open(former.State, p.dir.Root)
+	if err != nil {
+		return failure.Usagef("%s, and the runner cannot tell whether that has a state too: "+
+			"name the one that you mean with --backend-config namespace=NAME: %w", differs, err)
+	}
+	var inUse bool
+	err = p.Ask(ctx, "looking for the state", func(ctx context.Context) (err error) {
+		inUse, err = cluster.IsSeenInUse(ctx)
+		return err
+	})
+	if err != nil || !inUse {
+		return err
+	}
+	flag := func(namespace string) string { return shell.Join("--backend-config", "namespace="+namespace) }
+	return failure.Usagef("%s, which has a state with the same suffix: if this root has made that state, give %s; "+
+		"otherwise give %s, which starts empty unless it has a state too; if both have resources, first compare them with the runtime's state pull",
+		differs, flag(namespace), flag(cmp.Or(p.Settings.Values["namespace"], "NAME")))
+}
+
+// overrideSuffix says that the run does not use the state that the backend block names. A root that is a user's own, as
+// with --own-backend, probably has a state there. That run is therefore refused until the object has a state too.
+func (p *Place) overrideSuffix(ctx context.Context) error {
+	what := fmt.Sprintf("%s sets secret_suffix, but this run uses the %s", p.from.Module.Backend.File, p.Settings)
+	if p.from.OwnBackend && !p.run.DryRun && p.run.Op != naming.Restore {
+		cluster, err := kubernetes.Open(p.Settings, p.dir.Root)
+		if err != nil {
+			return failure.Usagef("root: %s: remove the settings from the backend block: %w", what, err)
+		}
+		found, err := p.readFirstSecret(ctx, cluster)
+		if err != nil {
+			return err
+		}
+		if !found.Inhabited {
+			return failure.Usagef("root: %s, which has nothing: bring the state in with captf state push, or remove secret_suffix to start with an empty one", what)
+		}
+	}
+	p.steps.Console.Warn(what + ": remove secret_suffix from the backend block")
+	return nil
+}

@@ -1,0 +1,66 @@
+package place
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// initOwnBackend ties a root's own backend to the Secrets of its object. It stops a run that would start from another
+// state than earlier runs.
+func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) error {
+	// This comes before the Lease is taken over: that of a state in Secrets may be what protects it.
+	if _, err := p.checkPointer(ctx, ""); err != nil {
+		return err
+	}
+	if err := p.proxy.Enter(ctx); err != nil {
+		return err
+	}
+	if err := p.initAndConfirm(ctx, op); err != nil {
+		return err
+	}
+	location := p.location()
+	found, err := p.checkPointer(ctx, location)
+	bindsNothing := op.Op == naming.Plan || op.OnlyReads()
+	if err != nil || bindsNothing {
+		return err
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+	defer cancel()
+	return clusterFailure(p.Cluster.Point(ctx, found, p.Settings.Kind, location), p.steps.Stop)
+}
+
+// checkPointer returns an error if the object has its state elsewhere. The location is empty before init.
+func (p *Place) checkPointer(ctx context.Context, location string) (kubernetes.Place, error) {
+	found, err := p.readFirstSecret(ctx, p.Cluster)
+	if err != nil {
+		return found, err
+	}
+	return found, p.Cluster.CheckOwn(found, p.Settings.Kind, location)
+}
+
+func (p *Place) readFirstSecret(ctx context.Context, cluster *kubernetes.Backend) (kubernetes.Place, error) {
+	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+	defer cancel()
+	found, err := cluster.Place(ctx)
+	return found, clusterFailure(err, p.steps.Stop)
+}
+
+func clusterFailure(err error, stop *runtime.Stop) error {
+	switch {
+	case err == nil:
+		return nil
+	case stop.Cause() != nil:
+		return failure.Interrupted(stop, step.Init, "the step was interrupted")
+	case failure.ReasonOf(err) != "":
+		return err
+	}
+	return failure.New(result.ReasonBackend, step.Init, err)
+}

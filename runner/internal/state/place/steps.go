@@ -1,0 +1,116 @@
+package place
+
+import (
+	"context"
+	"errors"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/locking"
+	"github.com/captf/captf-runner/runner/internal/state/outputs"
+	"github.com/captf/captf-runner/runner/internal/state/relay"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// Track returns the trackers of the state's lock, and of the Lease that other pods see. They differ only for a root's
+// own backend. stale is the ID that was handed down, which is that of the Lease.
+func (p *Place) Track(stale string) (ofState, ofLease *locking.Tracker) {
+	if !p.IsOwnBackend() {
+		ofState = locking.New(p.Backend, p.steps, stale)
+		return ofState, ofState
+	}
+	ofState = locking.New(p.Backend, p.steps, "")
+	p.proxy = locking.NewProxy(p.Cluster, stale, ofState)
+	return ofState, p.proxy.OfLease
+}
+
+// Init runs init, and confirms that it has opened the state that the run means.
+func (p *Place) Init(ctx context.Context, op *operation.Operation) error {
+	if p.IsOwnBackend() {
+		return p.initOwnBackend(ctx, op)
+	}
+	return p.initAndConfirm(ctx, op)
+}
+
+// initAndConfirm lets no other command come between the two. Not all settings of a backend are known before init.
+func (p *Place) initAndConfirm(ctx context.Context, op *operation.Operation) error {
+	err := op.Init(ctx)
+	if f, failed := errors.AsType[*failure.Error](err); failed && noSuchWorkspace().MatchString(f.Tail) {
+		err = backend.ErrNoWorkspace
+	}
+	if err == nil {
+		err = p.Settings.Confirm(p.from.Module, p.dir)
+	}
+	if errors.Is(err, backend.ErrNoWorkspace) {
+		return p.explainNoWorkspace(ctx, err)
+	}
+	if err != nil {
+		return err
+	}
+	return p.checkListedWorkspace(ctx)
+}
+
+// ForceUnlock releases the stale lock, if there is one.
+func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error {
+	if p.IsOwnBackend() {
+		return p.proxy.ForceUnlock(ctx)
+	}
+	return op.Locks.ForceUnlock(ctx)
+}
+
+// StartRelay lets an apply that saves after each resource do so through the runner. The caller has to stop the relay.
+func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop func()) {
+	if !p.InSecrets() || !op.Recorder.CanCheckpointIn(ctx, p.Cluster) {
+		return func() {}
+	}
+	started, err := relay.Listen(p.Cluster.Relayed(p.steps.CanChunk(ctx)), p.dir, p.steps)
+	if err != nil {
+		relay.WarnOfNone(p.steps, err)
+		return func() {}
+	}
+	op.Relay = started
+	return started.Close
+}
+
+// Run runs the operation's commands, and copies the outputs of a state that captf cannot read. Those of an encrypted
+// state in Secrets are copied only with evenEncrypted.
+func (p *Place) Run(ctx context.Context, op *operation.Operation, evenEncrypted bool) error {
+	mayChangeOutputs := op.Op != naming.Plan && !op.OnlyReads()
+	switch {
+	case mayChangeOutputs && p.IsOwnBackend():
+		return outputs.OfOwnBackend(ctx, op, p.Cluster)
+	case mayChangeOutputs && p.InSecrets() && evenEncrypted:
+		return outputs.OfEncrypted(ctx, op, p.Cluster)
+	}
+	return op.Run(ctx)
+}
+
+// Leave releases the Lease that a run on its root's own backend holds.
+func (p *Place) Leave(ctx context.Context) {
+	if p.IsOwnBackend() {
+		p.proxy.Leave(ctx)
+	}
+}
+
+var encryptionBlock = lazyregexp.New(`\bencryption\s*\{|"encryption"\s*:`)
+
+// CheckPlainText returns the reason why the state may be encrypted. Of one in a root's own backend, only its settings tell.
+func (p *Place) CheckPlainText(ctx context.Context, root *input.Root) error {
+	if p.IsOwnBackend() {
+		if input.Getenv(p.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || root.Mentions(encryptionBlock()) {
+			return errors.New("the state may be encrypted")
+		}
+		return nil
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
+	defer cancel()
+	encrypted, err := p.Cluster.Encrypted(ctx)
+	if encrypted != nil {
+		return errors.New("the state is encrypted")
+	}
+	return err
+}

@@ -1,0 +1,133 @@
+package place
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/barestate"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// selection is a workspace that the bare runtime would use, while the run uses default. The run goes on only if that
+// workspace has no state. The zero value stands for none.
+type selection struct {
+	workspace string
+	by        string // what selects it, for an error
+	root      string // the root as its author keeps it
+}
+
+// CheckMounted looks at what else the bare runtime would go by in origin, which is the root as its author keeps it: the
+// settings of its last init, and the selected workspace.
+func (p *Place) CheckMounted(origin string) error {
+	data := cmp.Or(p.getenv("TF_DATA_DIR"), ".terraform")
+	found := selection{workspace: p.getenv("TF_WORKSPACE"), by: "TF_WORKSPACE", root: origin}
+	if found.workspace == "" {
+		found.by = filepath.Join(data, "environment")
+	}
+	if !filepath.IsAbs(data) {
+		data = filepath.Join(origin, data)
+	}
+	found.workspace = cmp.Or(found.workspace, barestate.SelectedIn(data), backend.DefaultWorkspace)
+	if found.workspace != backend.DefaultWorkspace && p.from.Workspace == "" {
+		p.selection = found
+	}
+	if data == p.dir.Data() { // that is what the runner's last init has recorded
+		return nil
+	}
+	return p.from.CheckInitialised(p.Settings, data)
+}
+
+// refusal returns the error for a selected workspace that has a state in this type of backend.
+func (w selection) refusal(kind string) error {
+	wayOn := "give " + shell.Join("--workspace="+w.workspace) + ", or --workspace=default if you mean that one"
+	if kind == "kubernetes" {
+		wayOn = "move that state with the runtime's state pull and state push into the workspace default of another secret_suffix, " +
+			"use a variable in place of any terraform.workspace, and plan there first; " +
+			"then, or if you mean this state, give --workspace=default"
+	}
+	return failure.Usagef("%s selects the workspace %q, which has a state, but the run would use the workspace default and could create everything again: %s",
+		w.by, w.workspace, wayOn)
+}
+
+// CheckWorkspaceInSecrets looks for the selected workspace by a request. It comes before init, which would leave an empty state.
+func (p *Place) CheckWorkspaceInSecrets(ctx context.Context) error {
+	if !p.InSecrets() || p.selection.workspace == "" {
+		return nil
+	}
+	return p.Ask(ctx, "looking for the selected workspace", func(ctx context.Context) error {
+		inUse, err := p.Cluster.WorkspaceIsInUse(ctx, p.selection.workspace)
+		if inUse {
+			return p.selection.refusal(p.Settings.Kind)
+		}
+		return err
+	})
+}
+
+// checkListedWorkspace asks the runtime for the selected workspace, if the runner has no access of its own to the state.
+func (p *Place) checkListedWorkspace(ctx context.Context) error {
+	hasNoWorkspaces := p.Settings.Kind == "http"
+	if p.selection.workspace == "" || p.InSecrets() || hasNoWorkspaces {
+		return nil
+	}
+	var listed []byte
+	err := p.steps.Read(ctx, step.Reading{Name: step.WorkspaceList, Args: []string{"workspace", "list"}}, func(out io.Reader) (err error) {
+		listed, err = io.ReadAll(out)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	exists := slices.ContainsFunc(strings.Split(string(listed), "\n"), func(line string) bool {
+		return strings.TrimSpace(strings.TrimPrefix(line, "* ")) == p.selection.workspace
+	})
+	if !exists && p.Settings.Kind == "local" { // by default its workspaces are in the root, whose copy lacks them
+		exists, err = barestate.HoldsResources(barestate.OfWorkspace(p.selection.root, p.selection.workspace))
+	}
+	if exists {
+		return p.selection.refusal(p.Settings.Kind)
+	}
+	return err
+}
+
+var workspaceName = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
+
+// GuardWorkspaceName keeps an apply from replacing what is named after the selected workspace, as in a state that was
+// moved from there. It follows init, which has installed the modules.
+func (p *Place) GuardWorkspaceName(op *operation.Operation) {
+	if p.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(workspaceName()) {
+		return
+	}
+	op.Approval.GuardDeletes = true
+	p.steps.Console.Warn(fmt.Sprintf("%s selects the workspace %q, but terraform.workspace is default, so this apply stops if it would delete or replace a resource: "+
+		"use a variable in place of terraform.workspace, or give --workspace=default if that name is right", p.selection.by, p.selection.workspace))
+}
+
+// noSuchWorkspace is how init fails for a workspace that does not exist, unless the backend has only one.
+var noSuchWorkspace = lazyregexp.New(`Currently\s+selected\s+workspace\s+\S+\s+does\s+not\s+exist`)
+
+// explainNoWorkspace adds the way on to the error of a run whose workspace does not exist.
+func (p *Place) explainNoWorkspace(ctx context.Context, missing error) error {
+	name := cmp.Or(p.Settings.Workspace, backend.DefaultWorkspace)
+	missing = fmt.Errorf("--workspace %s: %w", name, missing)
+	if p.IsOwnBackend() {
+		found, err := p.readFirstSecret(ctx, p.Cluster)
+		if err != nil {
+			return err
+		}
+		if err := p.Cluster.CheckNeverPointed(found, p.location(), missing); err != nil {
+			return err
+		}
+	}
+	return failure.Usagef("%w: nothing was changed; check the name, or create the workspace with the runtime's `%s`", missing, shell.Join("workspace", "new", name))
+}
