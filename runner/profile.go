@@ -40,13 +40,13 @@ type profile struct {
 
 	takesTurns, keepsAsking bool
 	checkpoints             recorder.Checkpoints
-	relays                  bool // it may serve the state to the runtime
+	relays                  bool // it serves the state to the runtime, if it has checkpoints
 	copiesOutputs           bool // of an encrypted state
 	alwaysHashes, prefixP2  bool // as in operation.Request
 }
 
 // profileOf is the only place that infers what kind of run this is.
-func profileOf(o Options, environ []string) profile {
+func profileOf(o Options, environ []string, pid int) profile {
 	getenv := func(name string) string { return input.Getenv(environ, name) }
 	isLaunched, isCAPTF := jobmark.IsLaunched(o.JobName), o.Dialect == result.CAPTF
 	isUnalterable := isLaunched || isCAPTF // nobody can change the Job that deletes an object, so it must not get stuck
@@ -59,8 +59,9 @@ func profileOf(o Options, environ []string) profile {
 		inPod:         getenv("KUBERNETES_SERVICE_HOST") != "",
 		checksMounted: changes && !isUnalterable,
 		terragrunt: input.TerragruntUse{
-			Applies: o.Op == naming.Apply || (o.Op == naming.Plan && !o.Scope.Destroy),
-			Stored:  isInJobsSecret || isArchive,
+			Applies:       o.Op == naming.Apply || (o.Op == naming.Plan && !o.Scope.Destroy),
+			Stored:        isInJobsSecret || isArchive,
+			MayStartEmpty: isInJobsSecret || (isArchive && isUnalterable),
 		},
 		takesTurns:    o.UnlockStale,
 		keepsAsking:   o.KeepAsking || o.UnlockStale,
@@ -94,8 +95,9 @@ func profileOf(o Options, environ []string) profile {
 	case o.Checkpoint || o.Stack != "":
 		p.checkpoints = recorder.CheckpointsAlways
 	}
-	// Outside a pod a runtime can outlive a killed runner, and then needs its own backend to save the state.
-	p.relays = o.Op == naming.Apply && p.inPod && p.checkpoints == recorder.CheckpointsAlways
+	// A runtime that outlives a killed runner needs its own backend to save the state. None outlives process 1, and
+	// a pod that asks for checkpoints takes that risk.
+	p.relays = o.Op == naming.Apply && p.inPod && (pid == 1 || p.checkpoints == recorder.CheckpointsAlways)
 	return p
 }
 

@@ -12,7 +12,7 @@ import (
 
 func TestLaunchedJobAdvisesNoFlagOfTheRunner(t *testing.T) {
 	for jobName, wantFlags := range map[string]bool{"": true, "prod-apply": true, "captf-c-prod-apply-a1-0a1b2c": false} {
-		hints := profileOf(Options{JobName: jobName}, nil).hints(true)
+		hints := profileOf(Options{JobName: jobName}, nil, 1).hints(true)
 		for _, hint := range []string{hints.DeadHolder, hints.DiskFull, hints.LeftLock("id")} {
 			if strings.Contains(hint, "--") != wantFlags {
 				t.Errorf("with the Job name %q the advice is: %s", jobName, hint)
@@ -21,7 +21,7 @@ func TestLaunchedJobAdvisesNoFlagOfTheRunner(t *testing.T) {
 	}
 }
 
-// TestProfiles has one column for each kind of run, as it applies an archive without an approval.
+// TestProfiles has one column for each kind of run, as it applies an archive without an approval, as process 1.
 func TestProfiles(t *testing.T) {
 	inPod := []string{"KUBERNETES_SERVICE_HOST=127.0.0.1"}
 	kinds := []struct {
@@ -46,12 +46,13 @@ func TestProfiles(t *testing.T) {
 		{"LDFS..", func(p profile) bool { return p.checksMounted }, "the same, for a selected workspace"},
 		{"....J.", func(p profile) bool { return p.dropRule.OnlyLimits }, "a dropped -target widens an apply, but CAPTF's contract drops it"},
 		{".DFSJC", func(p profile) bool { return p.terragrunt.Stored }, "an archive lacks the files that a terragrunt.hcl includes"},
+		{"....JC", func(p profile) bool { return p.terragrunt.MayStartEmpty }, "whoever has uploaded the root has checked its state"},
 		{"....J.", func(p profile) bool { return p.pod.UID != "" }, "only a launcher marks its Job as the original"},
 		{"....J.", func(p profile) bool { return p.checksResume }, "only a launcher asks for a handover"},
 		{"...S..", func(p profile) bool { return p.takesTurns }, "no launcher keeps its pods apart, or finds the stale lock"},
 		{"...S..", func(p profile) bool { return p.keepsAsking }, "Kubernetes retries the Job before anybody has read a question"},
 		{"...SJ.", func(p profile) bool { return p.checkpoints == recorder.CheckpointsAlways }, "the others have not asked, and get them if a provider needs them"},
-		{"...SJ.", func(p profile) bool { return p.relays }, "outside a pod, a runtime can outlive the runner"},
+		{"..FSJC", func(p profile) bool { return p.relays }, "outside a pod, a runtime can outlive the runner"},
 		{"....J.", func(p profile) bool { return p.owner.Name != "" }, "an owner reference needs the Job's UID"},
 		{"....J.", func(p profile) bool { return p.copiesOutputs }, "a launcher reads the outputs, and has no key for the state"},
 		{"....JC", func(p profile) bool { return p.alwaysHashes }, "released controllers wait for ever without a hash"},
@@ -63,7 +64,7 @@ func TestProfiles(t *testing.T) {
 			if !o.Local {
 				o.Root = "root.tar.gz"
 			}
-			if got := row.answer(profileOf(o, kind.environ)); got != (row.holdsFor[i] == kind.name[0]) {
+			if got := row.answer(profileOf(o, kind.environ, 1)); got != (row.holdsFor[i] == kind.name[0]) {
 				t.Errorf("%s: the answer is %t in the row %q", kind.name, got, row.reason)
 			}
 		}

@@ -19,16 +19,24 @@ apply|destroy) grep -o '"type":"[a-z]*' "$TF_DATA_DIR/terraform.tfstate" | cut -
 
 func TestWhichRunGetsARelay(t *testing.T) {
 	const fallsBack = "http kubernetes"
+	byProvider := func(r *podRun) {
+		r.options.Checkpoint = false
+		r.write("src/.terraform.lock.hcl", "provider \"registry.example/hashicorp/aws\" {\n  version = \"1.0.0\"\n}\n")
+	}
 	for name, row := range map[string]struct {
 		change        func(*podRun)
 		version, want string
 	}{
-		"an apply in a pod":       {func(*podRun) {}, "1.15.5", fallsBack},
-		"outside a pod":           {func(r *podRun) { r.environ = r.environ[:1] }, "1.15.5", "kubernetes"},
-		"a destroy":               {func(r *podRun) { r.options.Op = naming.Destroy }, "1.15.5", "kubernetes"},
-		"checkpoints by provider": {func(r *podRun) { r.options.Checkpoint = false }, "1.15.5", "kubernetes"},
-		"checkpoints do not work": {func(*podRun) {}, "1.5.7", "kubernetes"},
-		"no Secret is seen":       {func(r *podRun) { delete(r.objects, "secrets/tfstate-default-s") }, "1.15.5", "kubernetes"},
+		"an apply in a pod":             {func(*podRun) {}, "1.15.5", fallsBack},
+		"outside a pod":                 {func(r *podRun) { r.environ = r.environ[:1] }, "1.15.5", "kubernetes"},
+		"a destroy":                     {func(r *podRun) { r.options.Op = naming.Destroy }, "1.15.5", "kubernetes"},
+		"no provider needs checkpoints": {func(r *podRun) { r.options.Checkpoint = false }, "1.15.5", "kubernetes"},
+		"checkpoints by provider":       {byProvider, "1.15.5", fallsBack},
+		"by provider, in a script":      {func(r *podRun) { byProvider(r); r.process.PID = 7 }, "1.15.5", "kubernetes"},
+		"asked for, in a script":        {func(r *podRun) { r.process.PID = 7 }, "1.15.5", fallsBack},
+		"no checkpoints":                {func(r *podRun) { byProvider(r); r.options.NoCheckpoint = true }, "1.15.5", "kubernetes"},
+		"checkpoints do not work":       {func(*podRun) {}, "1.5.7", "kubernetes"},
+		"no Secret is seen":             {func(r *podRun) { delete(r.objects, "secrets/tfstate-default-s") }, "1.15.5", "kubernetes"},
 	} {
 		r := newPlainRun(t)
 		r.state("s", "", "")

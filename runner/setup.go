@@ -63,7 +63,7 @@ type frame interface {
 }
 
 func newSetup(ctx context.Context, o Options, host Host, process pod.Process) *setup {
-	s := &setup{options: o, profile: profileOf(o, host.Environ), staleLock: o.ForceUnlock}
+	s := &setup{options: o, profile: profileOf(o, host.Environ, process.PID), staleLock: o.ForceUnlock}
 	if host.Out == nil {
 		host.Out = io.Discard
 	}

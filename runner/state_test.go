@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -341,5 +342,31 @@ func TestBackendFileReachesNoArgument(t *testing.T) {
 	s.steps.Console.Warn("hunter2-token and hunter2-new")
 	if strings.Contains(r.log.String(), "hunter2") {
 		t.Errorf("the log has a credential:\n%s", &r.log)
+	}
+}
+
+func TestArchiveForTerragruntDoesNotStartFromAnEmptyState(t *testing.T) {
+	const applies = result.ExitFailed
+	for name, row := range map[string]struct {
+		job, config, resources string
+		code                   int
+	}{
+		"a standalone Job":     {"", "remote_state {}", "", result.ExitUsage},
+		"one that has a name":  {"mine", "remote_state {}", "", result.ExitUsage},
+		"the state is brought": {"", "remote_state {}", resourceInState, applies},
+		"another setting":      {"", `terraform { source = "../m" }`, "", applies},
+		"a launcher's Job":     {launchersJob, "remote_state {}", "", applies},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newPlainRun(t)
+			r.write("src/terragrunt.hcl", row.config)
+			archive := filepath.Join(r.dir, "root.tar.gz")
+			must(t, exec.Command("tar", "-czf", archive, "-C", r.options.Root, "main.tf", "terragrunt.hcl").Run())
+			r.options.Root, r.options.JobName = archive, row.job
+			_, message := r.scripted(row.code, `state) echo '{"version": 4, "serial": 1, "lineage": "l", "resources": [`+row.resources+`]}'; exit ;; apply) exit 1 ;;`)
+			if strings.Contains(message, "remote_state") != (row.code == result.ExitUsage) {
+				t.Errorf("the error is: %s", message)
+			}
+		})
 	}
 }

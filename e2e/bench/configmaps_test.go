@@ -42,15 +42,19 @@ var configMapName = regexp.MustCompile(`quick-\w{5}`)
 // names. A kill in that time leaves an object without proof.
 func BenchmarkConfigMaps(b *testing.B) {
 	for _, runtime := range tools.Runtimes(b) {
-		for _, size := range []configMaps{{count: 150}, {count: 20}, {count: 150, latency: 20 * time.Millisecond}} {
-			b.Run(fmt.Sprint(runtime.Name, "/", size.count, "/", size.latency), func(b *testing.B) {
+		for _, size := range []configMaps{{count: 150}, {count: 150, onlyFlags: true}, {count: 20}, {count: 150, latency: 20 * time.Millisecond}} {
+			name := fmt.Sprint(runtime.Name, "/", size.count, "/", size.latency)
+			if size.onlyFlags {
+				name += "-only-flags"
+			}
+			b.Run(name, func(b *testing.B) {
 				unproven := map[string][]<-chan time.Duration{}
 				next := func(side string) job {
 					j, namespace := size.newJob(b, runtime.Path)
 					unproven[side] = append(unproven[side], watchProof(b, namespace, size.count))
 					return j
 				}
-				comparePairs(b, func() *exec.Cmd { return next("shell").shell(b) }, func() *exec.Cmd { return next("runner").runner(b) })
+				comparePairs(b, func() *exec.Cmd { return next("shell").shell(b) }, func() *exec.Cmd { return size.runner(b, next("runner")) })
 				for side, runs := range unproven {
 					var times []cost
 					for _, run := range runs {
@@ -67,6 +71,18 @@ func BenchmarkConfigMaps(b *testing.B) {
 type configMaps struct {
 	count   int
 	latency time.Duration
+	// onlyFlags is for a Job with only the backend's flags, which does not ask for checkpoints.
+	onlyFlags bool
+}
+
+func (c configMaps) runner(b *testing.B, j job) *exec.Cmd {
+	runner := j.runner(b)
+	if !c.onlyFlags {
+		return runner
+	}
+	asProcessOne := exec.Command("unshare", append([]string{"--map-root-user", "--pid", "--mount-proc", "--kill-child"}, runner.Args...)...)
+	asProcessOne.Dir, asProcessOne.Env = j.dir, append(j.env, "KUBERNETES_SERVICE_HOST=127.0.0.1")
+	return asProcessOne
 }
 
 // newJob has its state and its objects in a new namespace.

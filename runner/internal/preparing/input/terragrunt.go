@@ -11,12 +11,12 @@ import (
 // TerragruntUse says what a run does with a root, as far as a terragrunt.hcl beside it matters.
 type TerragruntUse struct {
 	Applies bool // it plans or applies the root
-	// Stored is true if a launcher has stored the root. The launcher has checked the settings, with the files that
-	// they include, and nobody can remove a file from the root of an earlier apply.
+	// Stored is true for a root in an archive or a Secret. That may lack the files that the settings include, and nobody
+	// can remove a file from the root of an earlier apply.
 	Stored bool
+	// MayStartEmpty is true if a launcher has stored the root, and so has checked the state.
+	MayStartEmpty bool
 }
-
-func (u TerragruntUse) refusesSettings() bool { return u.Applies && !u.Stored }
 
 // CheckTerragrunt warns of a terragrunt.hcl, or refuses a run that would lose what it sets. Call it after
 // [Root.Runtime], and before init.
@@ -35,7 +35,7 @@ func (r *Root) CheckTerragrunt(use TerragruntUse) error {
 		return r.refuseOrWarn(use.Applies, err)
 	}
 	if err := terragrunt.CheckSettings(r.dir.Root, unset); err != nil {
-		return r.refuseOrWarn(use.refusesSettings(), err)
+		return r.refuseOrWarn(use.Applies && !use.Stored, err)
 	}
 	if warning != "" {
 		r.console.Warn(warning)
@@ -46,7 +46,7 @@ func (r *Root) CheckTerragrunt(use TerragruntUse) error {
 // CheckTerragruntState refuses to start from an empty state if only Terragrunt knows the root's backend. It calls
 // hasResources only in that rare case.
 func (r *Root) CheckTerragruntState(use TerragruntUse, hasResources func() (bool, error)) error {
-	if !use.refusesSettings() || r.Module.Backend != nil {
+	if !use.Applies || use.MayStartEmpty || r.Module.Backend != nil {
 		return nil
 	}
 	refusal := terragrunt.CheckRemoteState(r.dir.Root)

@@ -125,13 +125,16 @@ const (
 	CheckpointsNever
 )
 
+func (r *Recorder) wantsCheckpoints(when Checkpoints) bool {
+	return when == CheckpointsAlways || (when == CheckpointsByProvider && createsOutside(r.Dir.Providers()))
+}
+
 // RunCheckpointed runs an apply so that the runtime saves after every resource, or every few seconds if
 // the plan or the state is large, or the backend needs that. The interval cannot be changed once the runtime has started, and the
 // size is only known then. So an apply that announces a large plan is stopped before its first change, and started
 // again. An ordinary plan pays nothing for that.
 func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run step.RunFunc) (step.Outcome, error) {
-	needless := when == CheckpointsByProvider && !createsOutside(r.Dir.Providers())
-	if when == CheckpointsNever || needless {
+	if !r.wantsCheckpoints(when) {
 		return run(ctx, c)
 	}
 	tofu, release, _ := r.Steps.Runtime.Identify(ctx)
@@ -162,9 +165,12 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 	return r.runSaving(ctx, c, intervalFor(size), run)
 }
 
-// CanCheckpointIn reports whether checkpoints work, and the runner has read the Secret that init has left. That shows
+// HasCheckpointsIn reports whether an apply has checkpoints, and the runner has read the Secret that init has left. That shows
 // that the runner and the runtime mean the same Secret.
-func (r *Recorder) CanCheckpointIn(ctx context.Context, secrets backend.Secrets) bool {
+func (r *Recorder) HasCheckpointsIn(ctx context.Context, when Checkpoints, secrets backend.Secrets) bool {
+	if !r.wantsCheckpoints(when) {
+		return false
+	}
 	tofu, release, _ := r.Steps.Runtime.Identify(ctx)
 	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()

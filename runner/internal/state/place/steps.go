@@ -64,7 +64,7 @@ func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error 
 
 // StartRelay lets an apply that saves after each resource do so through the runner. The caller has to stop the relay.
 func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop func()) {
-	if !p.InSecrets() || !op.Recorder.CanCheckpointIn(ctx, p.Cluster) {
+	if !p.InSecrets() || !op.Recorder.HasCheckpointsIn(ctx, op.Checkpoints, p.Cluster) {
 		return func() {}
 	}
 	started, err := relay.Listen(p.Cluster.Relayed(p.steps.CanChunk(ctx)), p.dir, p.steps)
