@@ -1,15 +1,20 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history/store"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/journal"
 )
@@ -25,7 +30,7 @@ func (a *app) newRecoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover STACK", Short: "Show what killed runs have left outside the state; give an import ID, or dismiss it",
 		Long: `Show the journal: what runs have created, or may have, that is in no saved state. The next apply or destroy recovers
-from it. --dismiss also forgets an update or an action that was cut off. This command never changes the state or a resource.`,
+from it. The updates and actions that were cut off follow. This command never changes the state or a resource.`,
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if file != "" {
@@ -34,21 +39,28 @@ from it. --dismiss also forgets an update or an action that was cut off. This co
 			return which.args(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			h, updates, err := a.recordsOf(c.Context(), file, which, args)
+			records, err := a.recordsOf(c.Context(), file, which, args)
 			if err == nil && (len(edits.imports)+len(edits.dismiss) > 0 || edits.dismissUnknown) {
-				if err = edits.record(c.Context(), h, updates); err == nil {
+				if err = edits.record(c.Context(), records); err == nil {
 					fmt.Fprintln(a.streams.ErrOut, "Your answer is recorded.")
 				}
 			}
 			if err != nil {
 				return err
 			}
-			j, err := h.Read(c.Context())
+			j, err := records.Journal.Read(c.Context())
 			if err != nil {
 				return err
 			}
+			ledger, err := records.Approvals.Read(c.Context())
+			if err != nil {
+				fmt.Fprintln(a.streams.ErrOut, "warning: no updates or actions are listed:", err)
+			}
 			views := viewJournal(j)
-			return a.print(out, views, func() error { return a.journalTable(out, views, h.Store.String()) })
+			for _, q := range (question.Facts{Approvals: ledger}).All() {
+				views = append(views, entryView{Address: q.Address, Status: string(q.Kind), Since: q.Since, Next: q.Text})
+			}
+			return a.print(out, views, func() error { return a.journalTable(out, views, records.Journal.Store.String()) })
 		},
 	}
 	which.flags(c)
@@ -60,79 +72,56 @@ from it. --dismiss also forgets an update or an action that was cut off. This co
 	return c
 }
 
-func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (*journal.Handle, updateRecord, error) {
+func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (question.Records, error) {
 	if file != "" {
-		return &journal.Handle{Store: journal.File(file)}, updatesBeside(file), nil
+		beside := journal.File(approval.FileName(strings.TrimSuffix(file, ".journal")))
+		return question.Records{Journal: &journal.Handle{Store: journal.File(file)}, Approvals: approval.Handle{Store: beside}}, nil
 	}
 	cl, suffix, err := a.suffix(ctx, which, args)
 	if err != nil {
-		return nil, nil, err
+		return question.Records{}, err
 	}
-	return cl.Journal(suffix), updatesInCluster{store.Store{Secrets: cl.Secrets}, suffix}, nil
+	return question.Records{Journal: cl.Journal(suffix), Approvals: store.Store{Secrets: cl.Secrets}.Approvals(suffix)}, nil
 }
 
 // record stores the answers, unless one of them is wrong.
-func (e *recoverEdits) record(ctx context.Context, h *journal.Handle, updates updateRecord) error {
-	var notInJournal []string
-	err := h.Update(ctx, func(j *journal.Journal) (err error) {
-		notInJournal, err = e.apply(j)
-		if err != nil || len(notInJournal) == 0 {
-			return err
-		}
-		return checkCutOff(ctx, updates, notInJournal)
-	})
-	if err != nil || len(notInJournal) == 0 {
-		return err
-	}
-	return updates.dismiss(ctx, notInJournal)
-}
-
-// apply edits the journal, and returns the addresses of --dismiss that it does not have.
-func (e *recoverEdits) apply(j *journal.Journal) (notInJournal []string, err error) {
-	for _, pair := range e.imports {
-		if !setImport(j, pair) {
-			return nil, cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
-		}
-	}
-	for _, address := range e.dismiss {
-		if j.Dismiss(func(entry journal.Entry) bool { return entry.Address == address }) == 0 {
-			notInJournal = append(notInJournal, address)
-		}
-	}
-	j.Dismiss(func(entry journal.Entry) bool { return e.dismissUnknown && entry.Status == journal.Unknown })
-	return notInJournal, nil
-}
-
-// checkCutOff returns an error unless each address has a cut-off update, or is a cut-off action.
-func checkCutOff(ctx context.Context, updates updateRecord, addresses []string) error {
-	record, err := updates.read(ctx)
+func (e *recoverEdits) record(ctx context.Context, records question.Records) error {
+	j, err := records.Journal.Read(ctx)
 	if err != nil {
 		return err
 	}
-	for _, address := range addresses {
-		if !record.Has(address) {
-			return cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record, nor such an action; nothing was changed", address)
+	ledger, unread := records.Approvals.Read(ctx) // an answer about a create does without it
+	all := question.Facts{Journal: j, Approvals: ledger}.All()
+	var answers []question.Answer
+	for _, pair := range e.imports { // both a key and an ID may contain an equals sign
+		i := slices.IndexFunc(all, func(q question.Question) bool { return q.IsCreate && strings.HasPrefix(pair, q.Address+"=") })
+		if i < 0 || pair == all[i].Address+"=" {
+			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
 		}
+		answers = append(answers, question.Answer{To: all[i], Import: strings.TrimPrefix(pair, all[i].Address+"=")})
 	}
-	return nil
+	for _, address := range e.dismiss {
+		i := slices.IndexFunc(all, func(q question.Question) bool { return q.Address == address })
+		if i < 0 {
+			return cmp.Or(unread, cmdline.Usagef("--dismiss %q: the journal has no such address, and no update of it is on record, nor such an action; nothing was changed", address))
+		}
+		answers = append(answers, question.Answer{To: all[i]})
+	}
+	if err := records.Take(ctx, answers...); err != nil || !e.dismissUnknown {
+		return err
+	}
+	return records.Journal.Update(ctx, func(j *journal.Journal) error {
+		j.Dismiss(func(entry journal.Entry) bool { return entry.Status == journal.Unknown })
+		return nil
+	})
 }
 
-// setImport tries each equals sign, since both a key and an ID may contain one.
-func setImport(j *journal.Journal, pair string) bool {
-	for i := range len(pair) - 1 {
-		if pair[i] == '=' && j.SetImportID(pair[:i], pair[i+1:]) {
-			return true
-		}
-	}
-	return false
-}
-
-// entryView is how an entry of a journal is printed. A rescued state has no address.
+// entryView is how an entry of a journal, an update or an action is printed. A rescued state has no address.
 type entryView struct {
 	Address string    `json:"address,omitempty"`
 	Status  string    `json:"status"`
 	ID      string    `json:"id,omitempty"`
-	Since   time.Time `json:"since"`
+	Since   time.Time `json:"since,omitzero"`
 	Next    string    `json:"next"`
 }
 
@@ -176,7 +165,11 @@ func nextFor(run journal.Run, e journal.Entry) string {
 func (a *app) journalTable(out *output, views []entryView, where string) error {
 	var rows [][]string
 	for _, v := range views {
-		rows = append(rows, []string{table.OrDash(v.Address), v.Status, table.OrDash(v.ID), duration.HumanDuration(a.now().Sub(v.Since)), v.Next})
+		age := "-"
+		if !v.Since.IsZero() {
+			age = duration.HumanDuration(a.now().Sub(v.Since))
+		}
+		rows = append(rows, []string{table.OrDash(v.Address), v.Status, table.OrDash(v.ID), age, v.Next})
 	}
 	return a.list(out, []string{"ADDRESS", "STATUS", "ID", "AGE", "NEXT"}, rows, table.Printable(where)+" does not exist, or names no resource.")
 }

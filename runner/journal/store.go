@@ -2,12 +2,13 @@ package journal
 
 import (
 	"context"
-	"errors"
 	"fmt"
+
+	"github.com/captf/captf-runner/internal/stored/swap"
 )
 
 // ErrConflict means that somebody else has changed the journal since it was read.
-var ErrConflict = errors.New("the journal has changed")
+var ErrConflict = swap.ErrConflict
 
 // Store holds one encoded journal. Its version is empty while there is none.
 type Store interface {
@@ -40,13 +41,10 @@ func (h *Handle) Read(ctx context.Context) (Journal, error) {
 	return h.journal, nil
 }
 
-// maxSwaps is how often a change is tried if others keep writing.
-const maxSwaps = 8
-
 // Update stores what change makes of the journal, unless it returns an error. After a conflict it
-// calls change again, with the newer journal.
-func (h *Handle) Update(ctx context.Context, change func(*Journal) error) (err error) {
-	for range maxSwaps {
+// calls change again, with the newer journal, until ctx ends.
+func (h *Handle) Update(ctx context.Context, change func(*Journal) error) error {
+	return swap.Repeat(ctx, func() (err error) {
 		if !h.current {
 			if _, err := h.Read(ctx); err != nil {
 				return err
@@ -56,19 +54,12 @@ func (h *Handle) Update(ctx context.Context, change func(*Journal) error) (err e
 		if err := change(&h.journal); err != nil {
 			return err
 		}
-		if h.version, err = h.swap(ctx, Encode(h.journal)); !errors.Is(err, ErrConflict) {
-			break
+		if data := Encode(h.journal); data != nil || h.version != "" {
+			h.version, err = h.Store.Swap(ctx, h.version, data)
 		}
-	}
-	if h.current = err == nil; err != nil {
-		return fmt.Errorf("%s: %w", h.Store, err)
-	}
-	return nil
-}
-
-func (h *Handle) swap(ctx context.Context, data []byte) (version string, err error) {
-	if data == nil && h.version == "" {
-		return "", nil
-	}
-	return h.Store.Swap(ctx, h.version, data)
+		if h.current = err == nil; err != nil {
+			return fmt.Errorf("%s: %w", h.Store, err)
+		}
+		return nil
+	})
 }

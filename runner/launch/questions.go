@@ -167,11 +167,11 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 func (p *pass) readQuestions(ctx context.Context, record question.Record) (facts question.Facts, _ question.Record, err error) {
 	last, before := p.seen.askers()
 	facts = question.Facts{Error: last.failure(), Destroyed: p.seen.destroyed()}
-	facts.Journal, err = p.Clients.Journal(naming.Suffix(p.id)).Read(ctx)
+	facts.Journal, err = p.questionRecords().Journal.Read(ctx)
 	if err != nil {
 		return facts, record, err
 	}
-	facts.Approvals, err = p.histories().Approvals(ctx, naming.Suffix(p.id))
+	facts.Approvals, err = p.questionRecords().Approvals.Read(ctx)
 	if err != nil {
 		return facts, record, err
 	}
@@ -210,7 +210,8 @@ func (p *pass) takeAnswers(ctx context.Context, open []question.Question, record
 		if !current { // the answer may have been withdrawn
 			return taken, err
 		}
-		if err := p.takeAnswer(ctx, q, *answer); err != nil {
+		err = p.questionRecords().Take(ctx, question.Answer{To: q, Import: answer.Import})
+		if err != nil && !errors.Is(err, question.ErrOutdated) { // an outdated answer is used up too
 			return taken, fmt.Errorf("take the answer to question %s: %w", answer.Question, err)
 		}
 		p.log().Info("answer taken", "object", p.id.String(), "question", answer.Question, "dismissed", answer.Dismiss)
@@ -220,21 +221,9 @@ func (p *pass) takeAnswers(ctx context.Context, open []question.Question, record
 	return taken, nil
 }
 
-func (p *pass) takeAnswer(ctx context.Context, q question.Question, answer Answer) error {
+func (p *pass) questionRecords() question.Records {
 	suffix := naming.Suffix(p.id)
-	if !q.IsCreate {
-		return p.histories().DismissUpdates(ctx, suffix, []string{q.Address})
-	}
-	return p.Clients.Journal(suffix).Update(ctx, func(j *journal.Journal) error {
-		switch {
-		case !q.IsIn(*j): // somebody else has just answered
-		case answer.Dismiss:
-			j.Dismiss(func(e journal.Entry) bool { return e.Address == q.Address })
-		default:
-			j.SetImportID(q.Address, answer.Import)
-		}
-		return nil
-	})
+	return question.Records{Journal: p.Clients.Journal(suffix), Approvals: p.histories().Approvals(suffix)}
 }
 
 // shown returns the questions as a status has them. The result is not nil.

@@ -48,7 +48,7 @@ func (m *managed) stored() (entries []journal.Entry, l approval.Ledger) {
 	for _, run := range j.Runs {
 		entries = append(entries, run.Entries...)
 	}
-	l, err = store.Store{Secrets: m.launcher.Clients.Secrets}.Approvals(m.Context(), naming.Suffix(m.object.id))
+	l, err = store.Store{Secrets: m.launcher.Clients.Secrets}.Approvals(naming.Suffix(m.object.id)).Read(m.Context())
 	m.must(err)
 	return entries, l
 }

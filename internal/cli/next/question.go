@@ -1,6 +1,7 @@
 package next
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,9 +12,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
-
-var questionKinds = []cause.Kind{cause.Question, cause.LostSecret, cause.HalfMade}
 
 // IsUntracked reports whether only a person can find out if an entry's object exists. A recovery may settle the others.
 func IsUntracked(run journal.Run, e journal.Entry) bool {
@@ -35,51 +35,38 @@ func (f Facts) inJournal(matches func(journal.Run, journal.Entry) bool) (address
 	return addresses
 }
 
-func (f Facts) hasEntry(at string, matches func(journal.Entry) bool) bool {
-	return len(f.inJournal(func(_ journal.Run, e journal.Entry) bool { return e.Address == at && matches(e) })) > 0
+// questions returns all that are on record.
+func (f Facts) questions() []question.Question {
+	stop := &result.Error{Reason: result.ReasonRecovery, Cause: f.stop().Encode()}
+	return question.Facts{Journal: *cmp.Or(f.Journal, &journal.Journal{}), Approvals: *cmp.Or(f.Approvals, &approval.Ledger{}), Error: stop}.All()
 }
 
-// openQuestions returns those that the run has recorded and that have no answer, and then those that only the journal shows.
-func (f Facts) openQuestions() []cause.Object {
-	open := slices.DeleteFunc(f.objects(questionKinds...), f.isAnswered)
-	if f.Journal == nil {
-		return open
-	}
-	for _, run := range f.Journal.Runs {
-		for _, e := range run.Entries {
-			isSame := func(o cause.Object) bool { return o.Address == e.Address }
-			isKnown := slices.ContainsFunc(f.stop().Objects, isSame) || slices.ContainsFunc(open, isSame)
-			if q, asks := f.questionAbout(run, e); asks && !isKnown {
+// openQuestions returns the incident's questions about creates: those of the run, and then those that only the journal shows.
+func (f Facts) openQuestions() (open []question.Question) {
+	all := slices.DeleteFunc(f.questions(), func(q question.Question) bool { return !q.IsOpen || !q.IsCreate })
+	for _, o := range f.stop().Objects {
+		if f.Journal == nil && question.IsAboutCreate(o) { // nothing shows an answer
+			open = append(open, question.Question{Question: advice.Question{Object: o}, Name: o.Address})
+		}
+		for _, q := range all {
+			if q.Name == o.Address && q.Blocks {
 				open = append(open, q)
 			}
 		}
+		all = slices.DeleteFunc(all, func(q question.Question) bool { return q.Name == o.Address })
 	}
-	return open
+	own := f.inJournal(f.isOfIncident)
+	open = append(open, slices.DeleteFunc(all, func(q question.Question) bool { return !slices.Contains(own, q.Address) })...)
+	return slices.DeleteFunc(open, func(q question.Question) bool { return q.Kind == cause.HalfMade && f.wasUntainted(q.Address) })
 }
 
-// questionAbout returns the question that the next run would have about an entry. The journal also keeps unknown
-// creates from before an apply that has succeeded, and those are no part of this incident.
-func (f Facts) questionAbout(run journal.Run, e journal.Entry) (q cause.Object, asks bool) {
+// isOfIncident reports whether the run that goes on would ask about an entry. The journal also keeps unknown creates from
+// before an apply that has succeeded.
+func (f Facts) isOfIncident(run journal.Run, e journal.Entry) bool {
 	if e.DestroyOnly {
-		q = cause.Object{Kind: cause.LostSecret, Address: e.Address, Attribute: e.LostSecret}
-		if id := e.PublicID(); id != "" {
-			q.Candidates = []string{id}
-		}
-		return q, f.repeated().Op != naming.Destroy
+		return f.repeated().Op != naming.Destroy
 	}
-	wasCutOff := IsUntracked(run, e) && e.Begun() && !e.Failed
-	return cause.Object{Kind: cause.Question, Address: e.Address}, wasCutOff && !run.Started.Before(f.Since)
-}
-
-func (f Facts) isDismissed(q cause.Object) bool {
-	return f.Journal != nil && !f.hasEntry(q.Address, func(journal.Entry) bool { return true })
-}
-
-func (f Facts) isAnswered(q cause.Object) bool {
-	if q.Kind == cause.HalfMade && f.wasUntainted(q.Address) {
-		return true
-	}
-	return f.Journal != nil && question.IsAnswered(*f.Journal, q)
+	return IsUntracked(run, e) && e.Begun() && !e.Failed && !run.Started.Before(f.Since)
 }
 
 func (f Facts) wasUntainted(at string) bool {
@@ -91,15 +78,17 @@ func (f Facts) wasUntainted(at string) bool {
 }
 
 // dismissalNeedsPlan reports whether the approved apply has seen the create end. An approval covers each create once.
-func (f Facts) dismissalNeedsPlan(q cause.Object) bool {
-	return f.approvedSteps()[q.Address].Create == approval.Ended
+func (f Facts) dismissalNeedsPlan(address string) bool {
+	return f.approvedSteps()[address].Create == approval.Ended
 }
 
 // dismissedOnce returns the addresses whose dismissal has made a new approval necessary.
 func (f Facts) dismissedOnce() (addresses []string) {
-	for _, q := range f.objects(questionKinds...) {
-		if f.isDismissed(q) && f.dismissalNeedsPlan(q) {
-			addresses = append(addresses, q.Address)
+	left := f.inJournal(func(journal.Run, journal.Entry) bool { return true })
+	for _, o := range f.stop().Objects {
+		isDismissed := f.Journal != nil && question.IsAboutCreate(o) && !slices.Contains(left, o.Address)
+		if isDismissed && f.dismissalNeedsPlan(o.Address) {
+			addresses = append(addresses, o.Address)
 		}
 	}
 	return addresses
@@ -130,12 +119,12 @@ func (f Facts) mayStopAgain() (parts []Part) {
 }
 
 // ask puts the first few questions, each with all its answers.
-func (f Facts) ask(w Words, questions []cause.Object) (parts []Part) {
+func (f Facts) ask(w Words, questions []question.Question) (parts []Part) {
 	asked := questions[:min(len(questions), maxNamed)]
 	for _, q := range asked {
 		parts = append(parts, f.answers(w, q)...)
 	}
-	mayImport := func(q cause.Object) bool { return q.Kind != cause.HalfMade && !q.NoImport }
+	mayImport := func(q question.Question) bool { return q.Kind != cause.HalfMade && !q.NoImport }
 	if f.approved(f.repeated()) != "" && f.whyNewPlan() == "" && slices.ContainsFunc(asked, mayImport) {
 		parts = append(parts, say(importMayNeedApproval))
 	}
@@ -145,21 +134,30 @@ func (f Facts) ask(w Words, questions []cause.Object) (parts []Part) {
 	return parts
 }
 
-func (f Facts) answers(w Words, o cause.Object) []Part {
-	q := advice.Question{
-		Object:             o,
-		Exists:             f.hasEntry(o.Address, func(e journal.Entry) bool { return e.Status == journal.Created }),
-		DismissalNeedsPlan: f.dismissalNeedsPlan(o),
+func (f Facts) answers(w Words, q question.Question) []Part {
+	parts := w.unmask(q)
+	q.DismissalNeedsPlan = f.dismissalNeedsPlan(q.Address)
+	q.Address = q.Name // a launch prints this into a pipeline's log
+	if q.Kind == cause.LostSecret && !q.Blocks && q.ObjectID != "" {
+		q.Candidates = []string{q.ObjectID}
 	}
-	parts := []Part{advise(q.Statement(f.reasonFor(o)), "")}
+	parts = append(parts, advise(q.Statement(f.reasonFor(q.Object)), ""))
 	for _, answer := range q.Answers() {
 		part := advise(answer.Text, w.command("state recover", answer.Flags))
 		if answer.Flags == "" {
-			part = f.untaint(w, strings.TrimSuffix(part.Text, ":"), o.Address)
+			part = f.untaint(w, strings.TrimSuffix(part.Text, ":"), q.Address)
 		}
 		parts = append(parts, part.as(Choice))
 	}
 	return parts
+}
+
+// unmask says where to find an address that the run has masked.
+func (w Words) unmask(q question.Question) []Part {
+	if q.Name == q.Address {
+		return nil
+	}
+	return []Part{say("An answer needs the whole address in place of "+q.Name+". This shows it:", w.command("state recover")).as(Look)}
 }
 
 // reasonFor returns the run's own words about an object, as long as its Job has them.

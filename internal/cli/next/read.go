@@ -119,9 +119,6 @@ func (r Reader) Approvals(ctx context.Context) (*approval.Ledger, error) {
 	if err != nil {
 		return nil, fmt.Errorf(unread+"%w", err)
 	}
-	if secret.Name == "" {
-		return &approval.Ledger{}, nil
-	}
 	record, err := approval.Decode[approval.Ledger](secret.Data[approval.DataKey])
 	if err != nil {
 		return nil, fmt.Errorf(unread+"secret %s: %w", secret.Name, err)

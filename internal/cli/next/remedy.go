@@ -2,13 +2,22 @@ package next
 
 import (
 	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
 // remedies says what to do about each object that is neither a question nor a locked release.
 func (f Facts) remedies(w Words) (parts []Part) {
+	blocking := map[string]question.Question{}
+	for _, q := range f.questions() {
+		if q.Blocks && !q.IsCreate {
+			blocking[q.Name] = q
+		}
+	}
 	for _, o := range f.stop().Objects {
+		q := blocking[o.Address]
+		parts = append(parts, w.unmask(q)...)
 		dismiss := w.command("state recover", "--dismiss", shell.Quote(o.Address))
 		switch o.Kind {
 		case cause.Busy:
@@ -19,7 +28,7 @@ func (f Facts) remedies(w Words) (parts []Part) {
 			parts = append(parts, say("Correct what keeps "+o.Address+" from becoming ready, unless that has been done."))
 		case cause.RanOnce:
 			keep := "Check what " + o.Address + " has done. The next apply runs it again, unless you keep it as it is"
-			if f.awaitsDismissal(o.Address) {
+			if q.Kind == cause.RanOnce && f.approved(f.repeated()) == "" { // an approved apply needs a new plan instead
 				parts = append(parts, say("Check what "+o.Address+" has done. To have it run again, dismiss it:", dismiss).as(Choice))
 				keep = "Or keep it as it is"
 			}
@@ -33,7 +42,7 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		case cause.StaleSecret:
 			parts = append(parts, say("Only a replacement gives "+o.Address+" the new "+o.Attribute+"."))
 		}
-		if f.isHeldUpBy(o.Address) {
+		if q.Kind == cause.Unconfirmed {
 			parts = append(parts, say("A repeat does not get past "+o.Address+" until it is ready. To go on without that:", dismiss).as(Choice))
 		}
 	}
@@ -41,14 +50,4 @@ func (f Facts) remedies(w Words) (parts []Part) {
 		parts = append(parts, say("The log names the other objects:", w.logOf(f.Latest())).as(Look))
 	}
 	return parts
-}
-
-// awaitsDismissal reports whether a failed Job stops each repeat. An approved apply needs a new plan instead.
-func (f Facts) awaitsDismissal(address string) bool {
-	return f.Approvals != nil && f.Approvals.CutOff[address].RanOnce && f.approved(f.repeated()) == ""
-}
-
-// isHeldUpBy reports whether the next apply would stop at the cut-off update of this resource again.
-func (f Facts) isHeldUpBy(address string) bool {
-	return f.Approvals != nil && f.Approvals.CutOff[address].HoldsUp()
 }

@@ -94,7 +94,7 @@ func (f Facts) Step(w Words) Step {
 	}
 	s.Parts = append(s.Parts, f.ask(w, questions)...)
 	goesOnWithApproval := f.whyNewPlan() == ""
-	if goesOnWithApproval && slices.ContainsFunc(questions, f.dismissalNeedsPlan) {
+	if goesOnWithApproval && slices.ContainsFunc(s.Asks, f.dismissalNeedsPlan) {
 		way = []Part{say("The next command depends on your answer, so ask again after it:", w.command("doctor"))}
 	}
 	s.Parts = append(s.Parts, way...)

@@ -63,6 +63,27 @@ func TestStep(t *testing.T) {
 		lacks string
 	}{
 		"nothing": {func(*Facts) {}, history.Apply, []string{"was evicted", "launch apply prod --approve p3:old"}, "plan"},
+		"a masked question": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Question, Address: `a.b["(sensitive)"]`})
+				f.note(journal.Entry{Address: `a.b["hunter2"]`, Status: journal.Unknown, Search: true})
+			},
+			history.Recovery, []string{`it asks about a.b["(sensitive)"]`, "needs the whole address", "--dismiss"}, "hunter2",
+		},
+		"a masked question with its answer": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Question, Address: `a.b["(sensitive)"]`})
+				f.note(journal.Entry{Address: `a.b["hunter2"]`, Status: journal.Created, ImportID: "1"})
+			},
+			history.Apply, []string{"has been answered"}, "--dismiss",
+		},
+		"a masked update that holds up the apply": {
+			func(f *Facts) {
+				f.refuse(cause.Object{Kind: cause.Busy, Address: `a.b["(sensitive)"]`})
+				f.Approvals.NoteHeldUp(`a.b["hunter2"]`, "")
+			},
+			history.Apply, []string{"needs the whole address", "--dismiss"}, "hunter2",
+		},
 		"a newer plan beside a valid approval": {
 			func(f *Facts) { f.plan(naming.Scope{}, relaunch.Flag{Name: "file", Value: "other"}) },
 			history.Approval, []string{"--approve p3:old", "(bob, commit b0b)", "plan show prod --hash p3:new", "apply prod -f other --approve p3:new"}, "--destroy",

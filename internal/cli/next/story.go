@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
-	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/launch"
@@ -19,7 +19,7 @@ import (
 )
 
 // story says what has become of the run, and of its retry.
-func (f Facts) story(w Words, questions []cause.Object) []string {
+func (f Facts) story(w Words, questions []question.Question) []string {
 	subject := "The " + string(f.Run.Op)
 	if folder := f.command(f.Run).Value("file"); folder != "" && f.Jobs[f.Run.UID].Command != nil {
 		subject += " of " + folder
@@ -76,7 +76,7 @@ var plainEnds = map[string]string{
 }
 
 // end returns the rest of a sentence about how a run has ended.
-func (f Facts) end(r *history.Run, w Words, questions []cause.Object) string {
+func (f Facts) end(r *history.Run, w Words, questions []question.Question) string {
 	verb, why := plainEnds[r.Reason], ""
 	switch {
 	case r == f.Latest() && len(f.stop().Objects) > 0:
@@ -118,7 +118,7 @@ func verbOf(r *history.Run) string {
 	return "failed"
 }
 
-func (f Facts) causeText(open []cause.Object) string {
+func (f Facts) causeText(open []question.Question) string {
 	var clauses, asked []string
 	for _, o := range f.stop().Objects {
 		if clause := advice.Describe(o); clause != "" {
@@ -126,10 +126,10 @@ func (f Facts) causeText(open []cause.Object) string {
 		}
 	}
 	for _, q := range open {
-		asked = append(asked, q.Address)
+		asked = append(asked, q.Name)
 	}
 	switch {
-	case len(f.objects(questionKinds...)) == 0:
+	case !slices.ContainsFunc(f.stop().Objects, question.IsAboutCreate):
 	case len(asked) > 0:
 		clauses = append(clauses, "it asks about "+Some(asked))
 	default:

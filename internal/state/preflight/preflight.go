@@ -42,6 +42,8 @@ type Facts struct {
 	Twin      *twin.Twin
 	Custody   Custody
 	Forgotten Forgotten
+	// Unclaimed is true if there is only the empty state that a reader has left. A run that passes has to claim it.
+	Unclaimed bool
 }
 
 // Rule names a row of the table.

@@ -1,5 +1,5 @@
-// Package trust answers whether a Job may build on a state. The launcher acts on the answer, and
-// captf doctor predicts the launcher by it.
+// Package trust answers whether a Job may build on a state. The launcher and a runner with --stack act on the answer,
+// and captf doctor predicts them by it.
 package trust
 
 import (
@@ -8,8 +8,6 @@ import (
 
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/backup"
-	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 var errUnclaimed = errors.New("it has only the empty state that a terraform_remote_state leaves if it finds none")
@@ -23,12 +21,41 @@ type State struct {
 	Encrypted bool           // OpenTofu has encrypted it, even if Err names something worse
 }
 
-// Read reads the Secrets of a state. applied is that of [chunks.Set.Read], and labels is what is
+// IsUnclaimed reports whether a state is one Secret, with these labels, that has no label of an owner and provably nothing in it.
+func IsUnclaimed(o naming.Object, labels map[string]string, source state.Source) bool {
+	own, err := naming.Labels(o)
+	if err != nil || len(source.Chunks) != 1 || source.Chunks[0].Name != naming.StateSecret(source.Suffix, 0) {
+		return false
+	}
+	for key := range own {
+		if _, there := labels[key]; there {
+			return false
+		}
+	}
+	sum, err := source.Read()
+	return source.Chunks[0].Data == nil || err == nil && sum.Serial <= 1 && sum.Resources == 0 && len(sum.Outputs) == 0
+}
+
+// Secrets is a chunks.Set, which the runner must not link.
+type Secrets interface {
+	Read(applied bool) (*state.Summary, error)
+	Source(applied bool) state.Source
+	Unclaimed() bool
+	Unfilled() bool
+}
+
+// Copies are the backups of a namespace.
+type Copies interface {
+	CheckMissing(ctx context.Context, o naming.Object) error
+	CheckReplaced(ctx context.Context, o naming.Object, lineage string) error
+}
+
+// Read reads the Secrets of a state. applied says that there must be one, and labels is what is
 // wrong with their labels, if anything.
-func Read(set *chunks.Set, applied bool, labels error) State {
+func Read(set Secrets, applied bool, labels error) State {
 	if set.Unclaimed() {
-		_, err := (&chunks.Set{Object: set.Object}).Read(applied)
-		return State{Err: &state.Error{Reason: state.ReasonOf(err), Secret: set.Found[0].Name, Err: errUnclaimed}, Unfilled: set.Unfilled(), Unclaimed: true}
+		_, err := state.Source{Applied: applied}.Read()
+		return State{Err: &state.Error{Reason: state.ReasonOf(err), Secret: set.Source(applied).Chunks[0].Name, Err: errUnclaimed}, Unfilled: set.Unfilled(), Unclaimed: true}
 	}
 	sum, err := set.Read(applied)
 	s := State{Summary: sum, Err: err, Unfilled: set.Unfilled(), Encrypted: errors.Is(err, state.Encrypted)}
@@ -40,7 +67,7 @@ func Read(set *chunks.Set, applied bool, labels error) State {
 
 // Compare adds what the copies show: that a missing state is lost, or that an intact one has taken
 // the place of another. Its error is that of the API server.
-func (s State) Compare(ctx context.Context, copies backup.Store, o naming.Object) (_ State, err error) {
+func (s State) Compare(ctx context.Context, copies Copies, o naming.Object) (_ State, err error) {
 	switch {
 	case intact(s.Err):
 		err = copies.CheckReplaced(ctx, o, s.Summary.Lineage)

@@ -1,5 +1,5 @@
 // Package approval is the stored format of what has become of a stack's approvals: which are used up, and how
-// far the apply of the last one has got. It makes no requests.
+// far the apply of the last one has got.
 //
 // The runner writes the record, and captf only ends an approval, a wait or a doubt in it. Like the history, it outlives a destroy.
 package approval

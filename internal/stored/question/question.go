@@ -1,5 +1,5 @@
-// Package question finds what only a person can settle about a stack, and is the stored format of the IDs by which a
-// controller's user answers. It makes no requests.
+// Package question has the one list of what a person can settle about a stack, and the one way to answer. It is also the
+// stored format of the IDs by which a controller's user answers.
 package question
 
 import (
@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
@@ -29,13 +30,21 @@ type Facts struct {
 	Destroyed bool
 }
 
-// Question is open until its Key has left the [Facts].
+// Question is about a create, an update or an action that is on record.
 type Question struct {
+	advice.Question
 	// Key is a digest of what the question is about.
-	Key           string
-	Address, Text string
-	Candidates    []string
-	Blocks        bool
+	Key string
+	// Name is the address as the last run has shown it, which masks a secret in it.
+	Name string
+	Text string
+	// ObjectID is that of a created object, if the journal has it.
+	ObjectID string
+	// Since is zero if the record has no time.
+	Since time.Time
+	// IsOpen is false if the question has its answer, or if a run may still settle it.
+	IsOpen bool
+	Blocks bool
 	// IsCreate is true for a question from the journal. The others are from the record of approvals.
 	IsCreate bool
 	// TakesImport is true if an import is among the answers that Text offers.
@@ -47,18 +56,26 @@ type Question struct {
 // maxOpen keeps a status and a [Record] small.
 const maxOpen = 100
 
-// Open returns the first questions, beginning with those that block.
+// All returns everything that takes an answer: the creates, then the updates, and then the actions.
+func (f Facts) All() []Question {
+	all := slices.Concat(f.aboutCreates(), f.aboutUpdates(), f.aboutActions())
+	for i := range all {
+		all[i].Name, _ = f.nameOf(all[i].Address)
+	}
+	return all
+}
+
+// Open returns the first open questions, beginning with those that block.
 func (f Facts) Open() []Question {
-	all := slices.Concat(f.aboutCreates(), f.aboutUpdates(), f.aboutRanOnce(), f.aboutActions())
+	all := slices.DeleteFunc(f.All(), func(q Question) bool { return !q.IsOpen })
 	blocking := slices.DeleteFunc(slices.Clone(all), func(q Question) bool { return !q.Blocks })
 	all = append(blocking, slices.DeleteFunc(all, func(q Question) bool { return q.Blocks })...)
 	return all[:min(len(all), maxOpen)]
 }
 
-// IsAnswered reports whether the journal has an answer to what a run has asked about a create.
-func IsAnswered(j journal.Journal, asked cause.Object) bool {
-	entries := entriesOf(j)[asked.Address]
-	return len(entries) == 0 || slices.ContainsFunc(entries, func(e entry) bool {
+// isAnswered reports whether the entries of an address have an answer to what a run has asked about it.
+func isAnswered(entries []entry, asked cause.Object) bool {
+	return slices.ContainsFunc(entries, func(e entry) bool {
 		switch asked.Kind {
 		case cause.HalfMade:
 			return false
@@ -115,27 +132,25 @@ func (f Facts) why(address string) string {
 	return ""
 }
 
-func isAboutCreate(o cause.Object) bool {
+// IsAboutCreate reports whether the journal takes the answer to a run's stop at this object.
+func IsAboutCreate(o cause.Object) bool {
 	return o.Kind == cause.Question || o.Kind == cause.LostSecret || o.Kind == cause.HalfMade
 }
 
 // stopHasAnswer reports whether something that has stopped the last run is answered.
 func (f Facts) stopHasAnswer() bool {
 	objects, _ := f.stoppedBy()
+	all := f.All()
 	return slices.ContainsFunc(objects, func(o cause.Object) bool {
-		addresses := f.addressesOf(o.Address)
-		if len(addresses) > 1 { // nothing tells which of them the run has meant
-			return false
+		remains := func(q Question) bool {
+			return fits(o.Address, q.Address) && q.IsCreate == IsAboutCreate(o) && (q.IsOpen || !q.IsCreate)
 		}
-		if len(addresses) == 1 {
-			o.Address = addresses[0]
-		}
-		isInLedger := o.Kind == cause.Action || o.Kind == cause.RanOnce
-		return (isAboutCreate(o) && IsAnswered(f.Journal, o)) || (isInLedger && !f.Approvals.Has(o.Address))
+		takesAnswer := IsAboutCreate(o) || o.Kind == cause.Action || o.Kind == cause.RanOnce
+		return takesAnswer && !slices.ContainsFunc(all, remains)
 	})
 }
 
-func (f Facts) aboutCreates() (open []Question) {
+func (f Facts) aboutCreates() (questions []Question) {
 	objects, complete := f.stoppedBy()
 	all := entriesOf(f.Journal)
 	for _, at := range slices.Sorted(maps.Keys(all)) {
@@ -145,26 +160,21 @@ func (f Facts) aboutCreates() (open []Question) {
 		needsPerson := mayExist || q.Kind != cause.Question
 		var blocks bool
 		name, isShared := f.nameOf(at)
-		switch i := slices.IndexFunc(objects, func(o cause.Object) bool { return o.Address == name && isAboutCreate(o) }); {
+		switch i := slices.IndexFunc(objects, func(o cause.Object) bool { return o.Address == name && IsAboutCreate(o) }); {
 		case i >= 0:
 			if !isShared { // otherwise the candidates may be those of another address
 				q.Object = objects[i]
 				q.Address = at
 			}
-			if IsAnswered(f.Journal, q.Object) {
-				continue
-			}
-			blocks = true
+			blocks = !isAnswered(all[at], q.Object)
+			needsPerson = blocks
 		case !complete: // the runner is older, or had more questions than its result has room for
 			isUnaccounted := q.Exists && !e.StateOnly() && e.ImportID == ""
 			blocks = needsPerson || isUnaccounted || f.why(at) != ""
 		case f.Destroyed:
 			blocks = e.ID+e.ImportID != ""
 		}
-		if !blocks && !needsPerson {
-			continue
-		}
-		asked := Question{Key: createKey(all[at]), Address: at, Blocks: blocks, IsCreate: true}
+		asked := Question{Question: q, Key: createKey(all[at]), ObjectID: e.PublicID(), IsOpen: blocks || needsPerson, Blocks: blocks, IsCreate: true}
 		if q.Kind == cause.Question && f.isOccupied(e.Entry) {
 			asked.Text = "the state has an object for " + at + ", and an earlier create may have left a second object" + advice.Aside(f.why(at)) +
 				"; if there is one that the state lacks, delete it; then dismiss the question"
@@ -175,11 +185,10 @@ func (f Facts) aboutCreates() (open []Question) {
 		if len(q.Candidates) > 0 && q.Kind == cause.Question { // a cause has only the first few, and none that is masked
 			asked.Text += "; the job's log may have more candidates"
 		}
-		asked.Candidates = q.Candidates
 		asked.findings = f.findings(all[at], q.Candidates)
-		open = append(open, asked)
+		questions = append(questions, asked)
 	}
-	return open
+	return questions
 }
 
 func (f Facts) findings(entries []entry, candidates []string) (all []string) {
@@ -224,30 +233,26 @@ func words(q advice.Question, why string) string {
 	return strings.Join(parts, "; ")
 }
 
-func (f Facts) aboutUpdates() (open []Question) {
-	for _, at := range f.Approvals.Updates(approval.Update.InDoubt) {
+// aboutUpdates also asks about the failed Jobs that an apply would run again.
+func (f Facts) aboutUpdates() (all []Question) {
+	for _, at := range slices.Sorted(maps.Keys(f.Approvals.CutOff)) {
 		update := f.Approvals.CutOff[at]
-		text := advice.Describe(cause.Object{Kind: cause.Unconfirmed, Address: at}) + advice.Aside(f.why(at))
-		open = append(open, Question{
-			Key: updateKey(at, update), Address: at, Text: text + "; once you have checked the object, dismiss it", Blocks: update.HoldsUp(),
-		})
-	}
-	return open
-}
-
-// aboutRanOnce asks about the failed Jobs that an apply would run again.
-func (f Facts) aboutRanOnce() (open []Question) {
-	for _, at := range f.Approvals.Updates(func(u approval.Update) bool { return u.RanOnce && !u.InDoubt() }) {
-		if f.State.Instances != nil && !f.State.Tainted(at) {
-			continue
+		q := Question{Key: digest("update", at, fmt.Sprint(update.Began)), IsOpen: update.InDoubt(), Blocks: update.HoldsUp()}
+		q.Object = cause.Object{Kind: cause.Unconfirmed, Address: at}
+		answers := "once you have checked the object, dismiss it"
+		if update.RanOnce && !update.InDoubt() {
+			q.Kind = cause.RanOnce
+			q.IsOpen = f.State.Instances == nil || f.State.Tainted(at)
+			q.Blocks = q.IsOpen && f.mayHaveStoppedAt(at)
+			answers = "check what it has done; to have it run again, dismiss it; to keep it, untaint it with captf launch exec"
 		}
-		text := advice.Describe(cause.Object{Kind: cause.RanOnce, Address: at}) + advice.Aside(f.why(at))
-		open = append(open, Question{
-			Key: updateKey(at, f.Approvals.CutOff[at]), Address: at, Blocks: f.mayHaveStoppedAt(at),
-			Text: text + "; check what it has done; to have it run again, dismiss it; to keep it, untaint it with captf launch exec",
-		})
+		if update.Began != 0 {
+			q.Since = time.Unix(update.Began, 0).UTC()
+		}
+		q.Text = advice.Describe(q.Object) + advice.Aside(f.why(at)) + "; " + answers
+		all = append(all, q)
 	}
-	return open
+	return all
 }
 
 func (f Facts) mayHaveStoppedAt(address string) bool {
@@ -256,38 +261,18 @@ func (f Facts) mayHaveStoppedAt(address string) bool {
 	return !complete || slices.ContainsFunc(objects, func(o cause.Object) bool { return o.Address == name })
 }
 
-func (f Facts) aboutActions() (open []Question) {
+func (f Facts) aboutActions() (all []Question) {
 	for _, a := range f.Approvals.Actions {
-		if slices.ContainsFunc(open, func(q Question) bool { return q.Address == a.Action }) {
+		if slices.ContainsFunc(all, func(q Question) bool { return q.Address == a.Action }) {
 			continue
 		}
-		about := cause.Object{Kind: cause.Action, Address: a.Action}
-		open = append(open, Question{
-			Key: actionKey(a.Action, f.Approvals.Actions), Address: a.Action,
-			Text:   advice.Describe(about) + "; check what it has done, finish it by hand, and dismiss it",
-			Blocks: f.mayHaveStoppedAt(a.Action),
-		})
-	}
-	return open
-}
-
-// keys returns the key of everything that is on record, whether or not it is a question now.
-func (f Facts) keys() map[string]bool {
-	all := map[string]bool{}
-	for _, entries := range entriesOf(f.Journal) {
-		all[createKey(entries)] = true
-	}
-	for at, update := range f.Approvals.CutOff {
-		all[updateKey(at, update)] = true
-	}
-	for _, a := range f.Approvals.Actions {
-		all[actionKey(a.Action, f.Approvals.Actions)] = true
+		q := Question{Key: actionKey(a.Action, f.Approvals.Actions), IsOpen: true, Blocks: f.mayHaveStoppedAt(a.Action)}
+		q.Object = cause.Object{Kind: cause.Action, Address: a.Action}
+		q.Text = advice.Describe(q.Object) + "; check what it has done, finish it by hand, and dismiss it"
+		all = append(all, q)
 	}
 	return all
 }
-
-// IsIn reports whether the question about a create is still the same in this journal.
-func (q Question) IsIn(j journal.Journal) bool { return createKey(entriesOf(j)[q.Address]) == q.Key }
 
 // createKey covers all entries of an address, because a dismissal removes them all.
 func createKey(entries []entry) string {
@@ -296,10 +281,6 @@ func createKey(entries []entry) string {
 		parts = append(parts, e.run, e.Address, cause.Mark(e.ImportID), e.LostSecret, fmt.Sprint(e.WithoutSecret), e.Undeletable)
 	}
 	return digest(parts...)
-}
-
-func updateKey(address string, update approval.Update) string {
-	return digest("update", address, fmt.Sprint(update.Began))
 }
 
 func actionKey(address string, all []approval.Action) string {

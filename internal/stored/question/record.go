@@ -46,7 +46,10 @@ func (r Record) Encode() string {
 // Next returns the record for these facts, after the Job with this UID. repeats is true if that Job has stopped just as the
 // one before it. What only seems to be an answer then ends no further backoff.
 func (r Record) Next(f Facts, job string, repeats bool) Record {
-	keys := f.keys()
+	keys := map[string]bool{}
+	for _, q := range f.All() {
+		keys[q.Key] = true
+	}
 	next := Record{IDs: map[string]string{}, Findings: map[string][]string{}, Masked: map[string]string{}, Unsettled: len(keys) > 0, Job: job}
 	if r.Job == job {
 		next.Answered = r.Answered
@@ -68,8 +71,8 @@ func (r Record) Next(f Facts, job string, repeats bool) Record {
 		}
 	}
 	for _, q := range f.Open() {
-		if name, _ := f.nameOf(q.Address); name != q.Address {
-			next.Masked[q.Key] = name
+		if q.Name != q.Address {
+			next.Masked[q.Key] = q.Name
 		}
 		hasNews := slices.ContainsFunc(q.findings, func(found string) bool { return !slices.Contains(r.Findings[q.Key], found) })
 		if next.IDs[q.Key] == "" || hasNews {

@@ -8,23 +8,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/internal/state/trust"
 )
 
 // Unclaimed reports whether the only Secret has no label of an owner, and provably nothing in it. A
 // terraform_remote_state leaves such a Secret if it reads a state that does not exist.
 func (s *Set) Unclaimed() bool {
-	own, err := naming.Labels(s.Object)
-	if err != nil || len(s.Hidden) > 0 || len(s.Found) != 1 {
-		return false
-	}
-	for key := range own {
-		if _, there := s.Found[0].Labels[key]; there {
-			return false
-		}
-	}
-	sum, err := s.Read(false)
-	return s.Unfilled() || err == nil && sum.Serial <= 1 && sum.Resources == 0 && len(sum.Outputs) == 0
+	return len(s.Hidden) == 0 && len(s.Found) > 0 && trust.IsUnclaimed(s.Object, s.Found[0].Labels, s.Source(false))
 }
 
 // Claim gives a set that is [Set.Unclaimed] the labels by which the object's Jobs find it, and leaves

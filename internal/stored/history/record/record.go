@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/internal/kube/upsert"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/swap"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -61,7 +62,7 @@ func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.H
 // Change replaces the object's history by what change makes of it. If another writer comes between, it
 // starts again, until ctx ends. It leaves a Secret alone that it cannot read, and stores no history without runs.
 func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
-	for {
+	return swap.Repeat(ctx, func() error {
 		before, stored, err := s.read(ctx, naming.Suffix(o))
 		if err != nil {
 			return err
@@ -71,11 +72,11 @@ func (s Store) Change(ctx context.Context, o naming.Object, change func(history.
 			return nil
 		}
 		err = s.write(ctx, o, after, stored)
-		raced := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || stored != nil && absent.Is(err)
-		if !raced {
-			return err
+		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || stored != nil && absent.Is(err) {
+			return swap.ErrConflict
 		}
-	}
+		return err
+	})
 }
 
 // write replaces exactly the Secret that was read, or creates one if that is nil.

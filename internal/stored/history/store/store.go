@@ -1,4 +1,4 @@
-// Package store reads and writes the histories of a namespace, and removes those that have expired.
+// Package store reads and writes the histories of a namespace, with their approvals and journals, and removes those that have expired.
 package store
 
 import (

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/swap"
 	"github.com/captf/captf-runner/runner/internal/approving/planhash"
 	"github.com/captf/captf-runner/runner/internal/approving/remainder"
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -52,14 +53,17 @@ func (t *Tracker) load(ctx context.Context) error {
 	return nil
 }
 
-// maxSwaps is how often a change is tried if others keep writing.
-const maxSwaps = 8
-
 // update stores what change makes of the record. After a conflict it calls change again, with the newer record.
 func (t *Tracker) update(ctx context.Context, change func(*approval.Ledger) error) error {
 	ctx, cancel := timeout.AfterStep(ctx, t.Steps.Stop)
 	defer cancel()
-	for range maxSwaps {
+	var isOutdated bool
+	return swap.Repeat(ctx, func() error {
+		if isOutdated {
+			if err := t.load(ctx); err != nil {
+				return err
+			}
+		}
 		next := t.record.Clone()
 		if err := change(&next); err != nil {
 			return err
@@ -73,14 +77,9 @@ func (t *Tracker) update(ctx context.Context, change func(*approval.Ledger) erro
 			t.record = next
 			t.version = version
 		}
-		if !errors.Is(err, journal.ErrConflict) {
-			return err
-		}
-		if err := t.load(ctx); err != nil {
-			return err
-		}
-	}
-	return journal.ErrConflict
+		isOutdated = err != nil
+		return err
+	})
 }
 
 // changeUnfinished changes the unfinished apply that this run has seen, unless another run has taken it over.

@@ -4,16 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/kube/secret"
 	"github.com/captf/captf-runner/internal/state/preflight"
+	"github.com/captf/captf-runner/internal/state/trust"
 	"github.com/captf/captf-runner/internal/state/twin"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
+	"github.com/captf/captf-runner/internal/stored/swap"
+	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -29,22 +33,49 @@ func (b *Backend) Facts(ctx context.Context, run preflight.Run) (preflight.Facts
 	if err != nil {
 		return f, err
 	}
-	sum, unread := found.Source.Read()
-	f.Forgotten.Empty = errors.Is(unread, state.NotFound) || (unread == nil && sum.Resources == 0)
-	switch {
-	case !run.Needs(preflight.LostState):
-	case sum != nil:
-		err = b.Copies().CheckReplaced(ctx, run.Stack, sum.Lineage)
-	case errors.Is(unread, state.NotFound):
-		err = b.Copies().CheckMissing(ctx, run.Stack)
+	var read trust.State
+	read.Summary, read.Err = found.Source.Read()
+	f.Forgotten.Empty = errors.Is(read.Err, state.NotFound) || (read.Err == nil && read.Summary.Resources == 0)
+	if f.Forgotten.Empty && len(found.Source.Chunks) <= 1 {
+		_, f.Unclaimed, err = b.readUnclaimed(ctx, run.Stack)
 	}
-	if errors.Is(err, state.Lost) || errors.Is(err, state.Replaced) {
-		f.Lost, err = err, nil
+	if f.Unclaimed {
+		read = trust.State{Err: state.NotFound}
+	}
+	if err == nil && run.Needs(preflight.LostState) {
+		read, err = read.Compare(ctx, b.Copies(), run.Stack)
+	}
+	if errors.Is(read.Err, state.Lost) || errors.Is(read.Err, state.Replaced) {
+		f.Lost = read.Err
 	}
 	if err == nil && run.Needs(preflight.SharedObjects) {
 		f.Twin, err = twin.Find(ctx, b.eachSecret, b.suffix)
 	}
 	return f, classified(err)
+}
+
+// readUnclaimed returns the first Secret of the state, and whether [trust.IsUnclaimed] holds for it.
+func (b *Backend) readUnclaimed(ctx context.Context, o naming.Object) (*kube.Secret, bool, error) {
+	first, err := b.state.Get(ctx, naming.StateSecret(b.suffix, 0))
+	if first == nil {
+		return nil, false, err
+	}
+	_, isHidden := naming.Unselected(naming.StateSelector(b.suffix), first.Labels)
+	source := state.Source{Suffix: b.suffix, Chunks: []state.Chunk{{Name: first.Name, Data: first.Data[state.DataKey]}}}
+	return first, !isHidden && trust.IsUnclaimed(o, first.Labels, source), nil
+}
+
+// Claim gives an unclaimed state the stack's labels, and leaves any other alone. It updates the version that it has
+// judged, because the Job's Role may not patch.
+func (b *Backend) Claim(ctx context.Context, o naming.Object) error {
+	return swap.Repeat(ctx, func() error {
+		first, isUnclaimed, err := b.readUnclaimed(ctx, o)
+		if isUnclaimed {
+			maps.Copy(first.Labels, naming.BackendSelector(b.suffix, b.labels))
+			_, err = b.secrets.Update(ctx, first, metav1.UpdateOptions{})
+		}
+		return swapError(err)
+	})
 }
 
 // CustodyFacts reads only the facts that a launcher may change while the run has its turn. It reads no state.
