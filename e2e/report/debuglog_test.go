@@ -29,3 +29,20 @@ func TestDebugLog(t *testing.T) {
 		}
 	})
 }
+
+// A pod has no file that outlives it, so its debug log goes to the container's log. No line may pass through a step's
+// output, from which the result and the kept log are made.
+func TestDebugLogOnStandardError(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewLocal)
+		f.Env = append(f.Env, "CAPTF_DEBUG_LOG=/dev/stderr", "TF_LOG=trace")
+		f.Write(t, "wrong.tf", `module "gone" { source = "./gone" }`)
+		o := f.Must(t, 1, "apply")
+		if !strings.Contains(o.Stderr, "[INFO]") || strings.Contains(o.Stdout+o.Raw, "[INFO]") {
+			t.Errorf("the debug log is not on standard error alone\n%s", o)
+		}
+		if !strings.Contains(o.Stderr, "--debug-log FILE") {
+			t.Errorf("the warning about TF_LOG lacks the way on\n%s", o)
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"fmt"
 	"log/slog"
 	"maps"
 	"os"
@@ -27,7 +28,7 @@ func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
 		set["TMPDIR"] = r.dir.Temp()
 	}
 	if r.DebugLog != "" {
-		set["TF_LOG"], set["TF_LOG_PATH"] = "DEBUG", r.DebugLog
+		set["TF_LOG"], set["TF_LOG_PATH"] = "DEBUG", forChildren(r.DebugLog)
 	}
 	maps.Copy(set, collectorSettings(r.Environ, memoryRoom(os.DirFS("/"))))
 	passed := passenv.Select(r.Environ, r.PassEnv, r.backend)
@@ -46,6 +47,19 @@ func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
 	return env
 }
 
+// forChildren returns the path by which a child opens the same file as the runner. A child's own /dev/stderr is the
+// output of its step, which goes into the result and the kept log.
+func forChildren(path string) string {
+	file, _ := os.Stat(path)
+	for _, stream := range []int{2, 1} {
+		own := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), stream)
+		if info, err := os.Stat(own); err == nil && os.SameFile(file, info) {
+			return own
+		}
+	}
+	return path
+}
+
 // warnDropped logs the variables that the children do not get, and one by one those that were
 // probably meant for them.
 func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
@@ -56,6 +70,9 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 		if name == "TF_WORKSPACE" {
 			log.Warn("TF_WORKSPACE is dropped, so the run uses the same state whatever it says: " +
 				"only --workspace chooses a workspace, and in a local run --state chooses a state")
+		}
+		if name == "TF_LOG" {
+			log.Warn("TF_LOG is dropped, because that log has credentials: --debug-log FILE writes it")
 		}
 		if loss := lostWith(name, module); loss != "" {
 			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
