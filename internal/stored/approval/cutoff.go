@@ -27,6 +27,8 @@ type Update struct {
 	// Inputs has a salt, a colon, and a digest of the root, the variables and the [Apply.Scope] of the apply that has
 	// begun the update. A retry has the same digest.
 	Inputs string `json:"inputs,omitempty"`
+	// LastingInputs is that digest without the ephemeral variables, which each pod may get anew. It is empty if there are none.
+	LastingInputs string `json:"lastingInputs,omitempty"`
 }
 
 // noApproval is the value of [Update.HeldUp] for an apply without an approval.
@@ -62,8 +64,8 @@ const (
 	GivenUp    Wait = "given-up" // the update holds up no further apply, unless that resumes its plan
 )
 
-// NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply that has these [Update.Inputs].
-func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs string) {
+// NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply that has these [Update.Inputs] and [Update.LastingInputs].
+func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs, lasting string) {
 	for at, steps := range resources {
 		known := r.CutOff[at]
 		isNews := known.Stage != steps.Update || known.Began != steps.UpdateBegan
@@ -72,7 +74,7 @@ func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs string) {
 		case steps.Update == Ended || steps.Delete == Ended || isNewObject:
 			delete(r.CutOff, at)
 		case steps.Update != Waiting && isNews:
-			update := Update{Stage: steps.Update, Began: steps.UpdateBegan, Unreported: steps.Update == Failed, Inputs: inputs}
+			update := Update{Stage: steps.Update, Began: steps.UpdateBegan, Unreported: steps.Update == Failed, Inputs: inputs, LastingInputs: lasting}
 			if known.InDoubt() {
 				update.Doubt = cmp.Or(known.Doubt, Unready)
 			}

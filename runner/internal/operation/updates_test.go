@@ -114,6 +114,20 @@ func TestRetryWaitsForItsUpdateWhateverElseIsLeft(t *testing.T) {
 	}
 }
 
+func TestRetryWithANewTokenWaitsForItsUpdate(t *testing.T) {
+	inBubble(t, "unapproved", func(t *testing.T) {
+		s := newStack(t, "aws", database, unrelated)
+		s.writeInRoot("variables.tf", `variable "token" { ephemeral = true }`)
+		s.writeInRoot("terraform.tfvars", `token = "of the first pod"`)
+		s.cutOff(database)
+		s.Arrive(database)
+		s.writeInRoot("terraform.tfvars", `token = "of the second pod"`)
+		s.busyFor(3*time.Minute, "modifying")
+		s.applyCalmly(waiting)
+		s.wantApplied(unrelated)
+	})
+}
+
 func TestApplyWithOtherInputsIsNoRetry(t *testing.T) {
 	for name, change := range map[string]func(*stack){
 		"a variable": func(s *stack) { s.writeInRoot("terraform.tfvars", "on = true") },

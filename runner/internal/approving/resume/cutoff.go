@@ -22,11 +22,17 @@ func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
 // IsRetryOf reports whether this run has the inputs of the apply that has begun an update.
 func (t *Tracker) IsRetryOf(u approval.Update) bool {
 	salt, _, hasInputs := strings.Cut(u.Inputs, ":")
-	return hasInputs && u.Inputs == t.saltedInputs(salt)
+	if !hasInputs {
+		return false
+	}
+	all, lasting := t.saltedInputs(salt)
+	return u.Inputs == all || (lasting != "" && u.LastingInputs == lasting)
 }
 
-// saltedInputs returns a value for [approval.Update.Inputs].
-func (t *Tracker) saltedInputs(salt string) string { return salt + ":" + t.Root.Digest(salt+t.scope) }
+// saltedInputs returns values for [approval.Update.Inputs] and [approval.Update.LastingInputs].
+func (t *Tracker) saltedInputs(salt string) (all, lasting string) {
+	return salt + ":" + t.Root.Digest(salt+t.scope), t.Root.LastingDigest(salt + t.scope)
+}
 
 // Actions returns [approval.Ledger.Actions].
 func (t *Tracker) Actions() []approval.Action { return t.record.Actions }
@@ -41,7 +47,7 @@ func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Acti
 
 // noteCutOff brings the cut-off updates and actions up to date with the command that is being watched.
 func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
-	r.NoteUpdates(steps, t.inputs)
+	r.NoteUpdates(steps, t.inputs, t.lasting)
 	actions := t.actions.Progress()
 	r.DropActions(StoredActions(actions.Ended))
 	r.AddActions(StoredActions(actions.Due, actions.Failed))

@@ -2,6 +2,7 @@ package resume
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/kube"
@@ -38,5 +40,38 @@ func TestRetryOfAReleasedRunner(t *testing.T) {
 	must(t, err)
 	if update := record.CutOff["probe_file.page"]; !trackerIn(t, dir, input.Sources{}).IsRetryOf(update) {
 		t.Errorf("a run of the same root is no retry of %+v", update)
+	}
+}
+
+func TestOnlyEphemeralVariablesMayDifferInARetry(t *testing.T) {
+	inFile := func(name, format string) func(dir, token, size string) input.Sources {
+		return func(dir, token, size string) input.Sources {
+			filetest.Put(t, filepath.Join(dir, name), fmt.Sprintf(format, token, size))
+			return input.Sources{Vars: []string{"@" + filepath.Join(dir, name)}}
+		}
+	}
+	for way, give := range map[string]func(dir, token, size string) input.Sources{
+		"--var": func(_, token, size string) input.Sources {
+			return input.Sources{Vars: []string{"token=" + token, "token_size=" + size}}
+		},
+		"TF_VAR_": func(_, token, size string) input.Sources {
+			return input.Sources{Environ: []string{"TF_VAR_token=" + token, "TF_VAR_token_size=" + size}, PassEnv: []string{"TF_VAR_*"}}
+		},
+		"a mounted file":     inFile("values.json", `{"token": %q, "token_size": %q}`),
+		"a file in the root": inFile("root/prod.tfvars", "token = %q\ntoken_size = %q"),
+	} {
+		run := func(token, size string) *Tracker {
+			dir := filetest.Tree(t, map[string]string{"root/main.tf": "variable \"token\" { ephemeral = true }\nvariable \"token_size\" { sensitive = true }"})
+			return trackerIn(t, dir, give(dir, token, size))
+		}
+		var update approval.Update
+		update.Inputs, update.LastingInputs = run("old", "1").saltedInputs("salt")
+		if !run("new", "1").IsRetryOf(update) || run("new", "2").IsRetryOf(update) {
+			t.Errorf("%s: want a retry with a new token, and none with another size", way)
+		}
+		update.LastingInputs = "" // as an older program leaves it
+		if !run("old", "1").IsRetryOf(update) || run("new", "1").IsRetryOf(update) {
+			t.Errorf("%s: the first digest has to cover the token", way)
+		}
 	}
 }

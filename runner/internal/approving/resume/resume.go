@@ -49,6 +49,7 @@ type Tracker struct {
 	run     string // [approval.Apply.Run], once this run has begun to apply
 	scope   string // [approval.Apply.Scope] of this run
 	inputs  string // [approval.Update.Inputs] of the command that is being watched
+	lasting string // and its [approval.Update.LastingInputs]
 	stored  *storedPlan
 	actions *step.Actions // of the last command that has changed resources
 	// replaces is true for a run with --replace. Its plan may look the same after its apply, so its hash stays used.

@@ -103,7 +103,7 @@ func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step
 	if !c.Changes || t.Record == nil {
 		return t.noteState
 	}
-	t.inputs = t.saltedInputs(rand.Text()[:8])
+	t.inputs, t.lasting = t.saltedInputs(rand.Text()[:8])
 	if !t.Applies() {
 		return t.watchUpdates(ctx, c)
 	}

@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/root"
@@ -23,12 +25,35 @@ var (
 
 // Digest returns a hash of the configuration, data files and variables of the root and the modules that it
 // calls. Different salts keep a reader from telling that two runs had the same secrets.
-func (r *Root) Digest(salt string) string {
+func (r *Root) Digest(salt string) string { return r.digestWithout(salt, nil) }
+
+// LastingDigest is [Root.Digest] without the ephemeral variables, or empty if there are none. It proves less, because
+// such a variable may choose a provider's account.
+func (r *Root) LastingDigest(salt string) string {
+	ephemeral, _ := r.Ephemeral() // the run has read the modules before
+	if len(ephemeral) == 0 {
+		return ""
+	}
+	return r.digestWithout(salt, ephemeral)
+}
+
+func (r *Root) digestWithout(salt string, variables []string) string {
 	hash := sha256.New()
 	fmt.Fprintln(hash, salt)
-	r.hashFiles(hash, func(name string) bool { return root.IsConfig(name) || dataFile().MatchString(name) })
+	r.hashFiles(hash, func(name string) bool { return root.IsConfig(name) || dataFile().MatchString(name) }, func(path string) []byte {
+		name := filepath.Base(path)
+		isGiven := slices.ContainsFunc(r.variableArgs(), func(arg string) bool {
+			given, isFile := strings.CutPrefix(arg, "@")
+			return isFile && filepath.Base(given) == name
+		})
+		if len(variables) > 0 && (isGiven || root.IsAutoLoaded(name)) {
+			return sumWithout(path, variables)
+		}
+		return sumOf(path)
+	})
 	for _, pair := range r.runtime.Env.Vars {
-		if choosing().MatchString(pair) {
+		isLeftOut := slices.ContainsFunc(variables, func(name string) bool { return strings.HasPrefix(pair, "TF_VAR_"+name+"=") })
+		if choosing().MatchString(pair) && !isLeftOut {
 			fmt.Fprintf(hash, "%q\n", pair)
 		}
 	}
@@ -50,13 +75,29 @@ func sumOf(path string) []byte {
 	return hash.Sum(nil)
 }
 
+// sumWithout is [sumOf] for a file of variables, of which these do not count.
+func sumWithout(path string, variables []string) []byte {
+	content, unread := hclfile.Read(path)
+	values, err := root.VarFile{Name: path, Content: content}.Split()
+	if unread != nil || err != nil {
+		return sumOf(path)
+	}
+	hash := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if !slices.Contains(variables, name) {
+			hash.Write(values[name].Content)
+		}
+	}
+	return hash.Sum(nil)
+}
+
 // ConfigDigest returns a hash of the configuration files, and of the strings and numbers in the variables. Unlike
 // [Root.Digest] it leaves out secret and ephemeral variables, which each run may get anew, and the way in which a
 // variable is given.
 func (r *Root) ConfigDigest(salt string) string {
 	hash := sha256.New()
 	fmt.Fprintln(hash, salt)
-	r.hashFiles(hash, root.IsConfig)
+	r.hashFiles(hash, root.IsConfig, sumOf)
 	// The run has read all of these before.
 	ephemeral, _ := r.Ephemeral()
 	files, _ := readAutoLoaded(r.dir.Root)
@@ -74,7 +115,7 @@ func (r *Root) ConfigDigest(salt string) string {
 }
 
 // hashFiles adds those files of the root and its modules whose names count.
-func (r *Root) hashFiles(hash io.Writer, counts func(name string) bool) {
+func (r *Root) hashFiles(hash io.Writer, counts func(name string) bool, sum func(path string) []byte) {
 	dirs := root.Tree{"": r.dir.Root}
 	maps.Copy(dirs, r.tree)
 	for _, call := range slices.Sorted(maps.Keys(dirs)) {
@@ -82,7 +123,7 @@ func (r *Root) hashFiles(hash io.Writer, counts func(name string) bool) {
 		for _, path := range paths {
 			name := filepath.Base(path)
 			if !workdir.IsGenerated(name) && counts(name) {
-				fmt.Fprintf(hash, "%q %q %x\n", call, name, sumOf(path))
+				fmt.Fprintf(hash, "%q %q %x\n", call, name, sum(path))
 			}
 		}
 	}

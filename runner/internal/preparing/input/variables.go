@@ -142,14 +142,18 @@ func readAutoLoaded(dir string) ([]root.VarFile, error) {
 	return files, err
 }
 
-// givenVariables returns a file for each of VarFiles and Vars. A later one overrides an earlier one.
-func (s Sources) givenVariables(module *root.Module) ([]root.VarFile, error) {
-	var all []string
+// variableArgs returns VarFiles and Vars in the form of Vars, where a path follows an @.
+func (s Sources) variableArgs() (all []string) {
 	for _, path := range s.VarFiles {
 		all = append(all, "@"+path)
 	}
+	return append(all, s.Vars...)
+}
+
+// givenVariables returns a file for each of VarFiles and Vars. A later one overrides an earlier one.
+func (s Sources) givenVariables(module *root.Module) ([]root.VarFile, error) {
 	var files []root.VarFile
-	for _, arg := range append(all, s.Vars...) {
+	for _, arg := range s.variableArgs() {
 		if path, isFile := strings.CutPrefix(arg, "@"); isFile {
 			content, err := textfile.ReadFile(path, maxInput)
 			if err != nil {

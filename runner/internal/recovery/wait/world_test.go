@@ -132,7 +132,7 @@ func (w *world) resume(steps approval.Steps, approved ...tfjson.Action) {
 	})
 	w.edit(func(r *approval.Ledger) {
 		r.Dismiss(w.at)
-		r.NoteUpdates(progress.Resources, "")
+		r.NoteUpdates(progress.Resources, "", "")
 	})
 }
 
