@@ -4,18 +4,17 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/state/chunked"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// write overwrites the chunks and deletes the rest, each only in the version that was kept. If it is
-// cut short, the state reads as the old one, the new one or damaged, and never as missing or empty.
+// write overwrites the chunks and deletes the rest, each only in the version that was kept.
 func (r Request) write(ctx context.Context, set *chunks.Set) error {
 	labels, err := r.Labels()
 	if err != nil {
@@ -26,9 +25,8 @@ func (r Request) write(ctx context.Context, set *chunks.Set) error {
 		part, _ := naming.StatePart(suffix, secret.Name)
 		old[part] = *secret.ObjectMeta.DeepCopy()
 	}
-	for part, data := range slices.Collect(slices.Chunk(r.File.compressed, state.ChunkSize)) {
+	put := func(part int, data []byte) (err error) {
 		meta, exists := old[part]
-		delete(old, part)
 		secret := &corev1.Secret{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: data}}
 		secret.Name = naming.StateSecret(suffix, part)
 		for key, value := range labels {
@@ -44,12 +42,14 @@ func (r Request) write(ctx context.Context, set *chunks.Set) error {
 		if err != nil {
 			return fmt.Errorf("write secret %s: %w", secret.Name, err)
 		}
+		return nil
 	}
-	for _, part := range slices.Backward(slices.Sorted(maps.Keys(old))) { // last first, to leave no gap
+	remove := func(part int) error {
 		kept := &metav1.Preconditions{ResourceVersion: new(old[part].ResourceVersion)}
 		if err := r.Clients.Secrets.Delete(ctx, old[part].Name, metav1.DeleteOptions{Preconditions: kept}); err != nil {
 			return fmt.Errorf("delete secret %s: %w", old[part].Name, err)
 		}
+		return nil
 	}
-	return nil
+	return chunked.Write(chunked.Split(r.File.compressed), maps.Keys(old), put, remove)
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/state/chunked"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -61,28 +61,34 @@ func (s *Store) copyAside(ctx context.Context, part int, name string) (metav1.Ob
 }
 
 // overwrite writes the chunks and deletes the rest, each only in the version that was copied.
-func (s *Store) overwrite(ctx context.Context, old map[int]metav1.ObjectMeta, compressed []byte) (err error) {
-	for part, data := range slices.Collect(slices.Chunk(compressed, state.ChunkSize)) {
-		meta, exists := old[part]
-		delete(old, part)
-		secret := &kube.Secret{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: data}}
-		if exists {
+func (s *Store) overwrite(ctx context.Context, old map[int]metav1.ObjectMeta, compressed []byte) error {
+	put := func(part int, data []byte) (err error) {
+		secret := s.NewChunk(part, data)
+		if meta, exists := old[part]; exists {
+			secret.ObjectMeta = meta
 			_, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{})
 		} else {
-			secret.ObjectMeta = metav1.ObjectMeta{Name: s.name(part), Labels: s.selector, Annotations: map[string]string{"encoding": "gzip"}}
 			_, err = s.secrets.Create(ctx, secret, metav1.CreateOptions{})
 		}
 		if err != nil {
 			return fmt.Errorf("write Secret %s: %w", secret.Name, err)
 		}
+		return nil
 	}
-	for _, part := range slices.Backward(slices.Sorted(maps.Keys(old))) { // last first, to leave no gap
+	remove := func(part int) error {
 		copied := &metav1.Preconditions{ResourceVersion: new(old[part].ResourceVersion)}
 		if err := s.secrets.Delete(ctx, s.name(part), metav1.DeleteOptions{Preconditions: copied}); err != nil && !absent.Is(err) {
 			return fmt.Errorf("delete Secret %s: %w", s.name(part), err)
 		}
+		return nil
 	}
-	return nil
+	return chunked.Write(chunked.Split(compressed), maps.Keys(old), put, remove)
+}
+
+// NewChunk returns a Secret as the backend would create it.
+func (s *Store) NewChunk(part int, data []byte) *kube.Secret {
+	meta := metav1.ObjectMeta{Name: s.name(part), Labels: s.selector, Annotations: map[string]string{"encoding": "gzip"}}
+	return &kube.Secret{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: data}}
 }
 
 // unlabel hides a stray Secret from the backend. It is somebody's own, so its name and data stay.
