@@ -163,6 +163,22 @@ func TestTooLargeState(t *testing.T) {
 	}
 }
 
+func TestDoctorAdvisesNoRestoreOfAnOvertakenState(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	c.Put(t, statetest.Gzip([]byte(document(7))))
+	putJobPod(t, c, putJob(t, c, naming.Apply, 1, batchv1.JobFailed), terminated(result.ExitPerson, &result.Result{
+		Version: result.Version, Op: "apply", State: &result.State{Saved: result.SavedRescued, Where: "Secret n/" + naming.RescueSecret(c.Suffix, 8, 0)},
+		Error: &result.Error{Step: "apply", Kind: result.KindStep, Reason: result.ReasonStateWrite, Tail: "another run has taken the lock and written the state"},
+	}))
+	putRescue(t, c, 8)
+	e := operator(t, c).run(t, "doctor", "tm/worker-0")
+	e.want(t, 1, "import what the state lacks", "captf state diff", "then delete the Job")
+	if strings.Contains(e.out, "restore ") {
+		t.Errorf("it advises a restore:\n%s", e.out)
+	}
+}
+
 // terminated returns the status of a runner's pod that ended with a result.
 func terminated(code int32, r *result.Result) corev1.PodStatus {
 	return corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
@@ -231,7 +247,7 @@ func TestDoctorOfAStateThatCouldNotBeSaved(t *testing.T) {
 		},
 		{
 			Area: "copies", Level: doctor.Problem,
-			Text: "rescue set " + set + " has serial 8, the state has only 7: it lacks the changes of a run; restore the set before running anything else",
+			Text: "rescue set " + set + " has serial 8, the state has only 7: it lacks the changes of a run; restore the set before running anything else, unless another run has applied meanwhile",
 			Next: "look first: " + look + "; then: captf launch restore tm/worker-0 -n " + c.Object.Namespace + " --image IMAGE -f ROOT --backup " + set,
 		},
 		{Area: "copies", Level: doctor.Note, Text: "no backup", Next: "captf state backup tm/worker-0 -n " + c.Object.Namespace},

@@ -60,6 +60,9 @@ func outages() []fault {
 				time.Sleep(5 * time.Second) // the outage goes on after the apply
 			},
 			ends: func(e ending) bool {
+				if e.result != nil && e.result.Checkpoint != result.CheckpointOff { // the relay outlasts the outage
+					return succeeded(e)
+				}
 				return e.result != nil && e.result.State != nil && e.result.State.Saved == result.SavedPushed
 			},
 		},
@@ -67,6 +70,7 @@ func outages() []fault {
 			name: "API server away for longer than the runner waits", long: true, alone: true, variables: slow, locks: stale,
 			template: func(t *launch.Template) {
 				impatient(t)
+				t.NoCheckpoint = true // or the relay waits for two more minutes
 				rescueTo(dataDir)(t)
 			},
 			hit:  func(t *testing.T, s *subject, job *batchv1.Job) { s.outliveRunner(t, job) },

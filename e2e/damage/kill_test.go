@@ -140,11 +140,11 @@ func TestDamageDuringTheWait(t *testing.T) {
 	s.wantUnchanged(t, damaged)
 }
 
-// A restore is killed before each of its own writes: here it updates one chunk, creates one and
+// A restore is killed before each of its own writes: here it creates one chunk, updates one and
 // deletes one.
 func TestKilledRestore(t *testing.T) {
 	t.Parallel()
-	for n, write := range tools.Thin([]string{"lock", "copy 0", "copy 2", "update 0", "create 1", "delete 2", "release"}) {
+	for n, write := range tools.Thin([]string{"lock", "copy 0", "copy 2", "create 1", "update 0", "delete 2", "release"}) {
 		t.Run(write, func(t *testing.T) {
 			t.Parallel()
 			s := applied(t, terraform, small)
@@ -180,22 +180,23 @@ func TestRestoreWithoutRoomForCopies(t *testing.T) {
 	}
 }
 
-// The relay creates a new chunk with its data, where a runtime creates it empty first.
+// The relay creates a new chunk before it overwrites the first, so there is nothing to mend.
 func TestKillBetweenChunksOfTheRelay(t *testing.T) {
 	t.Parallel()
 	s := applied(t, terraform, small)
 	s.Env = append(s.Env, harness.Relayed...)
 	s.Write(t, "ballast", ballast(large/2))
-	createsChunk := func(r *http.Request) bool {
+	hasGrown := false
+	l := s.startUntil(t, 1, func(r *http.Request) bool {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		return r.Method == http.MethodPost && bytes.Contains(body, []byte(s.name(1)))
-	}
-	l := s.startUntil(t, 1, createsChunk, "apply")
+		hasGrown = hasGrown || r.Method == http.MethodPost && bytes.Contains(body, []byte(s.name(1)))
+		return hasGrown && s.fills(0)(r)
+	}, "apply")
 	l.Await(t, "the journal names a copy", func() bool { return s.kube.Journal(t).Mender(s.kube.Holder(t)) != nil })
 	l.KillPod(t)
-	if o := s.Must(t, 0, "apply", "--force-unlock", s.kube.Holder(t)); o.Result.Recovery == nil || !o.Result.Recovery.Mended {
-		t.Errorf("want that it has mended the state\n%s", o)
+	if o := s.Must(t, 0, "apply", "--force-unlock", s.kube.Holder(t)); o.Result.Recovery != nil && o.Result.Recovery.Mended {
+		t.Errorf("the kill has torn the state\n%s", o)
 	}
 	s.pull(t)
 }

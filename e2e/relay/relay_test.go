@@ -129,66 +129,6 @@ exec "$REAL" "$@"`)
 	}
 }
 
-// ending is what a controller goes by.
-type ending struct {
-	Code       int
-	Reason     result.Reason
-	Step       string
-	Saved      result.Saved
-	TooLarge   bool
-	LockIsHeld bool
-}
-
-func TestFailuresEndAsWithTheRuntimesOwnBackend(t *testing.T) {
-	type harm = func(*http.Request) harness.Fate
-	reads := func(s site) func(*http.Request) bool {
-		return func(r *http.Request) bool {
-			return r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/secrets")
-		}
-	}
-	rows := []struct {
-		name  string
-		harm  func(site) harm
-		flags []string
-	}{
-		{"one checkpoint fails", func(s site) harm { return harness.Nth(1, s.kube.WritesSecret, harness.Fails) }, nil},
-		{"the lock is forbidden", func(site) harm { return harness.When(harness.WritesLease, harness.Denied) }, nil},
-		{"the lock is out of reach", func(site) harm { return harness.When(harness.WritesLease, harness.Cut) }, nil},
-		{"the lock of a plan for people fails", func(site) harm { return harness.When(harness.WritesLease, harness.Fails) }, []string{"--keep-diff"}},
-		{"the state cannot be read", func(s site) harm { return harness.AfterThat(harness.WritesLease, reads(s), harness.Fails) }, nil},
-		{"the state is too large", func(s site) harm { return harness.When(s.kube.WritesSecret, harness.TooLarge) }, nil},
-		{"the unlock fails", func(s site) harm { return harness.AfterThat(s.kube.WritesSecret, harness.WritesLease, harness.Fails) }, nil},
-	}
-	for _, row := range tools.Thin(rows) {
-		t.Run(row.name, func(t *testing.T) {
-			t.Parallel()
-			harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
-				var endings []ending
-				var logs string
-				for _, host := range []string{"", "127.0.0.1"} {
-					s := newSite(t, runtime)
-					s.Env = append(s.Env, "KUBERNETES_SERVICE_HOST="+host)
-					s.faults.Harms(row.harm(s))
-					o := s.Run(t, "apply", append(row.flags, "--lock-timeout", "0")...)
-					if o.Result.Error == nil {
-						t.Fatalf("the fault has done no harm\n%s", o)
-					}
-					e := ending{Code: o.Code, Reason: o.Result.Error.Reason, Step: o.Result.Error.Step, LockIsHeld: s.kube.Holder(t) != ""}
-					if state := o.Result.State; state != nil {
-						e.Saved = state.Saved
-						e.TooLarge = state.TooLarge
-					}
-					endings = append(endings, e)
-					logs += o.String()
-				}
-				if diff := cmp.Diff(endings[0], endings[1]); diff != "" {
-					t.Errorf("(-own backend +relay):\n%s\n%s", diff, logs)
-				}
-			})
-		})
-	}
-}
-
 // Each write of the Lease or the state is cut off once before it arrives, and once after.
 func TestKillAtEachWrite(t *testing.T) {
 	released := tools.BuildRelease(t, "fbfa05a081bc96d03ec6d980021faedda874f19f", "./cmd/captf-runner")

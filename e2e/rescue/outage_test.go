@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -27,13 +28,14 @@ func TestRescueAfterOutage(t *testing.T) {
 			t.Parallel()
 			f, k, h := harness.FaultyCluster(t, runtime)
 			f.Env = append(f.Env, env...)
+			f.Timeout += 2 * time.Minute                          // for which the relay repeats a save
 			f.Must(t, 0, "plan", "--plan-key-file", f.PlanKey(t)) // creates the first state
 			f.Slow(t, "4s", true)
 			l := f.Start(t, "apply", "--lock-timeout", "2m")
 			l.Says(t, harness.CreatingFirst)
 			l.Await(t, "the lock is known", func() bool { r := l.Partial(); return r != nil && r.Lock.ID != "" })
 			h.Harms(harness.When(harness.Everything, harness.Cut))
-			l.Says(t, "rescuing it")
+			l.AwaitLong(t, "the rescue begins", func() bool { return strings.Contains(l.Stderr.String(), "rescuing it") })
 			if k.Holder(t) == "" {
 				t.Error("the lock is free: this test shows nothing")
 			}

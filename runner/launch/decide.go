@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
@@ -162,6 +163,9 @@ func stateUnsaved(o Observed) *Decision {
 	wayOut := "restore it, or delete the job once the state is correct"
 	if r.Outcome.StateTooLarge() {
 		wayOut = "it is too large for a Secret: make it smaller or store it elsewhere, then delete the job"
+	}
+	if advice.WasOvertaken(r.Outcome.Message) {
+		wayOut = advice.Overtaken + "; " + advice.AfterOvertaken + ", then delete the job"
 	}
 	return refuse(ReasonStateUnsaved, "job %s could not save the state in its backend: %s: %s", r.Name, wayOut, r.Outcome.whereabouts())
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -27,14 +28,18 @@ type Faults struct {
 type Fate int
 
 const (
-	Passes     Fate = iota
-	Fails           // 500, a temporary fault
-	Denied          // 403, a permanent refusal
-	TooLarge        // 413
-	Hangs           // it is never answered
-	Cut             // the connection breaks
-	Unheard         // the server carries it out, but a proxy loses the answer and responds with 502
-	Unanswered      // the server carries it out, but never answers
+	Passes       Fate = iota
+	Fails             // 500, a temporary fault
+	Denied            // 403, a permanent refusal
+	TooLarge          // 413
+	Hangs             // it is never answered
+	Cut               // the connection breaks
+	Unheard           // the server carries it out, but a proxy loses the answer and responds with 502
+	Unanswered        // the server carries it out, but never answers
+	Throttled         // 429, with a Retry-After of 8 s
+	Unauthorized      // 401, as from an API server that cannot check a token
+	Forbidden         // 403, in the words of an API server
+	EtcdAway          // 500, with the bare error of etcd's client
 )
 
 // Harms sets what happens to each request from now on. If harm is nil, all of them pass.
@@ -79,6 +84,15 @@ func (h *Faults) wrap(next http.Handler) http.Handler {
 			http.Error(w, "refused on demand", http.StatusForbidden)
 		case TooLarge:
 			http.Error(w, "too large on demand", http.StatusRequestEntityTooLarge)
+		case Throttled:
+			w.Header().Set("Retry-After", "8")
+			writeStatus(w, http.StatusTooManyRequests, "Too many requests, please try again later.")
+		case Unauthorized:
+			writeStatus(w, http.StatusUnauthorized, "Unauthorized")
+		case Forbidden:
+			writeStatus(w, http.StatusForbidden, `it is forbidden: User "runner" cannot do that`)
+		case EtcdAway:
+			writeStatus(w, http.StatusInternalServerError, "rpc error: code = Unavailable desc = transport is closing")
 		case Unheard:
 			next.ServeHTTP(httptest.NewRecorder(), r)
 			http.Error(w, "bad gateway", http.StatusBadGateway)
@@ -92,6 +106,13 @@ func (h *Faults) wrap(next http.Handler) http.Handler {
 			h.stall(r)
 		}
 	})
+}
+
+// writeStatus answers as an API server does.
+func writeStatus(w http.ResponseWriter, code int, message string) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(code)
+	fmt.Fprintf(w, `{"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": %d, "message": %q}`, code, message)
 }
 
 // stall keeps a client waiting until it gives up.

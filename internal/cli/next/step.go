@@ -111,6 +111,8 @@ func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 		newer = nil
 	}
 	switch {
+	case f.lacksSavedState() && advice.WasOvertaken(f.Latest().Message):
+		return history.Restore, []Part{say("Its state was set aside, and "+advice.AfterOvertaken+":", w.command("state rescue")).as(Look), say("Only then create the Job again.")}
 	case f.lacksSavedState():
 		return history.Restore, []Part{say("Its state has to be restored first:", w.command("state rescue")).as(Look), say("Only then create the Job again.")}
 	case why == "" && hasHashlessPlan:

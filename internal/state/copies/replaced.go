@@ -44,7 +44,7 @@ func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage 
 		case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)): // it proves nothing
 		case err != nil:
 			return err
-		case b.Empty || !content.Encrypted && content.Summary.Resources == 0:
+		case b.isEmpty(content):
 			destroyed[b.Lineage] = true
 		case b.Lineage == lineage || b.supersededBy == lineage || destroyed[b.Lineage]:
 			return nil
@@ -53,6 +53,11 @@ func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage 
 		}
 	}
 	return nil
+}
+
+// isEmpty reports whether the set with this content is known to have no resources.
+func (s Set) isEmpty(content *Content) bool {
+	return s.Empty || !content.Encrypted && content.Summary.Resources == 0
 }
 
 // Accept makes [Store.CheckReplaced] accept this lineage.

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-version"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
@@ -16,6 +17,9 @@ import (
 
 // ErrUnanswered means that a request was accepted, and no answer came.
 var ErrUnanswered = errors.New("the backend does not answer")
+
+// ErrOvertaken means that a save would undo the work of another run.
+var ErrOvertaken = errors.New(advice.Overtaken)
 
 // Backend is the runner's own access to one state. An error may be a *failure.Error, which gives
 // its reason; any other means that the backend could not be reached.
@@ -64,6 +68,8 @@ type Secrets interface {
 	CanBackUp(ctx context.Context) (bool, error)
 	// Replace copies the present bytes aside, and returns the names of the copies.
 	Replace(ctx context.Context, compressed []byte) (kept []string, err error)
+	// Reserve adds Secrets after the end of an intact state, until there are this many.
+	Reserve(ctx context.Context, chunks int) error
 	// TakeCopy copies an intact state aside, over any earlier copy. DropCopy removes it.
 	TakeCopy(ctx context.Context) (journal.Copy, error)
 	LoadCopy(ctx context.Context, taken journal.Copy) (compressed []byte, err error)

@@ -34,6 +34,7 @@ func TestKubernetes(t *testing.T) {
 		return b.Acquire(t.Context(), lock.Info{ID: id, Who: "runner@pod", Created: time.Now()}, "") == nil
 	}})
 	testRelayed(t, b, server.Clientset().CoreV1().Secrets(namespace))
+	testOvertaken(t, b)
 }
 
 func testRelayed(t *testing.T, b *kubernetes.Backend, secrets typedv1.SecretInterface) {
@@ -73,5 +74,30 @@ func testRelayed(t *testing.T, b *kubernetes.Backend, secrets typedv1.SecretInte
 	saves("beside another state", 10, true)
 	if err := relayed.Save(ctx, make([]byte, state.ChunkSize+1)); err == nil {
 		t.Error("a chunk has overwritten the other state")
+	}
+}
+
+func testOvertaken(t *testing.T, b *kubernetes.Backend) {
+	ctx, own := t.Context(), b.Relayed(false)
+	othersSave := func(text string) error {
+		other := b.Relayed(false)
+		_, err := other.Load(ctx)
+		return errors.Join(err, other.Save(ctx, []byte(text)))
+	}
+	held, err := b.Lock(ctx)
+	if err := errors.Join(err, own.Acquire(ctx, lock.Info{ID: "own"}, held.Holder), othersSave("without the lock"), own.Save(ctx, []byte("1"))); err != nil {
+		t.Fatalf("while the lock is ours: %v", err)
+	}
+	if err := errors.Join(b.Acquire(ctx, lock.Info{ID: "other"}, "own"), b.Fence(ctx, "own"), own.Save(ctx, []byte("2"))); err != nil {
+		t.Fatalf("while the data is ours: %v", err)
+	}
+	if err := errors.Join(othersSave("3"), own.Save(ctx, []byte("3")), othersSave("other")); err != nil {
+		t.Fatalf("a write that has arrived already: %v", err)
+	}
+	for range 2 {
+		err := own.Save(ctx, []byte("4"))
+		if stored, _ := own.Load(ctx); !errors.Is(err, backend.ErrOvertaken) || string(stored) != "other" {
+			t.Errorf("the state is %q: %v", stored, err)
+		}
 	}
 }

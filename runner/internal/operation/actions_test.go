@@ -220,6 +220,20 @@ func TestDestroyStopsForAnActionThatADeleteHasTriggered(t *testing.T) {
 	s.run(naming.Destroy, result.ExitPerson, skipsAction)
 }
 
+func TestActionThatAFailedSaveHasSkippedStaysOnRecord(t *testing.T) {
+	eitherWay(t, "action", []string{shop}, func(t *testing.T, s *stack) {
+		s.keepAsking()
+		s.NextApply = func() ([]runtime.Event, runtime.Exit) {
+			events := s.untilMigration()
+			events[len(events)-1] = runtime.Event{Diagnostic: &tfjson.Diagnostic{Summary: `secrets "s" is forbidden: exceeded quota`}}
+			return events, runtime.Exit{Code: 1}
+		}
+		s.apply(result.ExitFailed)
+		s.hash = ""
+		s.apply(result.ExitPerson, skipsAction)
+	})
+}
+
 func TestActionWhoseProviderHasDiedCountsAsCutOff(t *testing.T) {
 	eitherWay(t, "action", []string{shop}, func(t *testing.T, s *stack) {
 		s.keepAsking()

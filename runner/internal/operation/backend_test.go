@@ -45,7 +45,9 @@ func (b *secretsBackend) Managed() tfstate.Managed                       { retur
 func (b *secretsBackend) CanBackUp(context.Context) (bool, error)        { return !b.noBackup, b.backupErr }
 func (*secretsBackend) Acquire(context.Context, lock.Info, string) error { return nil }
 func (*secretsBackend) TakeCopy(context.Context) (journal.Copy, error)   { return journal.Copy{}, nil }
-func (*secretsBackend) DropCopy(context.Context) error                   { return nil }
+func (*secretsBackend) Reserve(context.Context, int) error               { return nil }
+
+func (*secretsBackend) DropCopy(context.Context) error { return nil }
 
 func (b *secretsBackend) LoadCopy(context.Context, journal.Copy) ([]byte, error) {
 	return b.copied, nil

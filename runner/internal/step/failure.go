@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/incurable"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/plugin"
@@ -36,7 +37,7 @@ func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) 
 // judge returns why a command failed.
 func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	stopped, out := r.Stop.Cause() != nil, o.Output
-	if o.Exit.Asked && stopped && o.causedByStop() {
+	if o.Exit.Asked && stopped && o.causedByStop() && !o.Overtaken() {
 		if f := o.failureBeforeStop(); f != nil {
 			return f, runtime.FailureProvider
 		}
@@ -63,6 +64,10 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 		f.Err = fmt.Errorf("%w a request of the step, which was stopped after %s (--lock-timeout is %s): try again when it does",
 			backend.ErrUnanswered, o.Exit.Duration.Round(time.Second), r.Budget.Total)
 		f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + out.Tail())
+	}
+	if o.Overtaken() {
+		f.Err = fmt.Errorf("%w, so this run has not saved its own; %s", backend.ErrOvertaken, advice.AfterOvertaken)
+		f.Tail = f.Err.Error()
 	}
 	return f, class
 }
@@ -94,6 +99,10 @@ func classOf(o Outcome, stopped bool) runtime.Failure {
 		return runtime.FailureBackend
 	case overdue:
 		return runtime.FailureLocked
+	case o.Overtaken():
+		return runtime.FailureStateWrite
+	case o.failedByRelay(class):
+		return runtime.Failure(failure.Request("", o.RelayErr).Reason)
 	case (o.Name == StatePush || o.Name == Exec) && class == runtime.FailureStateWrite && Forbidden().MatchString(o.Output.Text()):
 		return runtime.FailureRBAC // in a restore or an edit, no new state can be lost
 	case o.Name == Exec && class == runtime.FailureStateWrite:
@@ -156,8 +165,8 @@ func failedResources(out *runtime.Output) []result.ErrorResource {
 	return list
 }
 
-// advice tells the user what to do about each class of failure.
-var advice = map[runtime.Failure]string{
+// adviceByClass tells the user what to do about each class of failure.
+var adviceByClass = map[runtime.Failure]string{
 	runtime.FailureConfig:   "correct the module or its inputs",
 	runtime.FailureProvider: "a provider refused or failed: see its message",
 	runtime.FailureLocked:   "another run holds the lock: try again when it is free",
@@ -226,9 +235,9 @@ func (r *Runner) adviceOn(class runtime.Failure, o Outcome) string {
 	case class == runtime.FailureConfig && o.Name == Exec:
 		return "correct the command or the root: the command state list prints the whole address of each resource"
 	case class == runtime.FailureConfig && o.Name == Init:
-		return cmp.Or(r.Hints.Init, advice[class])
+		return cmp.Or(r.Hints.Init, adviceByClass[class])
 	}
-	return advice[class]
+	return adviceByClass[class]
 }
 
 // RefreshBug explains [runtime.Output.RefusedOwnRefresh].

@@ -2,6 +2,7 @@ package step
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"syscall"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -132,6 +135,28 @@ New Identity: cty.ObjectVal(map[string]cty.Value{"name":cty.StringVal("api")})`}
 			if strings.Contains(text, "--refresh=false") != want {
 				t.Errorf("%s: %q", stored, text)
 			}
+		}
+	}
+}
+
+func TestErrorOfTheRelayGivesTheReason(t *testing.T) {
+	lost := errors.New("http2: client connection lost")
+	for name, row := range map[string]struct {
+		relay error
+		also  runtime.Diagnostic
+		want  result.Reason
+	}{
+		"by default":            {relay: lost, want: result.ReasonBackend},
+		"its own":               {relay: failure.New(result.ReasonQuota, "", lost), want: result.ReasonQuota},
+		"overtaken":             {errors.Join(lost, backend.ErrOvertaken), runtime.Diagnostic{Summary: "refused", Address: "a.b"}, result.ReasonStateWrite},
+		"a provider has failed": {lost, runtime.Diagnostic{Summary: "refused", Address: "a.b"}, result.ReasonProvider},
+		"a provider has died":   {lost, runtime.Diagnostic{Summary: "Plugin did not respond"}, result.ReasonProvider},
+		"the last save":         {lost, runtime.Diagnostic{Summary: "Failed to save state"}, result.ReasonStateWrite},
+		"the lock is lost":      {lost, runtime.Diagnostic{Summary: "Error releasing the state lock", Detail: "state is already unlocked"}, result.ReasonLockLost},
+	} {
+		out := &runtime.Output{Concluded: true, Changes: []runtime.Started{{Address: "a.b", Ended: true}}, Errors: []runtime.Diagnostic{{Summary: lost.Error()}, row.also}}
+		if f, _ := newRunner(io.Discard).judge(Outcome{Exit: runtime.Exit{Code: 1}, Output: out, RelayErr: row.relay}); f.Reason != row.want {
+			t.Errorf("%s: %s, want %s", name, f.Reason, row.want)
 		}
 	}
 }

@@ -2,7 +2,11 @@ package step
 
 import (
 	"context"
+	"errors"
+	"slices"
 
+	"github.com/captf/captf-runner/internal/text/plugin"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -11,19 +15,22 @@ type Relay interface {
 	// Begin sends the next command to the relay. Call end once that has ended. It waits for a request that is still
 	// open, adds the errors of failed requests to the output, and gives the next command its own backend again.
 	Begin(context.Context) (end func(*runtime.Output) error)
+	// Failures returns the errors that the last command has got for its requests, or nil.
+	Failures() error
 	// FallBack reports whether no runtime has made a request so far. If so, later commands go without the relay.
 	FallBack() bool
 }
 
-func (r *Runner) beginRelay(ctx context.Context, c Command) (end func(*runtime.Output)) {
+func (r *Runner) beginRelay(ctx context.Context, c Command) (end func(*runtime.Output) (failures error)) {
 	if c.Relay == nil {
-		return func(*runtime.Output) {}
+		return func(*runtime.Output) error { return nil }
 	}
 	endRelay := c.Relay.Begin(ctx)
-	return func(out *runtime.Output) {
+	return func(out *runtime.Output) error {
 		if err := endRelay(out); err != nil { // what the command has done still counts
 			r.Console.Warn("later commands of this run will not reach the state", "error", err)
 		}
+		return c.Relay.Failures()
 	}
 }
 
@@ -31,4 +38,28 @@ func (r *Runner) beginRelay(ctx context.Context, c Command) (end func(*runtime.O
 func (o Outcome) failedBeforePlan() bool {
 	out := o.Output
 	return o.Failure != nil && o.Exit.Code == 1 && out.PlannedCounts == nil && len(out.Planned) == 0 && len(out.Changes) == 0
+}
+
+// Overtaken reports whether the relay has refused the command's saves, because another run has written the state.
+func (o Outcome) Overtaken() bool { return errors.Is(o.RelayErr, backend.ErrOvertaken) }
+
+// MayBeOfBackend reports whether an error may be that of a checkpoint, which fails with the backend's bare text. The
+// error of a provider names a resource or a place in the configuration.
+func MayBeOfBackend(d runtime.Diagnostic) bool {
+	return d.Address == "" && d.File == "" && !plugin.BrokeOff(d.Summary)
+}
+
+// MayHaveFailedToSave reports whether a failed save may have halted a part of the command.
+func (o Outcome) MayHaveFailedToSave() bool {
+	return o.RelayErr != nil || slices.ContainsFunc(o.Output.Errors, MayBeOfBackend)
+}
+
+// failedByRelay reports whether the relay's error says more than the class that the command's text suggests.
+func (o Outcome) failedByRelay(class runtime.Failure) bool {
+	switch class {
+	case runtime.FailureStateWrite, runtime.FailureLockLost, runtime.FailureKilled, runtime.FailureCrashed:
+		return false
+	}
+	hasOtherError := slices.ContainsFunc(o.Output.Errors, func(d runtime.Diagnostic) bool { return !MayBeOfBackend(d) })
+	return o.RelayErr != nil && !hasOtherError
 }

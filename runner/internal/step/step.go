@@ -114,6 +114,9 @@ type Outcome struct {
 	Class   runtime.Failure // empty unless it failed by itself
 	Failure *failure.Error  // nil if it succeeded
 
+	// RelayErr is [Relay.Failures].
+	RelayErr error
+
 	// cancelled has the addresses of the changes that failed after the run was asked to stop.
 	cancelled map[string]bool
 }
@@ -193,7 +196,7 @@ func (r *Runner) runOnce(ctx context.Context, c Command, observer Observer) (o O
 	o.Exit, o.Output, err = rt.Run(ctx, r.Argv(c), out)
 	o.GaveUp = context.Cause(ctx)
 	end()
-	endRelay(o.Output)
+	o.RelayErr = endRelay(o.Output)
 	if err != nil {
 		return o, r.notStarted(c.Name, err)
 	}

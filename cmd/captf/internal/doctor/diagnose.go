@@ -11,6 +11,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/state/trust"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/internal/text/table"
@@ -330,6 +331,8 @@ func (s Observed) ofRescue(c backup.Set) Finding {
 		return Finding{Level: Note, Text: text + ", and the state is too large to be compared with it", Next: s.explain(c.Name)}
 	case in == nil:
 		return Finding{Level: Problem, Text: text + ", and there is no readable state"}.with(s.restore(c)...)
+	case s.isOvertaken(c.Name):
+		return Finding{Level: Problem, Text: text + ", but " + advice.Overtaken + ": import what the state lacks, and delete the set", Next: s.compare(c.Name)}
 	case in.Lineage != c.Lineage:
 		return Finding{Level: Note, Text: text + ", but another lineage than the state", Next: s.compare(c.Name)}
 	case in.Serial >= c.Serial:
@@ -338,7 +341,7 @@ func (s Observed) ofRescue(c backup.Set) Finding {
 		return Finding{Level: Problem, Text: fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run, and the newer state is too large for a Secret: "+
 			"make it smaller or store it elsewhere before running anything else", text, in.Serial), Next: s.pull(c.Name) + " > state.json"}
 	default:
-		text = fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run; restore the set before running anything else", text, in.Serial)
+		text = fmt.Sprintf("%s, the state has only %d: it lacks the changes of a run; restore the set before running anything else, unless another run has applied meanwhile", text, in.Serial)
 		return Finding{Level: Problem, Text: text}.with(s.compareAndRestore(c)...)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -111,6 +112,8 @@ func (s Observed) stateUnsaved(r launch.Run, o launch.Outcome, text string) Find
 	switch res := o.Result; {
 	case o.Recoverable():
 		return Finding{Level: Note, Text: text + "; the next apply or destroy recovers what it can", Next: s.command("state recover")}
+	case advice.WasOvertaken(o.Message):
+		f.Text = text + "; then delete the Job"
 	case o.StateTooLarge():
 		f.Text = text + "; the state is too large for a Secret, so a restore would fail too: make it smaller or store it elsewhere before running anything else"
 	case res == nil || res.State == nil:
@@ -169,4 +172,11 @@ func (s Observed) afterFailure(r launch.Run, o launch.Outcome) next.Part {
 		return do("raise the memory limit:", describeJob)
 	}
 	return do("", s.logs(r))
+}
+
+// isOvertaken reports whether a Job says that this rescue set must not be restored.
+func (s Observed) isOvertaken(set string) bool {
+	return slices.ContainsFunc(s.Runs, func(r launch.Run) bool {
+		return r.Outcome != nil && advice.WasOvertaken(r.Outcome.Message) && strings.Contains(r.Outcome.Message, "/"+set+":")
+	})
 }

@@ -44,6 +44,8 @@ func (s secretStore) Load(ctx context.Context) ([]byte, string, error) {
 func (s secretStore) Swap(ctx context.Context, version string, data []byte) (_ string, err error) {
 	secret := &kube.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.name, Labels: s.marks}, Data: map[string][]byte{s.key: data}}
 	switch secret.ResourceVersion = version; {
+	case version == "" && s.name == naming.JournalSecret(s.suffix):
+		secret, err = s.createVital(ctx, secret)
 	case version == "":
 		secret, err = s.secrets.Create(ctx, secret, metav1.CreateOptions{})
 	case data == nil:
@@ -61,8 +63,13 @@ func (s secretStore) Swap(ctx context.Context, version string, data []byte) (_ s
 	return secret.ResourceVersion, nil
 }
 
+// isOutdated reports whether a write has failed because the Secret is not as it was last seen.
+func isOutdated(err error) bool {
+	return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || absent.Is(err)
+}
+
 func swapError(err error) error {
-	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || absent.Is(err) {
+	if isOutdated(err) {
 		return fmt.Errorf("%w: %w", journal.ErrConflict, err)
 	}
 	return classified(err)

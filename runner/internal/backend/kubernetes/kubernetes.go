@@ -32,6 +32,8 @@ type Backend struct {
 	suffix, lease string
 	labels        map[string]string
 	state         *integrity.Store
+	room          room
+	ownLog        string // the name of this run's log, if it keeps one
 }
 
 // ErrNoAccess means that the settings may serve a runtime, but do not serve the runner.
@@ -131,7 +133,7 @@ func classified(err error) error {
 	switch {
 	case errors.Is(err, lock.ErrHeld):
 		return failure.New(result.ReasonLocked, "", err)
-	case denied(err) && strings.Contains(err.Error(), "exceeded quota"):
+	case overQuota(err):
 		return failure.New(result.ReasonQuota, "", err)
 	case denied(err):
 		return failure.New(result.ReasonRBAC, "", err)

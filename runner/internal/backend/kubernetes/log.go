@@ -16,10 +16,11 @@ import (
 // Log returns a function that saves the log of a run. Its first call makes room among the state's logs.
 // It is not safe for concurrent use.
 func (b *Backend) Log(run history.Run) func(context.Context, history.Log) error {
+	b.ownLog = history.LogName(run.UID)
 	exists := false
 	put := func(ctx context.Context, secret *kube.Secret) error {
 		if !exists {
-			if err := b.pruneLogs(ctx); err != nil {
+			if _, err := b.deleteLogs(ctx, history.SurplusLogs); err != nil {
 				return err
 			}
 			_, err := b.secrets.Create(ctx, secret, metav1.CreateOptions{})
@@ -41,19 +42,31 @@ func (b *Backend) Log(run history.Run) func(context.Context, history.Log) error 
 	}
 }
 
-func (b *Backend) pruneLogs(ctx context.Context) error {
+// deleteLogs deletes those of the state's logs that choose names.
+func (b *Backend) deleteLogs(ctx context.Context, choose func([]metav1.ObjectMeta) []string) (deleted []string, _ error) {
 	list, err := b.secrets.ListMetadata(ctx, metav1.ListOptions{LabelSelector: history.LabelLog + "=" + b.suffix})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var logs []metav1.ObjectMeta
 	for _, item := range list.Items {
 		logs = append(logs, item.ObjectMeta)
 	}
-	for _, name := range history.SurplusLogs(logs) {
+	for _, name := range choose(logs) {
 		if err := b.secrets.Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !absent.Is(err) {
-			return err
+			return deleted, err
+		}
+		deleted = append(deleted, name)
+	}
+	return deleted, nil
+}
+
+// logsOfOthers leaves out this run's log, and any copy that a person has made under another name.
+func (b *Backend) logsOfOthers(logs []metav1.ObjectMeta) (names []string) {
+	for _, log := range logs {
+		if log.Name != b.ownLog && log.Name == history.LogName(history.FromLog(log).UID) {
+			names = append(names, log.Name)
 		}
 	}
-	return nil
+	return names
 }

@@ -1,45 +1,64 @@
 package kubernetes
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 
-	"github.com/cenkalti/backoff/v4"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/state/chunked"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/kube"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Relayed reads and writes the state in place of the runtime's kubernetes backend. It is not safe for concurrent use.
+// Relayed reads and writes the state in place of the runtime's kubernetes backend. A call that has failed can be
+// repeated. It is not safe for concurrent use.
 type Relayed struct {
 	*Backend
-	splits bool           // the runtime reads a state of several Secrets
-	known  []*kube.Secret // the chunks as they were last read or written
+	splits    bool                 // the runtime reads a state of several Secrets
+	known     map[int]*kube.Secret // the chunks as they were last read or written
+	lockID    string               // of the runtime
+	overtaken error                // refuses every save, once another run has written the state
 }
 
 // Relayed returns the state for a relay. splits is [backend.CanChunk] for the runtime.
-func (b *Backend) Relayed(splits bool) *Relayed { return &Relayed{Backend: b, splits: splits} }
+func (b *Backend) Relayed(splits bool) *Relayed {
+	return &Relayed{Backend: b, splits: splits, known: map[int]*kube.Secret{}}
+}
+
+// Acquire takes the lock under which the saves are made.
+func (r *Relayed) Acquire(ctx context.Context, own lock.Info, dead string) error {
+	r.lockID = own.ID
+	return r.Backend.Acquire(ctx, own, dead)
+}
+
+// Holder is [Backend.Holder] with a reason in its error.
+func (r *Relayed) Holder(ctx context.Context) (*lock.Info, error) {
+	holder, err := r.Backend.Holder(ctx)
+	return holder, classified(err)
+}
 
 // Load returns the joined chunks, or nil if there is no state.
 func (r *Relayed) Load(ctx context.Context) (compressed []byte, _ error) {
-	var chunks []*kube.Secret
+	chunks := map[int]*kube.Secret{}
 	for part := 0; part == 0 || r.splits; part++ {
 		secret, err := r.state.Get(ctx, naming.StateSecret(r.suffix, part))
 		if err != nil {
-			return nil, err
+			return nil, classified(err)
 		}
 		if secret == nil || r.isForeign(part, secret) {
 			break
 		}
-		chunks = append(chunks, secret)
+		chunks[part] = secret
 		compressed = append(compressed, secret.Data[state.DataKey]...)
 	}
 	r.known = chunks
@@ -51,69 +70,73 @@ func (r *Relayed) isForeign(part int, secret *kube.Secret) bool {
 	return part > 0 && secret.Labels[naming.LabelStateSuffix] != r.suffix
 }
 
-// Save writes the chunks in the order in which a runtime does, which is what a repair of a torn state expects. A state
-// that is not split and too large gets the API server's refusal.
+// Save writes the chunks. A state that is not split and too large gets the API server's refusal.
 func (r *Relayed) Save(ctx context.Context, compressed []byte) error {
+	if r.overtaken != nil {
+		return r.overtaken
+	}
 	chunks := [][]byte{compressed}
 	if r.splits {
-		chunks = slices.Collect(slices.Chunk(compressed, state.ChunkSize))
+		chunks = chunked.Split(compressed)
 	}
-	for part, data := range chunks {
-		if err := r.saveChunk(ctx, part, data); err != nil {
-			return err
-		}
-	}
-	for part := len(r.known) - 1; part >= len(chunks); part-- { // last first, to leave no gap
+	put := func(part int, data []byte) error { return r.saveChunk(ctx, part, data) }
+	remove := func(part int) error {
 		name := naming.StateSecret(r.suffix, part)
 		if err := r.secrets.Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !absent.Is(err) {
 			return fmt.Errorf("delete %s: %w", r.where(name), err)
 		}
-		r.known = r.known[:part]
+		delete(r.known, part)
+		return nil
 	}
-	return nil
+	return classified(chunked.Write(chunks, maps.Keys(r.known), put, remove))
 }
 
 // saveChunk writes over the last known version, and reads again only if that is outdated. A write that is still on its
 // way when the pod dies names a version too, so [Backend.Fence] keeps it out.
 func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) error {
-	name := naming.StateSecret(r.suffix, part)
-	var current *kube.Secret
-	if part < len(r.known) {
-		current = r.known[part]
+	written, err := r.write(ctx, part, r.known[part], data)
+	if isOutdated(err) {
+		written, err = r.writeAfterConflict(ctx, part, data)
 	}
-	isOutdated := false
-	written, err := backoff.RetryWithData(func() (written *kube.Secret, err error) {
-		if isOutdated {
-			current, err = r.state.Get(ctx, name)
-		}
-		if err == nil && current != nil && r.isForeign(part, current) {
-			err = errors.New("it belongs to another state")
-		}
-		if err == nil {
-			written, err = r.write(ctx, name, current, data)
-		}
-		isOutdated = apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || absent.Is(err)
-		if err != nil && !isOutdated {
-			return nil, backoff.Permanent(err)
-		}
-		return written, err
-	}, backoff.WithContext(lock.SwapPauses(), ctx))
 	if err != nil {
-		return fmt.Errorf("write %s: %w", r.where(name), err)
+		return fmt.Errorf("write %s: %w", r.where(naming.StateSecret(r.suffix, part)), err)
 	}
-	if part < len(r.known) {
-		r.known[part] = written
-	} else {
-		r.known = append(r.known, written)
-	}
+	r.known[part] = written
 	return nil
 }
 
+// writeAfterConflict writes over the present version, unless that is the work of a run that has got the lock since.
+func (r *Relayed) writeAfterConflict(ctx context.Context, part int, data []byte) (*kube.Secret, error) {
+	current, err := r.state.Get(ctx, naming.StateSecret(r.suffix, part))
+	switch {
+	case err != nil:
+		return nil, err
+	case current == nil:
+	case r.isForeign(part, current):
+		return nil, failure.New(result.ReasonConfig, "", errors.New("it belongs to another state"))
+	case holds(current, data): // only the answer to an earlier try was lost
+		return current, nil
+	case !holds(r.known[part], current.Data[state.DataKey]):
+		holder, err := r.Holder(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if holder == nil || holder.ID != r.lockID {
+			r.overtaken = failure.New(result.ReasonStateWrite, "", backend.ErrOvertaken)
+			return nil, r.overtaken
+		}
+	}
+	return r.write(ctx, part, current, data)
+}
+
+func holds(chunk *kube.Secret, data []byte) bool {
+	return chunk != nil && bytes.Equal(chunk.Data[state.DataKey], data)
+}
+
 // write keeps all else that the current Secret has. That is nil if there is none.
-func (r *Relayed) write(ctx context.Context, name string, current *kube.Secret, data []byte) (*kube.Secret, error) {
+func (r *Relayed) write(ctx context.Context, part int, current *kube.Secret, data []byte) (*kube.Secret, error) {
 	if current == nil {
-		meta := metav1.ObjectMeta{Name: name, Labels: naming.BackendSelector(r.suffix, r.labels), Annotations: map[string]string{"encoding": "gzip"}}
-		return r.secrets.Create(ctx, &kube.Secret{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: data}}, metav1.CreateOptions{})
+		return r.createVital(ctx, r.state.NewChunk(part, data))
 	}
 	next := *current
 	next.Data = map[string][]byte{}

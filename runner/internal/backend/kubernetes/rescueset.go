@@ -89,7 +89,7 @@ func (b *Backend) createSecret(ctx context.Context, secret *kube.Secret) error {
 	var last error
 	create := func() (err error) {
 		defer func() { last = err }()
-		_, err = b.secrets.Create(ctx, secret, metav1.CreateOptions{})
+		_, err = b.createVital(ctx, secret)
 		switch {
 		case apierrors.IsAlreadyExists(err):
 			there, errGet := b.secrets.Get(ctx, secret.Name, metav1.GetOptions{})

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
@@ -116,6 +117,23 @@ func (b *Backend) CanBackUp(ctx context.Context) (bool, error) {
 func (b *Backend) Replace(ctx context.Context, compressed []byte) ([]string, error) {
 	kept, err := b.state.Replace(ctx, compressed)
 	return kept, classified(err)
+}
+
+// Reserve follows Inspect. The new chunks have a byte, because a runtime takes one without data for a missing state.
+func (b *Backend) Reserve(ctx context.Context, chunks int) error {
+	scan := b.state.Last()
+	if scan == nil || scan.Used == 0 || scan.Used >= chunks {
+		return nil
+	}
+	if holder, err := b.Holder(ctx); err != nil || holder != nil {
+		return cmp.Or(err, lock.ErrHeld)
+	}
+	for part := scan.Used; part < chunks; part++ {
+		if _, err := b.createVital(ctx, b.state.NewChunk(part, []byte{0})); err != nil && !apierrors.IsAlreadyExists(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 var _ backend.Secrets = (*Backend)(nil)

@@ -283,10 +283,12 @@ func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 		run.Made = nil
 		run.Receipts = nil
 	}
-	if saved != result.SavedLost && r.Saver.CanLoad(ending.State.Where) {
+	if saved != result.SavedLost && !o.Overtaken() && r.Saver.CanLoad(ending.State.Where) {
 		run.Rescue = ending.State.Where
 	}
-	if r.copies != nil && stored {
+	if o.Overtaken() { // the copy is older than the other run's work, or that run's own by now
+		run.Copy = journal.Copy{}
+	} else if r.copies != nil && stored {
 		run.Copy = journal.Copy{}
 		_ = r.copies.DropCopy(ctx) // the next run overwrites it
 	}

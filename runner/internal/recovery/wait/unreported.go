@@ -53,7 +53,7 @@ func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	}
 	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded()
 	var skipped []runtime.Invocation // by the runtime's own choice
-	if wasUndisturbed {
+	if wasUndisturbed && !out.MayHaveFailedToSave() {
 		skipped = actions.Due
 	}
 	settled := resume.StoredActions(skipped, actions.Failed)

@@ -14,6 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // ErrOneSecret means that a state is too large for the runtime of this run.
@@ -77,6 +78,23 @@ func (t *Tracker) Recheck(ctx context.Context) error {
 		return fmt.Errorf("somebody may be writing the state: %s", state.Writer)
 	}
 	return cmp.Or(err, state.Verdict)
+}
+
+// pushSlack is how much larger a compressed state may get when a runtime writes it anew.
+const pushSlack = 1 << 10
+
+// Reserve creates the Secrets that a push of this state would add. A runtime overwrites the first one before it
+// creates the next, so a quota that refuses that one would tear the stored state.
+func (t *Tracker) Reserve(ctx context.Context, pushed tfstate.File) error {
+	secrets, inSecrets := t.backend.(backend.Secrets)
+	if !inSecrets {
+		return nil
+	}
+	chunks := 1 + (len(tfstate.Compress(pushed.Bytes))+pushSlack)/state.ChunkSize
+	if chunks == 1 || !t.steps.CanChunk(ctx) {
+		return nil
+	}
+	return secrets.Reserve(ctx, chunks)
 }
 
 // Replace overwrites the state under a lock of the runner's own. If that fails, a state that a dead

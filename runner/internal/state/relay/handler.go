@@ -23,6 +23,7 @@ const (
 
 // handler speaks the protocol of the http backend, for one request at a time.
 type handler struct {
+	patience
 	state  State
 	faults faults
 
@@ -52,7 +53,11 @@ func (h *handler) serve(ctx context.Context, w http.ResponseWriter, request *htt
 }
 
 func (h *handler) load(ctx context.Context, w http.ResponseWriter) error {
-	compressed, err := h.state.Load(ctx)
+	var compressed []byte
+	err := h.repeat(ctx, func(ctx context.Context) (err error) {
+		compressed, err = h.state.Load(ctx)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -89,14 +94,14 @@ func (h *handler) save(ctx context.Context, body io.Reader) error {
 		return fmt.Errorf("the state has not arrived whole: %w", cmp.Or(err, io.ErrUnexpectedEOF))
 	}
 	_ = h.compressor.Close() // cannot fail in memory
-	return h.state.Save(ctx, h.compressed.Bytes())
+	return h.repeat(ctx, func(ctx context.Context) error { return h.state.Save(ctx, h.compressed.Bytes()) })
 }
 
 // lock names the holder of a lock that is held, because only then does a runtime wait for it.
 func (h *handler) lock(ctx context.Context, w http.ResponseWriter, body io.Reader) error {
 	own, err := readInfo(body)
 	if err == nil {
-		err = h.state.Acquire(ctx, own, "")
+		err = h.repeat(ctx, func(ctx context.Context) error { return h.state.Acquire(ctx, own, "") })
 	}
 	if !errors.Is(err, lock.ErrHeld) {
 		return err
@@ -114,7 +119,11 @@ func (h *handler) unlock(ctx context.Context, body io.Reader) error {
 	if err != nil {
 		return err
 	}
-	holder, err := h.state.Holder(ctx)
+	var holder *lock.Info
+	err = h.repeat(ctx, func(ctx context.Context) (err error) {
+		holder, err = h.state.Holder(ctx)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -124,8 +133,10 @@ func (h *handler) unlock(ctx context.Context, body io.Reader) error {
 	case lock.HeldByOther:
 		return fmt.Errorf("lock id %q does not match existing lock", own.ID)
 	}
-	_, err = h.state.Release(ctx, own.ID, nil)
-	return err
+	return h.repeat(ctx, func(ctx context.Context) error {
+		_, err := h.state.Release(ctx, own.ID, nil)
+		return err
+	})
 }
 
 func readInfo(body io.Reader) (lock.Info, error) {

@@ -20,7 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// State is the state behind a relay. The relay calls one method at a time.
+// State is the state behind a relay. The relay calls one method at a time, and repeats a call that has failed.
+// The errors are like those of a [backend.Backend].
 type State interface {
 	// Load returns the compressed state, or nil if there is none.
 	Load(context.Context) ([]byte, error)
@@ -45,6 +46,7 @@ type Relay struct {
 	handler
 	requests context.Context // nil unless a command runs
 	reached  bool            // a runtime has made a request
+	failures error           // of the last command
 }
 
 // Listen starts a relay for the runtime that works in dir. Call [Relay.Close] when the run ends.
@@ -53,7 +55,8 @@ func Listen(state State, dir *workdir.Dir, steps *step.Runner) (*Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Relay{dir: dir, steps: steps, address: "http://" + listener.Addr().String() + "/", password: rand.Text(), handler: handler{state: state}}
+	r := &Relay{dir: dir, steps: steps, address: "http://" + listener.Addr().String() + "/", password: rand.Text()}
+	r.handler = handler{state: state, patience: patience{stop: steps.Stop, log: steps.Console.Logger}}
 	steps.Console.Secrets.Add(r.password)
 	r.server = &http.Server{Handler: r, ErrorLog: slog.NewLogLogger(steps.Console.Handler(), slog.LevelWarn)}
 	go func() { _ = r.server.Serve(listener) }() // a runtime reports a relay that has stopped
@@ -75,7 +78,7 @@ func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.requests = requests
-	r.faults = nil
+	r.faults, r.failures = nil, nil
 	return func(out *runtime.Output) error {
 		waiting, cancel := timeout.AfterStep(ctx, r.steps.Stop)
 		defer cancel()
@@ -86,6 +89,13 @@ func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
 		r.faults.explain(out)
 		return r.dir.PutBackConfigured()
 	}
+}
+
+// Failures implements [step.Relay].
+func (r *Relay) Failures() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.failures
 }
 
 var errUnreached = errors.New("the runtime has failed without a request to it")
@@ -124,6 +134,7 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 	r.reached = true
 	if err := r.serve(r.requests, w, request); err != nil {
+		r.failures = errors.Join(r.failures, err)
 		status := r.faults.add(err)
 		r.steps.Console.Warn("a request for the state has failed", "status", status, "error", err)
 		w.WriteHeader(status)

@@ -21,8 +21,10 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -48,7 +50,7 @@ func (m *memory) Save(ctx context.Context, compressed []byte) error {
 
 func (m *memory) Acquire(_ context.Context, own lock.Info, _ string) error {
 	if m.holder != nil {
-		return lock.ErrHeld
+		return failure.New(result.ReasonLocked, "", lock.ErrHeld)
 	}
 	m.holder = &own
 	return nil
@@ -178,6 +180,7 @@ func TestFailedRequestGetsTheReasonOfItsError(t *testing.T) {
 		"etcdserver: request timed out":                             runtime.FailureBackend,
 	} {
 		c := begin(t)
+		c.failingSince = time.Now().Add(-outageTime)
 		for i := range 100 {
 			c.state.beforeSave = func() error { return fmt.Errorf("earlier error %d", i) }
 			c.send(http.MethodPost, "{}")

@@ -138,7 +138,12 @@ func refusedState(state tfstate.File, saved result.Saved, where, message string)
 func (s *Saver) rescue(ctx context.Context, o step.Outcome, state tfstate.File) result.State {
 	s.noteLost(o, located(state, result.SavedLost, "")) // in case the rescue does not finish
 	s.steps.Console.Error("the state could not be saved: rescuing it", "serial", state.Serial, "lineage", state.Lineage)
-	saved, where := s.saveSomewhere(ctx, state)
+	save, hints := s.saveSomewhere, s.steps.Hints
+	if o.Overtaken() {
+		save = s.setAside
+		hints.Whereabouts = func(_ result.Saved, where string) string { return where + ", and no run will push it" }
+	}
+	saved, where := save(ctx, state)
 	rescued := refusedState(state, saved, where, o.Output.Tail())
 	s.steps.Report.State(rescued)
 	if saved != result.SavedLost {
@@ -148,7 +153,7 @@ func (s *Saver) rescue(ctx context.Context, o step.Outcome, state tfstate.File) 
 		s.removeErrored()
 	}
 	s.steps.Console.Warn("rescue of the state finished", "outcome", string(saved), "where", where)
-	o.Failure.Err = fmt.Errorf("%w; %s", o.Failure.Err, whereabouts(saved, where, rescued.TooLarge, s.steps.Hints))
+	o.Failure.Err = fmt.Errorf("%w; %s", o.Failure.Err, whereabouts(saved, where, rescued.TooLarge, hints))
 	return rescued
 }
 
@@ -176,24 +181,29 @@ func (s *Saver) saveSomewhere(ctx context.Context, state tfstate.File) (result.S
 	return result.SavedLost, kept
 }
 
-// tryPlaces tries every place that outlives the pod once. If all fail, it returns the error of the
-// push.
+// tryPlaces tries every place that outlives the pod once. The error is that of the push.
 func (s *Saver) tryPlaces(ctx context.Context, state tfstate.File) (result.Saved, string, error) {
 	pushErr := s.push(ctx, state)
 	if pushErr == nil {
 		return result.SavedPushed, "", nil
 	}
 	s.steps.Console.Warn("rescue: the state could not be pushed", "error", pushErr)
+	saved, where := s.store(ctx, state)
+	return saved, where, pushErr
+}
+
+// store puts the state into the first destination that takes it.
+func (s *Saver) store(ctx context.Context, state tfstate.File) (result.Saved, string) {
 	for _, d := range s.Destinations {
 		ctx, cancel := timeout.Share(ctx, s.steps.Stop, setTime, setShare)
 		where, err := d.Store(ctx, state)
 		cancel()
 		if err == nil {
-			return d.Saved, where, nil
+			return d.Saved, where
 		}
 		s.steps.Console.Warn("rescue: the state could not be stored in "+d.Name, "error", err)
 	}
-	return result.SavedLost, "", pushErr
+	return result.SavedLost, ""
 }
 
 // keepSomewhere stores the state where the next run in this working directory finds it, or else

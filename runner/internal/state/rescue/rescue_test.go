@@ -1,6 +1,8 @@
 package rescue
 
 import (
+	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/cenkalti/backoff/v4"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
@@ -86,5 +89,29 @@ func TestUnreadErroredState(t *testing.T) {
 	res, _ := s.steps.Report.Finish()
 	if got := res.State; pushed || got == nil || got.Saved != result.SavedLost || got.Where != s.dir.Errored() || !errors.Is(f, syscall.EISDIR) {
 		t.Errorf("state = %+v, error = %v; want it lost in %s", got, f, s.dir.Errored())
+	}
+}
+
+// withoutRoom is a backend that accepts no further Secret.
+type withoutRoom struct {
+	backend.Opaque
+	backend.Secrets
+}
+
+func (withoutRoom) Reserve(_ context.Context, chunks int) error {
+	return fmt.Errorf("chunk %d is forbidden: exceeded quota", chunks)
+}
+
+func TestNoPushWithoutRoomForItsChunks(t *testing.T) {
+	s := newSaver(t)
+	s.locks = locking.New(withoutRoom{}, s.steps, "")
+	var err error
+	if s.steps.Runtime, err = runtime.New([]string{"sh", "-c", "echo Terraform v1.15.5"}, s.dir.Path, runtime.Environ{}, s.steps.Stop); err != nil {
+		t.Fatal(err)
+	}
+	large := tfstate.File{Bytes: make([]byte, 1<<20)}
+	_, _ = rand.Read(large.Bytes)
+	if err := s.pushOnce(t.Context(), s.steps.Stop, large, 1); !errors.Is(err, errForbidden) || !strings.Contains(err.Error(), "chunk 2") {
+		t.Errorf("the push has ended with %v", err)
 	}
 }

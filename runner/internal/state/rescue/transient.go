@@ -19,10 +19,11 @@ var transient = lazyregexp.New(`Internal error occurred|an error on the server .
 
 // restarting matches what backends say while their server restarts. After a 5xx, the http backend names no cause;
 // a cause that it does name has to be transient by itself.
-var restarting = lazyregexp.New(`giving up after \d+ attempt\(s\)($|[^:])|connection refused|connection reset|: (unexpected )?EOF\b`)
+var restarting = lazyregexp.New(`giving up after \d+ attempt\(s\)($|[^:])|connection refused|connection reset|` +
+	`http2: client connection lost|rpc error: code = Unavailable|: (unexpected )?EOF\b`)
 
 // aboutState matches the errors of saving a state or releasing its lock. Anything can have its connection refused.
-var aboutState = lazyregexp.New(`(?i)failed to (save|upload) state|error saving state|error releasing the state lock|/secrets\S*tfstate`)
+var aboutState = lazyregexp.New(`(?i)failed to (save|upload) state|error saving state|error releasing the state lock|(/secrets|write Secret )\S*tfstate`)
 
 // lasting matches the causes that the next save would meet too, even if they come as a 500.
 var lasting = lazyregexp.New(`is forbidden|exceeded quota|space exceeded|too large|larger than max|Operation cannot be fulfilled`)
@@ -49,12 +50,10 @@ func OnlySaveFailed(o step.Outcome) bool {
 	return saveFailed
 }
 
-// isTransient reports whether an error is a backend's, and may pass. A checkpoint fails with the backend's bare
-// text, whereas the error of a provider names a resource or a place in the configuration.
+// isTransient reports whether an error is a backend's, and may pass.
 func isTransient(d runtime.Diagnostic) bool {
 	text := strings.Join(strings.Fields(d.Text()), " ")
-	ofBackend := d.Address == "" && d.File == ""
 	mayPass := transient().MatchString(text) || (restarting().MatchString(text) && aboutState().MatchString(text))
 	isFinal := lasting().MatchString(text) || result.TooLarge(text) || incurable.Advice(text) != ""
-	return ofBackend && mayPass && !isFinal
+	return step.MayBeOfBackend(d) && mayPass && !isFinal
 }

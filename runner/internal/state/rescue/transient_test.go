@@ -20,6 +20,8 @@ func TestOnlySaveFailed(t *testing.T) {
 	}{
 		"429":                   {also("the server has received too many requests and has asked us to try again later"), true},
 		"refused connection":    {also(gaveUp + "dial tcp 127.0.0.1:1: connect: connection refused"), true},
+		"lost connection":       {also("write Secret n/tfstate-default-s: http2: client connection lost"), true},
+		"etcd is away":          {also("write Secret n/tfstate-default-s: rpc error: code = Unavailable desc = closing"), true},
 		"not about the state":   {also("dial tcp 127.0.0.1:1: connect: connection refused"), false},
 		"unknown CA":            {also(gaveUp + "x509: certificate signed by unknown authority"), false},
 		"refusing proxy":        {also(gaveUp + "Filtered"), false},

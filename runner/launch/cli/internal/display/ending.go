@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -235,6 +236,8 @@ func (s *Screen) printState(e Ending, r *result.Result) {
 	case saved == nil:
 	case saved.Saved == result.SavedPushed, saved.Saved == result.SavedNormally:
 		s.Say("the state was saved after all, with the changes of this run")
+	case advice.WasOvertaken(o.Message) && saved.Where != "":
+		s.Say("the state of this run is in %s; %s", saved.Where, advice.AfterOvertaken)
 	case o.Recoverable():
 		s.Say("the state is not saved (%s) %s: the next launch recovers what it can", saved.Saved, saved.Where)
 	case saved.Saved == result.SavedRescued && o.StateTooLarge():

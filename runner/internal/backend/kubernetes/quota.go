@@ -1,0 +1,75 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/kube"
+)
+
+// A quota counts a deleted Secret until its controller has noticed. A create waits this long for that.
+const (
+	recountTime  = 5 * time.Second
+	recountPause = 100 * time.Millisecond
+)
+
+// room is what a run has done about a full quota.
+type room struct {
+	log *slog.Logger // nil if nothing may be deleted
+
+	mu     sync.Mutex // guards the rest
+	tried  bool
+	madeAt time.Time
+}
+
+// AllowMakingRoom lets the backend delete the state's old logs and backups once, if a quota refuses a Secret that
+// matters more. It is not for a restore, after which a person may want another backup.
+func (b *Backend) AllowMakingRoom(log *slog.Logger) { b.room.log = log }
+
+func overQuota(err error) bool { return denied(err) && strings.Contains(err.Error(), "exceeded quota") }
+
+// createVital creates the journal, a chunk or a part of a rescue set.
+func (b *Backend) createVital(ctx context.Context, secret *kube.Secret) (*kube.Secret, error) {
+	for {
+		created, err := b.secrets.Create(ctx, secret, metav1.CreateOptions{})
+		if !overQuota(err) {
+			return created, err
+		}
+		if there, _ := b.state.Get(ctx, secret.Name); there != nil { // the API server checks quotas before names
+			return nil, apierrors.NewAlreadyExists(schema.GroupResource{Resource: "secrets"}, secret.Name)
+		}
+		if time.Since(b.makeRoom(ctx, secret.Name)) > recountTime || !timeout.Sleep(ctx, recountPause) {
+			return nil, err
+		}
+	}
+}
+
+// makeRoom returns when this run has deleted something, or the zero time.
+func (b *Backend) makeRoom(ctx context.Context, refused string) time.Time {
+	r := &b.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.log == nil || r.tried {
+		return r.madeAt
+	}
+	logs, errLogs := b.deleteLogs(ctx, b.logsOfOthers)
+	backups, errBackups := b.Copies().Thin(ctx, b.suffix)
+	r.tried = ctx.Err() == nil
+	if len(logs)+len(backups) > 0 {
+		r.madeAt = time.Now()
+		r.log.Warn("a quota has refused a Secret, so the run has deleted old logs and backups of this stack: raise the quota", "secret", refused, "logs", logs, "backups", backups)
+	}
+	if err := errors.Join(errLogs, errBackups); err != nil {
+		r.log.Warn("a quota has refused a Secret, and old logs or backups could not be deleted", "secret", refused, "error", err)
+	}
+	return r.madeAt
+}

@@ -1,0 +1,104 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+const (
+	// outageTime is how long requests are repeated, from the first failure since the last answer.
+	outageTime = 2 * time.Minute
+	// tryTime limits one try, which may be several requests to the API server.
+	tryTime = time.Minute
+	// After a stop, failing requests share a fifth of its budget. Each later one gets a fortieth, since a runtime may
+	// have a dozen saves to go before it leaves its state to the rescue.
+	stopParts    = 5
+	lastTryParts = 40
+)
+
+// patience repeats requests, because a failed save halts all that depends on its resource. The requests of a run share
+// its limits, so that an outage leaves time for the rescue.
+type patience struct {
+	stop *runtime.Stop
+	log  *slog.Logger
+
+	failingSince   time.Time     // zero unless the last try has failed
+	spentAfterStop time.Duration // on requests that had a failure
+}
+
+// repeat returns the error of the last try. A try may follow one that was carried out without an answer.
+func (p *patience) repeat(ctx context.Context, request func(context.Context) error) (last error) {
+	began, budget := time.Now(), p.stop.Budget()
+	leftAfterStop := budget/stopParts - p.spentAfterStop
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer p.stop.AfterFunc(func() { time.AfterFunc(max(leftAfterStop, budget/lastTryParts), cancel) })()
+
+	hasFailed := false
+	_ = backoff.Retry(func() error {
+		last = p.try(ctx, request, last)
+		if p.failingSince.IsZero() {
+			return nil
+		}
+		hasFailed = true
+		if time.Since(p.failingSince) >= outageTime || (p.stop.Cause() != nil && leftAfterStop <= 0) {
+			return backoff.Permanent(last)
+		}
+		return last
+	}, backoff.WithContext(timeout.Backoff(100*time.Millisecond, 3*time.Second), ctx))
+	if hasFailed && p.stop.Cause() != nil {
+		sinceStop := budget - time.Until(p.stop.Deadline())
+		p.spentAfterStop += min(time.Since(began), sinceStop)
+	}
+	return last
+}
+
+// try makes a request once, and notes whether there is an outage. before is the error of the try before, or nil.
+func (p *patience) try(ctx context.Context, request func(context.Context) error, before error) error {
+	ctx, cancel := context.WithTimeout(ctx, tryTime)
+	defer cancel()
+	err := request(ctx)
+	if errors.Is(err, context.Canceled) { // in those words it would pass for a harmless effect of the stop
+		err = cmp.Or(before, backend.ErrUnanswered)
+	}
+	if err == nil || !mayPass(err) {
+		p.failingSince = time.Time{}
+		return err
+	}
+	if p.failingSince.IsZero() {
+		p.failingSince = time.Now()
+		p.log.Warn("a request for the state has failed: trying again", "error", err)
+	}
+	return failure.New(result.ReasonBackend, "", err) // also after a 401, since the next pod has a new token
+}
+
+// noRoom matches the refusals of etcd, which come as a 500.
+var noRoom = lazyregexp.New(`space exceeded|too large|larger than max`)
+
+// mayPass reports whether the same request may succeed later. An API server that cannot reach etcd rejects a valid token.
+func mayPass(err error) bool {
+	answer, isAnswer := errors.AsType[*apierrors.StatusError](err)
+	if !isAnswer {
+		return failure.Request("", err).Reason == result.ReasonBackend
+	}
+	switch code := answer.Status().Code; code {
+	case http.StatusUnauthorized, http.StatusConflict, http.StatusTooManyRequests:
+		return true
+	default:
+		return code >= http.StatusInternalServerError && !noRoom().MatchString(err.Error())
+	}
+}
