@@ -16,7 +16,7 @@ BINARIES := captf-runner captf statesrv
 # Where the commands are built.
 BIN ?= bin
 
-.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates recordings lint generate bench demo tools image release publish vulncheck e2e browser clean $(BINARIES)
+.PHONY: help build test unit smoke race integration matrix matrix-tools privileged full torture rates recordings lint generate bench demo tools image release publish vulncheck e2e browser downloads clean $(BINARIES)
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 12
@@ -31,11 +31,12 @@ tools: ## get the pinned test tools, once: as released with micromamba, otherwis
 	scripts/tools/build.sh probe versitygw image
 
 test: smoke unit ## smoke and unit, to run before a commit: needs no root, and installs nothing system-wide
+	@echo "PASS: the main job and all unit tests"
 
 smoke: ## one pass through the main job, on a real runtime and API server
-	scripts/tools/install.sh runtime k8s
 	scripts/tools/build.sh probe
-	scripts/test.sh integration ./e2e/smoke
+	runtime=$$(scripts/tools/quick.sh tofu) && servers=$$(scripts/tools/quick.sh k8s) && \
+		SMOKE_RUNTIME=$$runtime SMOKE_SERVERS=$$servers scripts/test.sh integration ./e2e/smoke
 
 unit: ## the tests that need Go alone
 	scripts/test.sh unit
@@ -64,9 +65,12 @@ browser: ## the tests of the state server's page in Chromium (installs a Debian 
 	scripts/chromium.sh
 	go test -C e2e/webpage -trimpath -tags e2e -count=1 ./...
 
+downloads: ## the tests of how demo and test get their tools, against a mirror on loopback
+	go test -C scripts/tools/download -trimpath -count=1 .
+
 full: ## before a release: all that CI runs, without -short and with the race detector (as root)
 	scripts/tools/build.sh tofu # adds the release of images/opentofu to the matrix
-	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e browser
+	FULL=1 $(MAKE) -k test race lint matrix-tools integration matrix privileged e2e browser downloads
 	scripts/newest.sh
 
 torture: tools ## kill, stop and starve runs at every moment, and check that nothing is lost (an hour or more, as root)

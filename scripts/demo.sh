@@ -1,16 +1,13 @@
 #!/usr/bin/env bash
 # demo.sh shows what captf-runner does, on this machine and without a cluster: an apply that is killed, its
 # recovery, a drift check, a plan and a destroy. It uses the tofu or terraform on PATH. If
-# there is none, it gets the pinned OpenTofu first.
+# there is none, it gets OpenTofu first. It keeps to bash 3.2, for macOS.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 project=$PWD
 
 scripts/tools/build.sh probe
-if ! command -v tofu >/dev/null && ! command -v terraform >/dev/null; then
-	scripts/tools/install.sh tofu
-	export PATH=$project/.tools/bin:$PATH
-fi
+runtime=$(scripts/tools/quick.sh tofu)
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -18,10 +15,10 @@ mkdir "$work/files"
 cp -r scripts/demo "$work/demo"
 printf 'dir = "%s"\n' "$work/files" >"$work/demo/terraform.tfvars"
 cd "$work"
-unset "${!TF_@}" "${!KUBE_@}" # they are meant for other runs, and the runner would warn of them
+for name in ${!TF_*} ${!KUBE_*}; do unset "$name"; done # they are meant for other runs, and the runner would warn of them
 
 say() { printf '\n=== %s\n' "$*"; }
-runner=("$project/bin/captf-runner" run --local --module demo --providers "$project/.tools/mirror")
+runner=("$project/bin/captf-runner" run --local --bin "$runtime" --module demo --providers "$project/.tools/mirror")
 run() { "${runner[@]}" "$@"; }
 
 # Without checkpoints the file is in no state at the kill, as after one that comes between two saves.

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # test.sh TIER [PACKAGE...] runs the tests of one tier, and no others: unit (those without a build tag), or integration,
 # matrix or privileged (those that the tag of this name adds). Several tags are joined with commas. See
-# CONTRIBUTING.md. It ends with the time that each package took. It leaves vet to `make lint`.
+# CONTRIBUTING.md. It leaves vet to `make lint`.
 #
+#   CI=true  end with the time that each package took
 #   EXCEPT   packages of a tagged tier to leave out, such as "./e2e/cloud ./e2e/lock"
 #   FULL=1   run the tests without -short, and also those in full-only.txt
 #   JOBS     how many packages of a tagged tier run at once (default: 2); most start an API server
@@ -17,7 +18,7 @@ packages=("${@:-./...}")
 
 tmp=$(mktemp -d)
 touch "$tmp/times"
-trap 'sort -rn "$tmp/times"; rm -rf "$tmp"' EXIT
+trap '[ -z "${CI:-}" ] || sort -rn "$tmp/times"; rm -rf "$tmp"' EXIT
 export timed="$PWD/scripts/timed.sh" times=$tmp/times
 
 test_files() { # TAG PACKAGE...

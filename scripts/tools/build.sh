@@ -8,26 +8,27 @@
 # Each has its own module in a directory next to this script, with a build.sh that builds into a given
 # directory. The cache key is a hash of that directory's files and the Go version: any change there, even
 # of a comment, builds the tool again, and a second checkout of the same version builds nothing.
-#
-#   CAPTF_TOOLS_CACHE   the cache directory (default: captf-runner/tools in the user's cache directory)
 set -euo pipefail
+# shellcheck source=scripts/tools/cache.sh
+. "$(dirname "${BASH_SOURCE[0]}")/cache.sh"
 
-here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-root=$(cd "$here/../.." && pwd)
-cache=${CAPTF_TOOLS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/captf-runner/tools}
 platform=$(go env GOOS)_$(go env GOARCH)
 # GOGC: with more memory, the compiler needs a tenth less CPU time.
 export CGO_ENABLED=0 GOFLAGS=-mod=readonly GOWORK=off GOGC=${GOGC:-400}
 
-say() { printf 'tools: %s\n' "$*" >&2; }
-
-declare -A cost=(
-	[tofu]="OpenTofu takes 8 minutes" [terraform]="Terraform takes 4 minutes" [k8s]="etcd and Kubernetes take 17 minutes"
-	[versitygw]="the S3 gateway takes 3 minutes" [probe]="the test provider takes a minute" [image]="the image builder takes a minute"
-)
+cost() { # TOOL
+	case $1 in
+	tofu) echo "OpenTofu takes 8 minutes" ;;
+	terraform) echo "Terraform takes 4 minutes" ;;
+	k8s) echo "etcd and Kubernetes take 17 minutes" ;;
+	versitygw) echo "the S3 gateway takes 3 minutes" ;;
+	probe) echo "the test provider takes a minute" ;;
+	image) echo "the image builder takes a minute" ;;
+	esac
+}
 
 key() { # TOOL: the hash of all that decides its binary
-	(cd "$here/$1" && { go version; find . -type f ! -name '*_test.go' | LC_ALL=C sort | xargs cat; }) | sha256sum | cut -c1-16
+	(cd "$here/$1" && { go version; find . -type f ! -name '*_test.go' | LC_ALL=C sort | xargs cat; }) | digest
 }
 
 # progress replaces the package names that `go build -v` prints with a count, and lets errors through.
@@ -46,35 +47,34 @@ build() { # TOOL DIR
 }
 
 link() { # TOOL DIR
-	local file version place mirror=$root/.tools/mirror/example.test/captf/probe/0.1.0
+	local file version place mirror=$tools/mirror/example.test/captf/probe/0.1.0
 	if [ "$1" = probe ]; then
 		mkdir -p "$mirror"
 		ln -sfn "$2" "$mirror/$platform"
 		return
 	fi
-	mkdir -p "$root/.tools/bin"
+	mkdir -p "$tools/bin"
 	for file in "$2"/*; do
-		ln -sf "$file" "$root/.tools/bin/${file##*/}"
+		ln -sf "$file" "$tools/bin/${file##*/}"
 	done
 	[[ $1 = tofu || $1 = terraform ]] || return 0
 	version=$(CHECKPOINT_DISABLE=1 TF_CLI_CONFIG_FILE=/dev/null "$2/$1" version | sed -n '1s/.* v//p')
 	for place in image-runtimes "runtimes/$1-$version"; do
-		mkdir -p "$root/.tools/$place"
-		ln -sf "$2/$1" "$root/.tools/$place/"
+		mkdir -p "$tools/$place"
+		ln -sf "$2/$1" "$tools/$place/"
 	done
 }
 
 [ $# -gt 0 ] || { say "usage: build.sh tofu|terraform|k8s|versitygw|probe|image ..."; exit 2; }
 for tool in "$@"; do
 	[ -f "$here/$tool/build.sh" ] || { say "unknown tool $tool: use tofu, terraform, k8s, versitygw, probe or image"; exit 2; }
-	[ -d "$cache/$tool/$(key "$tool")" ] || say "about to compile $tool, once: ${cost[$tool]} on two free cores"
+	[ -d "$cache/$tool/$(key "$tool")" ] || say "about to compile $tool, once: $(cost "$tool") on two free cores"
 done
 for tool in "$@"; do
 	dir=$cache/$tool/$(key "$tool")
-	mkdir -p "$cache/$tool"
-	exec 9>"$cache/$tool/.lock"
-	flock 9 # two checkouts may ask at once
-	[ -d "$dir" ] || build "$tool" "$dir"
-	exec 9>&-
+	(
+		lock "$cache/$tool"
+		[ -d "$dir" ] || build "$tool" "$dir"
+	)
 	link "$tool" "$dir"
 done

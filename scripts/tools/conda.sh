@@ -11,9 +11,9 @@
 #               and helm, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
 #   goreleaser  to .tools/bin, as is the group shellcheck
-#
-#   CAPTF_TOOLS_CACHE   the cache directory (default: captf-runner/tools in the user's cache directory)
 set -euo pipefail
+# shellcheck source=scripts/tools/cache.sh
+. "$(dirname "${BASH_SOURCE[0]}")/cache.sh"
 
 # Oldest first. The oldest go into the bare images, which have no dynamic loader: the newest need one, and go into the
 # stock images. Terraform after 1.5.7 is under the BUSL, so those are for tests only.
@@ -22,13 +22,10 @@ tofu_versions=(1.9.1 1.11.5)
 providers=(random=3.9.0 tls=4.3.0 local=2.9.0 time=0.14.0 external=2.4.0 archive=2.8.0 kubernetes=3.1.0)
 k8s=(kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16)
 
-tools=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/.tools
-cache=${CAPTF_TOOLS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/captf-runner/tools}/conda
-
-say() { printf 'tools: %s\n' "$*" >&2; }
+cache=$cache/conda
 
 install() { # PACKAGE=VERSION...: sets prefix to the directory that holds them, which is in $below or the cache
-	prefix=${below:-$cache}/$(echo "$*" | sha256sum | cut -c1-16)
+	prefix=${below:-$cache}/$(echo "$*" | digest)
 	[ ! -e "$prefix/.complete" ] || return 0
 	say "installing $*"
 	rm -rf "$prefix"
@@ -56,9 +53,8 @@ mirror() { # NAME PROVIDER=VERSION...
 }
 
 command -v micromamba >/dev/null || { say "micromamba is not on PATH: install it to get the released runtimes and providers"; exit 1; }
-mkdir -p "$cache" "$tools/bin" "$tools/image-runtimes"
-exec 9>"$cache/.lock"
-flock 9 # two checkouts may ask at once
+mkdir -p "$tools/bin" "$tools/image-runtimes"
+lock "$cache"
 for group in "$@"; do
 	case $group in
 	terraform) runtime terraform terraform "${terraform_versions[@]}" ;;

@@ -41,6 +41,9 @@ type programs struct{ etcd, api string }
 
 func findPrograms(tb testing.TB) programs {
 	tb.Helper()
+	if dir := os.Getenv("SMOKE_SERVERS"); dir != "" { // "make smoke" needs no pinned version
+		return programs{etcd: filepath.Join(dir, "etcd"), api: filepath.Join(dir, "kube-apiserver")}
+	}
 	return programs{etcd: tools.Bin(tb, "etcd"), api: tools.Bin(tb, "kube-apiserver")}
 }
 

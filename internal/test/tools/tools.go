@@ -7,7 +7,6 @@ package tools
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -30,16 +29,14 @@ func Runtimes(tb testing.TB) []Runtime {
 	}
 }
 
-// AnyRuntime returns the pinned OpenTofu if it is installed, and otherwise a runtime from PATH.
+// AnyRuntime returns the runtime that "make smoke" has found, and otherwise the pinned OpenTofu.
 func AnyRuntime(tb testing.TB) Runtime {
 	tb.Helper()
-	for _, name := range []string{filepath.Join(Root(tb), ".tools", "bin", "tofu"), "tofu", "terraform"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return Runtime{Name: filepath.Base(name), Path: Quick(tb, path)}
-		}
+	path := os.Getenv("SMOKE_RUNTIME")
+	if path == "" {
+		path = Bin(tb, "tofu")
 	}
-	tb.Fatal("neither tofu nor terraform is installed; run make tools")
-	return Runtime{}
+	return Runtime{Name: filepath.Base(path), Path: Quick(tb, path)}
 }
 
 // Bin returns the absolute path of a program in .tools/bin.
