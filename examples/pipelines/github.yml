@@ -28,7 +28,7 @@ jobs:
       # GitHub drops an output that contains a line of a secret, such as "{". The apply must then fail, and not be skipped.
       due: ${{ steps.plan.outputs.waiting != '' || steps.given.outputs.waiting != '' }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         # With a ref, a run that is repeated later takes the newest commit.
         with: {ref: "${{ github.ref }}", submodules: recursive, lfs: true, persist-credentials: false}
       - name: Plan
@@ -116,7 +116,7 @@ jobs:
     environment: ${{ matrix.stack }} # its required reviewers are the approval
     env: {STACK: "${{ matrix.stack }}", NAMESPACE: "${{ matrix.namespace }}", HASH: "${{ matrix.hash }}"}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         # The head of main, so that the hash refuses a merge that has been reverted since.
         with: {ref: main, submodules: recursive, lfs: true, persist-credentials: false}
       - name: Apply

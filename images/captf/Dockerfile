@@ -3,7 +3,7 @@
 #
 #   docker build -f images/captf/Dockerfile -t localhost/captf:dev .
 ARG GO_IMAGE=golang:1.26
-ARG DISTRIBUTION=debian:12-slim
+ARG DISTRIBUTION=debian:13-slim
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build
 WORKDIR /src
 COPY . .

@@ -6,7 +6,7 @@
 #   docker build -t localhost/captf-terraform-bare:dev --target bare images/terraform
 ARG RUNNER=localhost/captf-runner:dev
 ARG RUNTIME_IMAGE=official
-ARG DISTRIBUTION=debian:12-slim
+ARG DISTRIBUTION=debian:13-slim
 # Dependabot updates this line. Before you take a new release, test it: see "Tools" in CONTRIBUTING.md.
 FROM hashicorp/terraform:1.15.5 AS official
 FROM ${RUNTIME_IMAGE} AS runtime
