@@ -48,6 +48,40 @@ func TestLostStateIsNotMadeAgain(t *testing.T) {
 	}
 }
 
+func TestStateOfAnEarlyReaderIsClaimedOnlyAfterTheChecks(t *testing.T) {
+	for _, tt := range []struct {
+		name, content           string
+		wasApplied, hasNamesake bool
+		code                    int
+		says                    []string
+	}{
+		{name: "empty", content: `"serial": 1`, code: reachedInit},
+		{name: "lost", content: `"serial": 1`, wasApplied: true, code: result.ExitPerson, says: []string{"restores it"}},
+		{name: "a namesake", content: `"serial": 1`, hasNamesake: true, code: result.ExitUsage, says: []string{"the same name"}},
+		{name: "with a resource", content: `"serial": 1, "resources": [` + resourceInState + `]`, code: reachedInit},
+		{name: "written since", content: `"serial": 2`, code: reachedInit},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := newRecordedRun(t)
+			r.state(r.suffix, "prod", resourceInState)
+			if tt.wasApplied {
+				r.ends(reachedInit)
+			}
+			if tt.hasNamesake {
+				r.state("other", "prod", resourceInState)
+			}
+			left := r.objects[r.stateKey()]
+			left.Labels = naming.BackendSelector(r.suffix, nil)
+			left.Data = map[string][]byte{state.DataKey: tfstate.Compress([]byte(`{"version": 4, "lineage": "of-a-reader", ` + tt.content + `}`))}
+			r.put("secrets", left)
+			r.ends(tt.code, tt.says...)
+			if labels := r.objects[r.stateKey()].Labels; (labels[naming.LabelOwnerName] != "") != (tt.name == "empty") {
+				t.Errorf("the state has the labels %v", labels)
+			}
+		})
+	}
+}
+
 func TestDestroyLeavesTheObjectsOfARenamedStack(t *testing.T) {
 	r := newRecordedRun(t)
 	r.options.Op = naming.Destroy

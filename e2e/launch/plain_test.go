@@ -13,6 +13,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state/backup"
@@ -145,5 +146,19 @@ func TestPlainJobHasTheChecksOfALaunch(t *testing.T) {
 
 		sh.run(0, "apply")
 		wantLog(sh.plainJob(2, "apply"), "only plan and drift")
+	})
+}
+
+func TestPlainJobClaimsTheStateOfAnEarlyReader(t *testing.T) {
+	eachRuntime(t, `resource "terraform_data" "a" {}`, func(s *site) {
+		statetest.State(s.T, tools.Runtime{Path: s.runtime}, fmt.Sprintf(`data "terraform_remote_state" "prod" {
+  backend = "kubernetes"
+  config  = { secret_suffix = %q, namespace = %q, config_path = %q }
+}`, naming.Suffix(s.object), s.object.Namespace, s.kubeconfig))
+		left := s.state().Lineage
+		s.plainJob(0, "apply")
+		if got := s.state(); got.Resources != 1 || got.Lineage != left {
+			s.Errorf("the state is %+v, want the resource in the lineage %s", got, left)
+		}
 	})
 }

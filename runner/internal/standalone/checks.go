@@ -55,7 +55,12 @@ func (j *Job) checkStack(ctx context.Context) error {
 	if isNew && !j.place.IsOwnBackend() { // a root that keeps its own backend may have a state there
 		j.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", j.place.Stack.Name)
 	}
-	return nil
+	if !facts.Unclaimed {
+		return nil
+	}
+	return j.place.Ask(ctx, "labelling the empty state that a reader has left", func(ctx context.Context) error {
+		return j.place.Cluster.Claim(ctx, j.place.Stack.Object)
+	})
 }
 
 // Custodian returns what checks a run with --stack again. A launcher does not wait for this run's turn, so it may have come meanwhile.

@@ -71,7 +71,8 @@ func (b *Backend) Claim(ctx context.Context, o naming.Object) error {
 	return swap.Repeat(ctx, func() error {
 		first, isUnclaimed, err := b.readUnclaimed(ctx, o)
 		if isUnclaimed {
-			maps.Copy(first.Labels, naming.BackendSelector(b.suffix, b.labels))
+			own, _ := naming.Labels(o) // an unclaimed state has a valid object
+			maps.Copy(first.Labels, naming.BackendSelector(b.suffix, own))
 			_, err = b.secrets.Update(ctx, first, metav1.UpdateOptions{})
 		}
 		return swapError(err)
