@@ -27,9 +27,9 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	stuck = begunFirst(stuck)
 	summary := summaryOf(stuck)
-	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.command))
+	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.Command()))
 	tail := []string{fmt.Sprintf("%s: %s; answer with `%s`: %s",
-		summary, r.whyStuck(stuck[0]), r.command, strings.Join(r.commonAnswers(stuck, ""), "; "))}
+		summary, r.whyStuck(stuck[0]), r.Command(), strings.Join(r.commonAnswers(stuck, r.onlyFlags), "; "))}
 	var unknown []finding // --on-unknown has stopped the run for these, which all have the same answers
 	for _, s := range stuck {
 		why := r.whyStuck(s)
@@ -40,7 +40,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 		}
 		q := r.questionAbout(s)
 		if s.is(asked) || q.NoImport {
-			answers := answerLines(q, r.command+" ")
+			answers := answerLines(q, r.Command)
 			r.ask([]finding{s}, answers)
 			tail = append(tail, answers...)
 		} else {
@@ -50,7 +50,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 		f.Cause.Objects = append(f.Cause.Objects, q.Object)
 	}
 	if len(unknown) > 0 {
-		r.ask(unknown, r.commonAnswers(unknown, r.command+" "))
+		r.ask(unknown, r.commonAnswers(unknown, r.Command))
 	}
 	for _, text := range slices.Compact(r.refusals) {
 		r.Steps.Console.Print(text)
@@ -84,8 +84,13 @@ func summaryOf(stuck []finding) string {
 	return "no resource was changed, because an earlier run " + deed
 }
 
+// onlyFlags stands for [Recovery.Command] in a text that has named the command.
+func (r *Recovery) onlyFlags(flags ...string) string {
+	return r.Steps.Console.Command(strings.Join(flags, " "))
+}
+
 // commonAnswers returns the answers for the first object, in a form that also fits the others.
-func (r *Recovery) commonAnswers(about []finding, command string) []string {
+func (r *Recovery) commonAnswers(about []finding, command func(flags ...string) string) []string {
 	general := r.questionAbout(about[0])
 	if len(about) > 1 {
 		general.Address = "ADDRESS"
@@ -113,10 +118,10 @@ func (r *Recovery) whyStuck(f finding) string {
 }
 
 // answerLines leaves out an untaint, because the reason of such a question has that command.
-func answerLines(q advice.Question, command string) (lines []string) {
+func answerLines(q advice.Question, command func(flags ...string) string) (lines []string) {
 	for _, answer := range q.Answers() {
 		if answer.Flags != "" {
-			lines = append(lines, cmp.Or(answer.Alone, answer.Text)+": "+command+answer.Flags)
+			lines = append(lines, cmp.Or(answer.Alone, answer.Text)+": "+command(answer.Flags))
 		}
 	}
 	return lines

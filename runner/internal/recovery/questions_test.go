@@ -139,3 +139,15 @@ func TestManualShowsARealQuestion(t *testing.T) {
 		s.want(asks, "", "(?m)^"+regexp.QuoteMeta(question)+"run: ")
 	})
 }
+
+func TestQuestionAdvisesNoMaskedCommand(t *testing.T) {
+	withStack(t, "a secret in its ID", func(s *stack) {
+		s.started("aws_vpc.main", "vpc-hunter2", "name", "vpc-hunter2")
+		s.configure = func(r *Recovery) {
+			r.NameJournal("prod")
+			r.Steps.Console.Secrets.Add("hunter2")
+		}
+		s.kill()
+		s.want(asks, "", ": captf doctor .*\n.*: captf state recover prod --dismiss aws_vpc.main")
+	})
+}

@@ -23,6 +23,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
@@ -92,8 +93,10 @@ func (r *Recovery) NameJournal(flags ...string) {
 	}
 }
 
-// Command returns the command with which a person edits the journal.
-func (r *Recovery) Command() string { return r.command }
+// Command returns the command with which a person edits the journal. The flags are quoted already.
+func (r *Recovery) Command(flags ...string) string {
+	return r.Steps.Console.Command(strings.Join(append([]string{r.command}, flags...), " "))
+}
 
 // Recover comes before the first command that builds on the state. It pushes rescued states and, if
 // the operation changes resources, finds and imports what they lack. It returns an error unless that is

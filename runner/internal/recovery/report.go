@@ -89,13 +89,13 @@ func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 	say(result.FateRemade, slog.LevelWarn, "Recovered", "these lived only in a state that an earlier run did not save, so an apply makes new ones")
 	say(result.FateNotBegun, slog.LevelInfo, "Recovered", "an earlier run had planned to create these, and was not seen to begin")
 	say(result.FatePending, slog.LevelWarn, "RecoveryPending", "an earlier run has created these, and the state lacks them or has them tainted until an apply, a destroy or the operation recover has run; until then no plan shows what an apply would do")
-	byHand := "; look for them, then import or dismiss them with `" + r.command + "`"
+	byHand := "; look for them, then import or dismiss them with `" + r.Command() + "`"
 	next := "an apply creates them again" + byHand
 	switch {
 	case !changes && len(r.worklist.attempts) > 0:
 		next = "the recovery could not settle it" + byHand
 	case r.due:
-		next = "the next apply, destroy or recover looks for them; `" + r.command + "` lists them"
+		next = "the next apply, destroy or recover looks for them; `" + r.Command() + "` lists them"
 	case len(r.worklist.attempts) == 0 && slices.ContainsFunc(found, finding.inSearch):
 		next = "an apply creates them again unless its search finds them" + byHand
 	}
@@ -135,7 +135,7 @@ func begunFirst(found []finding) []finding {
 // duringRecovery says that a command has failed during a recovery, which its own message does not show.
 func (r *Recovery) duringRecovery(err error) error {
 	if f, ok := errors.AsType[*failure.Error](err); ok {
-		f.Err = fmt.Errorf("%w; this happened while recovering what an earlier run had created, which `%s` shows", f.Err, r.command)
+		f.Err = fmt.Errorf("%w; this happened while recovering what an earlier run had created, which `%s` shows", f.Err, r.Command())
 	}
 	return err
 }

@@ -85,11 +85,11 @@ func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) err
 
 // dismissal returns the command that takes these addresses off the record.
 func (w *Waiter) dismissal(addresses []string) string {
-	command := w.Command()
+	var flags []string
 	for _, at := range addresses {
-		command += " --dismiss " + shell.Quote(at)
+		flags = append(flags, "--dismiss", shell.Quote(at))
 	}
-	return command
+	return w.Command(flags...)
 }
 
 // giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It

@@ -111,7 +111,7 @@ func (w *Waiter) preview(ctx context.Context, run step.RunFunc, hasAll func(*run
 	}
 	out, err = planFor(nil)
 	if err != nil {
-		return withAdvice(err, "this plan had no targets, because it has to show what an earlier run has left unfinished: `"+w.Command()+" --dismiss ADDRESS` gives that up")
+		return withAdvice(err, "this plan had no targets, because it has to show what an earlier run has left unfinished: `"+w.Command("--dismiss ADDRESS")+"` gives that up")
 	}
 	hasAll(out.Output)
 	return nil

@@ -47,7 +47,7 @@ type Waiter struct {
 	// KeepAsking is true if somebody can answer. What has stopped a run then stops the next one too.
 	KeepAsking bool
 	// Command returns the command with which a person answers.
-	Command func() string
+	Command func(flags ...string) string
 
 	resumed   map[string]resume.Step // the open steps of the plan that this run resumes, by address
 	workloads map[string]*workload   // that this run has waited for, by address

@@ -70,6 +70,14 @@ func (c *Console) Safe(text string) string {
 	return short.String()
 }
 
+// Command returns a command to advise. One that would be masked cannot be run, so the doctor takes its place.
+func (c *Console) Command(command string) string {
+	if c.Secrets.String(command) != command {
+		return "captf doctor STACK  # it has the command, in which this log would mask a value"
+	}
+	return command
+}
+
 // Live shows a line until the next Print or Live. An empty text removes it. Without a terminal it
 // does nothing.
 func (c *Console) Live(text string) {
