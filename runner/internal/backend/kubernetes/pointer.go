@@ -26,6 +26,11 @@ type Place struct {
 	pointer bool
 }
 
+// IsTied reports whether the Secret names one state in a root's own backend.
+func (p Place) IsTied() bool {
+	return p.pointer && p.secret.Annotations[naming.AnnotationLocation] != ""
+}
+
 // Place reads the first Secret of the state.
 func (b *Backend) Place(ctx context.Context) (p Place, err error) {
 	if p.secret, err = b.state.Get(ctx, naming.StateSecret(b.suffix, 0)); err != nil {
@@ -69,12 +74,10 @@ func (b *Backend) CheckOwn(p Place, kind, location string) error {
 			"remove the backend block, or copy the state into that backend, as with `%s | tofu state push -`, check that a plan there shows no changes, and only then run `%s`",
 			kind, b.stateCommand("pull"), b.stateCommand("forget"))
 	}
-	if !p.pointer || location == "" {
-		return nil
-	}
-	if before := p.secret.Annotations[naming.AnnotationLocation]; before != "" && before != location {
+	if p.IsTied() && location != "" && p.secret.Annotations[naming.AnnotationLocation] != location {
 		return failure.Usagef("the settings of backend %q name another state than in this object's earlier runs: everything could be created again; "+
-			"launch the root under another name, or copy the state to the new place, check that a plan there shows no changes, and only then run `%s`",
+			"if the new settings name the right state, copy nothing, and run `%s`; for a second state, use another name for the stack; "+
+			"to move the state, copy it to the new place, check that a plan there shows no changes, and only then run that command",
 			kind, b.stateCommand("forget"))
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/state/outputs"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/naming"
@@ -28,10 +29,39 @@ func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) err
 	}
 	location := p.location()
 	found, err := p.checkPointer(ctx, location)
-	bindsNothing := op.Op == naming.Plan || op.OnlyReads()
-	if err != nil || bindsNothing {
+	if err != nil || op.Op == naming.Plan || op.OnlyReads() {
 		return err
 	}
+	createsNothing := op.Op == naming.Drift || op.Op == naming.Refresh
+	if createsNothing && !found.IsTied() { // an empty state may only mean that a setting is missing
+		if state, err := op.Recovery.Pull(ctx); err != nil || len(state.Instances) == 0 {
+			return err
+		}
+	}
+	return p.point(ctx, found, location)
+}
+
+// runOnOwnBackend frees the object from its state once a destroy has left nothing of that.
+func (p *Place) runOnOwnBackend(ctx context.Context, op *operation.Operation) error {
+	if err := outputs.OfOwnBackend(ctx, op, p.Cluster); err != nil {
+		return err
+	}
+	hasDestroyedAll := op.Op == naming.Destroy && len(p.steps.Args.Targets) == 0 && len(op.Recovery.Unknown()) == 0
+	if !hasDestroyedAll {
+		return nil
+	}
+	found, err := p.checkPointer(ctx, p.location())
+	if err == nil && found.IsTied() {
+		err = p.point(ctx, found, "")
+	}
+	if err != nil {
+		p.steps.Console.Warn("the stack stays tied to its empty state, until another destroy frees it", "error", err)
+	}
+	return nil
+}
+
+// point ties the object to the state at a location, or to none if that is empty.
+func (p *Place) point(ctx context.Context, found kubernetes.Place, location string) error {
 	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
 	defer cancel()
 	return clusterFailure(p.Cluster.Point(ctx, found, p.Settings.Kind, location), p.steps.Stop)

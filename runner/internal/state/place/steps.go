@@ -82,7 +82,7 @@ func (p *Place) Run(ctx context.Context, op *operation.Operation, evenEncrypted 
 	mayChangeOutputs := op.Op != naming.Plan && !op.OnlyReads()
 	switch {
 	case mayChangeOutputs && p.IsOwnBackend():
-		return outputs.OfOwnBackend(ctx, op, p.Cluster)
+		return p.runOnOwnBackend(ctx, op)
 	case mayChangeOutputs && p.InSecrets() && evenEncrypted:
 		return outputs.OfEncrypted(ctx, op, p.Cluster)
 	}
