@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/options/passenv"
-	"github.com/captf/captf-runner/runner/redact"
 	"github.com/captf/captf-runner/runner/root"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -121,13 +120,4 @@ func Getenv(environ []string, name string) string {
 		}
 	}
 	return ""
-}
-
-// Secrets returns the secrets in an environment. Those of the runner's own variables are known by
-// the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret. The values
-// of the root's variables are judged as those in a file are.
-func Secrets(environ []string) []string {
-	return redact.FromEnv(slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
-		return strings.HasPrefix(pair, "CAPTF_") || strings.HasPrefix(pair, "TF_VAR_")
-	}))
 }

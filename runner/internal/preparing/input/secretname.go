@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/redact"
 )
 
@@ -43,6 +44,39 @@ func secretName(name string) bool {
 	return true
 }
 
+var (
+	// productSetting matches the name of a variable for where a service is, and product those products whose names look secret.
+	productSetting = lazyregexp.New(`(?i)(urls?|uris?|origins?|realm)$`)
+	product        = lazyregexp.New(`(?i)keycloak|fusionauth|authentik|authelia|auth0`)
+	// serviceLink matches a variable that the kubelet sets for a Service, with its value.
+	serviceLink = lazyregexp.New(`^[A-Z0-9_]+(` +
+		`(_SERVICE_HOST|` + servicePort + `_ADDR)=` + serviceIP + `|` +
+		`(_SERVICE_PORT(_[A-Z0-9_]+)?|` + servicePort + `_PORT)=\d{1,5}|` +
+		`(_PORT|` + servicePort + `)=(tcp|udp|sctp)://\[?` + serviceIP + `\]?:\d{1,5}|` +
+		servicePort + `_PROTO=(tcp|udp|sctp))$`)
+)
+
+const (
+	servicePort = `_PORT_\d+_(TCP|UDP|SCTP)`
+	serviceIP   = `(\d{1,3}(\.\d{1,3}){3}|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7})`
+)
+
+// isPublicAddress reports whether a variable such as keycloak_url looks secret only for its product. Its values must have
+// no place for a credential.
+func isPublicAddress(name string, values []string) bool {
+	return productSetting().MatchString(name) && !redact.SecretName(product().ReplaceAllString(name, "_")) &&
+		!strings.ContainsAny(strings.Join(values, ""), "@?;")
+}
+
+// Secrets returns the secrets in an environment. Those of the runner's own variables are known by
+// the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret. The values
+// of the root's variables are judged as those in a file are.
+func Secrets(environ []string) []string {
+	return redact.FromEnv(slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
+		return strings.HasPrefix(pair, "CAPTF_") || strings.HasPrefix(pair, "TF_VAR_") || serviceLink().MatchString(pair)
+	}))
+}
+
 func hasNoun(nouns []string, word string) bool {
 	return slices.Contains(nouns, word) || slices.Contains(nouns, strings.TrimSuffix(word, "s"))
 }
@@ -54,7 +88,7 @@ func (r *Root) noteMaskedByName(ofModules []string) {
 		return !slices.Contains(ofModules, value) && r.console.Secrets.String(value) != value
 	}
 	for name := range r.Module.Variables {
-		if r.sensitive(name) && !r.markedSensitive(name) && slices.ContainsFunc(r.leaves(name), masked) {
+		if r.hides(name) && !r.markedSensitive(name) && slices.ContainsFunc(r.leaves(name), masked) {
 			r.maskedByName = append(r.maskedByName, name)
 		}
 	}
@@ -70,4 +104,9 @@ func (r *Root) MaskingNote() string {
 		return ""
 	}
 	return "these variables are masked because their names look secret, unless the root declares them with sensitive = false: " + strings.Join(r.maskedByName, ", ")
+}
+
+// hides reports whether the values of a variable are masked, as far as they are read.
+func (r *Root) hides(name string) bool {
+	return r.markedSensitive(name) || (r.sensitive(name) && !isPublicAddress(name, r.leaves(name)))
 }
