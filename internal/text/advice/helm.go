@@ -39,7 +39,10 @@ func HelmForward(o cause.Object) (steps []HelmStep) {
 		steps = append(steps, HelmHistory("this shows the revisions of "+o.Address+" to which you could go back", r))
 	}
 	if r.Hook {
-		steps = append(steps, HelmStep{Text: "its upgrade has a hook, which may be a migration, and " + skipsHooks})
+		steps = append(steps, HelmStep{Text: hasHook})
+	}
+	if mayHaveHook := r.Hook || r.Deployed == 0; mayHaveHook { // its Secrets may be out of reach
+		steps = append(steps, HelmStep{Text: skipsHooks}, HelmStep{Text: repeatsHooks}, HelmStep{Text: checkHooks})
 	}
 	return append(steps, HelmStep{
 		Text:    "unless somebody is upgrading " + o.Address + " now, go forward with it in its cluster" + back,
@@ -56,14 +59,19 @@ func HelmBack(o cause.Object) []HelmStep {
 	case r.Pending == 0:
 		return []HelmStep{HelmHistory("if the newest revision of "+o.Address+" is pending, roll back to the last one that was deployed", r)}
 	case r.Hook:
-		return []HelmStep{locked, HelmHistory("that upgrade has a hook, which may be a migration, so check what it has done, and roll back to a revision that fits", r)}
+		return []HelmStep{locked, {Text: hasHook}, {Text: repeatsHooks}, {Text: checkHooks}, HelmHistory("then roll back to a revision that fits", r)}
 	case r.Deployed == 0:
 		return []HelmStep{locked, HelmHistory("find the last revision that has worked, and roll back to it", r)}
 	}
 	return []HelmStep{locked, {Text: "unless somebody is upgrading it now, go back to the last deployed revision in its cluster", Command: rollback(r, r.Deployed)}}
 }
 
-const skipsHooks = "going forward skips any hook that has not ended"
+const (
+	hasHook      = "its upgrade has a hook, which may be a migration"
+	skipsHooks   = "going forward skips any hook that has not ended"
+	repeatsHooks = "the next apply upgrades again, and runs every hook"
+	checkHooks   = "so first check what each hook has done, and that it may run again"
+)
 
 // HelmLock says in one line that a release is locked, and how to go on.
 func HelmLock(o cause.Object) string {
@@ -73,10 +81,6 @@ func HelmLock(o cause.Object) string {
 			step.Text += ": `" + step.Command + "`"
 		}
 		clauses = append(clauses, step.Text)
-	}
-	mayHaveHook := o.Release.Pending != 0 && o.Release.Deployed == 0 && !o.Release.Hook // its Secrets may be out of reach
-	if mayHaveHook {
-		clauses = append(clauses, skipsHooks)
 	}
 	return strings.Join(clauses, "; ")
 }

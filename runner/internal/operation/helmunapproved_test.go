@@ -71,7 +71,7 @@ func TestUnapprovedApplyKeepsHelmsLockInDoubt(t *testing.T) {
 	}{
 		"the previous revision is newer than the update": {func(s *helmStack) { s.editRevision(1, `"last_deployed":"2`, `"last_deployed":"3`) }, foreign},
 		"the previous revision is pruned":                {func(s *helmStack) { s.revisions = s.revisions[1:] }, foreign},
-		"a hook":                                         {func(s *helmStack) { s.editPending(`{`, `{"hooks":[{"events":["pre-upgrade"]}],`) }, "upgrade hook"},
+		"a hook":                                         {func(s *helmStack) { s.editPending(`{`, `{"hooks":[{"events":["pre-upgrade"]}],`) }, "the next apply upgrades again, and runs every hook"},
 		"no client":                                      {func(s *helmStack) { s.alsoAdjust(func(o *Operation) { o.Cluster = nil }) }, "cannot reach its Secrets"},
 	} {
 		t.Run(name, func(t *testing.T) {
