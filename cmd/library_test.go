@@ -66,7 +66,7 @@ func TestArrows(t *testing.T) {
 var layers = []string{
 	"preparing/reach", "reporting/failure", "preparing/pod", "step/timeout", "recovery/graph", "recovery/debuglog", "recovery/provider", "recovery/object", "reporting/console", "reporting/logtail", "reporting/report", "preparing/workdir", "preparing/input", "approving/planhash", "preparing/worktree", "backend",
 	"step", "preparing/providercache", "preparing/checkout", "preparing/source", "state/relay", "state/locking", "state/rescue", "recovery/command", "recovery/search", "recovery/matching", "approving/remainder", "approving/resume", "recovery/recorder", "recovery/writeonly", "recovery/helm", "recovery/wait", "recovery", "operation", "backend/integrity", "backend/kubernetes", "backend/http",
-	"state/outputs", "state/place", "standalone", "local",
+	"state/outputs", "state/place", "standalone", "sandbox", "local",
 }
 
 func TestLayers(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/sandbox"
 	"github.com/captf/captf-runner/runner/internal/state/rescue"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -21,7 +22,7 @@ import (
 func (s *setup) prepareJob(ctx context.Context) (err error) {
 	o := &s.options
 	s.steps.Hints = s.profile.hints(false)
-	if !o.DryRun {
+	if s.profile.writesResult {
 		if err := s.steps.Report.Open(o.Dialect.Open, o.Result); err != nil {
 			return refusal(err)
 		}
@@ -72,7 +73,7 @@ func (s *setup) prepareConfig(ctx context.Context) (err error) {
 	s.source = &source.Source{Root: o.Root, Config: o.Config, Module: o.Module, Environ: s.host.Environ, Retries: o.InitRetries, Dir: s.dir, Steps: s.steps}
 	s.onClose(s.source.Close)
 	err = s.prepareRoot(ctx, func() (string, error) {
-		fetched, err := s.source.Fill(ctx)
+		fetched, err := s.fill(ctx)
 		s.request.Commit = fetched.Commit
 		s.host.Environ = slices.Concat(s.host.Environ, fetched.Login)
 		return s.source.Origin(), err
@@ -97,6 +98,17 @@ func (s *setup) prepareConfig(ctx context.Context) (err error) {
 		s.steps.Console.Info(fmt.Sprintf("the root declares no backend: added %s, which declares backend %q", root.OverrideName, s.place.Settings.Kind))
 	}
 	return err
+}
+
+// fill puts the root into the working directory.
+func (s *setup) fill(ctx context.Context) (source.Fetched, error) {
+	if !s.profile.keepsEdits {
+		return s.source.Fill(ctx)
+	}
+	o := &s.options
+	fetched, err := sandbox.Fill(ctx, s.source)
+	o.VarFiles, o.Vars = sandbox.InTree(s.source, "", o.VarFiles), sandbox.InTree(s.source, "@", o.Vars)
+	return fetched, err
 }
 
 // connect connects the state's place, and lets the run keep its records in the Secrets there.

@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/preparing/worktree"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -93,7 +94,7 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 		o.Workdir = home.EnvDir(o.Workdir, o.State) // it may hold an unsaved state, which must not be pushed to another --state
 	}
 	if err == nil {
-		h.WarnIfNew(start, module, log)
+		h.WarnIfNew(start, module, o.Op == naming.Apply, log)
 	}
 	if err == nil && !o.DryRun {
 		h.Create()

@@ -108,6 +108,8 @@ type Options struct {
 	BackedUp       bool   // exec makes no copy of the state that BackendConfig names
 
 	Dialect result.Dialect // the form of the result; a local run ignores it
+
+	debugs bool // set by Debug
 }
 
 // Validate returns an error if an option is missing or invalid, or if options contradict each
@@ -167,7 +169,7 @@ func (o Options) validateTimes() error {
 
 // needsPlanKey reports whether the run computes or compares a plan hash.
 func (o Options) needsPlanKey() bool {
-	return o.Op == naming.Plan || o.ExpectPlan != "" || o.AwaitApproval > 0
+	return (o.Op == naming.Plan && !o.debugs) || o.ExpectPlan != "" || o.AwaitApproval > 0
 }
 
 func (o Options) validateApprovals() error {

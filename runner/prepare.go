@@ -81,8 +81,10 @@ func (s *setup) claimer() workdir.Claimer {
 // returns [input.Sources.Origin].
 func (s *setup) prepareRoot(ctx context.Context, fill func() (origin string, err error)) (err error) {
 	o := &s.options
-	if err := s.dir.Reset(s.steps.Console.Logger); err != nil {
-		return err
+	if !s.profile.keepsEdits {
+		if err := s.dir.Reset(s.steps.Console.Logger); err != nil {
+			return err
+		}
 	}
 	origin, err := fill()
 	if err != nil {

@@ -19,10 +19,11 @@ import (
 type starter int
 
 const (
-	byUser     starter = iota // in a Job of their own, with docker run, or in a shell
-	byLauncher                // captf launch, or a controller
-	byCAPTF                   // whose Job's name is not known to be a launcher's
-	locally                   // with --local
+	byUser       starter = iota // in a Job of their own, with docker run, or in a shell
+	byLauncher                  // captf launch, or a controller
+	byCAPTF                     // whose Job's name is not known to be a launcher's
+	locally                     // with --local
+	forDebugging                // by Debug
 )
 
 // profile answers each question that depends on the kind of a run. TestProfiles shows how the kinds differ, and why.
@@ -38,11 +39,12 @@ type profile struct {
 	checksResume  bool         // it looks at what an earlier pod of its Job was cut off in
 	terragrunt    input.TerragruntUse
 
-	takesTurns, keepsAsking bool
-	checkpoints             recorder.Checkpoints
-	relays                  bool // it serves the state to the runtime, if it has checkpoints
-	copiesOutputs           bool // of an encrypted state
-	alwaysHashes, prefixP2  bool // as in operation.Request
+	writesResult, keepsEdits bool
+	takesTurns, keepsAsking  bool
+	checkpoints              recorder.Checkpoints
+	relays                   bool // it serves the state to the runtime, if it has checkpoints
+	copiesOutputs            bool // of an encrypted state
+	alwaysHashes, prefixP2   bool // as in operation.Request
 }
 
 // profileOf is the only place that infers what kind of run this is.
@@ -63,6 +65,8 @@ func profileOf(o Options, environ []string, pid int) profile {
 			Stored:        isInJobsSecret || isArchive,
 			MayStartEmpty: isInJobsSecret || (isArchive && isUnalterable),
 		},
+		writesResult:  !o.DryRun && !o.debugs,
+		keepsEdits:    o.debugs,
 		takesTurns:    o.UnlockStale,
 		keepsAsking:   o.KeepAsking || o.UnlockStale,
 		copiesOutputs: o.JobUID != "",
@@ -70,6 +74,9 @@ func profileOf(o Options, environ []string, pid int) profile {
 		prefixP2:      namesJob && !o.P3Prefix,
 	}
 	switch {
+	case o.debugs:
+		p.starter = forDebugging
+		p.terragrunt = input.TerragruntUse{} // the Job that it repeats may have been exempt
 	case o.Local:
 		p.starter = locally
 	case isLaunched:

@@ -35,34 +35,41 @@ func TestProfiles(t *testing.T) {
 		{"Stack", Options{Stack: "prod", UnlockStale: true}, inPod},
 		{"Job of a launcher", Options{JobName: launchersJob, JobUID: "uid", Checkpoint: true, KeepHandover: true}, append(inPod, original.EnvPodUID+"=uid")},
 		{"CAPTF", Options{JobName: "prod-apply", Dialect: result.CAPTF}, inPod},
+		{"Replay of any Job by debug", Options{debugs: true, Stack: "prod", UnlockStale: true, JobName: launchersJob, JobUID: "uid", KeepHandover: true}, inPod},
 	}
 	for _, row := range []struct {
 		holdsFor string // the first letters of the kinds
 		answer   func(profile) bool
 		reason   string
 	}{
-		{"LDFS..", func(p profile) bool { return p.dropRule.IsStrict() }, "nobody can change a controller's Job, so its deletion would get stuck"},
-		{"LDFS..", func(p profile) bool { return p.refusesDoubt }, "the same, for a provider's cluster"},
-		{"LDFS..", func(p profile) bool { return p.checksMounted }, "the same, for a selected workspace"},
-		{"....J.", func(p profile) bool { return p.dropRule.OnlyLimits }, "a dropped -target widens an apply, but CAPTF's contract drops it"},
-		{".DFSJC", func(p profile) bool { return p.terragrunt.Stored }, "an archive lacks the files that a terragrunt.hcl includes"},
-		{"....JC", func(p profile) bool { return p.terragrunt.MayStartEmpty }, "whoever has uploaded the root has checked its state"},
-		{"....J.", func(p profile) bool { return p.pod.UID != "" }, "only a launcher marks its Job as the original"},
-		{"....J.", func(p profile) bool { return p.checksResume }, "only a launcher asks for a handover"},
-		{"...S..", func(p profile) bool { return p.takesTurns }, "no launcher keeps its pods apart, or finds the stale lock"},
-		{"...S..", func(p profile) bool { return p.keepsAsking }, "Kubernetes retries the Job before anybody has read a question"},
-		{"...SJ.", func(p profile) bool { return p.checkpoints == recorder.CheckpointsAlways }, "the others have not asked, and get them if a provider needs them"},
-		{"..FSJC", func(p profile) bool { return p.relays }, "outside a pod, a runtime can outlive the runner"},
-		{"....J.", func(p profile) bool { return p.owner.Name != "" }, "an owner reference needs the Job's UID"},
-		{"....J.", func(p profile) bool { return p.copiesOutputs }, "a launcher reads the outputs, and has no key for the state"},
-		{"....JC", func(p profile) bool { return p.alwaysHashes }, "released controllers wait for ever without a hash"},
-		{"....JC", func(p profile) bool { return p.prefixP2 }, "they know no other prefix"},
+		{"LDFS...", func(p profile) bool { return p.dropRule.IsStrict() }, "nobody can change a controller's Job, so its deletion would get stuck"},
+		{"LDFS...", func(p profile) bool { return p.refusesDoubt }, "the same, for a provider's cluster"},
+		{"LDFS...", func(p profile) bool { return p.checksMounted }, "the same, for a selected workspace"},
+		{"....J..", func(p profile) bool { return p.dropRule.OnlyLimits }, "a dropped -target widens an apply, but CAPTF's contract drops it"},
+		{".DFSJC.", func(p profile) bool { return p.terragrunt.Stored }, "an archive lacks the files that a terragrunt.hcl includes"},
+		{"....JC.", func(p profile) bool { return p.terragrunt.MayStartEmpty }, "whoever has uploaded the root has checked its state"},
+		{"....J..", func(p profile) bool { return p.pod.UID != "" }, "only a launcher marks its Job as the original"},
+		{"....J..", func(p profile) bool { return p.checksResume }, "only a launcher asks for a handover"},
+		{"...S...", func(p profile) bool { return p.takesTurns }, "no launcher keeps its pods apart, or finds the stale lock"},
+		{"...S...", func(p profile) bool { return p.keepsAsking }, "Kubernetes retries the Job before anybody has read a question"},
+		{"...SJ.R", func(p profile) bool { return p.checkpoints == recorder.CheckpointsAlways }, "the others have not asked, and get them if a provider needs them"},
+		{"..FSJC.", func(p profile) bool { return p.relays }, "outside a pod, a runtime can outlive the runner"},
+		{"....J..", func(p profile) bool { return p.owner.Name != "" }, "an owner reference needs the Job's UID"},
+		{"....J..", func(p profile) bool { return p.copiesOutputs }, "a launcher reads the outputs, and has no key for the state"},
+		{"....JC.", func(p profile) bool { return p.alwaysHashes }, "released controllers wait for ever without a hash"},
+		{"....JC.", func(p profile) bool { return p.prefixP2 }, "they know no other prefix"},
+		{"LDFSJC.", func(p profile) bool { return p.terragrunt.Applies }, "what a guard lets a Job do, it lets the replay do"},
+		{"LDFSJC.", func(p profile) bool { return p.writesResult }, "a replay must not pass for a run"},
+		{"......R", func(p profile) bool { return p.keepsEdits }, "a person works in its root"},
 	} {
 		for i, kind := range kinds {
 			o := kind.options
 			o.Op = naming.Apply
 			if !o.Local {
 				o.Root = "root.tar.gz"
+			}
+			if o.debugs {
+				o = o.forDebugging()
 			}
 			if got := row.answer(profileOf(o, kind.environ, 1)); got != (row.holdsFor[i] == kind.name[0]) {
 				t.Errorf("%s: the answer is %t in the row %q", kind.name, got, row.reason)

@@ -59,6 +59,7 @@ END
 
 captf-runner help | section '## captf-runner'
 captf-runner run --help | section '### captf-runner run'
+captf-runner debug --help | section '### captf-runner debug'
 
 captf --help | sed '/^Usage:/,$d' | section '## captf'
 own_help launch | section '### captf launch'

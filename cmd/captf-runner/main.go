@@ -29,6 +29,8 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 	switch program, command, args := args[0], args[1], args[2:]; {
 	case command == "run":
 		return runOperation(program, args, environ, stdout, stderr)
+	case command == "debug":
+		return debugRoot(args, environ, stdout, stderr)
 	case command == "copy":
 		return copySelf(args, stdout, stderr)
 	case command == "version", command == "--version":
@@ -48,6 +50,7 @@ const usage = `usage: captf-runner COMMAND
 
   run --op OP [flags]  run one operation: apply, destroy, refresh, drift, plan, restore,
                        recover, exec or fetch
+  debug [flags] [CMD]  plan, or run a command in the root, on a copy of the state
   copy DEST            put this executable at DEST, mode 0755, atomically
   version [-o json]    version, commit and Go version
 

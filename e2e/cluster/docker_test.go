@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,10 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
-	"github.com/captf/captf-runner/runner/launch"
-	"github.com/captf/captf-runner/runner/result"
 )
 
 // docker runs Debian's docker client in the root of the checkout. It uses the engine that
@@ -77,7 +73,12 @@ func TestDocker(t *testing.T) {
 	if testing.Short() {
 		return
 	}
+	t.Run("debug a launch", dockerDebugLaunch)
+	t.Run("debug a controller's Job", dockerDebugController)
+	t.Run("debug with backend flags", dockerDebugBackendFlags)
 	t.Run("debug with a provider", dockerDebugProvider)
+	t.Run("debug with an old runner", dockerDebugOldRunner)
+	t.Run("debug by the guide", dockerDebugGuide)
 	build("localhost/statesrv:dev", "-f", "deploy/statesrv/Dockerfile", ".")
 	wantCommit(t, "localhost/statesrv:dev")
 	build("localhost/captf-example-bare-opentofu:dev", "images/examples/bare")
@@ -165,99 +166,5 @@ func dockerKubeconfig(t *testing.T, runtime, image string) {
 	}
 	if names := kubectl(t, "-n", s.object.Namespace, "get", "secrets", "-o", "name"); !strings.Contains(names, "secret/tfstate-default-demo") {
 		t.Errorf("Secrets in the cluster: %s", names)
-	}
-}
-
-// dockerDebug repeats a failed apply with the line of captf debug. The plan shows whether it has the
-// Job's state, variables and environment.
-func dockerDebug(t *testing.T, runtime string) {
-	l, temp := newLauncher(t, runtime), t.TempDir()
-	const root = `
-variable "flag" {}
-variable "env" {}
-resource "terraform_data" "done" {}
-resource "terraform_data" "fails" {
-  for_each   = toset(["${var.flag} ${length(var.env)}"])
-  depends_on = [terraform_data.done]
-  provisioner "local-exec" { command = "false" }
-}`
-	l.root = t.TempDir()
-	if err := os.WriteFile(filepath.Join(l.root, "main.tf"), []byte(root), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	kubectl(t, "-n", l.object.Namespace, "create", "secret", "generic", "cloud", "--from-literal=TF_VAR_env=hunter22")
-	l.must(t, 1, "apply", "--var", "flag=it's", "--env-from-secret", "cloud", "--pass-env", "TF_VAR_*")
-	captf := func(args ...string) string {
-		out, err := l.captf(t, temp, append(args, "tc/demo")...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return out
-	}
-	before, line := captf("state", "pull"), captf("debug")
-	if open := withDocker(t, "find", temp, "-mindepth", "1", "-perm", "/077"); open != "" || strings.Contains(line, "hunter22") {
-		t.Errorf("not private:\n%s%s", open, line)
-	}
-	for range 2 {
-		out := result.Plain(withDocker(t, "env", "PATH=/usr/bin:/bin", "sh", "-c", line))
-		if !strings.Contains(out, `fails["it's 8"]`) || !strings.Contains(out, "1 to add, 0 to change, 1 to destroy") {
-			t.Errorf("%s\n%s", line, out)
-		}
-	}
-	if captf("state", "pull") != before {
-		t.Error("the plan changed the state")
-	}
-	l.must(t, 0, "plan", "--var", "flag=kept", "--var", "env=", "--keep-root")
-	if out := result.Plain(withDocker(t, "env", "PATH=/usr/bin:/bin", "sh", "-c", captf("debug"))); !strings.Contains(out, `fails["kept 0"]`) {
-		t.Errorf("after a success:\n%s", out)
-	}
-	l.must(t, 0, "plan", "--var", "flag=", "--var", "env=")
-	if left := kubectl(t, "-n", l.object.Namespace, "get", "secrets", "-o", "name", "-l", launch.LabelConfig); left != "" {
-		t.Errorf("the root outlived the next run: %s", left)
-	}
-}
-
-// captf runs that command in the launcher's namespace, with temp as its TMPDIR. An error has what it has complained of.
-func (l *launcher) captf(t *testing.T, temp string, args ...string) (string, error) {
-	var complaint strings.Builder
-	cmd := exec.Command(tools.Build(t, "./cmd/captf"), append(args, "-n", l.object.Namespace)...)
-	cmd.Env = []string{"KUBECONFIG=" + kubeconfig(t), "TMPDIR=" + temp}
-	cmd.Stderr = &complaint
-	out, err := cmd.Output()
-	if err != nil {
-		err = fmt.Errorf("%w: %s", err, &complaint)
-	}
-	return string(out), err
-}
-
-// dockerDebugProvider repeats the plan of a root that reads its own cluster, by the name of the Job.
-func dockerDebugProvider(t *testing.T) {
-	const root = `
-variable "namespace" {}
-data "kubernetes_secret_v1" "mirror" {
-  metadata {
-    namespace = var.namespace
-    name      = "mirror"
-  }
-}
-output "uid" { value = data.kubernetes_secret_v1.mirror.metadata[0].uid }`
-	l := newLauncher(t, "opentofu")
-	namespace := l.object.Namespace
-	l.root = filetest.Tree(t, map[string]string{"main.tf": root})
-	l.must(t, 0, "plan", append(l.withProviders(t, "kubernetes"), "--keep-root")...)
-	job := kubectl(t, "-n", namespace, "get", "jobs", "-o", "jsonpath={.items[0].metadata.name}")
-	line, err := l.captf(t, t.TempDir(), "debug", job)
-	if err != nil {
-		t.Fatal(err)
-	}
-	uid := kubectl(t, "-n", namespace, "get", "secret", "mirror", "-o", "jsonpath={.metadata.uid}")
-	if out := withDocker(t, "env", "PATH=/usr/bin:/bin", "sh", "-c", line); !strings.Contains(out, uid) {
-		t.Errorf("the plan lacks the UID %s:\n%s\n%s", uid, line, out)
-	}
-	for _, gone := range []string{"secret/" + job + "-config", "job/" + job} {
-		kubectl(t, "-n", namespace, "delete", gone)
-		if _, err := l.captf(t, t.TempDir(), "debug", job); err == nil || !strings.Contains(err.Error(), "--keep-root") {
-			t.Errorf("without %s: %v", gone, err)
-		}
 	}
 }

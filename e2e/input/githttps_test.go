@@ -51,6 +51,10 @@ func TestRootFromGitByToken(t *testing.T) {
 		t.Errorf("the commands of git:\n%s", traced)
 	}
 
+	// The second start keeps the checkout, and still has the login for the root's modules.
+	f.Debug(t, 0, fromGit(t, source+"main", "sh", "-c", "echo >edited.tf; rm -r $TF_DATA_DIR")...)
+	keptSecret(t, f, f.Debug(t, 0, fromGit(t, source+"main", "cat", "edited.tf")...), start)
+
 	refuses(t, f, "apply", fromGit(t, source+"typo"), "no such branch")
 	refuses(t, f, "apply", fromGit(t, server+"/infra//envs"), "has no .tf")
 	keptSecret(t, f, f.Must(t, 2, "apply", fromGit(t, strings.Replace(source, "//", "//me:pass-in-url@", 1)+"main")...), "pass-in-url")

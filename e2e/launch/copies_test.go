@@ -93,6 +93,7 @@ resource "terraform_data" "disk" {
 func (c *cluster) wantDebugWithoutGuard() {
 	said := c.captf(c.person, 0, "debug tc/prod")
 	dir, _, _ := strings.Cut(said, " has the root")
+	dir = dir[strings.LastIndex(dir, "\n")+1:] // the Job's error comes first
 	if !strings.HasPrefix(filepath.Base(dir), "captf-debug-") {
 		c.Fatalf("captf debug names no folder:\n%s", said)
 	}

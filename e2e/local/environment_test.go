@@ -48,7 +48,7 @@ func TestSeveralStates(t *testing.T) {
 	t.Parallel()
 	f := harness.New(t, tools.Runtimes(t)[0], harness.NewLocal)
 	f.Write(t, "main.tf", perEnvironment)
-	f.Must(t, 0, "apply", "--var", "name=plain")
+	wantSaid(t, f.Must(t, 0, "apply", "--var", "name=plain").Stderr, "starts with an empty state")
 	wantSaid(t, f.Must(t, 0, "apply", "--state", "prod", "--var", "name=prod").Stderr, "starts from an empty state")
 	f.Must(t, 0, "apply", "--state", "dev", "--var", "name=dev")
 	wantExisting(t, f, "dev", "plain", "prod")

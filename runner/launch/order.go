@@ -314,7 +314,7 @@ func (o Order) env() []corev1.EnvVar {
 		pins = append(pins, escape(source+"="+o.Template.Providers[source]))
 	}
 	if len(pins) > 0 {
-		list, _ := json.Marshal(pins) // cannot fail for strings; captf debug could not repeat a list of lines
+		list, _ := json.Marshal(pins) // cannot fail for strings
 		env = append(env, corev1.EnvVar{Name: runflag.ProviderVersion.Env(), Value: string(list)})
 	}
 	return append(env, o.Template.Env...)

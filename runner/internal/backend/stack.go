@@ -24,7 +24,7 @@ type Stack struct {
 // NewStack returns the stack that captf starts under a plain name. namespace is that of this pod, and empty outside a pod.
 func NewStack(name, namespace string) (*Stack, error) {
 	if namespace == "" {
-		return nil, failure.Usagef("--stack works in a pod with the token of a ServiceAccount: elsewhere, use captf launch, or name the state with --backend-config")
+		return nil, failure.Usagef("--stack works in a pod with the token of a ServiceAccount: elsewhere, use captf debug to look into a Job, captf launch to start one, or --backend-config to name the state")
 	}
 	object := naming.Object{Kind: naming.Cluster, Namespace: namespace, Name: name, Cluster: name}
 	config, err := naming.BackendConfig(object)

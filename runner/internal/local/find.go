@@ -63,8 +63,8 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 }
 
 // WarnIfNew says so if a run starts from nothing although the module has states of other names: the name
-// may be misspelt or forgotten.
-func (h Home) WarnIfNew(start, module string, log *slog.Logger) {
+// may be misspelt or forgotten. An apply always says so, because a Job may have the module's state.
+func (h Home) WarnIfNew(start, module string, applies bool, log *slog.Logger) {
 	if written, _ := workdir.Exists(h.StatePath()); written {
 		return
 	}
@@ -78,6 +78,8 @@ func (h Home) WarnIfNew(start, module string, log *slog.Logger) {
 	}
 	if len(others) > 0 {
 		log.Warn("this run starts from an empty state, and --state chooses one of the module's others", "state", cmp.Or(h.Env, home.Default), "others", others)
+	} else if applies {
+		log.Info("this apply starts with an empty state, and creates everything: for the state of a Job, use captf debug")
 	}
 }
 

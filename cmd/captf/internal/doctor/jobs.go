@@ -38,7 +38,16 @@ func (s Observed) ofJobs() []Finding {
 			all = append(all, s.ended(r))
 		}
 	}
-	return slices.Concat(all, later, s.ofOpenWork(), s.ofUpdates())
+	return slices.Concat(all, later, s.ofOpenWork(), s.ofUpdates(), s.ofModuleError())
+}
+
+// ofModuleError names captf debug. It is no step of the way on, so it is not the finding's Next.
+func (s Observed) ofModuleError() []Finding {
+	last := s.Summary.Last
+	if last == nil || (last.Reason != string(result.ReasonConfig) && last.Reason != string(result.ReasonProvider)) {
+		return nil
+	}
+	return []Finding{{Level: Note, Text: "`" + s.command("debug") + "` repeats its plan on your machine, on a copy of the state"}}
 }
 
 // running is the finding for an unfinished Job.

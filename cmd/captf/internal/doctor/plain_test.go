@@ -29,3 +29,13 @@ func TestPodThatHasOutlivedItsRunnerIsNamed(t *testing.T) {
 		t.Errorf("the findings are %+v", got)
 	}
 }
+
+func TestDebugIsNamedOnlyAfterAModulesError(t *testing.T) {
+	for reason, want := range map[string]bool{"config": true, "provider": true, "locked": false} {
+		last := history.Run{UID: "plain", Op: naming.Plan, Outcome: "Failed", Reason: reason, Plain: &history.Plain{Pod: "pod"}}
+		got := Observed{Name: "demo", Captf: "captf", Summary: history.Summarize([]history.Run{last}, nil)}.ofJobs()
+		if strings.Contains(got[len(got)-1].Text, "captf debug demo") != want {
+			t.Errorf("%s: the findings are %+v", reason, got)
+		}
+	}
+}

@@ -7,11 +7,13 @@ import (
 	"strings"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // gatherAccess gives the backend and the providers the Job's ServiceAccount. The user's own login would give the
@@ -20,32 +22,68 @@ func (r *Replay) gatherAccess(ctx context.Context, cluster *rest.Config) error {
 	if err := rest.LoadTLSFiles(cluster); err != nil {
 		return err
 	}
-	forAnHour := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(3600))}}
-	token, err := r.api.ServiceAccounts(r.job.Namespace).CreateToken(ctx, cmp.Or(r.pod().ServiceAccountName, "default"), forAnHour, metav1.CreateOptions{})
+	token, err := r.token(ctx, "")
 	if err != nil {
 		return err
 	}
-	if err := r.addAccount(cluster, token.Status.Token); err != nil {
+	if err := r.addAccount(cluster, token); err != nil {
 		return err
 	}
 	config := clientcmdapi.NewConfig()
 	config.Clusters["job"] = &clientcmdapi.Cluster{
 		Server: cluster.Host, TLSServerName: cluster.ServerName, CertificateAuthorityData: cluster.CAData, InsecureSkipTLSVerify: cluster.Insecure,
 	}
-	config.AuthInfos["job"] = &clientcmdapi.AuthInfo{Token: token.Status.Token}
+	config.AuthInfos["job"] = &clientcmdapi.AuthInfo{Token: token}
 	config.Contexts["job"] = &clientcmdapi.Context{Cluster: "job", AuthInfo: "job", Namespace: r.job.Namespace}
 	config.CurrentContext = "job"
 	r.files[accessDir+"/kubeconfig"], err = clientcmd.Write(*config)
-	return err
+	r.mounts[accessPath] = mount{accessDir, true}
+	if err != nil || r.service != nil {
+		return err
+	}
+	return r.useKubeconfig()
 }
 
-// addAccount adds the files and variables by which a provider without settings finds the cluster of its pod.
+// token returns one of the pod's ServiceAccount that lasts for an hour. An empty audience is the API server.
+func (r *Replay) token(ctx context.Context, audience string) (string, error) {
+	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(3600))}}
+	if audience != "" {
+		request.Spec.Audiences = []string{audience}
+	}
+	issued, err := r.api.ServiceAccounts(r.job.Namespace).CreateToken(ctx, cmp.Or(r.pod.Spec.ServiceAccountName, "default"), request, metav1.CreateOptions{})
+	if err != nil {
+		return "", err
+	}
+	return issued.Status.Token, nil
+}
+
+// useKubeconfig points the backend to the kubeconfig, if the container cannot find the cluster as a pod does.
+func (r *Replay) useKubeconfig() error {
+	if r.value(runflag.Stack) != "" {
+		settings, err := naming.BackendConfig(r.stack())
+		if err != nil {
+			return err
+		}
+		r.unset(runflag.Stack)
+		for _, setting := range settings {
+			r.flags = append(r.flags, runflag.BackendConfig.Arg(setting))
+		}
+	}
+	if i := slices.Index(r.flags, runflag.BackendConfig.Arg("in_cluster_config=true")); i >= 0 {
+		r.flags[i] = runflag.BackendConfig.Arg("config_path=" + accessPath + "/kubeconfig")
+	}
+	return nil
+}
+
+// addAccount adds the files and variables by which the runner and the providers find the cluster of their pod.
 func (r *Replay) addAccount(cluster *rest.Config, token string) error {
-	automount := r.pod().AutomountServiceAccountToken
-	hasOwnMount := slices.ContainsFunc(r.runner().VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == accountPath && r.volumes[m.Name] })
+	automount := r.pod.Spec.AutomountServiceAccountToken
+	_, hasOwnMount := r.mounts[accountPath]
 	if hasOwnMount || (automount != nil && !*automount) {
 		return nil
 	}
+	r.mounts[accountPath] = mount{accountDir, true}
+	r.files[accountDir+"/namespace"] = []byte(r.job.Namespace)
 	server, _, err := rest.DefaultServerUrlFor(cluster)
 	if err != nil {
 		return err
@@ -58,7 +96,6 @@ func (r *Replay) addAccount(cluster *rest.Config, token string) error {
 	}
 	r.service = map[string]string{"KUBERNETES_SERVICE_HOST": server.Hostname(), "KUBERNETES_SERVICE_PORT": cmp.Or(server.Port(), "443")}
 	r.files[accountDir+"/token"] = []byte(token)
-	r.files[accountDir+"/namespace"] = []byte(r.job.Namespace)
 	if len(cluster.CAData) > 0 { // otherwise the image's own authorities count
 		r.files[accountDir+"/ca.crt"] = cluster.CAData
 	}

@@ -23,8 +23,8 @@ func TestAccountOfProviders(t *testing.T) {
 		"another server name": {cluster: rest.Config{Host: "https://example.test", TLSClientConfig: rest.TLSClientConfig{ServerName: "api"}}, warns: true},
 		"a pod without one":   {cluster: rest.Config{Host: "https://example.test"}, automount: new(false)},
 	} {
-		r := Replay{job: &batchv1.Job{}, files: map[string][]byte{}}
-		r.job.Spec.Template.Spec = corev1.PodSpec{Containers: []corev1.Container{{}}, AutomountServiceAccountToken: tt.automount}
+		r := Replay{job: &batchv1.Job{}, files: map[string][]byte{}, mounts: map[string]mount{}}
+		r.pod.Spec = corev1.PodSpec{AutomountServiceAccountToken: tt.automount}
 		if err := r.addAccount(&tt.cluster, "t0ken"); err != nil {
 			t.Fatal(err)
 		}
@@ -32,9 +32,19 @@ func TestAccountOfProviders(t *testing.T) {
 		if address != tt.address || (len(r.Missing) > 0) != tt.warns {
 			t.Errorf("%s: the address is %q, and it lacks %q", name, address, r.Missing)
 		}
-		line := r.Command("/folder")
-		if strings.Contains(line, accountPath) != (tt.address != "") || strings.Contains(line, "t0ken") {
+		line := r.script("/folder")
+		if strings.Contains(line, accountPath) != (tt.automount == nil) || strings.Contains(line, "t0ken") {
 			t.Errorf("%s: %s", name, line)
 		}
+	}
+}
+
+func TestStackBehindAProxyUsesTheKubeconfig(t *testing.T) {
+	r := Replay{job: &batchv1.Job{}, flags: []string{"--stack=demo"}}
+	r.job.Namespace = "infra"
+	err := r.useKubeconfig()
+	got := strings.Join(r.flags, " ")
+	if err != nil || strings.Contains(got, "--stack") || !strings.Contains(got, "namespace=infra --backend-config=config_path=/captf/access/kubeconfig") {
+		t.Errorf("%s: %v", got, err)
 	}
 }

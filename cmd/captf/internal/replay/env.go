@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -19,14 +20,13 @@ import (
 
 // gatherEnv resolves the runner's environment as a kubelet does.
 func (r *Replay) gatherEnv(ctx context.Context) (err error) {
-	env := map[string]string{}
-	maps.Copy(env, r.service)
+	env, fields := r.env, r.fields()
 	load := func(prefix string, s source) {
 		if err == nil {
 			err = r.read(ctx, s, func(name string, value []byte) { env[prefix+name] = string(value) })
 		}
 	}
-	for _, from := range r.runner().EnvFrom {
+	for _, from := range r.runner.EnvFrom {
 		if ref := from.SecretRef; ref != nil {
 			load(from.Prefix, source{true, ref.Name, ref.Optional, nil})
 		}
@@ -34,9 +34,9 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 			load(from.Prefix, source{false, ref.Name, ref.Optional, nil})
 		}
 	}
-	for _, v := range r.runner().Env {
+	for _, v := range r.runner.Env {
 		switch from := v.ValueFrom; {
-		case v.Name == original.EnvPodNamespace: // it is part of the pod's identity
+		case v.Name == original.EnvPodNamespace, v.Name == original.EnvPodName, v.Name == original.EnvPodUID: // they are the pod's identity
 		case from == nil:
 			env[v.Name], r.public[v.Name] = expand(v.Value, env), expand(v.Value, r.public)
 		case from.SecretKeyRef != nil:
@@ -45,31 +45,47 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 		case from.ConfigMapKeyRef != nil:
 			ref := from.ConfigMapKeyRef
 			load("", source{false, ref.Name, ref.Optional, []corev1.KeyToPath{{Key: ref.Key, Path: v.Name}}})
-		case from.FieldRef != nil && from.FieldRef.FieldPath == "metadata.namespace": // the other fields describe a pod
-			env[v.Name], r.public[v.Name] = r.job.Namespace, r.job.Namespace
+		case from.FieldRef != nil:
+			env[v.Name], r.public[v.Name] = fields[from.FieldRef.FieldPath], fields[from.FieldRef.FieldPath]
+		default:
+			r.Missing = append(r.Missing, "the variable "+v.Name)
 		}
 	}
-	for _, arg := range r.flags {
-		if expand(arg, env) != expand(arg, r.public) {
-			r.Missing = append(r.Missing, "the value in "+arg+", which may be secret")
-		}
-	}
-	r.addEnvFile(env)
 	return err
 }
 
-// addEnvFile adds the file for --env-file, which has no way to write a line break.
-func (r *Replay) addEnvFile(env map[string]string) {
-	var file []byte
-	for _, name := range slices.Sorted(maps.Keys(env)) {
+// fields returns what the downward API says about the pod, without its addresses.
+func (r *Replay) fields() map[string]string {
+	fields := map[string]string{
+		"metadata.namespace": r.job.Namespace, "metadata.name": r.pod.Name, "metadata.uid": string(r.pod.UID),
+		"spec.serviceAccountName": r.pod.Spec.ServiceAccountName, "spec.nodeName": r.pod.Spec.NodeName,
+	}
+	for key, value := range r.pod.Labels {
+		fields["metadata.labels['"+key+"']"] = value
+	}
+	for key, value := range r.pod.Annotations {
+		fields["metadata.annotations['"+key+"']"] = value
+	}
+	return fields
+}
+
+const privateFile = "/private.json"
+
+// addEnvFile adds the file for --env-file, and returns the variables that its lines cannot hold. Docker could take
+// those from its own environment, but there a Job's variables would act on this machine.
+func (r *Replay) addEnvFile() (rest map[string]string) {
+	rest = map[string]string{}
+	file := fmt.Appendf(nil, "%s=%s\n", runflag.EnvPrivate, accessPath+privateFile)
+	maps.Copy(r.env, r.service)
+	for _, name := range slices.Sorted(maps.Keys(r.env)) {
 		if flag, ok := runflag.NameOfEnv(name); ok && !gitsource.IsLogin(name) && !r.repeats(flag, name) {
 			continue
 		}
-		value := env[name]
-		if strings.Contains(value, "\n") {
-			var compact bytes.Buffer
-			if json.Compact(&compact, []byte(value)) != nil {
-				r.Missing = append(r.Missing, "the variable "+name+", which has a line break")
+		value := r.env[name]
+		if !fitsLine(name, value) {
+			rest[name] = value
+			var compact bytes.Buffer // for a runner without the command debug
+			if json.Compact(&compact, []byte(value)) != nil || !fitsLine(name, compact.String()) {
 				continue
 			}
 			value = compact.String()
@@ -77,6 +93,11 @@ func (r *Replay) addEnvFile(env map[string]string) {
 		file = fmt.Appendf(file, "%s=%s\n", name, value)
 	}
 	r.files[envFile] = file
+	return rest
+}
+
+func fitsLine(name, value string) bool {
+	return !strings.ContainsAny(name, "# ") && !strings.ContainsAny(value, "\r\n") && len(name+"="+value) < bufio.MaxScanTokenSize
 }
 
 var reference = regexp.MustCompile(`\$\$|\$\([^)]*\)`)

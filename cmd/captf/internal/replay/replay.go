@@ -1,92 +1,142 @@
-// Package replay turns the Job of a run into files and a docker command that repeats it as a plan.
+// Package replay turns a Job into a folder with its inputs, and a script that starts captf-runner debug on them in docker.
 package replay
 
 import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path"
-	"slices"
+	"path/filepath"
+	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	typedv1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/internal/options/runflag"
 )
 
 // ErrNoRoot means that the Secret with the Job's root is gone.
 var ErrNoRoot = errors.New("its root is no longer kept, because it may hold credentials or was deleted with the state: launch a plan with the same inputs and --keep-root, and debug that")
 
-// Names in the folder, beside one for each volume. A volume's name has no dot.
+// Names in the folder, and where the container has them.
 const (
+	Script     = "run"
 	envFile    = "job.env"
-	accessDir  = "access.d" // mounted at accessPath
+	workDir    = "work"
+	volumesDir = "volumes"
+
+	accessDir  = "access"
 	accessPath = "/captf/access"
 
-	accountDir  = "account.d" // mounted at accountPath
+	accountDir  = "account"
 	accountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+	runnerDir  = "runner" // for a runner from another image
+	runnerPath = "/captf/debug"
 )
+
+// Options has what a person adds to a Job.
+type Options struct {
+	RunnerImage string
+	Folders     map[string]string // absolute paths on this machine, by their paths in the container
+	Flags       []string          // of the runner
+}
+
+// AddFolder takes FOLDER:PATH.
+func (o Options) AddFolder(text string) error {
+	folder, at, _ := strings.Cut(text, ":")
+	if !path.IsAbs(at) || strings.Contains(at, ":") {
+		return errors.New("want FOLDER:PATH, with an absolute PATH in the container")
+	}
+	_, missing := os.Stat(folder) // docker would create it
+	folder, err := filepath.Abs(folder)
+	o.Folders[path.Clean(at)] = folder
+	return cmp.Or(missing, err)
+}
 
 // Replay is what the pod of a Job was given.
 type Replay struct {
 	// Missing names what the pod had and the replay has not.
 	Missing []string
-	// Omitted names the flags that are left out on purpose, because they belong to the Job's own run.
-	Omitted []string
+	// Failure is the error of the Job's run, if it is known to have one.
+	Failure string
 
+	options Options
 	api     typedv1.CoreV1Interface
 	job     *batchv1.Job
-	flags   []string          // the arguments that are repeated
-	files   map[string][]byte // by their path in the folder
-	volumes map[string]bool   // those that have a folder
+	pod     corev1.Pod // the Job's last one, or one made from its template
+	runner  call
+	copier  *call // nil if the runner is in the Job's own image
+
+	env     map[string]string
 	public  map[string]string // the variables whose values anyone can read in the Job
 	service map[string]string // the variables by which a pod finds the API server, or nil if the replay has none
+	flags   []string          // all of the runner's, each as one word
+	// hasSecretFlag is true if an input among flags has the value of a variable that is not public.
+	hasSecretFlag bool
+	inputs        []string // the flags in the script
+
+	files    map[string][]byte // by their path in the folder
+	folders  []string          // they exist even without files
+	programs map[string]bool   // the files that may be run
+	mounts   map[string]mount  // by their path in the container
 }
 
 // Gather reads what a Job refers to. cluster says how this machine reaches the API server.
-func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Config, job *batchv1.Job) (*Replay, error) {
-	r := &Replay{api: api, job: job, volumes: map[string]bool{}, public: map[string]string{},
-		files: map[string][]byte{accessDir + "/plan-key": []byte(rand.Text() + rand.Text())}}
-	r.flags = r.inputs(slices.Concat(r.runner().Command, r.runner().Args))
-	for _, mount := range r.runner().VolumeMounts {
-		err := r.gatherVolume(ctx, mount.Name)
-		if absent.Is(err) && mount.MountPath == naming.ConfigPath {
-			return nil, ErrNoRoot
-		}
-		if err != nil {
-			return nil, fmt.Errorf("volume %s: %w", mount.Name, err)
-		}
+func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Config, job *batchv1.Job, options Options) (*Replay, error) {
+	r := &Replay{
+		options: options, api: api, job: job, env: map[string]string{}, public: map[string]string{},
+		files:   map[string][]byte{accessDir + "/plan-key": []byte(rand.Text() + rand.Text())},
+		folders: []string{workDir, runnerDir}, programs: map[string]bool{Script: true}, mounts: map[string]mount{},
 	}
-	if err := r.gatherAccess(ctx, rest.CopyConfig(cluster)); err != nil {
-		return nil, fmt.Errorf("access to the state: %w", err)
+	if err := r.findPod(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.findRunner(); err != nil {
+		return nil, err
 	}
 	if err := r.gatherEnv(ctx); err != nil {
 		return nil, fmt.Errorf("environment: %w", err)
 	}
+	r.readFlags()
+	if err := cmp.Or(r.gatherOutcome(ctx), r.gatherVolumes(ctx)); err != nil {
+		return nil, err
+	}
+	if err := r.gatherAccess(ctx, rest.CopyConfig(cluster)); err != nil {
+		return nil, fmt.Errorf("access to the state: %w", err)
+	}
+	r.inputs = r.selectInputs()
+	private := runflag.Private{Env: r.addEnvFile()}
+	if r.hasSecretFlag { // they stay together, because their order counts
+		private.Flags, r.inputs = r.inputs, nil
+	}
+	r.files[accessDir+privateFile], _ = json.Marshal(private) // cannot fail for strings
 	return r, nil
 }
 
-func (r *Replay) pod() *corev1.PodSpec      { return &r.job.Spec.Template.Spec }
-func (r *Replay) runner() *corev1.Container { return &r.pod().Containers[0] }
-
-// Write writes the files into dir, for this user alone.
+// Write writes the files into dir, which is an absolute path, for this user alone.
 func (r *Replay) Write(dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	for name := range r.volumes {
-		err = cmp.Or(err, root.Mkdir(name, 0o700))
+	for _, name := range r.folders {
+		err = cmp.Or(err, root.MkdirAll(name, 0o700))
 	}
+	r.files[Script] = []byte(r.script(dir))
 	for name, content := range r.files {
-		err = cmp.Or(err, root.MkdirAll(path.Dir(name), 0o700), root.WriteFile(name, content, 0o600))
+		mode := os.FileMode(0o600)
+		if r.programs[name] {
+			mode = 0o700
+		}
+		err = cmp.Or(err, root.MkdirAll(path.Dir(name), 0o700), root.WriteFile(name, content, mode))
 	}
 	return err
 }

@@ -1,7 +1,9 @@
 package replay
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -9,7 +11,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -38,6 +44,7 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 			all = append(all, source{true, p.Secret.Name, p.Secret.Optional, p.Secret.Items})
 		case p.ConfigMap != nil:
 			all = append(all, source{false, p.ConfigMap.Name, p.ConfigMap.Optional, p.ConfigMap.Items})
+		case p.ServiceAccountToken != nil: // it is requested anew
 		default:
 			return nil, false
 		}
@@ -49,17 +56,84 @@ func isBackup(item corev1.KeyToPath) bool {
 	return item.Key == state.DataKey && path.Dir(item.Path) == "restore"
 }
 
-func (r *Replay) gatherVolume(ctx context.Context, name string) error {
-	volumes := r.pod().Volumes // the API server has checked that it is among them
-	sources, ok := sourcesOf(volumes[slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == name })])
-	if !ok {
-		r.Missing = append(r.Missing, "the volume "+name)
-		return nil
+// gatherVolumes gives the container its mounts, and a working directory that outlives it.
+func (r *Replay) gatherVolumes(ctx context.Context) error {
+	volumes := r.pod.Spec.Volumes
+	for _, m := range r.runner.VolumeMounts {
+		at := path.Clean(m.MountPath)
+		v := volumes[slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == m.Name })] // the API server has checked that
+		if at == accountPath && v.Projected != nil {
+			r.pod.Spec.AutomountServiceAccountToken = nil // the account of addAccount takes its place
+			continue
+		}
+		if r.options.Folders[at] != "" {
+			continue
+		}
+		sources, canCopy := sourcesOf(v)
+		if !canCopy || r.isFilledByOthers(v) {
+			if err := r.goWithout(v.Name, at); err != nil {
+				return err
+			}
+		}
+		if !canCopy {
+			continue
+		}
+		err := r.gatherVolume(ctx, v, sources)
+		if absent.Is(err) && at == naming.ConfigPath {
+			return ErrNoRoot
+		}
+		if err != nil {
+			return fmt.Errorf("volume %s: %w", v.Name, err)
+		}
+		r.mounts[at] = mount{path.Join(volumesDir, v.Name, m.SubPath), m.ReadOnly || v.EmptyDir == nil}
 	}
-	r.volumes[name] = true
+	r.mounts[r.pathOf(runflag.Workdir, naming.WorkPath)] = mount{from: workDir}
+	for at, folder := range r.options.Folders {
+		r.mounts[at] = mount{from: folder}
+	}
+	return nil
+}
+
+// isFilledByOthers reports whether an init container that the script does not run may have written to a volume.
+func (r *Replay) isFilledByOthers(v corev1.Volume) bool {
+	return v.EmptyDir != nil && slices.ContainsFunc(r.pod.Spec.InitContainers, func(c corev1.Container) bool {
+		isOurs := c.Name == r.runner.Name || (r.copier != nil && c.Name == r.copier.Name)
+		return !isOurs && slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name })
+	})
+}
+
+// goWithout notes that the content of the volume at this path cannot be copied. It returns an error if the root is in it.
+func (r *Replay) goWithout(name, at string) error {
+	wayOn := "put its files into a folder, and give " + shell.Join("-v", "FOLDER:"+at)
+	switch root := r.rootPath(); {
+	case within(root, at) && r.given(root) == "":
+		return cmdline.Usagef("its root is in the volume %s, which cannot be copied: %s", name, wayOn)
+	case at != r.pathOf(runflag.ProviderCache, "") && at != r.pathOf(runflag.RescueDir, ""): // a plan needs neither
+		r.Missing = append(r.Missing, "the volume "+name+": if the plan needs it, "+wayOn)
+	}
+	return nil
+}
+
+func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume, sources []source) error {
+	folder := path.Join(volumesDir, v.Name)
+	r.folders = append(r.folders, folder)
+	hasPrograms := v.ConfigMap != nil && v.ConfigMap.DefaultMode != nil && *v.ConfigMap.DefaultMode&0o111 != 0
+	add := func(file string, data []byte) {
+		r.files[path.Join(folder, file)] = data
+		r.programs[path.Join(folder, file)] = hasPrograms
+	}
 	for _, s := range sources {
-		if err := r.read(ctx, s, func(file string, data []byte) { r.files[path.Join(name, file)] = data }); err != nil {
+		if err := r.read(ctx, s, add); err != nil {
 			return err
+		}
+	}
+	for _, p := range cmp.Or(v.Projected, &corev1.ProjectedVolumeSource{}).Sources {
+		if wanted := p.ServiceAccountToken; wanted != nil {
+			token, err := r.token(ctx, wanted.Audience)
+			if err != nil {
+				return err
+			}
+			add(wanted.Path, []byte(token))
 		}
 	}
 	return nil

@@ -22,6 +22,8 @@ func (r *Root) called() string {
 	return r.tree[naming.ModuleCall]
 }
 
+const outputsOverride = "captf_outputs_override.tf.json"
+
 // MarkOutputs declares those outputs of a rendered root sensitive that only pass on a sensitive one of
 // its module. A runtime would refuse the root otherwise.
 func (r *Root) MarkOutputs() error {
@@ -46,7 +48,7 @@ func (r *Root) MarkOutputs() error {
 		return nil
 	}
 	override, _ := json.Marshal(map[string]map[string]map[string]bool{"output": marks}) // cannot fail for these types
-	path := filepath.Join(r.dir.Root, "captf_outputs_override.tf.json")
+	path := filepath.Join(r.dir.Root, outputsOverride)
 	r.Private = append(r.Private, path) // so that it is removed
 	if err := os.WriteFile(path, override, 0o600); err != nil {
 		return failure.Workdir(err)

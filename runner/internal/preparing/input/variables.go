@@ -119,6 +119,12 @@ func overridingNames(own, given []root.VarFile) []string {
 // IsOverriding reports whether a file in the root may be one of those for --var and --var-file.
 func IsOverriding(name string) bool { return name >= "~" && root.IsAutoLoaded(name) }
 
+// IsWritten reports whether this package has written a file in the root.
+func IsWritten(name string) bool {
+	isNumbered, _ := filepath.Match("*[0-9][0-9][0-9][0-9]-*", name)
+	return name == outputsOverride || (IsOverriding(name) && isNumbered)
+}
+
 // GivesValues reports whether the file of this name in the root has values of variables, or the CLI
 // configuration. A rendered root has copies of the files that the flags name.
 func (r *Root) GivesValues(name string) bool {

@@ -113,9 +113,7 @@ func (s *Source) fetch(ctx context.Context) (Fetched, error) {
 	if err != nil {
 		return Fetched{}, err
 	}
-	login := checkout.ReadLogin(s.Environ)
-	s.Steps.Console.Secrets.Add(login.Secrets()...)
-	env, err := login.Write(s.Dir.GitLogin(), from)
+	env, err := s.LogIn()
 	if err != nil {
 		return Fetched{}, err
 	}
@@ -130,6 +128,17 @@ func (s *Source) fetch(ctx context.Context) (Fetched, error) {
 	s.Steps.Report.Commit(commit, digest)
 	s.Steps.Console.Info("fetched the root", "remote", from.Remote, "commit", commit)
 	return Fetched{Commit: commit, Login: env}, s.enter(from.Dir)
+}
+
+// LogIn returns [Fetched.Login].
+func (s *Source) LogIn() ([]string, error) {
+	from, err := gitsource.Parse(s.Root)
+	if err != nil {
+		return nil, nil // the root is not from git
+	}
+	login := checkout.ReadLogin(s.Environ)
+	s.Steps.Console.Secrets.Add(login.Secrets()...)
+	return login.Write(s.Dir.GitLogin(), from)
 }
 
 // enter makes a directory of the filled tree the root.

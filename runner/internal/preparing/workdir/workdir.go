@@ -105,6 +105,19 @@ func (d *Dir) Reset(log *slog.Logger) error {
 	return nil
 }
 
+// SetAside moves the tree and the copies of its modules out of the way of [Dir.Reset], and returns their new folder.
+func (d *Dir) SetAside() (string, error) {
+	aside, err := os.MkdirTemp(d.Path, "earlier-")
+	if err != nil {
+		return "", err
+	}
+	called, err := List(d.Path, calledPrefix, "")
+	for _, dir := range append(called, d.Tree()) {
+		err = cmp.Or(err, os.Rename(dir, filepath.Join(aside, filepath.Base(dir))))
+	}
+	return aside, err
+}
+
 // Close releases the directory, and removes it if it is temporary.
 func (d *Dir) Close() {
 	if d.Temporary && d.InUse != nil {

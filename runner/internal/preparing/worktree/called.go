@@ -3,6 +3,7 @@ package worktree
 import (
 	"cmp"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -25,11 +26,15 @@ func Called(work *workdir.Dir) error {
 		if err != nil || call == "" || unix.Access(link, unix.W_OK) == nil || !strings.HasPrefix(link, work.Data()) {
 			continue
 		}
-		copied, err := Copy(module, work.Called(call))
-		if err != nil {
-			return err
+		twin := filepath.Join(work.Called(call), module)
+		if isKept, _ := workdir.Exists(twin); !isKept { // a debugging run keeps it, with its edits
+			copied, err := Copy(module, work.Called(call))
+			if err != nil {
+				return err
+			}
+			twin = copied.Dir()
 		}
-		if err := cmp.Or(os.Remove(link), os.Symlink(copied.Dir(), link)); err != nil {
+		if err := cmp.Or(os.Remove(link), os.Symlink(twin, link)); err != nil {
 			return failure.Workdir(err)
 		}
 	}

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/runner"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const debugUsage = `usage: captf-runner debug [flags of run] [COMMAND...]
+
+Prepare the root as run does, but on a local copy of the state. Then print its plan, or run COMMAND in it,
+such as sh or tofu console. With --op destroy, the plan is that of a destroy. Edits in --workdir are kept.
+
+It takes no lock and writes no state, and the runtime refuses to apply. So the flags for locks, approvals,
+recovery, results and events have no effect. TF_LOG, --debug-log and --plan-json work.
+
+captf debug writes the script that starts this for a Job.
+`
+
+func debugRoot(args, environ []string, stdout, stderr io.Writer) (code int) {
+	defer reportPanic(&code, stderr)
+	dropOwnEnvironment(environ)
+	args, environ, unread := withPrivate(args, environ)
+	var o runner.Options
+	flags := newFlags(&o)
+	wrongEnv := parseEnv(flags, environ)
+	empty := noteEmptyValues(flags, environ)
+	switch err := cmp.Or(flags.Parse(args), unread, wrongEnv, empty.check(naming.Plan, false)); {
+	case errors.Is(err, flag.ErrHelp):
+		fmt.Fprint(stdout, debugUsage)
+		return result.ExitDone
+	case err != nil:
+		fmt.Fprintf(stderr, "captf-runner debug: %v (captf-runner run -h lists the flags)\n", err)
+		return result.ExitUsage
+	}
+	o.Scope.Command = flags.Args()
+	if flags.NArg() > 0 { // standard output is the command's alone
+		stdout = stderr
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	code, err := runner.Debug(ctx, o, runner.Host{Environ: environ, Out: stdout, Terminal: isTerminal(stdout), Log: newLog(stderr, true)})
+	if err != nil {
+		fmt.Fprintf(stderr, "captf-runner: %v\n", err)
+	}
+	return code
+}
+
+// withPrivate adds what the file of [runflag.EnvPrivate] has.
+func withPrivate(args, environ []string) (_, _ []string, _ error) {
+	file, _ := lookup(environ, runflag.EnvPrivate)
+	if file == "" {
+		return args, environ, nil
+	}
+	var private runflag.Private
+	text, err := os.ReadFile(file)
+	if err := cmp.Or(err, json.Unmarshal(text, &private)); err != nil {
+		return args, environ, fmt.Errorf("%s: %w", runflag.EnvPrivate, err)
+	}
+	for name, value := range private.Env {
+		others := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.HasPrefix(pair, name+"=") })
+		environ = append(others, name+"="+value)
+	}
+	return slices.Concat(private.Flags, args), environ, nil
+}

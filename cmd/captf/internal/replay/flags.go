@@ -1,0 +1,103 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// joinValues returns each flag with its value as one word, so that no word of a Job can pass for a command.
+func joinValues(args []string) (flags []string) {
+	for _, arg := range args {
+		last := len(flags) - 1
+		switch {
+		case arg == "--": // the command of an exec follows
+			return flags
+		case strings.HasPrefix(arg, "-"):
+			flags = append(flags, "--"+strings.TrimLeft(arg, "-"))
+		case last >= 0 && !strings.Contains(flags[last], "="):
+			flags[last] += "=" + arg
+		}
+	}
+	return flags
+}
+
+func nameOf(flag string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+	return name
+}
+
+func lastValue(flags []string, f runflag.Flag) string {
+	for _, flag := range slices.Backward(flags) {
+		if flag == f.String() {
+			return "true"
+		}
+		if value, found := strings.CutPrefix(flag, f.Arg("")); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// readFlags expands the runner's arguments as a kubelet does.
+func (r *Replay) readFlags() {
+	var args, public []string
+	for _, arg := range r.runner.args {
+		args, public = append(args, expand(arg, r.env)), append(public, expand(arg, r.public))
+	}
+	args, public = joinValues(args), joinValues(public)
+	r.hasSecretFlag = slices.ContainsFunc(args, func(flag string) bool {
+		return runflag.All[nameOf(flag)].Role != runflag.Duty && !slices.Contains(public, flag)
+	})
+	r.flags = append(args, joinValues(r.options.Flags)...)
+}
+
+// value returns what an argument, or else the environment, gives a flag.
+func (r *Replay) value(f runflag.Flag) string { return cmp.Or(lastValue(r.flags, f), r.env[f.Env()]) }
+
+// Op returns the Job's operation.
+func (r *Replay) Op() naming.Op { return naming.Op(r.value(runflag.Op)) }
+
+func (r *Replay) destroys() bool {
+	plansTo, _ := strconv.ParseBool(r.value(runflag.Destroy))
+	return plansTo || r.Op() == naming.Destroy
+}
+
+func (r *Replay) stack() naming.Object {
+	name := r.value(runflag.Stack)
+	return naming.Object{Kind: naming.Cluster, Namespace: r.job.Namespace, Name: name, Cluster: name}
+}
+
+func (r *Replay) unset(f runflag.Flag) {
+	r.flags = slices.DeleteFunc(r.flags, func(flag string) bool { return nameOf(flag) == f.Name })
+	delete(r.env, f.Env())
+}
+
+// pinRoot sets the variable, because the root may have come from a Secret.
+func (r *Replay) pinRoot(root string) {
+	r.unset(runflag.Source)
+	r.env[runflag.Source.Env()] = root
+}
+
+// repeats reports whether the replay gets a flag of the Job. spelling is the flag or its variable as the Job has it.
+func (r *Replay) repeats(name, spelling string) bool {
+	flag, known := runflag.All[name]
+	if !known { // it may change something, so it is not passed on
+		r.Missing = append(r.Missing, spelling+", which this version of captf does not know")
+	}
+	return known && flag.Role != runflag.Duty
+}
+
+// selectInputs returns the flags that decide what a plan says.
+func (r *Replay) selectInputs() (inputs []string) {
+	for _, flag := range r.flags {
+		if r.repeats(nameOf(flag), "--"+nameOf(flag)) {
+			inputs = append(inputs, flag)
+		}
+	}
+	return inputs
+}

@@ -1,0 +1,53 @@
+package replay
+
+import (
+	"cmp"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// pathOf returns the path in the container that a flag names, or else the default.
+func (r *Replay) pathOf(f runflag.Flag, byDefault string) string {
+	value := cmp.Or(r.value(f), byDefault)
+	if value == "" || gitsource.Is(value) {
+		return ""
+	}
+	if path.IsAbs(value) {
+		return path.Clean(value)
+	}
+	return path.Join(cmp.Or(r.runner.WorkingDir, naming.WorkPath), value)
+}
+
+// rootPath is empty for a root from git.
+func (r *Replay) rootPath() string {
+	return r.pathOf(runflag.Source, r.pathOf(runflag.Config, naming.ConfigPath))
+}
+
+func within(file, folder string) bool { return strings.HasPrefix(file+"/", folder+"/") }
+
+// given returns the place on this machine of a path in one of [Options.Folders], or "".
+func (r *Replay) given(file string) string {
+	for at := file; len(at) > 1; at = path.Dir(at) {
+		if folder, found := r.options.Folders[at]; found {
+			return filepath.Join(folder, strings.TrimPrefix(file, at))
+		}
+	}
+	return ""
+}
+
+// Root returns the folder in which a person edits the root, once the script in dir has run.
+func (r *Replay) Root(dir string) string {
+	tree, root := filepath.Join(dir, workDir, runflag.TopFolder), r.value(runflag.Source)
+	if git, err := gitsource.Parse(root); err == nil {
+		return filepath.Join(tree, git.Dir)
+	}
+	if _, sub, packed := runflag.CutArchive(root); packed {
+		return filepath.Join(tree, sub)
+	}
+	return cmp.Or(r.given(r.rootPath()), filepath.Join(tree, r.pathOf(runflag.Source, "")))
+}

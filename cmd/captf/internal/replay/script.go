@@ -1,0 +1,119 @@
+package replay
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/stored/jobmark"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+const (
+	dockerRun = `docker run --rm --user "$(id -u):$(id -g)"`
+	nextLine  = " \\\n\t\t"
+)
+
+// scriptText takes the Job's name, the folder, the copy of the runner, docker's options, the runner's command, what to
+// do with a runner that lacks it, and the flags.
+const scriptText = `#!/bin/sh
+# usage: run [flags of captf-runner] [COMMAND...]
+# Prints the plan of job %s, or runs COMMAND in its root, on a fresh copy of the state.
+set -e
+dir=%s
+tty=
+%s
+runner() {
+	exec ` + dockerRun + ` --interactive $tty --network=host \
+		--env-file "$dir"/` + envFile + ` --env TF_LOG="$TF_LOG" \
+		%s "$@"
+}
+
+command='%s'
+(runner debug -h) </dev/null >/dev/null 2>&1 || if [ $? = 2 ]; then
+%s
+fi
+if [ -t 0 ] && [ -t 1 ]; then tty=--tty; fi
+runner $command %s "$@"
+`
+
+const refuseOld = `	echo "this runner has no command debug: give captf debug a newer one with --runner-image" >&2`
+
+// planWithOld takes the flags that make a run a plan. Only a terminal gets its diff.
+const planWithOld = `
+	case ${1--} in -*) ;; *) exit 2 ;; esac
+	for arg; do case $arg in -- | -op | --op | -op=* | --op=*) exit 2 ;; esac; done
+	echo "warning: until then this plans on the real state, takes its lock, and discards edits in $dir/` + workDir + `" >&2
+	command='run %s'
+	tty='--tty --interactive=false'`
+
+// script returns the text of [Script] in dir. It quotes every word from the Job.
+func (r *Replay) script(dir string) string {
+	var options []string
+	if c := r.runner.SecurityContext; c != nil && c.ReadOnlyRootFilesystem != nil && *c.ReadOnlyRootFilesystem {
+		options = append(options, "--read-only")
+	}
+	if r.runner.WorkingDir != "" {
+		options = append(options, shell.Join("--workdir", r.runner.WorkingDir))
+	}
+	for _, at := range slices.Sorted(maps.Keys(r.mounts)) {
+		options = append(options, r.mounts[at].option(at))
+	}
+	runner, copier, copyLine := r.runner, r.copier, ""
+	if r.options.RunnerImage != "" {
+		copier = &call{}
+		copier.Image = r.options.RunnerImage
+	}
+	if copier != nil {
+		runner.program = runnerPath + "/captf-runner"
+		copyLine = fmt.Sprintf("%s --read-only --network=none %s%s%s copy %s\n", dockerRun, mount{from: runnerDir}.option(runnerPath), nextLine, copier.start(), runner.program)
+		options = append(options, mount{runnerDir, true}.option(runnerPath))
+	}
+	command := "debug"
+	if r.destroys() {
+		command += " " + runflag.Destroy.String()
+	}
+	var flags []string
+	for _, flag := range r.inputs {
+		flags = append(flags, shell.Quote(flag))
+	}
+	return fmt.Sprintf(scriptText, r.job.Name, shell.Quote(dir), copyLine, strings.Join(append(options, runner.start()), nextLine),
+		command, r.withOldRunner(), strings.Join(flags, nextLine))
+}
+
+// withOldRunner lets the Job of a launcher still plan, as it did before the runner had a command for that.
+func (r *Replay) withOldRunner() string {
+	if !jobmark.IsLaunched(r.job.Name) || r.hasSecretFlag {
+		return refuseOld + "\n\texit 2"
+	}
+	flags := shell.Join(runflag.Op.Arg(string(naming.Plan)), runflag.PlanKeyFile.Arg(accessPath+"/plan-key"), runflag.Result.Arg(naming.WorkPath+"/result.json"))
+	return refuseOld + fmt.Sprintf(planWithOld, flags)
+}
+
+// start returns the last arguments of docker run before the runner's command.
+func (c call) start() string {
+	if c.program == "" {
+		return shell.Join("--", c.Image)
+	}
+	return shell.Join("--entrypoint="+c.program, "--", c.Image)
+}
+
+// mount is a file or a folder that the container gets.
+type mount struct {
+	from     string // a name in the replay's folder, or an absolute path
+	readOnly bool
+}
+
+func (m mount) option(at string) string {
+	if m.readOnly {
+		at += ":ro"
+	}
+	if filepath.IsAbs(m.from) {
+		return shell.Join("-v", m.from+":"+at)
+	}
+	return `-v "$dir"/` + shell.Quote(m.from+":"+at)
+}

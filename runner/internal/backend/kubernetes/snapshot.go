@@ -1,0 +1,55 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/state/preflight"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/lock"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// Snapshot returns the state as the runtime has written it, whoever holds its lock, or nil if there is none. It returns
+// an error for one that is damaged, or that the backups show to be lost or replaced. It only reads.
+func (b *Backend) Snapshot(ctx context.Context) ([]byte, error) {
+	switch facts, err := b.factsByLabels(ctx); {
+	case facts.Lost != nil:
+		return nil, failure.New(result.ReasonStateDamaged, "", facts.Lost)
+	case err != nil || facts.Unclaimed:
+		return nil, err
+	}
+	found, err := b.Inspect(ctx, func(*lock.Info) bool { return true })
+	if err := cmp.Or(err, found.Verdict); err != nil {
+		return nil, err
+	}
+	compressed, err := b.Relayed(true).Load(ctx)
+	if compressed == nil {
+		return nil, classified(err)
+	}
+	plain, err := state.Source{Suffix: b.suffix, Chunks: []state.Chunk{{Name: naming.StateSecret(b.suffix, 0), Data: compressed}}}.OpenUnlimited()
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(plain)
+}
+
+// factsByLabels returns those for a plan of the stack that the backend's labels name. Any other state has no backups.
+func (b *Backend) factsByLabels(ctx context.Context) (preflight.Facts, error) {
+	runs, err := b.metadata(ctx, history.SecretName(b.suffix)) // it has a name that is too long for a label
+	if err != nil && !denied(err) {
+		return preflight.Facts{}, err
+	}
+	stack := history.OwnerOf(metav1.ObjectMeta{Namespace: b.Namespace(), Labels: b.labels, Annotations: runs.Annotations})
+	stack.Cluster = b.labels[naming.LabelCluster]
+	if stack.Validate() != nil || naming.Suffix(stack) != b.suffix {
+		return preflight.Facts{}, nil
+	}
+	return b.Facts(ctx, preflight.Run{By: preflight.PlainJob, Stack: stack, Op: naming.Plan})
+}

@@ -1,0 +1,105 @@
+package sandbox
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/captf/captf-runner/internal/options/planjson"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// refused has the commands that change real objects, or whose edit of the copy could pass for one of the state.
+var refused = []string{
+	"apply", "destroy", "test", "import", "refresh", "taint", "untaint", "force_unlock",
+	"state_rm", "state_remove", "state_mv", "state_move", "state_push", "state_replace_provider",
+	"workspace_new", "workspace_select", "workspace_delete",
+}
+
+// refusal is a flag that no command defines. The runtime repeats it in its error.
+const refusal = "-this is a copy of the state, so make changes with a Job"
+
+// runtimeNames both stand for the run's runtime, which an image need not have on its PATH.
+var runtimeNames = []string{"tofu", "terraform"}
+
+// Plan prints the plan with its diff, masked as that of a run. It writes the plan's JSON to jsonFile, unless that is empty.
+func (s Sandbox) Plan(ctx context.Context, jsonFile string) error {
+	args := func(a runtime.Args) []string { return a.ReadablePlan(s.Dir.Plan()) }
+	out, err := s.Steps.Run(ctx, step.Command{Name: step.Plan, Args: args, Readable: true}, step.Observer{})
+	if err != nil {
+		return err
+	}
+	if out.Failure != nil {
+		return out.Failure
+	}
+	shown := filepath.Join(s.folder(), "plan.json")
+	if _, err := s.Steps.ShowPlanIn(ctx, s.Dir.Plan(), shown); err != nil { // it tells the console what is sensitive
+		return err
+	}
+	s.Steps.Console.PrintDiff(s.Steps.Console.Safe(out.Output.Diff))
+	if out.Output.DiffCut {
+		s.Steps.Console.Warn("the diff is cut short: the runtime's own plan prints all of it")
+	}
+	if jsonFile == "" {
+		return nil
+	}
+	document, err := os.ReadFile(shown)
+	if err != nil {
+		return err
+	}
+	return planjson.Write(jsonFile, document)
+}
+
+// Run runs a command in the root, on the standard streams of this process, and returns its exit code.
+func (s Sandbox) Run(ctx context.Context, argv []string) (int, error) {
+	program := s.Steps.Runtime.Command
+	for _, name := range runtimeNames {
+		if len(program) > 1 { // a link cannot hold the arguments of a wrapper
+			break
+		}
+		if err := os.Symlink(program[0], filepath.Join(s.folder(), name)); err != nil {
+			return 0, failure.Workdir(err)
+		}
+	}
+	if slices.Contains(runtimeNames, argv[0]) {
+		argv = slices.Concat(program, argv[1:])
+	}
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Dir, cmd.Env = s.Dir.Root, s.environ()
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		return 0, failure.Usagef("%w: name a program that the image has, such as tofu or terraform", err)
+	}
+	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+		return 128 + int(status.Signal()), nil
+	}
+	return cmd.ProcessState.ExitCode(), nil
+}
+
+// environ returns the runtime's environment for the commands that a person types.
+func (s Sandbox) environ() []string {
+	env := append(slices.Clone(s.Steps.Runtime.Env.Vars),
+		"PATH="+cmp.Or(s.Steps.Getenv("PATH"), "/usr/bin:/bin")+":"+s.folder(), // last, or a wrapper would call itself
+		"TF_CLI_ARGS_init="+shell.Quote("-backend-config="+s.localSetting()),
+		"TF_CLI_ARGS_console="+shell.Quote("-state="+s.stateFile()), // most consoles ignore the backend's settings
+		"TF_CLI_ARGS_plan="+shell.Join(scopeOf(s.Steps.Args)...),
+	)
+	for _, command := range refused {
+		env = append(env, "TF_CLI_ARGS_"+command+"="+shell.Quote(refusal))
+	}
+	return env
+}
+
+// scopeOf returns those flags of the run's plan that a plan without any options lacks, such as -destroy and -target.
+func scopeOf(args runtime.Args) []string {
+	plain := runtime.Args{}.ReadablePlan("")
+	return slices.DeleteFunc(args.ReadablePlan(""), func(arg string) bool { return slices.Contains(plain, arg) })
+}

@@ -1,0 +1,111 @@
+package sandbox
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/runner/internal/preparing/input"
+	"github.com/captf/captf-runner/runner/internal/preparing/source"
+	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// note describes the tree that an earlier start has made.
+type note struct {
+	Source string // --root or --config
+	Root   string
+	Made   time.Time
+}
+
+// Fill takes the place of [workdir.Dir.Reset] and [source.Source.Fill]. It keeps the tree of an earlier start, which a
+// person may have edited. If the source was edited, it sets that tree aside, so no edit is ignored or lost.
+func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
+	dir, origin := from.Dir, cmp.Or(from.Root, from.Config)
+	file := filepath.Join(dir.Path, ".captf-sandbox.json")
+	var earlier note
+	text, _ := os.ReadFile(file)
+	_ = json.Unmarshal(text, &earlier) // without a note, no start has got as far as a tree
+	if hasTree, _ := workdir.Exists(earlier.Root); hasTree {
+		if earlier.Source == origin && !earlier.isOutdated(dir) {
+			dir.Root = earlier.Root
+			if err := removeOwnFiles(dir); err != nil {
+				return source.Fetched{}, failure.Workdir(err)
+			}
+			login, err := from.LogIn()
+			return source.Fetched{Login: login}, err
+		}
+		aside, err := dir.SetAside()
+		if err != nil {
+			return source.Fetched{}, failure.Workdir(err)
+		}
+		from.Steps.Console.Warn("the root is copied anew, because " + origin + " has changed: any edits of the earlier copy are in " + aside)
+	}
+	if err := cmp.Or(os.RemoveAll(file), dir.Reset(from.Steps.Console.Logger)); err != nil {
+		return source.Fetched{}, err
+	}
+	made := time.Now()
+	fetched, err := from.Fill(ctx)
+	if err != nil {
+		return fetched, err
+	}
+	text, _ = json.Marshal(note{origin, dir.Root, made}) // cannot fail for these types
+	return fetched, os.WriteFile(file, text, 0o600)
+}
+
+// InTree returns args with each path of a file in the source's folder replaced by that of its copy, which is the one that a
+// person edits. An argument is a path if it follows mark.
+func InTree(from *source.Source, mark string, args []string) (moved []string) {
+	for _, arg := range args {
+		name, inSource := strings.CutPrefix(arg, mark+filepath.Clean(cmp.Or(from.Root, from.Config))+"/")
+		twin := filepath.Join(from.Dir.Root, name)
+		if isCopied, _ := workdir.Exists(twin); inSource && isCopied {
+			arg = mark + twin
+		}
+		moved = append(moved, arg)
+	}
+	return moved
+}
+
+// isOutdated reports whether a file that the tree was made from has changed since.
+func (n note) isOutdated(dir *workdir.Dir) (outdated bool) {
+	// A time in the future is that of a wrong clock, and would outdate the tree at every start.
+	check := func(path string) {
+		info, err := os.Stat(path)
+		outdated = outdated || err == nil && info.ModTime().After(n.Made) && info.ModTime().Before(time.Now())
+	}
+	top, _, _ := runflag.CutArchive(n.Source)
+	_ = filepath.WalkDir(top, func(path string, _ fs.DirEntry, _ error) error {
+		if dir.Is(path) || filepath.Base(path) == ".git" {
+			return fs.SkipDir
+		}
+		check(path)
+		return nil
+	})
+	// The tree repeats a folder's whole path, and so shows which modules beside that folder were copied.
+	_ = filepath.WalkDir(dir.Tree(), func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() {
+			check(strings.TrimPrefix(path, dir.Tree()))
+		}
+		return nil
+	})
+	return outdated
+}
+
+// removeOwnFiles removes what an earlier start has written for its own flags, even if it was killed.
+func removeOwnFiles(dir *workdir.Dir) error {
+	paths, err := workdir.List(dir.Root, "", "")
+	for _, path := range paths {
+		if name := filepath.Base(path); name == overrideName || name == root.OverrideName || input.IsWritten(name) {
+			err = cmp.Or(err, os.Remove(path))
+		}
+	}
+	return cmp.Or(err, os.RemoveAll(dir.Selected()), os.RemoveAll(dir.GitLogin()))
+}
