@@ -20,6 +20,7 @@ const (
 	maxResident = 30 << 10 // KiB
 )
 
+// If the binary is too large: slices.SortFunc adds 10 to 20 KiB for each type of struct, and sort.Slice next to nothing.
 func TestBinaryIsSmallAndStatic(t *testing.T) {
 	path := tools.Build(t, "./cmd/captf-runner")
 	info, err := os.Stat(path)

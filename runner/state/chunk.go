@@ -1,10 +1,9 @@
 package state
 
 import (
-	"cmp"
 	"fmt"
 	"io"
-	"slices"
+	"sort"
 	"strings"
 
 	"github.com/captf/captf-runner/runner/naming"
@@ -84,7 +83,7 @@ func (s Source) parts() ([]part, error) {
 		}
 		parts = append(parts, part{n, c})
 	}
-	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.number, b.number) })
+	sort.Slice(parts, func(i, j int) bool { return parts[i].number < parts[j].number })
 	return parts, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strconv"
 	"time"
 
@@ -83,7 +84,7 @@ func (h History) With(runs ...Run) History {
 			all[i] = r
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Run) int { return a.Started.Compare(b.Started) })
+	sort.SliceStable(all, func(i, j int) bool { return all[i].Started.Before(all[j].Started) })
 	if len(h.Runs) > 0 && all[len(all)-1].UID != h.Runs[len(h.Runs)-1].UID {
 		h.Destroyed = time.Time{}
 	}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"sort"
 	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -63,7 +64,7 @@ func DecodeLog(data map[string][]byte) Log {
 // SurplusLogs returns the names of the logs that have to go before one more is added.
 func SurplusLogs(logs []metav1.ObjectMeta) (names []string) {
 	logs = slices.DeleteFunc(slices.Clone(logs), func(m metav1.ObjectMeta) bool { return m.Name != LogName(FromLog(m).UID) })
-	slices.SortStableFunc(logs, func(a, b metav1.ObjectMeta) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	sort.SliceStable(logs, func(i, j int) bool { return logs[i].CreationTimestamp.Before(&logs[j].CreationTimestamp) })
 	for len(logs) >= MaxLogs {
 		i := expendable(logs, func(m metav1.ObjectMeta) naming.Op { return FromLog(m).Op })
 		names = append(names, logs[i].Name)

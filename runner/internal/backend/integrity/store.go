@@ -2,12 +2,11 @@ package integrity
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
+	"sort"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -83,7 +82,7 @@ func (s *Store) readAll(ctx context.Context, listed []kube.Metadata, version str
 			}
 		}
 	}
-	slices.SortFunc(scan.chunks, func(a, b chunk) int { return cmp.Compare(a.part, b.part) })
+	sort.Slice(scan.chunks, func(i, j int) bool { return scan.chunks[i].part < scan.chunks[j].part })
 	return scan, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/state/address"
@@ -48,7 +49,7 @@ func StaleSecrets(changes map[string]Change, imported map[string]bool) (all []St
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b StaleSecret) int { return strings.Compare(a.String(), b.String()) })
+	sort.Slice(all, func(i, j int) bool { return all[i].String() < all[j].String() })
 	return all
 }
 
