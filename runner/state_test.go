@@ -336,7 +336,7 @@ func TestBackendFileReachesNoArgument(t *testing.T) {
 	if args := strings.Join(s.steps.Args.BackendConfig, " "); strings.Contains(args, "hunter2") || !strings.Contains(args, "secret_suffix=s") {
 		t.Errorf("init gets %s", args)
 	}
-	if got, want := string(s.place.Settings.File()), `{"labels":{"a":"b"},"new_secret":"hunter2-new","token":"hunter2-token"}`; got != want {
+	if got, want := string(s.place.Settings.File()), "labels = {\"a\":\"b\"}\nnew_secret = \"hunter2-new\"\ntoken = \"hunter2-token\"\n"; got != want {
 		t.Errorf("init's file has %s, want %s", got, want)
 	}
 	s.steps.Console.Warn("hunter2-token and hunter2-new")

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/s3test"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -131,6 +132,21 @@ func TestRunnerFindsTheStateOfTheBareRuntime(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The runtimes differ in what they take for a template.
+func TestFileOfSettingsMeansWhatItDoesToTheRuntime(t *testing.T) {
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		m := newMove(t, runtime, "kubernetes")
+		m.declare(m.access, m.place, map[string]string{"config_context": `"missing"`})
+		file := filepath.Join(m.Dir, "mounted")
+		odd := filepath.Join(m.Dir, "a%{b${c")
+		check(t, os.Symlink(strings.Trim(m.access["config_path"], `"`), odd))
+		harness.Overwrite(t, file, "config_context = null\nlabels = null\nconfig_path = "+address.Quote(odd))
+		m.initFlags = []string{"-backend-config=" + file}
+		m.bareApply()
+		m.finds()
+	})
 }
 
 // init selects the only workspace, which is production's.

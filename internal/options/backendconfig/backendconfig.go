@@ -11,11 +11,14 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/options/setting"
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/runner/root"
 )
 
@@ -24,12 +27,18 @@ type Setting struct {
 	Key, Value string
 	// FromFile is true if a file has the setting. Nobody has then chosen to show its value.
 	FromFile bool
-	// IsJSON is true if Value is the JSON of something other than a string, which is also valid HCL.
+	// IsJSON is true if Value is the JSON of something other than a string.
 	IsJSON bool
 }
 
 // String returns the setting as key=value.
 func (s Setting) String() string { return s.Key + "=" + s.Value }
+
+// IsNull reports whether a file unsets the setting, whatever the backend block or an earlier value has said.
+func (s Setting) IsNull() bool { return s.IsJSON && s.Value == "null" }
+
+// Null returns the setting that unsets a key.
+func Null(key string) Setting { return Setting{Key: key, Value: "null", FromFile: true, IsJSON: true} }
 
 // Read returns the settings in the order in which they are given, so a key may occur more than once. An error has no value.
 func Read(args []string) ([]Setting, error) {
@@ -77,17 +86,21 @@ func parse(path string, content []byte) ([]Setting, error) {
 	if before, _, found := bytes.Cut(content, []byte("\r")); found { // a comment would hide all that follows
 		return nil, fmt.Errorf("%s:%d: the line ends with CR alone: save the file with LF or CRLF", path, bytes.Count(before, []byte("\n"))+1)
 	}
-	attributes, err := hclfile.Attributes(content, path, hclfile.IsJSON(root.VarFile{Name: path, Content: content}.Ext()))
+	isJSON := hclfile.IsJSON(root.VarFile{Name: path, Content: content}.Ext())
+	attributes, err := hclfile.Attributes(content, path, isJSON)
 	if err != nil {
 		return nil, err
 	}
 	var settings []Setting
 	for _, key := range slices.Sorted(maps.Keys(attributes)) {
-		setting, err := settingOf(attributes[key])
+		s, err := settingOf(attributes[key])
+		if isTemplate := isJSON && address.Literal(s.Value) != s.Value; isTemplate && setting.Locates(key) {
+			err = errors.New("OpenTofu takes the value for a template and Terraform for text, so it may name two states: write the one that you mean, in HCL")
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, attributes[key].Range.Start.Line, err)
 		}
-		settings = append(settings, setting)
+		settings = append(settings, s)
 	}
 	return settings, nil
 }
@@ -95,10 +108,12 @@ func parse(path string, content []byte) ([]Setting, error) {
 func settingOf(a *hcl.Attribute) (Setting, error) {
 	value, diags := a.Expr.Value(nil)
 	switch {
+	case !hclsyntax.ValidIdentifier(a.Name): // JSON takes any
+		return Setting{}, errors.New("the key is not the name of a setting")
 	case diags.HasErrors():
 		return Setting{}, errors.New("the value is not a constant: put text in double quotes")
 	case value.IsNull():
-		return Setting{}, errors.New("the value is null: leave the setting out")
+		return Null(a.Name), nil
 	case value.Type() == cty.String:
 		return Setting{Key: a.Name, Value: value.AsString(), FromFile: true}, nil
 	}

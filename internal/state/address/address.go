@@ -80,10 +80,13 @@ var templateMarks = strings.NewReplacer("${", "$${", "%{", "%%{")
 // Literal escapes what would start an expression in a string of a configuration.
 func Literal(text string) string { return templateMarks.Replace(text) }
 
-// Key returns a string key as the runtimes write it. They know fewer escapes than Go does.
-func Key(key string) string {
+// Key returns a string key as the runtimes write it.
+func Key(key string) string { return "[" + Quote(key) + "]" }
+
+// Quote returns a string in HCL, which knows fewer escapes than Go or JSON do.
+func Quote(text string) string {
 	var b strings.Builder
-	for _, r := range Literal(key) {
+	for _, r := range Literal(text) {
 		switch i := strings.IndexRune("\n\r\t\"\\", r); {
 		case i >= 0:
 			b.WriteString(`\` + `nrt"\`[i:i+1])
@@ -95,5 +98,5 @@ func Key(key string) string {
 			fmt.Fprintf(&b, `\U%08x`, r)
 		}
 	}
-	return `["` + b.String() + `"]`
+	return `"` + b.String() + `"`
 }

@@ -52,7 +52,7 @@ type Choice struct {
 // Choose works out which state a run means. As for the runtime, the flags come first, then the root's backend block, and
 // then the environment. The runner's own defaults come last. Choose makes no request, and writes nothing.
 func Choose(from Sources) (Choice, error) {
-	given := from.Given
+	given := slices.DeleteFunc(slices.Clone(from.Given), backendconfig.Setting.IsNull) // those act only on the block
 	var err error
 	if from.Stack != nil {
 		given, err = from.Stack.complete(given, from.getenv("KUBE_NAMESPACE"))
@@ -149,14 +149,23 @@ type block struct {
 	file      string
 	constants map[string]string
 	computed  []string // the keys of those that only a runtime can evaluate
+	unset     []string // the keys of those that a null in a file takes back
 }
 
 func (from Sources) block() block {
 	if from.Module == nil || from.Module.Backend == nil {
 		return block{}
 	}
-	constants, computed := from.Module.Backend.Settings(from.Dir.Root)
-	return block{from.Module.Backend.File, constants, computed}
+	b := block{file: from.Module.Backend.File}
+	b.constants, b.computed = from.Module.Backend.Settings(from.Dir.Root)
+	for _, g := range from.Given {
+		if g.IsNull() && b.sets(g.Key) {
+			b.unset = append(b.unset, g.Key)
+			delete(b.constants, g.Key)
+		}
+	}
+	b.computed = slices.DeleteFunc(b.computed, func(key string) bool { return slices.Contains(b.unset, key) })
+	return b
 }
 
 func (b block) sets(key string) bool {

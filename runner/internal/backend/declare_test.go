@@ -115,7 +115,7 @@ func TestCredentialOfAFlagOverridesTheBlock(t *testing.T) {
 		module, _ := root.Scan(dir.Root)
 		return chosen(Sources{Module: module, Dir: dir}, key+"=flag")
 	}
-	if s, err := choose("http", "password"); err != nil || string(s.File()) != `{"password":"flag"}` || len(s.Args) > 0 {
+	if s, err := choose("http", "password"); err != nil || string(s.File()) != "password = \"flag\"\n" || len(s.Args) > 0 {
 		t.Errorf("init gets %q and the file %s: %v", s.Args, s.File(), err)
 	}
 	if _, err := choose("pg", "conn_str"); failure.ReasonOf(err) != result.ReasonUsage {
@@ -129,5 +129,20 @@ func TestFingerprintFollowsTheStateAndNotTheLogin(t *testing.T) {
 	}
 	if a := of("postgres://u:old@db/a"); a != of("postgres://u:new@db/a") || a == of("postgres://u:old@db/b") {
 		t.Error("want the same after a new password, and another for another database")
+	}
+}
+
+func TestNullUnsetsASetting(t *testing.T) {
+	dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{
+		"main.tf":  "terraform {\nbackend \"kubernetes\" {\nhost = var.host\ntoken = \"a\"\nnamespace = \"block\"\n}\n}\n",
+		"settings": "host = null\ntoken = null\nnamespace = null\ninsecure = null\nlabels = null",
+	})}
+	module, _ := root.Scan(dir.Root)
+	s, err := chosen(Sources{Module: module, Dir: dir, PodNamespace: "pod"}, "insecure=true", dir.Root+"/settings")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(s.File()) != "host = null\ntoken = null\n" || !slices.Equal(s.Args, []string{"namespace=pod"}) || len(s.Values) != 1 || s.Incomplete {
+		t.Errorf("the settings are %+v, with the file\n%s", s, s.File())
 	}
 }

@@ -2,7 +2,6 @@ package backend
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -49,6 +48,11 @@ func (s *Settings) handOver(given []backendconfig.Setting, b block) error {
 				return failure.Usagef("%w", err)
 			}
 			s.Args = append(s.Args, g.String())
+		}
+	}
+	for _, key := range b.unset {
+		if indexOf(given, key) < 0 { // or a default of ours takes its place
+			s.inFile = append(s.inFile, backendconfig.Null(key))
 		}
 	}
 	return nil
@@ -116,29 +120,16 @@ func (s *Settings) String() string {
 	return s.Kind + " backend"
 }
 
-// File returns a file for -backend-config, in JSON, with the settings that are neither in Args nor in Env. It is nil if
+// File returns a file for -backend-config with the settings that are neither in Args nor in Env. It is nil if
 // there are none.
-func (s *Settings) File() []byte {
-	if len(s.inFile) == 0 {
-		return nil
-	}
-	members := map[string]json.RawMessage{}
-	for _, g := range s.inFile {
-		members[g.Key] = json.RawMessage(g.Value)
-		if !g.IsJSON {
-			members[g.Key], _ = json.Marshal(g.Value) // cannot fail for a string
-		}
-	}
-	text, _ := json.Marshal(members) // cannot fail for valid JSON
-	return text
-}
+func (s *Settings) File() []byte { return backendconfig.File(s.Kind, s.inFile) }
 
 // Withheld returns the variables that getenv lacks, and from which a provider would read the credentials
 // of [Settings.File]. A provider that was meant to share them uses another identity.
 func (s *Settings) Withheld(getenv func(string) string) (variables []string) {
 	for _, g := range s.inFile {
 		name := setting.ProviderVariables[s.Kind][g.Key]
-		if name != "" && getenv(name) == "" {
+		if name != "" && getenv(name) == "" && !g.IsNull() {
 			variables = append(variables, name)
 		}
 	}

@@ -49,7 +49,7 @@ func TestNewBackend(t *testing.T) {
 		{
 			name: "credentials that a provider would read go into a file", settings: []string{"secret_suffix=a-c", "token=t0ken", "client_key=PEM", "host=https://k"},
 			wantKind: "kubernetes", wantArgs: []string{"secret_suffix=a-c", "host=https://k"},
-			wantFile: `{"client_key":"PEM","token":"t0ken"}`,
+			wantFile: "client_key = \"PEM\"\ntoken = \"t0ken\"\n",
 		},
 		{
 			name: "http", settings: []string{"address=http://s/x", "username=u", "password=p=q"},
@@ -61,17 +61,17 @@ func TestNewBackend(t *testing.T) {
 		},
 		{
 			name: "a type that only the caller knows", kind: "s3", settings: []string{"bucket=b", "key=k", "secret_key=s"},
-			wantKind: "s3", wantArgs: []string{"bucket=b", "key=k"}, wantFile: `{"secret_key":"s"}`,
+			wantKind: "s3", wantArgs: []string{"bucket=b", "key=k"}, wantFile: "secret_key = \"s\"\n",
 		},
 		{
 			name: "credentials of all kinds, azurerm", kind: "azurerm",
 			settings: []string{"key=k", "use_azuread_auth=true", "oidc_token=a", "oidc_request_token=b", "client_certificate=c", "oidc_token_file_path=/f"},
 			wantKind: "azurerm", wantArgs: []string{"key=k", "use_azuread_auth=true", "oidc_token_file_path=/f"},
-			wantFile: `{"client_certificate":"c","oidc_request_token":"b","oidc_token":"a"}`,
+			wantFile: "client_certificate = \"c\"\noidc_request_token = \"b\"\noidc_token = \"a\"\n",
 		},
 		{
 			name: "consul", kind: "consul", settings: []string{"address=c:8500", "http_auth=u:p", "key_file=/k"},
-			wantKind: "consul", wantArgs: []string{"address=c:8500", "key_file=/k"}, wantFile: `{"http_auth":"u:p"}`,
+			wantKind: "consul", wantArgs: []string{"address=c:8500", "key_file=/k"}, wantFile: "http_auth = \"u:p\"\n",
 		},
 		{
 			name: "the customer's key of s3", kind: "s3", settings: []string{"sse_customer_key=s", "kms_key_id=id", `assume_role_with_web_identity={web_identity_token_file="/f"}`},

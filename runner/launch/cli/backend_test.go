@@ -12,16 +12,21 @@ import (
 
 func TestBackendConfigAsForInit(t *testing.T) {
 	term := setUp(t)
-	term.write("backend.tf", "terraform {\n backend \"s3\" {}\n}")
+	term.write("backend.tf", "terraform {\n backend \"s3\" { region = \"a\" }\n}")
 	filetest.Put(t, filepath.Join(term.dir, ".terraform/terraform.tfstate"), `{"backend":{"config":{"key":"prod.tfstate","secret_key":"hunter2"}}}`)
-	file := term.write("prod.tfbackend", "# the state\nkey = \"prod.tfstate\"\nbucket = \"a\"\nencrypt = true\n")
+	file := term.write("prod.tfbackend", "# the state\nkey = \"prod.tfstate\"\nbucket = \"a\"\nencrypt = true\nprofile = null\n")
 	term.must(0, term.args("plan", "--dry-run", "--backend-config", file, "--backend-config", "bucket=b")...)
 	term.says(term.out, "--backend-config=bucket=b\n", "--backend-config=encrypt=true\n", "--backend-config=key=prod.tfstate\n")
+	if strings.Contains(term.out.String(), "profile=") {
+		t.Errorf("the Job gets a null as text:\n%s", term.out)
+	}
 	if strings.Contains(term.err.String(), "empty one") {
 		t.Errorf("its state may have resources, but the launch says:\n%s", term.err)
 	}
 	term.must(2, term.args("plan", "--dry-run", "--backend-config", file, "--backend-config", "secret_key=hunter2")...)
 	term.says(term.err, "secret_key has a credential")
+	term.must(2, term.args("plan", "--dry-run", "--backend-config", term.write("null.tfbackend", "region = null"))...)
+	term.says(term.err, "region is null")
 
 	t.Setenv("TF_WORKSPACE", "blue")
 	term.must(2, term.args("plan", "--dry-run", "--backend-config", file)...)

@@ -59,7 +59,7 @@ func (d *Dir) Restore() string { return filepath.Join(d.Path, "restore.tfstate")
 func (d *Dir) CLIConfig() string { return filepath.Join(d.Path, "cli.tfrc") }
 
 // BackendFile returns the file for the backend's secret settings.
-func (d *Dir) BackendFile() string { return filepath.Join(d.Path, "backend.tfbackend.json") }
+func (d *Dir) BackendFile() string { return filepath.Join(d.Path, "backend.tfbackend") }
 
 // Removed returns the directory that keeps the files which a local run has removed from its module.
 func (d *Dir) Removed() string { return filepath.Join(d.Path, "removed") }

@@ -23,16 +23,24 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// backendSettings returns the KEY=VALUE pairs of --backend-config. As for init, the last value counts.
-func (o *Options) backendSettings() (pairs []string, err error) {
+// backendSettings returns the KEY=VALUE pairs of --backend-config. As for init, the last value counts. block is nil
+// unless the root is a folder with a backend of its own.
+func (o *Options) backendSettings(block *root.Backend) (pairs []string, err error) {
 	settings, err := backendconfig.Read(o.backendConfig)
 	if err != nil {
 		return nil, unread("--backend-config", err)
+	}
+	if len(settings) > 0 {
+		pairs = []string{} // even nothing but nulls replaces the settings of the last apply
 	}
 	settings = backendconfig.Effective(settings)
 	slices.SortFunc(settings, func(a, b backendconfig.Setting) int { return cmp.Compare(a.Key, b.Key) })
 	for _, s := range settings {
 		switch {
+		case s.IsNull() && o.maySet(block, s.Key):
+			return nil, cmdline.Usagef("--backend-config: %s is null, and a Job's flags cannot unset what the backend block may have: leave it out of both", s.Key)
+		case s.IsNull():
+			continue
 		case setting.Exposes(s.Key, s.Value):
 			return nil, cmdline.Usagef("--backend-config: %s has a credential, which everybody who may read the Job would see: "+
 				"put it into %s in a Secret, and name that with --env-from-secret", s.Key, runflag.BackendConfig.Env())
@@ -42,6 +50,14 @@ func (o *Options) backendSettings() (pairs []string, err error) {
 		pairs = append(pairs, s.String())
 	}
 	return pairs, nil
+}
+
+func (o *Options) maySet(block *root.Backend, key string) bool {
+	if block == nil {
+		return true
+	}
+	constants, computed := block.Settings(o.dir)
+	return constants[key] != "" || slices.Contains(computed, key)
 }
 
 // checkShell refuses to run in another state than the user's shell would. in has the defaults.

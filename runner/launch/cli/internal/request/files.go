@@ -46,7 +46,7 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 		in.backend = ownBackendOf(module)
 	}
 	in.Workspace = o.workspace
-	in.BackendConfig, err = o.backendSettings()
+	in.BackendConfig, err = o.backendSettings(in.backend)
 	if err != nil {
 		return in, err
 	}
