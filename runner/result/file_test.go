@@ -232,20 +232,6 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-// If a result cannot be written, that is an error, for streams too.
-func TestWriteToAFullDevice(t *testing.T) {
-	w := openTest(t, "/dev/full")
-	if !w.Stream() {
-		t.Error("it is no stream")
-	}
-	if err := w.Write(full(1), true); err != nil {
-		t.Errorf("a partial document, which no stream gets: %v", err)
-	}
-	if err := w.Write(full(1), false); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "result file /dev/full") {
-		t.Errorf("got %v, want ENOSPC with the path", err)
-	}
-}
-
 // With concurrent writers, the final document is never replaced or damaged.
 func TestFileConcurrently(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "result")

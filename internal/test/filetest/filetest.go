@@ -6,26 +6,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	goruntime "runtime"
 	"strings"
 	"testing"
-
-	"golang.org/x/sys/unix"
 )
 
 // nobody is a user who owns no files.
 const nobody = 65534
-
-// AsNobody runs look with the file permissions of a user who is not root, since root can read
-// everything.
-func AsNobody(look func()) {
-	goruntime.LockOSThread() // the file system user ID belongs to the thread
-	defer goruntime.UnlockOSThread()
-	if own, _ := unix.SetfsuidRetUid(nobody); own == 0 {
-		defer func() { _ = unix.Setfsuid(own) }()
-	}
-	look()
-}
 
 // PublicDir returns a temporary directory that every user can search.
 func PublicDir(t *testing.T) string {

@@ -1,0 +1,24 @@
+package root
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// TestUnread has a file that a failing disk cannot read: what it declares is unknown, not missing.
+// /proc/self/mem simulates one, because reading it from the start is an I/O error.
+func TestUnread(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Symlink("/proc/self/mem", filepath.Join(dir, "main.tf")); err != nil {
+		t.Fatal(err)
+	}
+	if m, err := Scan(dir); !errors.Is(err, syscall.EIO) {
+		t.Errorf("module = %+v, error = %v, want that of the disk", m, err)
+	}
+	if levels, err := parentsOf(filepath.Join(dir, "main.tf"), 0); !errors.Is(err, syscall.EIO) {
+		t.Errorf("levels = %d, error = %v, want that of the disk", levels, err)
+	}
+}
