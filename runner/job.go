@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
@@ -22,10 +23,8 @@ import (
 func (s *setup) prepareJob(ctx context.Context) (err error) {
 	o := &s.options
 	s.steps.Hints = s.profile.hints(false)
-	if s.profile.writesResult {
-		if err := s.steps.Report.Open(o.Dialect.Open, o.Result); err != nil {
-			return refusal(err)
-		}
+	if err := s.openResult(o.Result == DefaultResult); err != nil {
+		return refusal(err)
 	}
 	if err := s.readOptions(); err != nil {
 		return err
@@ -60,6 +59,20 @@ func (s *setup) prepareJob(ctx context.Context) (err error) {
 		return err
 	}
 	return s.prepareSteps(ctx)
+}
+
+// openResult goes without a default file that does not exist and cannot be made. Nobody reads that, as in a step of Tekton.
+func (s *setup) openResult(isDefault bool) error {
+	o := &s.options
+	if !s.profile.writesResult {
+		return nil
+	}
+	err := s.steps.Report.Open(o.Dialect.Open, o.Result)
+	if _, missing := os.Lstat(o.Result); err != nil && isDefault && workdir.Absent(missing) {
+		s.steps.Console.Info("the run writes no result, because there is no " + o.Result + ": --result names another file")
+		return nil
+	}
+	return err
 }
 
 // prepareConfig makes the root of --config or --root, with a backend block.
@@ -128,10 +141,12 @@ func (s *setup) connect() error {
 	if s.canAttach() {
 		s.steps.Report.AddStore(cluster.ConfigMaps(o.JobName, o.JobUID))
 		s.stores.Reviews = cluster.Reviews(o.JobName, o.JobUID)
-		s.keepLog()
 		if o.KeepHandover {
 			s.stores.Handover = cluster.Handover(o.JobName, o.JobUID)
 		}
+	}
+	if s.canKeep() {
+		s.keepLog()
 	}
 	if about, err := kubernetes.ParseEventObject(o.EventObject); err == nil {
 		s.steps.Console.SendEvents(cluster.Events(about, o.JobName))
@@ -141,6 +156,9 @@ func (s *setup) connect() error {
 
 // canAttach reports whether the run can store objects that its Job owns.
 func (s *setup) canAttach() bool { return s.profile.owner.Name != "" && s.place.Cluster != nil }
+
+// canKeep reports whether a person can read the run's log and its diff afterwards.
+func (s *setup) canKeep() bool { return s.canAttach() || s.place.Stack != nil }
 
 // jobFrame is the frame of every run that is not local.
 type jobFrame struct{ *setup }

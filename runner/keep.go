@@ -102,11 +102,11 @@ func (s *setup) chooseBackup() error {
 // warnOfUnkept names what the options ask to keep, although the run has no place for it.
 func (s *setup) warnOfUnkept() {
 	const needs = " needs --job-name, --job-uid and the Secrets of the kubernetes backend"
-	if s.options.KeepLog && !s.canAttach() {
-		s.steps.Console.Warn("the log is not saved: --keep-log" + needs)
+	if s.options.KeepLog && !s.canKeep() {
+		s.steps.Console.Warn("the log is not saved: --keep-log" + needs + ", or --stack")
 	}
-	if s.request.Approval.KeepDiff && s.stores.Reviews == nil {
-		s.steps.Console.Warn("the diff is not kept: --keep-diff" + needs)
+	if s.request.Approval.KeepDiff && s.stores.Reviews == nil && !s.canKeep() {
+		s.steps.Console.Warn("the diff is not kept: --keep-diff" + needs + ", or --stack")
 	}
 	if s.options.KeepHandover && !s.canAttach() {
 		s.steps.Console.Warn("no handover is kept: --keep-handover" + needs)

@@ -49,7 +49,7 @@ func (s *setup) prepareLocal(ctx context.Context) error {
 		return s.prepareSteps(ctx)
 	}
 	s.request.Stack = home.Title // the address of its server changes with every run
-	if o.needsPlanKey() && s.request.PlanKey == nil {
+	if (o.Op == naming.Plan || o.isReviewed()) && s.request.PlanKey == nil {
 		s.request.PlanKey, err = home.PlanKey()
 		if err != nil {
 			return err

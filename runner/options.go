@@ -167,10 +167,8 @@ func (o Options) validateTimes() error {
 	return nil
 }
 
-// needsPlanKey reports whether the run computes or compares a plan hash.
-func (o Options) needsPlanKey() bool {
-	return (o.Op == naming.Plan && !o.debugs) || o.ExpectPlan != "" || o.AwaitApproval > 0
-}
+// isReviewed reports whether the run applies only a plan that a person has approved.
+func (o Options) isReviewed() bool { return o.ExpectPlan != "" || o.AwaitApproval > 0 }
 
 func (o Options) validateApprovals() error {
 	needsApproval := o.ExpectPlan != "" || o.AwaitApproval != 0
@@ -183,8 +181,8 @@ func (o Options) validateApprovals() error {
 		return failure.Usagef("--await-approval %s is negative: leave it out for no question", o.AwaitApproval)
 	case o.ExpectPlan != "" && !runflag.IsPlanHash(o.ExpectPlan):
 		return failure.Usagef("--expect-plan %s is not a plan hash: give the one that --op plan prints, p3:…", o.ExpectPlan)
-	case o.needsPlanKey() && o.PlanKeyFile == "" && !o.Local:
-		return failure.Usagef("--plan-key-file is missing: --op plan, --expect-plan and --await-approval need the key of the plan hash")
+	case profileOf(o, nil, 0).needsPlanKey && o.PlanKeyFile == "":
+		return failure.Usagef("--plan-key-file is missing: --expect-plan, --await-approval and the plan of a controller need the key of the plan hash")
 	}
 	return nil
 }

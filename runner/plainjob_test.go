@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -148,4 +149,33 @@ func TestOnlyARunThatSucceedsLeavesItsOutputs(t *testing.T) {
 	r.options.Op = naming.Apply
 	r.options.OutputsFile = filepath.Join(r.dir, "missing", "outputs.json")
 	r.ends(result.ExitUsage, "writable directory")
+}
+
+const plansACreate = `plan) exit 2 ;;
+show) echo '{"format_version": "1.2", "resource_changes": [{"address": "a.b", "mode": "managed", "change": {"actions": ["create"]}}]}'; exit ;;`
+
+func TestPlanWithoutAKeyHasNoHash(t *testing.T) {
+	r := newRecordedRun(t)
+	r.options.Op, r.options.PlanKeyFile = naming.Plan, ""
+	if out, _ := r.scripted(result.ExitDone, plansACreate); !strings.HasSuffix(out, "; no hash without --plan-key-file\n") {
+		t.Errorf("the log is %q", out)
+	}
+	r.options.JobName = launchersJob // which would wait for the hash
+	r.ends(result.ExitUsage, "--plan-key-file is missing")
+}
+
+func TestStackSufficesToKeepTheLogAndTheDiff(t *testing.T) {
+	r := newStackRun(t)
+	r.keepOwnBackend()
+	r.options.KeepLog, r.options.KeepDiff = true, true
+	s := r.ends(reachedInit)
+	name := history.LogMeta("s", history.Run{UID: s.standalone.ID}).Name
+	if _, saved := r.objects["secrets/"+name]; !saved || strings.Contains(r.log.String(), "--keep-") {
+		t.Errorf("the log is saved: %t\n%s", saved, &r.log)
+	}
+	r.stack = nil
+	r.ends(reachedInit)
+	if strings.Count(r.log.String(), "--keep-") != 2 {
+		t.Errorf("without --stack, want two warnings:\n%s", &r.log)
+	}
 }

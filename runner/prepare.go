@@ -125,7 +125,7 @@ func (s *setup) prepareSteps(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.steps.Runtime, err = s.root.Runtime(s.place.Settings.Kind, s.place.Settings.Env)
+	s.steps.Runtime, err = s.root.Runtime(s.place.Settings.KindForEnv(), s.place.Settings.Env)
 	if err != nil {
 		return err
 	}

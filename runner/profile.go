@@ -45,6 +45,7 @@ type profile struct {
 	relays                   bool // it serves the state to the runtime, if it has checkpoints
 	copiesOutputs            bool // of an encrypted state
 	alwaysHashes, prefixP2   bool // as in operation.Request
+	needsPlanKey             bool // from a file
 }
 
 // profileOf is the only place that infers what kind of run this is.
@@ -72,6 +73,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 		copiesOutputs: o.JobUID != "",
 		alwaysHashes:  namesJob,
 		prefixP2:      namesJob && !o.P3Prefix,
+		needsPlanKey:  !o.Local && (o.isReviewed() || (o.Op == naming.Plan && isUnalterable)), // a controller waits for the hash
 	}
 	switch {
 	case o.debugs:
@@ -92,7 +94,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 		p.checksResume = o.KeepHandover && changes
 	}
 	if !isCAPTF { // its contract is to drop such variables
-		p.dropRule = passenv.RuleFor(o.Op, &o.Scope, o.ExpectPlan != "" || o.AwaitApproval > 0)
+		p.dropRule = passenv.RuleFor(o.Op, &o.Scope, o.isReviewed())
 		p.dropRule.OnlyLimits = isLaunched
 	}
 	p.refusesDoubt = o.Local || p.dropRule.IsStrict()

@@ -104,6 +104,29 @@ func TestSecretsOfTheInputs(t *testing.T) {
 	}
 }
 
+func TestNameOfAProductHidesNothing(t *testing.T) {
+	for pair, isSecret := range map[string]bool{
+		"KEYCLOAK_SERVICE_PORT=8080": false, "KEYCLOAK_SERVICE_PORT_HTTP=8080": false, "KEYCLOAK_SERVICE_HOST=10.96.0.7": false,
+		"AUTH_PORT=tcp://[fd00::7]:9011": false, "AUTH_PORT_9011_TCP=tcp://10.96.0.7:9011": false, "AUTH_PORT_9011_SCTP_PROTO=sctp": false,
+		"AUTH_PORT_9011_TCP_PORT=9011": false, "AUTH_PORT_9011_TCP_ADDR=fd00::7": false,
+		"KEYCLOAK_SERVICE_HOST=hunter2": true, "KEYCLOAK_PASSWORD=8080": true, "AUTH_PORT=tcp://a:b@10.96.0.7:9011": true,
+
+		"TF_VAR_keycloak_url=http://id:8080": false, "TF_VAR_fusionauth_origins=http://shop": false, "TF_VAR_keycloak_realm=shop": false,
+		"TF_VAR_keycloak_url=http://a:b@id": true, "TF_VAR_keycloak_uri=http://id?t=1": true, "TF_VAR_keycloak_db_url=db;pw=1": true,
+		"TF_VAR_keycloak_secret_url=http://id": true, "TF_VAR_auth_url=http://id": true, "TF_VAR_keycloak_admin=hunter2": true,
+		"TF_VAR_keycloak_marked_url=http://id": true,
+	} {
+		name, value, _ := strings.Cut(strings.TrimPrefix(pair, "TF_VAR_"), "=")
+		r := newPlainRun(t)
+		r.write("src/main.tf", `variable "`+name+`" {}`)
+		r.environ = []string{pair}
+		r.options.PassEnv, r.options.HideVars, r.options.DryRun = []string{"TF_VAR_*"}, []string{"keycloak_marked_url"}, true
+		if got := r.ends(result.ExitDone).steps.Console.Secrets.String(value); (got != value) != isSecret {
+			t.Errorf("%s is shown as %s", pair, got)
+		}
+	}
+}
+
 // A run takes over what the result beside its own reports, but keeps that file until it has written
 // its own final result: if it is killed before, nothing is lost.
 func TestTakenResultStaysUntilTheEnd(t *testing.T) {
@@ -137,6 +160,21 @@ func TestBesideLeavesState(t *testing.T) {
 		res, err := s.writeResult(failure.New(result.ReasonDisk, step.ForceUnlock, syscall.ENOSPC))
 		if (res.State != nil) != own || (len(s.stores.Rescue.Earlier) == 1) != own || strings.Contains(err.Error(), where) != own {
 			t.Errorf("%s: state = %v, to push: %v, %v", where, res.State, s.stores.Rescue.Earlier, err)
+		}
+	}
+}
+
+func TestRunGoesOnOnlyWithoutADefaultResultThatIsMissing(t *testing.T) {
+	dir := t.TempDir()
+	for _, row := range []struct {
+		path              string
+		isDefault, goesOn bool
+	}{{dir + "/missing/log", true, true}, {dir + "/missing/log", false, false}, {dir, true, false}} {
+		var log strings.Builder
+		s := newSetup(t.Context(), Options{Result: row.path}, Host{Log: slog.New(slog.NewTextHandler(&log, nil))}, pod.Self())
+		defer s.close()
+		if err := s.openResult(row.isDefault); (err == nil) != row.goesOn || strings.Contains(log.String(), "--result") != row.goesOn {
+			t.Errorf("%+v: %v\n%s", row, err, &log)
 		}
 	}
 }

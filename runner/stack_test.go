@@ -155,3 +155,20 @@ func TestStackWithItsOwnBackendMayHaveAState(t *testing.T) {
 		t.Errorf("the run has not looked into the bucket:\n%s", &r.log)
 	}
 }
+
+func TestProviderMayGetAKubeconfigThatTheBackendDoesNotRead(t *testing.T) {
+	for variable, passes := range map[string]bool{"KUBE_CONFIG_PATH": true, "KUBE_CONFIG_PATHS": true, "KUBE_CTX_CLUSTER": true, "KUBE_HOST": false, "KUBE_TOKEN": false} {
+		r := newStackDryRun(t)
+		r.environ = []string{variable + "=other"}
+		r.options.PassEnv = []string{"*"}
+		if got := r.ends(result.ExitDone).steps.Getenv(variable); (got == "other") != passes {
+			t.Errorf("the runtime gets %s=%s", variable, got)
+		}
+		r.options.PassEnv = []string{variable}
+		if passes {
+			r.ends(result.ExitDone)
+			r.options.Stack, r.options.BackendConfig = "", []string{"secret_suffix=s", "in_cluster_config=false"}
+		}
+		r.ends(result.ExitUsage, "would redirect the backend")
+	}
+}

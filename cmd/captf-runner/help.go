@@ -28,8 +28,8 @@ var flagGroups = []struct{ title, names string }{
 	{"After a kill", "on-unknown keep-asking checkpoint receipts search-delay rescue-dir"},
 	{"Time limits", "lock-timeout deadline stop-timeout init-retries"},
 	{"Plans and approvals", "expect-plan plan-key-file approve-once destroy guard-deletes fail-on-drift"},
-	{"What a run leaves", "result outputs-file plan-json debug-log"},
-	{"What launchers and controllers set", "config job-name job-uid image event-object await-approval keep-diff keep-handover keep-log " +
+	{"What a run leaves", "result outputs-file plan-json keep-diff keep-log debug-log"},
+	{"What launchers and controllers set", "config job-name job-uid image event-object await-approval keep-handover " +
 		"attach-plan-json p3-prefix inputs-hash allow-deletes-hash restore-chunks restore-resources dialect"},
 }
 

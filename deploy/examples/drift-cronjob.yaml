@@ -27,7 +27,7 @@ spec:
           containers:
             - name: runner
               image: localhost/captf-opentofu:dev
-              args: [run, --op=drift, --root=/src, --stack=demo, --pass-env=TF_VAR_*, --fail-on-drift]
+              args: [run, --op=drift, --root=/src, --stack=demo, --pass-env=TF_VAR_*, --keep-log, --fail-on-drift]
               volumeMounts: [{name: root, mountPath: /src}, {name: work, mountPath: /captf/work}]
               securityContext:
                 runAsNonRoot: true

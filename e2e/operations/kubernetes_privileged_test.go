@@ -16,7 +16,8 @@ import (
 )
 
 // TestInCluster gives the runner what a pod has: the files of a ServiceAccount and the address of
-// the API server, but no kubeconfig. Only the runner and its children see these files.
+// the API server, but no kubeconfig. Only the runner and its children see these files. The backend must ignore the
+// variables that choose a kubeconfig for a provider.
 func TestInCluster(t *testing.T) {
 	harness.OnKubernetes(t, func(t *testing.T, f *harness.Fixture, k *harness.Kubernetes) {
 		calls := f.Record(t)
@@ -25,7 +26,8 @@ func TestInCluster(t *testing.T) {
 		settings.args[i] = "in_cluster_config=true"
 		f.Backend = settings
 		k.Hold(t, harness.StaleID, "runner@gone")
-		o := inPod(t, f, k, "apply", "--force-unlock", harness.StaleID, "--lock-timeout", "0")
+		f.Env = append(f.Env, "KUBE_CONFIG_PATH=/missing", "KUBE_CONFIG_PATHS=/missing", "KUBE_CTX=missing", "KUBE_CTX_CLUSTER=missing", "KUBE_CTX_AUTH_INFO=missing")
+		o := inPod(t, f, k, "apply", "--force-unlock", harness.StaleID, "--lock-timeout", "0", "--pass-env=KUBE_CONFIG_PATH*", "--pass-env=KUBE_CTX*")
 		if o.Code != 0 {
 			t.Fatalf("exit %d\n%s", o.Code, o)
 		}

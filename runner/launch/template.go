@@ -199,7 +199,7 @@ func (t Template) Validate() error {
 	if err := passenv.Check(t.PassEnv); err != nil {
 		return fmt.Errorf("job template: pass-env: %w", err)
 	}
-	if err := passenv.CheckBackend(t.PassEnv, "kubernetes"); err != nil && !t.OwnBackend { // otherwise only the runner knows the backend
+	if err := passenv.CheckBackend(t.PassEnv, passenv.InCluster); err != nil && !t.OwnBackend { // otherwise only the runner knows the backend
 		return fmt.Errorf("job template: pass-env: %w", err)
 	}
 	return t.tryPatch()

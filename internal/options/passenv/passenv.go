@@ -39,10 +39,14 @@ func Check(patterns []string) error {
 // kube matches the variables that providers for Kubernetes share with the backend kubernetes.
 const kube = "KUBE_*"
 
+// InCluster stands for the type kubernetes with in_cluster_config. That backend reads no kubeconfig.
+const InCluster = "kubernetes in a pod"
+
 // Redirects reports whether a variable would redirect a backend of this type, which is empty if it is
 // not known.
 func Redirects(name, backend string) bool {
-	return Match(kube, name) && (backend == "kubernetes" || backend == "")
+	choosesKubeconfig := Match("KUBE_CONFIG_PATH*", name) || Match("KUBE_CTX*", name)
+	return Match(kube, name) && (backend == "kubernetes" || backend == "" || (backend == InCluster && !choosesKubeconfig))
 }
 
 // CheckBackend returns an error if a pattern matches only what would redirect this type of backend.

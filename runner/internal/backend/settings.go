@@ -11,6 +11,7 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/captf/captf-runner/internal/options/backendconfig"
+	"github.com/captf/captf-runner/internal/options/passenv"
 	"github.com/captf/captf-runner/internal/options/setting"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/redact"
@@ -67,6 +68,14 @@ func (s *Settings) Keys() []string {
 		}
 	}
 	return keys
+}
+
+// KindForEnv returns the type of the backend as package passenv takes it.
+func (s *Settings) KindForEnv() string {
+	if s.Kind == "kubernetes" && s.Values["in_cluster_config"] == "true" {
+		return passenv.InCluster
+	}
+	return s.Kind
 }
 
 // Secrets returns the values that must not be printed.

@@ -156,7 +156,7 @@ func TestRecordOfAControllerStays(t *testing.T) {
 
 func TestKubeVariablesWithAnOwnBackend(t *testing.T) {
 	term := setUp(t)
-	term.must(2, term.args("plan", "--pass-env", "KUBE_CTX", "--dry-run")...)
+	term.must(2, term.args("plan", "--pass-env", "KUBE_HOST", "--dry-run")...)
 	term.write("backend.tf", "terraform {\n  backend \"http\" {}\n}\n")
-	term.must(0, term.args("plan", "--pass-env", "KUBE_CTX", "--dry-run")...)
+	term.must(0, term.args("plan", "--pass-env", "KUBE_HOST", "--dry-run")...)
 }

@@ -25,7 +25,10 @@ func (r *Root) CheckCluster() error {
 		return nil
 	}
 	advice := "pass it with --pass-env 'KUBE_*', or unset it"
-	if passenv.Redirects(lost[0], r.backend) {
+	if r.backend == passenv.InCluster {
+		advice = "pass it with --pass-env " + strings.Join(lost, " --pass-env ") + ", or unset it"
+	}
+	if slices.ContainsFunc(lost, func(name string) bool { return passenv.Redirects(name, r.backend) }) {
 		advice = "choose the cluster in the provider's block and unset the variable, since it would redirect the backend too"
 	}
 	for _, source := range r.dir.Providers() {

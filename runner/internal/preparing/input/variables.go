@@ -70,8 +70,13 @@ func (r *Root) fromEnvironment(environ []string) (files []root.VarFile) {
 // add notes the values in a file. Secrets in JSON are also hidden as they are written: a runtime
 // normalises Unicode and numbers, but a program that has the same secret from elsewhere does not.
 func (r *Root) add(file root.VarFile) error {
-	r.console.Secrets.Add(redact.FromVariables(file.Content, r.sensitive)...)
-	return r.values.Add(file)
+	err := r.values.Add(file)
+	hides := r.hides
+	if err != nil { // its values are not known, and the error may quote them
+		hides = r.sensitive
+	}
+	r.console.Secrets.Add(redact.FromVariables(file.Content, hides)...)
+	return err
 }
 
 // sensitive reports whether a variable of the root is secret, by its name, its declaration or --hide-var.
@@ -93,7 +98,7 @@ func (r *Root) secrets() (found []string) {
 	names := slices.AppendSeq(r.values.Names(), maps.Keys(r.Module.Variables))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if r.sensitive(name) {
+		if r.hides(name) {
 			found = append(found, r.leaves(name)...)
 		}
 	}

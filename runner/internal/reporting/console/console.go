@@ -73,7 +73,7 @@ func (c *Console) Safe(text string) string {
 // Command returns a command to advise. One that would be masked cannot be run, so the doctor takes its place.
 func (c *Console) Command(command string) string {
 	if c.Secrets.String(command) != command {
-		return "captf doctor STACK  # it has the command, in which this log would mask a value"
+		return "captf doctor STACK  # this log would mask a value in the command itself"
 	}
 	return command
 }

@@ -58,6 +58,8 @@ func (r *Report) outcome() string {
 		return doc.Changes.Summary() + checks
 	case doc.AwaitsRecovery():
 		return doc.Plan.Summary() + checks + "; no hash: run the operation recover, and then plan again"
+	case doc.Plan != nil && doc.Plan.Hash == "":
+		return doc.Plan.Summary() + checks + "; no hash without --plan-key-file"
 	case doc.Plan != nil:
 		return doc.Plan.Summary() + checks + "; hash " + doc.Plan.Hash
 	}
