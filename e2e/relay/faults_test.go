@@ -61,7 +61,18 @@ type ending struct {
 	isLocked  bool
 }
 
+func (e ending) isUndisturbed() bool {
+	return e.Code == 0 && e.resources == 3 && !e.isLocked && e.Result.Checkpoint == result.CheckpointOn
+}
+
+func (e ending) hasLostState() bool {
+	return e.Result.State != nil && e.Result.State.Saved == result.SavedLost
+}
+
 func (e ending) isWorseThan(other ending) bool {
+	if e.hasLostState() != other.hasLostState() {
+		return e.hasLostState()
+	}
 	order := []int{result.ExitDone, result.ExitRetry, result.ExitFailed, result.ExitUsage, result.ExitPerson}
 	return slices.Index(order, e.Code) > slices.Index(order, other.Code) || e.resources < other.resources || e.isLocked && !other.isLocked
 }
@@ -82,7 +93,7 @@ func TestRelayNeverEndsWorseThanTheRuntimesOwnBackend(t *testing.T) {
 				runtime := runtimes[len(name)%len(runtimes)]
 				own, relayed := applyWith(t, runtime, fault, false), applyWith(t, runtime, fault, true)
 				t.Logf("%s: exit %d with its own backend, %d with the relay", runtime.Name, own.Code, relayed.Code)
-				if relayed.isWorseThan(own) || passes && relayed.isWorseThan(ending{resources: 3}) {
+				if relayed.isWorseThan(own) || passes && !relayed.isUndisturbed() {
 					t.Errorf("own backend: %d resources, locked %t\n%s\nrelay: %d resources, locked %t\n%s",
 						own.resources, own.isLocked, own, relayed.resources, relayed.isLocked, relayed)
 				}

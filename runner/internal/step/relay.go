@@ -15,6 +15,8 @@ type Relay interface {
 	// Begin sends the next command to the relay. Call end once that has ended. It waits for a request that is still
 	// open, adds the errors of failed requests to the output, and gives the next command its own backend again.
 	Begin(context.Context) (end func(*runtime.Output) error)
+	// Busy reports whether the runtime waits for an answer, which it is sure to get.
+	Busy() bool
 	// Failures returns the errors that the last command has got for its requests, or nil.
 	Failures() error
 	// FallBack reports whether no runtime has made a request so far. If so, later commands go without the relay.
@@ -33,6 +35,9 @@ func (r *Runner) beginRelay(ctx context.Context, c Command) (end func(*runtime.O
 		return c.Relay.Failures()
 	}
 }
+
+// WaitsForRelay is [Relay.Busy] for any command.
+func (c Command) WaitsForRelay() bool { return c.Relay != nil && c.Relay.Busy() }
 
 // failedBeforePlan reports whether a command has failed by itself, before it announced or changed anything.
 func (o Outcome) failedBeforePlan() bool {

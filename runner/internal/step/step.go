@@ -245,7 +245,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	if c.Changes {
 		out.planned = func(all []runtime.Change) { background.Go(func() { r.Report.ListChanges(running, c.Name, all) }) }
 	}
-	dog := &watchdog{log: r.Console.Logger, out: out, giveUp: giveUp, work: runtime.WorkSoFar, foreign: observer.Foreign}
+	dog := &watchdog{log: r.Console.Logger, out: out, giveUp: giveUp, work: runtime.WorkSoFar, foreign: observer.Foreign, command: c}
 	limit := r.Budget.Left() + pollingStep
 	out.opening = func() { dog.begin(ctx, limit) }
 	background.Go(func() { out.progress.tell(running, r.Console) })

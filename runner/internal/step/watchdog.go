@@ -21,7 +21,8 @@ type watchdog struct {
 	giveUp  context.CancelCauseFunc
 	work    func() runtime.Work
 	foreign func(context.Context) bool // see Observer
-	end     func()                     // ends the current watch
+	command Command
+	end     func() // ends the current watch
 }
 
 // pollingStep is how late a runtime may notice that a lock is free. It is therefore also how late
@@ -68,7 +69,7 @@ func (w *watchdog) judge(foreign bool, before, now runtime.Work) error {
 	switch {
 	case w.out.waitsForLock() && foreign:
 		return errOverdue
-	case before != nil && now.Idle(before):
+	case before != nil && now.Idle(before) && !w.command.WaitsForRelay(): // it would be killed with the lock held
 		return backend.ErrUnanswered
 	}
 	return nil

@@ -108,3 +108,19 @@ func TestOverdueInit(t *testing.T) {
 		}
 	})
 }
+
+type busyRelay struct{ Relay }
+
+func (busyRelay) Busy() bool { return true }
+
+func TestStepThatWaitsForTheRelayIsNotGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, w, got := watched(t, false, waits())
+		w.command.Relay = busyRelay{}
+		w.begin(ctx, time.Second)
+		time.Sleep(2 * time.Minute)
+		if got.why != nil {
+			t.Errorf("given up after %s: %v", got.after, got.why)
+		}
+	})
+}

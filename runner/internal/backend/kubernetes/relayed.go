@@ -26,6 +26,7 @@ type Relayed struct {
 	*Backend
 	splits    bool                 // the runtime reads a state of several Secrets
 	known     map[int]*kube.Secret // the chunks as they were last read or written
+	unsure    bool                 // the last write has failed, and may have been carried out all the same
 	lockID    string               // of the runtime
 	overtaken error                // refuses every save, once another run has written the state
 }
@@ -91,13 +92,17 @@ func (r *Relayed) Save(ctx context.Context, compressed []byte) error {
 	return classified(chunked.Write(chunks, maps.Keys(r.known), put, remove))
 }
 
-// saveChunk writes over the last known version, and reads again only if that is outdated. A write that is still on its
+// saveChunk writes over the last known version, and reads again only if that may be outdated. A write that is still on its
 // way when the pod dies names a version too, so [Backend.Fence] keeps it out.
-func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) error {
-	written, err := r.write(ctx, part, r.known[part], data)
-	if isOutdated(err) {
-		written, err = r.writeAfterConflict(ctx, part, data)
+func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) (err error) {
+	var written *kube.Secret
+	if !r.unsure {
+		written, err = r.write(ctx, part, r.known[part], data)
 	}
+	if r.unsure || isOutdated(err) {
+		written, err = r.readAndWrite(ctx, part, data)
+	}
+	r.unsure = err != nil
 	if err != nil {
 		return fmt.Errorf("write %s: %w", r.where(naming.StateSecret(r.suffix, part)), err)
 	}
@@ -105,8 +110,8 @@ func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) error {
 	return nil
 }
 
-// writeAfterConflict writes over the present version, unless that is the work of a run that has got the lock since.
-func (r *Relayed) writeAfterConflict(ctx context.Context, part int, data []byte) (*kube.Secret, error) {
+// readAndWrite writes over the present version, unless that is the work of a run that has got the lock since.
+func (r *Relayed) readAndWrite(ctx context.Context, part int, data []byte) (*kube.Secret, error) {
 	current, err := r.state.Get(ctx, naming.StateSecret(r.suffix, part))
 	switch {
 	case err != nil:

@@ -188,7 +188,7 @@ func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.
 	defer checking.Wait()
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(running, before) }) })
+	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(running, c, before) }) })
 	first := sync.OnceValue(time.Now)
 	c.Env = append(slices.Clip(c.Env), persistEvery(interval))
 	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
@@ -200,8 +200,8 @@ func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.
 	return run(ctx, c)
 }
 
-func (r *Recorder) checkSaved(ctx context.Context, before tfstate.Header) {
-	if !timeout.Sleep(ctx, saveTime) {
+func (r *Recorder) checkSaved(ctx context.Context, c step.Command, before tfstate.Header) {
+	if !timeout.Sleep(ctx, saveTime) || c.WaitsForRelay() {
 		return
 	}
 	if now, err := r.Backend.Peek(ctx); err == nil && now == before {

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -41,6 +42,7 @@ type Relay struct {
 	address  string
 	password string
 	givenUp  bool
+	busy     atomic.Bool
 
 	mu sync.Mutex // is held for a whole request, and guards the rest
 	handler
@@ -91,6 +93,9 @@ func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
 	}
 }
 
+// Busy implements [step.Relay].
+func (r *Relay) Busy() bool { return r.busy.Load() }
+
 // Failures implements [step.Relay].
 func (r *Relay) Failures() error {
 	r.mu.Lock()
@@ -133,6 +138,8 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		return
 	}
 	r.reached = true
+	r.busy.Store(true)
+	defer r.busy.Store(false)
 	if err := r.serve(r.requests, w, request); err != nil {
 		r.failures = errors.Join(r.failures, err)
 		status := r.faults.add(err)

@@ -144,6 +144,9 @@ func TestEndWaitsForTheSaveOfAKilledRuntime(t *testing.T) {
 	c := begin(t)
 	saving, ended := make(chan struct{}), make(chan []byte)
 	c.state.beforeSave = func() error {
+		if !c.Busy() {
+			t.Error("the relay is not busy during a save")
+		}
 		close(saving)
 		time.Sleep(50 * time.Millisecond)
 		return nil
