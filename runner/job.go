@@ -132,6 +132,9 @@ func (s *setup) connect() error {
 	}
 	cluster := s.place.Cluster
 	s.steps.Hints = s.profile.hints(s.place.IsBesidePod())
+	if o.Op != naming.Restore {
+		cluster.AllowMakingRoom(s.steps.Console.Logger)
+	}
 	inSecrets := rescue.Destination{Name: "Secrets", Saved: result.SavedRescued, Store: cluster.Rescue, Prefix: "Secret ", Load: cluster.LoadRescued}
 	s.stores = operation.Stores{
 		Records: operation.Records{Journal: cluster.Journal(), Flags: []string{"-n", cluster.Namespace(), "--suffix", s.place.Suffix()}, Approvals: cluster.Approvals()},

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -77,4 +78,40 @@ func TestQuotaDoesNotTearAGrowingState(t *testing.T) {
 	}
 	lift()
 	harness.WantChanges(t, s.Must(t, 0, "apply"), result.Changes{})
+}
+
+func TestJournalGetsRoomInAFullQuota(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, tools.EitherRuntime(t)[0])
+	ctx, secrets := t.Context(), s.kube.Server.Clientset().CoreV1().Secrets(s.kube.Object.Namespace)
+	states, backups := s.kube.Library()
+	for range 4 {
+		secret := s.kube.Secret(t)
+		secret.Data["tfstate"] = harness.Zipped(t, harness.NewerThan(t, s.kube.State(t)))
+		_, err := secrets.Update(ctx, secret, metav1.UpdateOptions{})
+		check(t, err)
+		set, err := states.Gather(ctx, s.kube.Object)
+		check(t, err)
+		_, _, err = backups.Take(ctx, set)
+		check(t, err)
+	}
+	logs := map[string]string{"old": s.kube.Suffix, harness.JobUID: s.kube.Suffix, "foreign": "other"}
+	for uid, suffix := range logs {
+		_, err := secrets.Create(ctx, &corev1.Secret{ObjectMeta: history.LogMeta(suffix, history.Run{UID: uid})}, metav1.CreateOptions{})
+		check(t, err)
+	}
+	s.fillQuota(t)
+	s.Write(t, "main.tf", harness.RootModule)
+	s.Variables(t, nil)
+	reached, open := s.Hold(t, "before-create-first")
+	l := s.Start(t, "apply", "--keep-log", "--job-name", "job", "--job-uid", harness.JobUID)
+	reached(l)
+	l.Await(t, "there is a journal", func() bool { return s.kube.Journal(t).Pending() })
+	open()
+	o := l.Finish(t)
+	left, err := backups.List(ctx, s.kube.Object)
+	if o.Code != 0 || len(left) != 2 || strings.Count(o.Stderr, "logs=["+history.LogName("old")+"]") != 1 {
+		t.Errorf("want two backups, and one warning that names the only old log: %d, %v\n%s", len(left), err, o)
+	}
+	s.kube.Read(t, history.LogName("foreign"))
 }
