@@ -60,7 +60,7 @@ func outages() []fault {
 				time.Sleep(5 * time.Second) // the outage goes on after the apply
 			},
 			ends: func(e ending) bool {
-				if e.result != nil && e.result.Checkpoint != result.CheckpointOff { // the relay outlasts the outage
+				if e.result != nil && e.result.Checkpoint == result.CheckpointOn { // the relay outlasts the outage
 					return succeeded(e)
 				}
 				return e.result != nil && e.result.State != nil && e.result.State.Saved == result.SavedPushed
