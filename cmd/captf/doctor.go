@@ -198,14 +198,7 @@ func (a *app) doctorText(v doctorView) error {
 	}
 	var rows [][]string
 	for _, j := range v.Jobs {
-		rows = append(rows, []string{j.Name, string(j.Op), strconv.Itoa(j.Attempt), duration.HumanDuration(a.now().Sub(j.CreatedAt)), j.outcome(), j.Reason})
+		rows = append(rows, []string{j.Name, string(j.Op), strconv.Itoa(j.Attempt), duration.HumanDuration(a.now().Sub(j.CreatedAt)), cmp.Or(string(j.Verdict), "runs"), j.Reason})
 	}
 	return table.Write(a.streams.Out, []string{"JOB", "OP", "ATTEMPT", "AGE", "OUTCOME", "REASON"}, rows)
-}
-
-func (j jobView) outcome() string {
-	if j.Verdict == "" {
-		return "runs"
-	}
-	return string(j.Verdict)
 }

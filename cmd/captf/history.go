@@ -82,7 +82,7 @@ func (a *app) runs(ctx context.Context, which *objectFlags, args []string) (*clu
 		return nil, nil, err
 	}
 	takeOutcomes(h.Runs, judged)
-	if err := cl.markStopping(ctx, stack, h.Runs); err != nil {
+	if err := cl.markByPods(ctx, stack, h.Runs); err != nil {
 		return nil, nil, err
 	}
 	views := []runView{}
@@ -134,6 +134,9 @@ func (v runView) commit() string {
 func (v runView) outcome() string {
 	if v.Stopping() {
 		return "Stopping"
+	}
+	if v.Reason == history.ReasonPending {
+		return "Pending (" + v.Message + ")"
 	}
 	if v.Reason == "" || strings.EqualFold(strings.ReplaceAll(v.Reason, "-", ""), v.Outcome) {
 		return v.Outcome

@@ -13,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/internal/kube/podstart"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/launch"
 )
@@ -44,7 +45,7 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 	}
 	takeOutcomes(h.Runs, judged)
 	takeOutcomes(s.Jobs, judged)
-	if err := cl.markStopping(ctx, s, h.Runs); err != nil {
+	if err := cl.markByPods(ctx, s, h.Runs); err != nil {
 		return st, err
 	}
 	st.Summary = history.Summarize(h.Runs, s.Jobs)
@@ -90,9 +91,9 @@ func (cl *cluster) factsOf(ctx context.Context, s *inventory.Stack, in history.I
 	return &facts, unread
 }
 
-// markStopping marks the running Jobs whose pods are being deleted, both in the stack and among runs. It marks
+// markByPods marks the running Jobs whose pods are being deleted or cannot start, both in the stack and among runs. It marks
 // none for a user who may not list pods.
-func (cl *cluster) markStopping(ctx context.Context, s *inventory.Stack, runs []history.Run) error {
+func (cl *cluster) markByPods(ctx context.Context, s *inventory.Stack, runs []history.Run) error {
 	for i, job := range s.Jobs {
 		if job.Outcome != history.Running {
 			continue
@@ -104,13 +105,17 @@ func (cl *cluster) markStopping(ctx context.Context, s *inventory.Stack, runs []
 		if err != nil {
 			return fmt.Errorf("list the pods of job %s: %w", job.Job, err)
 		}
-		if !slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil }) {
-			continue
+		for _, pod := range pods.Items {
+			if pod.DeletionTimestamp != nil {
+				job.Reason = history.ReasonStopping
+			} else if obstacle, _ := podstart.Obstacle(&pod); obstacle != "" && pod.Status.Phase == corev1.PodPending {
+				job.Reason, job.Message = history.ReasonPending, obstacle
+			}
 		}
-		s.Jobs[i].Reason = history.ReasonStopping
+		s.Jobs[i] = job
 		for j, r := range runs {
 			if r.UID == job.UID && r.Outcome == history.Running {
-				runs[j].Reason = history.ReasonStopping
+				runs[j].Reason, runs[j].Message = job.Reason, job.Message
 			}
 		}
 	}

@@ -285,9 +285,13 @@ func TestStatusOfStoppingRefusedAndRecoveringRuns(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: job.Spec.Template.ObjectMeta, Spec: job.Spec.Template.Spec}
 	pod.Name = job.Name + "-abcde"
 	pod.Spec.NodeName = "node" // so that a delete waits for its kubelet
-	_, err = client.CoreV1().Pods(namespace).Create(t.Context(), pod, metav1.CreateOptions{})
+	pod, err = client.CoreV1().Pods(namespace).Create(t.Context(), pod, metav1.CreateOptions{})
 	check(t, err)
 	p.run(t, "status").want(t, 0, "Running")
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "runner", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}}}}
+	_, err = client.CoreV1().Pods(namespace).UpdateStatus(t.Context(), pod, metav1.UpdateOptions{})
+	check(t, err)
+	p.run(t, "status").want(t, 0, "Pending (ImagePullBackOff)")
 	check(t, client.CoreV1().Pods(namespace).Delete(t.Context(), pod.Name, metav1.DeleteOptions{}))
 	p.run(t, "status").want(t, 0, "Stopping")
 	p.run(t, "doctor", "prod").want(t, 0, "note job     "+job.Name+" is stopping")

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/captf/captf-runner/internal/kube/podstart"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/runner/launch/internal/reader"
 	"github.com/captf/captf-runner/runner/naming"
@@ -137,13 +138,7 @@ func unbooked(r Run) bool { return !r.Booked }
 
 func podOf(pod *corev1.Pod) Pod {
 	p := Pod{Name: pod.Name, Ended: podEnded(pod)}
-	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		w := s.State.Waiting
-		if w != nil && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {
-			p.Waiting = w.Reason
-			p.Message = w.Message
-		}
-	}
+	p.Waiting, p.Message = podstart.Obstacle(pod)
 	return p
 }
 

@@ -213,8 +213,14 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	case latest.Outcome.Verdict == launch.Failed && !f.Latest().CutOff() && len(f.stop().Objects) == 0:
 		inspect("This shows more:")
 		text = "Remove the cause, and launch it again:"
+		corrected, tookRecordedRoot := f.command(f.repeated()).NamingRoot()
 		if f.approved(f.repeated()) != "" {
 			parts = append(parts, say("If the cause is in the root, its correction needs a new plan."))
+			corrected = corrected.Plan()
+		}
+		if run.Op == naming.Destroy && tookRecordedRoot {
+			parts = append(parts, w.launch("It had the root of the last apply. To use a corrected one instead, name that with -f or --root:", corrected).as(Choice))
+			text = "If the cause is elsewhere, remove it, and launch it again:"
 		}
 		if failed := f.failedCreates(); len(failed) > 0 {
 			parts = append(parts, say("If the create of "+Some(failed)+" has left a tainted object, this command stops, and prints the approval of its replacement."))

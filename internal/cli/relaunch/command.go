@@ -87,6 +87,11 @@ func (c Command) Plan() Command {
 	return c
 }
 
+// NamingRoot returns the command with a placeholder for its root, and false if it names a root already.
+func (c Command) NamingRoot() (Command, bool) {
+	return c.with(Flag{Name: "file", Value: "ROOT"}), c.Value("file")+c.Value("root")+c.Value("module") == ""
+}
+
 // Replacing returns the command with a --replace for each of these addresses.
 func (c Command) Replacing(addresses ...string) Command {
 	for _, at := range addresses {

@@ -43,6 +43,9 @@ const reasonUnrecorded = "unrecorded"
 // ReasonStopping marks a [Running] Job whose pod has been told to stop. It is never stored.
 const ReasonStopping = "stopping"
 
+// ReasonPending marks a [Running] Job whose pod cannot start, for the cause in its message. It is never stored.
+const ReasonPending = "pending"
+
 // ReasonRunnerEnded marks a [Running] plain run whose pod only a sidecar keeps alive. It is never stored.
 const ReasonRunnerEnded = "runner-ended"
 

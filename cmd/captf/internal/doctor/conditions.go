@@ -2,20 +2,35 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
 )
 
 // ofConditions repeats what the controller says about a Workspace. No condition is a problem by itself, since
 // most of them pass, and the other areas judge their causes.
-func (s Observed) ofConditions() (all []Finding) {
+func (s Observed) ofConditions(others []Finding) (all []Finding) {
 	if s.ConditionsErr != nil {
 		return []Finding{{Area: "status", Level: Note, Text: s.ConditionsErr.Error()}}
 	}
 	for _, c := range s.Conditions {
-		f := Finding{Area: "status", Level: Fine, Text: fmt.Sprintf("%s is %s, %s: %s", c.Type, c.Status, c.Reason, c.Message)}
+		if c.Type == state.ConditionType { // the doctor has read the state and the lock itself
+			continue
+		}
+		f := Finding{Area: "status", Level: Fine, Text: fmt.Sprintf("%s is %s, %s", c.Type, c.Status, c.Reason)}
+		if !mentions(others, c.Message) && !mentions(all, c.Message) {
+			f.Text += ": " + c.Message
+		}
+		for _, r := range s.Runs {
+			if r.Outcome != nil && r.Outcome.Message != "" && mentions(others, describe(r.Name, *r.Outcome)) {
+				f.Text = strings.Replace(f.Text, ": "+result.Plain(r.Outcome.Message), "", 1)
+			}
+		}
 		bad := metav1.ConditionFalse
 		if c.Type == launch.ConditionDrifted {
 			bad = metav1.ConditionTrue
@@ -23,10 +38,18 @@ func (s Observed) ofConditions() (all []Finding) {
 		if c.Status == bad {
 			f.Level = Note
 		}
+		if c.Reason == launch.ReasonFailed {
+			f.Level = Note
+			f.Text += "; the controller tries again within ten minutes"
+		}
 		if c.Reason == launch.ReasonNeedsApproval {
 			f.Next = fmt.Sprintf("%s approve %s -n %s", s.Captf, s.Object.Name, s.Object.Namespace)
 		}
 		all = append(all, f)
 	}
 	return all
+}
+
+func mentions(findings []Finding, text string) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return strings.Contains(f.Text, text) })
 }

@@ -62,7 +62,7 @@ func (s Observed) Diagnose() []Finding {
 	case s.NamespaceErr != nil:
 		return []Finding{{Area: "cluster", Level: Problem, Text: s.NamespaceErr.Error(), Next: s.Kubectl + " get namespace"}}
 	}
-	all := s.ofConditions()
+	var all []Finding
 	for _, area := range []struct {
 		name string
 		err  error
@@ -84,7 +84,7 @@ func (s Observed) Diagnose() []Finding {
 			all = append(all, f)
 		}
 	}
-	return all
+	return append(s.ofConditions(all), all...)
 }
 
 // unseen is the finding for something that could not be read.
@@ -211,6 +211,9 @@ func (s Observed) gone() bool {
 // those of the object's other Jobs. A copy that the runtime may be unable to store is to be pulled.
 func (s Observed) restore(c backup.Set, flags ...string) []next.Part {
 	restore := s.command("launch restore", "--image IMAGE -f ROOT --backup", c.Name, strings.Join(flags, " "))
+	if s.isStandalone() && !s.Journal.Pending() { // a push refuses such a journal
+		restore = s.pullAndPush(c)
+	}
 	const shrink = "it is too large for a Secret, so make it smaller or store it elsewhere:"
 	pull := s.pull(c.Name) + " > state.json"
 	switch {

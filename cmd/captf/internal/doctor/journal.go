@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/cli/next"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/lock"
@@ -15,10 +16,12 @@ import (
 // ofJournal covers what dead runs have left outside the state, as far as the finding of an incident does not.
 func (s Observed) ofJournal() (all []Finding) {
 	var asked []string
+	// The journal of a live run does not always name the lock that the doctor sees.
+	isActive := s.Lock.Verdict == lock.Alive || (s.Summary.Last != nil && s.Summary.Last.Outcome == history.Running)
 	switch {
 	case s.hasIncident():
 		asked = s.step().Asks
-	case s.deadRuns().Pending():
+	case s.deadRuns().Pending() && !isActive:
 		all = append(all, Finding{Level: Note, Text: "a run did not save what it did: the next apply or destroy recovers what it can"})
 	}
 	untracked := slices.DeleteFunc(s.untracked(), func(at string) bool { return slices.Contains(asked, at) })

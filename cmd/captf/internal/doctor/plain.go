@@ -1,16 +1,34 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/state"
+	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // lastIsPlain reports whether the stack's last run is that of a plain Job, which only the history knows.
 func (s Observed) lastIsPlain() bool { return s.Summary.Last != nil && s.Summary.Last.Plain != nil }
+
+// isStandalone reports whether plain Jobs apply the stack. They may also check a launcher's stack for drift.
+func (s Observed) isStandalone() bool {
+	run := cmp.Or(s.Summary.Applied, s.Summary.Unfinished, s.Summary.Last)
+	return run != nil && run.Plain != nil
+}
+
+// pullAndPush returns the command that restores a copy without a Job.
+func (s Observed) pullAndPush(c backup.Set) string {
+	command := s.pull(c.Name) + " | " + s.command("state push", "- --force")
+	if c.Size > state.ChunkSize {
+		command += " --runtime terraform"
+	}
+	return command
+}
 
 // ofPlainRun covers the last run if it is that of a plain Job, unless the finding of an incident does.
 func (s Observed) ofPlainRun() []Finding {

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 func TestLastPlainRunTakesThePlaceOfTheLastJob(t *testing.T) {
@@ -36,6 +38,25 @@ func TestDebugIsNamedOnlyAfterAModulesError(t *testing.T) {
 		got := Observed{Name: "demo", Captf: "captf", Summary: history.Summarize([]history.Run{last}, nil)}.ofJobs()
 		if strings.Contains(got[len(got)-1].Text, "captf debug demo") != want {
 			t.Errorf("%s: the findings are %+v", reason, got)
+		}
+	}
+}
+
+func TestOnlyAStandaloneStackIsRestoredByAPush(t *testing.T) {
+	plain := &history.Run{Plain: &history.Plain{}}
+	killed := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: "vm.a", Status: journal.Created}}}}}
+	for name, row := range map[string]struct {
+		seen Observed
+		size int64
+		want string
+	}{
+		"standalone":         {Observed{Summary: history.Summary{Applied: plain}}, 1, "state push"},
+		"a large state":      {Observed{Summary: history.Summary{Applied: plain}}, 2 << 20, "--runtime terraform"},
+		"a journal":          {Observed{Summary: history.Summary{Applied: plain}, Journal: killed}, 1, "launch restore"},
+		"only a drift check": {Observed{Summary: history.Summary{Applied: &history.Run{}, Last: plain}}, 1, "launch restore"},
+	} {
+		if got := row.seen.restore(backup.Set{Size: row.size})[0].Commands[0]; !strings.Contains(got, row.want) {
+			t.Errorf("%s: %q lacks %q", name, got, row.want)
 		}
 	}
 }

@@ -1,0 +1,27 @@
+package doctor
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+func TestErrorOfAWorkspaceIsPrintedOnce(t *testing.T) {
+	failed := launch.Run{Name: "a1", Finished: true, Outcome: &launch.Outcome{Verdict: launch.Failed, Reason: "provider", Message: "no quota"}}
+	for name, runs := range map[string][]launch.Run{"it is the last Job": {failed}, "its Job is gone": nil, "another runs": {failed, {Name: "a2"}}} {
+		s := Observed{Runs: runs, StateErr: errors.New("unread"), Conditions: []metav1.Condition{
+			{Type: launch.ConditionReady, Status: "False", Reason: launch.ReasonFailed, Message: "job a1: provider: no quota"},
+			{Type: launch.ConditionDrifted, Status: "Unknown", Reason: launch.ReasonFailed, Message: "job a1: provider: no quota"},
+			{Type: state.ConditionType, Status: "False", Reason: string(state.InputsChanged), Message: "made from inputs partial"},
+		}}
+		screen := Screen(s.Diagnose(), 0)
+		if strings.Count(screen, "no quota") != 1 || strings.Contains(screen, state.ConditionType) || !strings.Contains(screen, "tries again") {
+			t.Errorf("%s:\n%s", name, screen)
+		}
+	}
+}

@@ -1,0 +1,19 @@
+// Package podstart says why a pod does not start.
+package podstart
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Obstacle returns what a container waits for, such as ImagePullBackOff. An ordinary start has none.
+func Obstacle(pod *corev1.Pod) (reason, message string) {
+	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		w := s.State.Waiting
+		if w != nil && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {
+			reason, message = w.Reason, w.Message
+		}
+	}
+	return reason, message
+}
