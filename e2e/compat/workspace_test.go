@@ -50,6 +50,23 @@ func TestWorkspaces(t *testing.T) {
 		t.Errorf("the last Job has the resources %v", r)
 	}
 	f.await("the new outputs", func() bool { return f.status("waiting", "outputs", "name") == "two" })
+
+	f.wantRefused("waiting", `{"refreshEvery": "1d"}`)
+	f.patch("waiting", `{"refreshEvery": "1s"}`)
+	if args := f.runJob(0).Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--op=refresh") {
+		t.Fatalf("the last Job runs %q, want a refresh", args)
+	}
+
+	f.write(runner.Image+"/broken.tf", "nonsense {}")
+	f.runJob(1)
+	var screen []byte
+	f.await("the doctor to name the retry", func() bool {
+		screen, _ = f.command("captf doctor waiting -n fleet").Output() // it exits with 1
+		return strings.Contains(string(screen), "the controller tries again")
+	})
+	if strings.Count(string(screen), "Unsupported block type") != 1 {
+		t.Errorf("the doctor does not print the error once:\n%s", screen)
+	}
 }
 
 func (f fleet) wantRefused(name, spec string) {

@@ -31,7 +31,8 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 		Schedule: launch.Schedule{
 			Applied: w.Status.Applied, ApplyStarted: w.Status.ApplyStarted,
 			Paused: s.Paused, OnDelete: s.DeletionPolicy, Review: s.Review, ApprovedPlan: s.ApprovedPlan,
-			DriftEvery: s.DriftEvery.Duration, Remediate: s.Remediate, FetchEvery: cmp.Or(s.FetchEvery, &metav1.Duration{Duration: defaultFetchEvery}).Duration,
+			DriftEvery: s.DriftEvery.Duration, RefreshEvery: s.RefreshEvery.Duration, Remediate: s.Remediate,
+			FetchEvery: cmp.Or(s.FetchEvery, &metav1.Duration{Duration: defaultFetchEvery}).Duration,
 		}.For(w),
 		OutputsTo: s.OutputsSecret, TakeOver: s.TakeOver,
 	}

@@ -67,6 +67,10 @@ type WorkspaceSpec struct {
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,5}[hms]){1,3}$`
 	DriftEvery metav1.Duration `json:"driftEvery,omitzero"`
+	// The time between refreshes, which update the state and the outputs. None by default.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Pattern=`^([0-9]{1,5}[hms]){1,3}$`
+	RefreshEvery metav1.Duration `json:"refreshEvery,omitzero"`
 	// Apply again when a check finds drift.
 	Remediate bool `json:"remediate,omitempty"`
 	// Which applies wait for approval. None by default.

@@ -205,6 +205,7 @@ func (in *WorkspaceSpec) DeepCopyInto(out *WorkspaceSpec) {
 		copy(*out, *in)
 	}
 	out.DriftEvery = in.DriftEvery
+	out.RefreshEvery = in.RefreshEvery
 	if in.Answers != nil {
 		in, out := &in.Answers, &out.Answers
 		*out = make([]Answer, len(*in))

@@ -147,6 +147,11 @@ spec:
                 items:
                   type: string
                 type: array
+              refreshEvery:
+                description: The time between refreshes, which update the state and
+                  the outputs. None by default.
+                pattern: ^([0-9]{1,5}[hms]){1,3}$
+                type: string
               remediate:
                 description: Apply again when a check finds drift.
                 type: boolean
