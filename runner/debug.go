@@ -69,7 +69,9 @@ func (s *setup) debug(ctx context.Context, command []string, logLevel string) (c
 	}
 	box := sandbox.Sandbox{Dir: s.dir, Root: s.root, Steps: s.steps, Settings: s.place.Settings}
 	defer box.Close()
-	if err := box.Open(ctx); err != nil {
+	err := box.Open(ctx)
+	s.root.WarnOfHome(err)
+	if err != nil {
 		return 0, err
 	}
 	if len(command) == 0 {

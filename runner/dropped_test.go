@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"log/slog"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -75,21 +76,37 @@ func TestProviderThatLosesItsClusterStopsAnUnwatchedApply(t *testing.T) {
 	}
 }
 
-func TestReplacedHomeIsNamedIfItHasALogin(t *testing.T) {
+func TestReplacedHomeIsNamedIfTheRootMayMissIt(t *testing.T) {
+	const (
+		installsHelm = `init) printf 'provider "registry.example/hashicorp/helm" {\n  version = "1.0.0"\n}\n' >.terraform.lock.hcl ;;`
+		needsNetrc   = `init) [ -e "$HOME/.netrc" ] || { echo 'Error: no login' >&2; exit 1; } ;;`
+	)
 	for name, row := range map[string]struct {
-		file   string
-		passed []string
-		want   int
+		file, init string
+		want       int
 	}{
-		"a login": {".aws/config", nil, 1}, "it is passed": {".kube/config", []string{"HOME"}, 0}, "no login": {".profile", nil, 0},
+		"a provider reads it":  {".kube/config", installsHelm, 1},
+		"the backend reads it": {".aws/config", "", 1},
+		"nothing reads it":     {".kube/config", "", 0},
+		"another login":        {".azure/config", installsHelm, 0},
+		"init fails":           {".netrc", needsNetrc, 1},
+		"init succeeds":        {".netrc", "", 0},
+		"no login":             {".profile", needsNetrc, 0},
 	} {
-		r := newPlainRun(t)
-		r.write(filepath.Join("home", row.file), "")
-		r.environ = []string{"HOME=" + filepath.Join(r.dir, "home")}
-		r.options.PassEnv = row.passed
-		r.ends(reachedInit)
-		if got := strings.Count(r.log.String(), "--pass-env HOME"); got != row.want {
-			t.Errorf("%s: %d warnings, want %d", name, got, row.want)
+		warnings := func(passed ...string) int {
+			r := newPlainRun(t)
+			r.write("src/main.tf", s3Block)
+			r.write(filepath.Join("home", row.file), "")
+			r.useScript(row.init + printsVersion + "\napply) exit 1 ;;")
+			r.options.BackendConfig, r.options.PassEnv = nil, passed
+			res, err := Run(t.Context(), r.options, Host{Environ: []string{"HOME=" + filepath.Join(r.dir, "home")}, Log: slog.New(slog.NewTextHandler(&r.log, nil))})
+			if passed != nil && row.want > 0 && res.Error.Step != "apply" {
+				t.Errorf("%s: the advice does not lead to the apply: %v", name, err)
+			}
+			return strings.Count(r.log.String(), "--pass-env HOME")
+		}
+		if before, after := warnings(), warnings("HOME"); before != row.want || after != 0 {
+			t.Errorf("%s: %d warnings, and %d with the flag; want %d and none", name, before, after, row.want)
 		}
 	}
 }

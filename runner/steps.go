@@ -35,7 +35,9 @@ func (s *setup) initBackend(ctx context.Context) error {
 	if err := inOrder(ctx, s.standalone.Enter, s.operation.OpenHandover); err != nil {
 		return err
 	}
-	if err := s.place.Init(ctx, s.operation); err != nil {
+	err := s.place.Init(ctx, s.operation)
+	s.root.WarnOfHome(err)
+	if err != nil {
 		return err
 	}
 	if s.stores.Records.Journal == nil && s.options.RescueDir != "" {

@@ -62,7 +62,13 @@ func TestTutorial(t *testing.T) {
 	t.Cleanup(func() { tryKubectl(t, "delete", "namespace", "captf", "--wait=false", "--ignore-not-found") })
 	url, ca := serveToPods(t, realProviders(t, "kubernetes", "time"))
 	mirror := filetest.Tree(t, map[string]string{"ca": ca, "cli.tfrc": mirrortest.Config(url), "patch.yaml": spotPatch})
-	followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; %s`, mirror, withMirror), "tutorial.md")
+	printed := followPages(t, fmt.Sprintf(`cd "$PROJECT"; mirror=%q; %s`, mirror, withMirror), "tutorial.md")
+	ofEvictionOrKill := regexp.MustCompile(`asked to stop|so an apply makes new ones`)
+	for _, line := range regexp.MustCompile(`(?m)^(warning:|.*level=WARN).*`).FindAllString(printed, -1) {
+		if !ofEvictionOrKill.MatchString(line) {
+			t.Errorf("a new user is warned: %s", line)
+		}
+	}
 }
 
 // TestControllerPage uses the tutorial's namespace, so it runs after that test, and not in parallel.
@@ -130,7 +136,7 @@ func containerOfJobPage(t *testing.T, after string, container *corev1.Container)
 
 // followPages runs the console blocks of pages in one shell, after the commands in before. Each command
 // must succeed and print the lines that its page shows, where … stands for any text.
-func followPages(t *testing.T, before string, pages ...string) {
+func followPages(t *testing.T, before string, pages ...string) (printed string) {
 	dir, script := t.TempDir(), `cp "$ADMIN" "$KUBECONFIG"`+"\n"+before+"\n"
 	var steps []pageCommand
 	for _, page := range pages {
@@ -165,10 +171,12 @@ func followPages(t *testing.T, before string, pages ...string) {
 			last, _ := os.ReadFile(filepath.Join(dir, strconv.Itoa(i-1)))
 			t.Fatalf("%sdid not run. The command before it printed:\n%s", step.command, last)
 		}
+		printed += string(out)
 		for _, line := range step.shows {
 			if !regexp.MustCompile("(?m)^" + strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*") + "$").Match(out) {
 				t.Errorf("%sdoes not print %q:\n%s", step.command, line, out)
 			}
 		}
 	}
+	return printed
 }

@@ -201,3 +201,57 @@ resource "terraform_data" "script" {
 		s.wantResources(1)
 	})
 }
+
+func TestAdviceFinishesADestroyWhoseRootIsWrong(t *testing.T) {
+	const root = `
+resource "terraform_data" "script" {
+  provisioner "local-exec" {
+    when    = destroy
+    command = "false"
+  }
+}`
+	t.Parallel()
+	for _, name := range []string{"unapproved", "approved"} {
+		if name == "approved" && testing.Short() {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			eachRuntime(t, root, func(s *site) {
+				p := s.newPerson()
+				s.launch(0, "apply --image stock -f DIR")
+				destroy := "captf launch destroy prod"
+				if name == "approved" {
+					destroy += " --approve " + s.launch(0, "plan --destroy")
+				}
+				advised := pick(p.wantSaid(destroy, 1, "-f ROOT"), "corrected")[0]
+				p.wantSaid("captf doctor prod", 1, advised)
+				s.write("main.tf", strings.Replace(root, "false", "true", 1))
+				p.wantSaid(strings.Replace(advised, "ROOT", s.dir, 1), 0)
+				screen, _ := p.paste("captf doctor prod")
+				for _, command := range pick(screen, "") {
+					p.wantSaid(command, 0)
+				}
+				s.wantResources(0)
+			})
+		})
+	}
+}
+
+func TestJobOfTheReadmeWarnsOfNothing(t *testing.T) {
+	eachRuntime(t, `resource "terraform_data" "a" {}`, func(s *site) {
+		if log := s.plainJob(0, "apply", "--pass-env=TF_VAR_*", "--keep-log", "--on-unknown=stop"); strings.Contains(log, "level=WARN") {
+			s.Errorf("a new user is warned:\n%s", log)
+		}
+	})
+}
+
+func TestLaunchOfTheReadmeWarnsOfNothing(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		p := s.newPerson()
+		p.cwd = tools.Root(s)
+		said := p.wantSaid(`eval "$(sed -n 's,^bin/\(captf launch .*\) -n captf,\1,p' README.md)"`, 0, "1 added")
+		if strings.Contains(said, "warning:") || strings.Contains(s.log, "level=WARN") {
+			s.Errorf("a new user is warned:\n%s%s", said, s.log)
+		}
+	})
+}

@@ -137,9 +137,14 @@ func TestPlainJobHasTheChecksOfALaunch(t *testing.T) {
 		sh.wantSaid("captf state pull prod | captf state push renamed -", 0)
 		wantLog(sh.plainJob(4, "destroy"), "both manage probe_file.page")
 
-		sh.check(sh.client.CoreV1().Secrets(sh.object.Namespace).Delete(sh.Context(), naming.StateSecret(naming.Suffix(sh.object), 0), metav1.DeleteOptions{}))
-		wantLog(sh.plainJob(4, "apply"), "captf state forget prod")
-		sh.wantSaid("captf doctor prod", 1, "captf launch restore prod")
+		loseState := func() {
+			sh.check(sh.client.CoreV1().Secrets(sh.object.Namespace).Delete(sh.Context(), naming.StateSecret(naming.Suffix(sh.object), 0), metav1.DeleteOptions{}))
+			wantLog(sh.plainJob(4, "apply"), "captf state forget prod")
+		}
+		loseState()
+		sh.wantSaid(pick(sh.wantSaid("captf doctor prod", 1), "")[0], 0, "now has this state")
+		sh.plainJob(0, "apply")
+		loseState()
 		sh.wantCalls("create page")
 		sh.consent("captf state forget prod")
 		wantLog(sh.plainJob(0, "plan"), "was forgotten")

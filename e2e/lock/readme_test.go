@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -38,8 +39,8 @@ func TestCommandOfTheReadme(t *testing.T) {
 		"suffix=by-hand", "suffix="+k.Suffix, "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
 	shell := exec.CommandContext(t.Context(), "sh", "-c", here.Replace(command))
 	shell.Dir = f.Dir
-	shell.Env = []string{"LOCK_ID=" + harness.StaleID, "PATH=" + os.Getenv("PATH")}
-	if out, err := shell.CombinedOutput(); err != nil {
+	shell.Env = []string{"LOCK_ID=" + harness.StaleID, "PATH=" + os.Getenv("PATH"), "HOME=" + filetest.Tree(t, map[string]string{".kube/config": "", ".gitconfig": ""})}
+	if out, err := shell.CombinedOutput(); err != nil || strings.Contains(string(out), "level=WARN") {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	written := read(f.Dir, "result.json")

@@ -17,6 +17,8 @@ func TestWarnsWhereUploadDiffersFromGit(t *testing.T) {
 		"a script":                       {script, track, ""},
 		"a large repository":             {"", large + track, ""},
 		"a script in a large repository": {script, large + track, "more than 1 MiB"},
+		"a pause":                        {strings.Replace(script, "make", "sleep 15", 1), large + track, ""},
+		"a pause before a script":        {strings.Replace(script, "make", "sleep 15; make", 1), large + track, "--include"},
 		"an external data source":        {`data "external" "a" {}`, large + track, "--include"},
 		"no repository":                  {script, `touch .env`, ""},
 		"ignored files":                  {"", `printf '.env\nkey\n' > .gitignore; ` + track + `touch .env key .terraform.lock.hcl`, `not track: [".env" "key"]`},

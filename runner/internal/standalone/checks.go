@@ -53,7 +53,7 @@ func (j *Job) checkStack(ctx context.Context) error {
 		j.steps.Console.Warn(w.Text)
 	}
 	if isNew && !j.place.IsOwnBackend() { // a root that keeps its own backend may have a state there
-		j.steps.Console.Warn("the stack has no state yet, and starts with an empty one", "stack", j.place.Stack.Name)
+		j.steps.Console.Info("the stack has no state yet, and starts with an empty one", "stack", j.place.Stack.Name)
 	}
 	if !facts.Unclaimed {
 		return nil

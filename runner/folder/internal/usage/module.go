@@ -31,6 +31,7 @@ var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 var (
 	seesName    = lazyregexp.New(`\bpath\.cwd\b|\babspath\(`)
 	runsProgram = lazyregexp.New(`\blocal-exec\b|\bdata\s+"?external\b|"external"\s*:\s*[{\[]|"shell_script"|\bpostrender\b`)
+	onlySleeps  = lazyregexp.New(`"local-exec"\s*\{\s*command\s*=\s*"sleep \w+"\s*\}`) // a common way to wait, which reads no file
 	silentRead  = lazyregexp.New(`\b(fileset|fileexists)\(|"archive_file"|\b(try|can)\(.*file\w*\(`)
 )
 
@@ -51,7 +52,7 @@ func (w *walker) module(dir string) (*module, error) {
 			return nil, err
 		}
 		w.Name = w.Name || seesName().Match(src)
-		w.Programs = w.Programs || runsProgram().Match(src)
+		w.Programs = w.Programs || runsProgram().Match(onlySleeps().ReplaceAll(src, nil))
 		var body hcl.Body = hcl.EmptyBody()
 		if !slices.Contains(unsafe, name) {
 			body = parse(src, path)

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/root"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -79,22 +81,42 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 	}
 }
 
-// loginFolders has the folders of a home directory in which providers look for a login.
-var loginFolders = []string{".aws", ".azure", ".config/gcloud", ".kube", ".oci"}
+// loginReaders has the folders of a home directory with a login, and the providers and backends that read each.
+var loginReaders = map[string][]string{
+	".aws":           {"aws", "awscc", "s3"},
+	".azure":         {"azapi", "azuread", "azurerm"},
+	".config/gcloud": {"gcs", "google", "google-beta"},
+	".kube":          kubeProviders,
+	".oci":           {"oci"},
+}
 
-// warnOfHome warns if the real home directory has a login, and the children get another one.
-func warnOfHome(log *slog.Logger, realHome, theirs string) {
-	if realHome == "" || realHome == theirs {
+// WarnOfHome names the logins in the real home directory that this root may miss. It follows init, which installs the providers.
+func (r *Root) WarnOfHome(initErr error) {
+	home := Getenv(r.Environ, "HOME")
+	if home == "" || home == Getenv(r.runtime.Env.Vars, "HOME") {
 		return
 	}
-	var unseen []string
-	for _, name := range loginFolders {
-		if info, err := os.Stat(filepath.Join(realHome, name)); err == nil && info.IsDir() {
-			unseen = append(unseen, "~/"+name)
+	warn := func(name, effect string) {
+		if _, err := os.Stat(filepath.Join(home, name)); err == nil {
+			r.console.Warn("the runtime gets another HOME, without ~/" + name + ", " + effect + ": --pass-env HOME passes it")
 		}
 	}
-	if len(unseen) > 0 {
-		log.Warn("the runtime gets another HOME, so providers do not find " + strings.Join(unseen, " or ") + ", and may work in another account: --pass-env HOME passes it")
+	var used []string
+	if r.backend != "kubernetes" { // that gets the whole path of its kubeconfig
+		used = append(used, r.backend)
+	}
+	for _, source := range r.dir.Providers() {
+		used = append(used, filepath.Base(source))
+	}
+	for _, folder := range slices.Sorted(maps.Keys(loginReaders)) {
+		if slices.ContainsFunc(used, func(name string) bool { return slices.Contains(loginReaders[folder], name) }) {
+			warn(folder, "so it may work in another account")
+		}
+	}
+	if f, failed := errors.AsType[*failure.Error](initErr); failed && f.Step == "init" {
+		for _, name := range []string{".gitconfig", ".netrc", ".pgpass", ".ssh"} {
+			warn(name, "which init may need")
+		}
 	}
 }
 

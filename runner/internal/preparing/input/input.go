@@ -66,7 +66,6 @@ func (r *Root) Runtime(backend string, backendEnv map[string]string) (*runtime.R
 	}
 	r.console.Secrets.Add(redact.FromSettings(Getenv(env.Vars, "TF_ENCRYPTION"))...)
 	warnDropped(r.console.Logger, env.Dropped, r.Module)
-	warnOfHome(r.console.Logger, Getenv(r.Environ, "HOME"), Getenv(env.Vars, "HOME"))
 	err := r.findRuntime(env)
 	return r.runtime, err
 }
