@@ -35,11 +35,10 @@ func (s Observed) ofConditions(others []Finding) (all []Finding) {
 		if c.Type == launch.ConditionDrifted {
 			bad = metav1.ConditionTrue
 		}
-		if c.Status == bad {
+		if c.Status == bad || c.Reason == launch.ReasonFailed {
 			f.Level = Note
 		}
 		if c.Reason == launch.ReasonFailed {
-			f.Level = Note
 			f.Text += "; the controller tries again within ten minutes"
 		}
 		if c.Reason == launch.ReasonNeedsApproval {

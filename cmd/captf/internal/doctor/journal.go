@@ -21,7 +21,7 @@ func (s Observed) ofJournal() (all []Finding) {
 	switch {
 	case s.hasIncident():
 		asked = s.step().Asks
-	case s.deadRuns().Pending() && !isActive:
+	case s.Journal.Pending() && !isActive:
 		all = append(all, Finding{Level: Note, Text: "a run did not save what it did: the next apply or destroy recovers what it can"})
 	}
 	untracked := slices.DeleteFunc(s.untracked(), func(at string) bool { return slices.Contains(asked, at) })
@@ -32,16 +32,12 @@ func (s Observed) ofJournal() (all []Finding) {
 	return all
 }
 
-// deadRuns returns the journal without a live run, whose entries are its own business.
-func (s Observed) deadRuns() journal.Journal {
-	return journal.Journal{Runs: slices.DeleteFunc(slices.Clone(s.Journal.Runs), func(r journal.Run) bool {
-		return s.Lock.Verdict == lock.Alive && r.Lock == s.Lock.Lock.ID()
-	})}
-}
-
 // untracked returns the addresses of the resources that a person has to look for.
 func (s Observed) untracked() (addresses []string) {
-	for _, run := range s.deadRuns().Runs {
+	for _, run := range s.Journal.Runs {
+		if s.Lock.Verdict == lock.Alive && run.Lock == s.Lock.Lock.ID() { // a live run's entries are its own business
+			continue
+		}
 		for _, e := range run.BegunFirst() {
 			if next.IsUntracked(run, e) {
 				addresses = append(addresses, e.Address)
