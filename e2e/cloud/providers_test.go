@@ -83,7 +83,8 @@ resource "azurerm_route" "a" {
 	}
 }
 
-// Without a kubelet a Deployment never becomes ready, which keeps the create in flight. The log proves nothing.
+// Without a kubelet a Deployment never becomes ready, which keeps the create in flight. The log proves nothing,
+// and the chart has a hook, so only a person may have it installed again.
 func TestHelmRelease(t *testing.T) {
 	s := newState(t, "tofu", "")
 	namespace, client := s.kube.Object.Namespace, s.kube.Server.Clientset()
@@ -91,6 +92,7 @@ func TestHelmRelease(t *testing.T) {
 	s.Write(t, "chart/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n")
 	s.Write(t, "chart/templates/all.yaml", `{apiVersion: apps/v1, kind: Deployment, metadata: {name: shop}, spec: {selector: {matchLabels: {a: b}},
   template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a}]}}}}`)
+	s.Write(t, "chart/templates/hook.yaml", `{apiVersion: v1, kind: ConfigMap, metadata: {name: hook, annotations: {helm.sh/hook: pre-install}}}`)
 	s.Write(t, "main.tf", fmt.Sprintf(`
 variable "wait" { default = true }
 provider "helm" { kubernetes = { config_path = %q } }
@@ -105,7 +107,9 @@ resource "helm_release" "shop" {
 		_, inFlight, _ := count(r, "helm_release")
 		return err == nil && inFlight == 1
 	})
-	s.answer(t, s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...), "to accept "+namespace+"/shop")
+	question := s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
+	harness.CheckText(t, question.Stdout, []string{"install or delete hook", "installs it again"})
+	s.answer(t, question, "to accept "+namespace+"/shop")
 	harness.WantChanges(t, s.Must(t, 0, "apply", s.nextJob(t, "--var", "wait=false")...), result.Changes{Add: 1, Destroy: 1})
 	releases, err := client.CoreV1().Secrets(namespace).List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 	if err != nil || len(releases.Items) != 1 || releases.Items[0].Labels["status"] != "deployed" {

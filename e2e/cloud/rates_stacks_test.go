@@ -126,7 +126,8 @@ type namespace struct {
 }
 
 func (n namespace) api(resource string) dynamic.ResourceInterface {
-	group := map[string]string{"deployments": "apps", "jobs": "batch"}[resource]
+	const rbac = "rbac.authorization.k8s.io"
+	group := map[string]string{"deployments": "apps", "statefulsets": "apps", "jobs": "batch", "roles": rbac, "rolebindings": rbac}[resource]
 	return n.client.Resource(schema.GroupVersionResource{Group: group, Version: "v1", Resource: resource}).Namespace(n.name)
 }
 

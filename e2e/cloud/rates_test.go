@@ -53,8 +53,9 @@ type rates struct {
 	again  [][]trial // those that need a site of their own
 }
 
-// TestTortureRates evicts and kills approved applies, each at a random moment, and repeats the command.
+// TestTortureRates evicts and kills applies, each at a random moment, and repeats the command.
 func TestTortureRates(t *testing.T) {
+	t.Run("job", jobRates)
 	t.Run("quick", quickRates)
 	t.Run("live", liveRates)
 }

@@ -31,6 +31,8 @@ type Journal struct {
 type Run struct {
 	ID      string    `json:"id"`
 	Started time.Time `json:"started"`
+	// LastWrite is when the run last wrote this record, and so was still alive. Older runners do not set it.
+	LastWrite time.Time `json:"lastWrite,omitzero"`
 	// Lineage and Lock are those of the state while the run worked, as far as it could see them.
 	Lineage string `json:"lineage,omitempty"`
 	Lock    string `json:"lock,omitempty"`

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 )
 
@@ -22,6 +24,7 @@ type attempt struct {
 	parents    []string          // the resources that it depends on
 	sameInputs bool              // the root and its variables are those of the killed run
 	started    time.Time         // of the killed run
+	lastWrite  time.Time         // of that run to the journal; zero for an older runner
 
 	neverEnded bool // the create is known not to have succeeded while its run lived
 
@@ -34,6 +37,7 @@ type attempt struct {
 	planned object.Change // what the search has looked for; zero until then
 	answer  search.Answer // without the objects that are known not to be the one
 	offer   search.Candidate
+	install helm.Install // if a plan has imported the offer, and that is a Helm release
 }
 
 func (a *attempt) kind() string { return address.Type(a.address) }
@@ -85,6 +89,10 @@ func (a *attempt) inside(o object.Attributes) []string {
 
 // useSearch takes in the answer of the search.
 func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
+	if answer.Generated {
+		a.useGenerated(answer, stored)
+		return
+	}
 	var whole, partial []search.Candidate
 	for _, found := range answer.Candidates {
 		if found.Attributes == nil {
@@ -109,6 +117,11 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 	if len(whole) == 0 {
 		answer.Candidates = partial
 	}
+	a.choose(answer)
+}
+
+// choose moves the attempt on by the candidates that are left.
+func (a *attempt) choose(answer search.Answer) {
 	a.answer = answer
 	a.importFailed = false
 	switch {
@@ -128,7 +141,7 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 // notThere ends an attempt for which the search has found no object. That proves nothing if the root has
 // changed, since the object has the arguments of the old one.
 func (a *attempt) notThere() {
-	searchWasConclusive := a.answer.Complete && a.sameInputs && a.planned.Identified()
+	searchWasConclusive := a.answer.Complete && a.sameInputs && (a.answer.Generated || a.planned.Identified())
 	if searchWasConclusive {
 		a.end(absent)
 	} else {
@@ -203,7 +216,8 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 	}
 	differs := a.planned.Match(o).Differs
 	if a.inFlight() && !p.holds && len(differs) > 0 {
-		return verdict{why: "it has another " + differs[0] + " than the root plans", foreign: true}
+		// In a cluster, a webhook or a person may have changed a label of the run's own object.
+		return verdict{why: "it has another " + differs[0] + " than the root plans", foreign: !provider.CreatesAtOnce(a.kind())}
 	}
 	if argument := change.ReplacedFor(); argument != "" {
 		return verdict{why: "the import yields an object that the root would replace, because of " + argument}
@@ -220,7 +234,11 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 	case a.receipt != nil:
 		return verdict{why: "the import yields another object than the cloud has accepted"}
 	case a.inFlight():
-		return verdict{why: a.whyUnproven(o)}
+		why := a.whyUnproven(change)
+		if why != "" && provider.CutOff(a.kind(), o) {
+			why += "; its install is pending, so accepting it uninstalls it and installs it again"
+		}
+		return verdict{why: why}
 	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
 		return verdict{}
 	}
@@ -241,7 +259,8 @@ const (
 // whyUnproven says why an object without a receipt may be somebody else's, or nothing if it is the killed
 // run's. A name, tags and a creation time prove nothing: a create can run for minutes without an error and
 // without having made anything, while a foreign object has all three.
-func (a *attempt) whyUnproven(o object.Attributes) string {
+func (a *attempt) whyUnproven(imported object.Change) string {
+	o := imported.Before
 	match := a.planned.Match(o)
 	parents := a.inside(o)
 	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.
@@ -251,8 +270,12 @@ func (a *attempt) whyUnproven(o object.Attributes) string {
 	switch {
 	case a.entry.Failed:
 		return "the create had failed, perhaps because this object was there before"
+	case a.kind() == provider.HelmType:
+		return a.whyUnprovenRelease(o)
 	case len(parents) == 0:
 		return "nothing proves that the killed run made it"
+	case provider.IsTypedKubernetes(a.kind()):
+		return a.whyUnprovenInNamespace(imported)
 	case !singledOut:
 		return "no name or tag shows that it is the same object"
 	}

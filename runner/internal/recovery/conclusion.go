@@ -14,6 +14,12 @@ func (w *worklist) conclude() {
 	for _, a := range w.attempts {
 		a.become(w.lastOutcome(a, accepted[a]))
 	}
+	questions := w.resources(func(a *attempt) bool { return a.is(asked) && !a.inState() })
+	for _, a := range w.attempts {
+		if a.is(unknown) && a.unseen && !a.searched() && w.dependsOn(a.address, questions) {
+			a.become(outcome{kind: unknown, deferred: true})
+		}
+	}
 }
 
 // askAboutUnsearched asks about each cut-off create whose object a lookup might have found, if a block could have

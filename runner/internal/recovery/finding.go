@@ -113,7 +113,7 @@ func (f finding) encode() journal.Entry {
 	}
 	e.Unseen = f.unseen && e.Status == journal.Unknown
 	e.Search = f.inSearch() && e.Status != journal.Created
-	e.Searched = e.Search && f.is(unknown)
+	e.Searched = e.Search && f.is(unknown) && !f.outcome.deferred
 
 	e.ID = cmp.Or(object.id, e.ID)
 	e.Began = cmp.Or(e.Began, object.cutOffAt)

@@ -42,6 +42,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		p, err = r.awaitUnreadable(ctx, offers, p, look)
 	}
 	if err == nil {
+		r.readInstalls(ctx, offers, p)
 		failed = r.worklist.judge(offers, p, stored)
 		err = r.importPassed(ctx, state, offers, p, run)
 	}

@@ -25,7 +25,11 @@ func (r *Recovery) blocked(stuck []finding) error {
 	if len(stuck) == 0 {
 		return nil
 	}
+	all := len(stuck)
 	stuck = begunFirst(stuck)
+	if slices.ContainsFunc(stuck, func(f finding) bool { return f.is(asked) }) {
+		stuck = slices.DeleteFunc(stuck, func(f finding) bool { return f.outcome.deferred })
+	}
 	summary := summaryOf(stuck)
 	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.Command()))
 	tail := []string{fmt.Sprintf("%s: %s; answer with `%s`: %s",
@@ -51,6 +55,11 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	if len(unknown) > 0 {
 		r.ask(unknown, r.commonAnswers(unknown, r.Command))
+	}
+	if deferred := all - len(stuck); deferred > 0 {
+		text := fmt.Sprintf("after your answer, the next run looks for %d dependent %s whose create was not seen to begin", deferred, plural.Of("resource", deferred))
+		r.Steps.Console.Print(text)
+		tail = append(tail, text)
 	}
 	for _, text := range slices.Compact(r.refusals) {
 		r.Steps.Console.Print(text)

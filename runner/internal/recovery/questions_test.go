@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/journal"
@@ -46,35 +45,7 @@ func releaseInFlight(name, namespace string) *attempt {
 	a.address = "helm_release." + name + "_in_" + namespace
 	a.planned.Type = "helm_release"
 	a.arguments = a.planned.After
-	a.made = map[string]string{"kubernetes_namespace_v1.a": "new"}
-	a.parents = []string{"kubernetes_namespace_v1.a"}
 	return a
-}
-
-func TestWhenANewNamespaceProvesARelease(t *testing.T) {
-	after := func(d time.Duration) string { return fmt.Sprint(began.Add(d).Unix()) }
-	ours := attributes{"name": "shop", "namespace": "new", "status": "pending-install", "metadata.revision": "1", "metadata.first_deployed": after(time.Second)}
-	if why := releaseInFlight("shop", "new").whyUnproven(ours); why != "" {
-		t.Error(why)
-	}
-	for _, other := range [][]string{
-		{"status", "deployed"},
-		{"namespace", "old"},
-		{"metadata.revision", "2"},
-		{"metadata.first_deployed", ""},
-		{"metadata.first_deployed", after(-time.Minute)},
-		{"metadata.first_deployed", after(time.Hour)},
-	} {
-		o := with(ours, other...)
-		if releaseInFlight("shop", o["namespace"]).whyUnproven(o) == "" {
-			t.Errorf("a release with %q is proven", other)
-		}
-	}
-	independent := releaseInFlight("shop", "new")
-	independent.parents = nil
-	if independent.whyUnproven(ours) == "" {
-		t.Error("a release that does not depend on the namespace is proven")
-	}
 }
 
 func TestNotFoundCountsOnlyForItsOwnImport(t *testing.T) {

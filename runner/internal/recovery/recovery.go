@@ -33,6 +33,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery/wait"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -71,6 +72,8 @@ type Recovery struct {
 	Op naming.Op
 	// Destroys is true for a destroy, and for the plan of one.
 	Destroys bool
+	// Cluster reads the Secrets of Helm releases. It may be nil.
+	Cluster helm.Cluster
 
 	command  string          // with which a person edits the journal
 	done     result.Recovery // without the resources
@@ -147,6 +150,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			if err := r.workOff(ctx, j, state, run); err != nil {
 				return r.duringRecovery(err)
 			}
+			r.Steps.Report.NoRecovery() // there may be nothing left to report
 		}
 	}
 	state = r.worklist.withoutReplaced(state)

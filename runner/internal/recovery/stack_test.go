@@ -24,7 +24,8 @@ type stack struct {
 	earlier []journal.Run
 	killed  journal.Run // without the entries and receipts of the blocks
 
-	encrypts, moves bool // properties of each plan
+	encrypts, moves bool       // properties of each plan
+	listed          attributes // what a list of Kubernetes objects reads; nil if it is refused
 	plans           int
 	onPlan          func(step.Command)
 	configure       func(*Recovery)

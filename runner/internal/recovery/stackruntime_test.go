@@ -52,9 +52,12 @@ func (s *stack) Push(ctx context.Context, state tfstate.File) error {
 func (s *stack) Read(ctx context.Context, c step.Reading, read func(io.Reader) error) error {
 	var dot bytes.Buffer
 	switch c.Name {
-	case step.Lookup: // it reads nothing
+	case step.Lookup:
 		s.savePlan("", s.state)
-		return nil
+		if s.listed != nil {
+			s.savePlan("", stateOf(`{"mode": "data", "type": "kubernetes_resources", "name": "captf_recovery_0", "instances": [{"attributes": `+jsonOf(s.listed)+`}]}`))
+		}
+		return read(strings.NewReader(""))
 	case step.Graph:
 		for _, b := range s.blocks {
 			fmt.Fprintf(&dot, `
@@ -62,7 +65,7 @@ func (s *stack) Read(ctx context.Context, c step.Reading, read func(io.Reader) e
 "[root] provider of %[1]s" [shape = "diamond"]
 "[root] %[1]s (expand)" -> "[root] provider of %[1]s"
 "[root] %[1]s (expand)" -> "[root] %[2]s (expand)"
-"[root] provider of %[1]s" -> "[root] %[3]s (expand)"`, b.Address, b.needs, b.providerNeeds)
+"[root] provider of %[1]s" -> "[root] %[3]s (expand)"`, address.WithoutKeys(b.Address), address.WithoutKeys(b.needs), b.providerNeeds)
 		}
 		return read(&dot)
 	}
@@ -97,7 +100,8 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 	for _, b := range s.blocks {
 		id, occupied := stored.Current(b.Address)
 		imported := b.cloud[imports[b.Address]]
-		change := fmt.Sprintf(`"actions": ["create"], "after": %s, "after_unknown": {"secret": %t}`, jsonOf(b.arguments), b.hasSecret)
+		change := fmt.Sprintf(`"actions": ["create"], "after": %s, "after_unknown": {"secret": %t, "metadata.0.uid": %t}`,
+			jsonOf(b.arguments), b.hasSecret, b.arguments["metadata.0.namespace"] != "")
 		switch {
 		case !shown[b.needs]:
 			continue
@@ -147,7 +151,7 @@ func (b *block) configuration() string {
 	if b.provisioned {
 		provisioner = "{}"
 	}
-	return fmt.Sprintf(`{"address": %q, "expressions": {%s}, "provisioners": [%s]}`, b.Address, strings.Join(expressions, ","), provisioner)
+	return fmt.Sprintf(`{"address": %q, "expressions": {%s}, "provisioners": [%s]}`, address.WithoutKeys(b.Address), strings.Join(expressions, ","), provisioner)
 }
 
 // importIDs returns the imports that the recovery has put into the root, by address.

@@ -8,6 +8,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/graph"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/journal"
@@ -24,6 +25,7 @@ type worklist struct {
 	unprovisioned []*unprovisioned
 	made          map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
 	named         map[namedImport]bool         // the answers that the journal had at the start
+	saved         map[string]bool              // the resources of which the state had an instance at the start
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -33,6 +35,10 @@ type worklist struct {
 // digest of today's root and variables as a given run would have recorded it, to tell whether they have changed.
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
 	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}, named: namedImports(j)}
+	w.saved = map[string]bool{}
+	for at := range state.Instances {
+		w.saved[address.WithoutKeys(at)] = true
+	}
 	for _, run := range j.Runs {
 		made := recorder.MadeBy(run)
 		sameInputs := run.Inputs != "" && run.Inputs == inputs(run.ID)
@@ -57,7 +63,7 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 				w.lost[resource] = append(w.lost[resource], f)
 			}
 			if needsAttempt {
-				w.add(&attempt{finding: f, made: made, sameInputs: sameInputs, started: run.Started, tried: map[string]bool{}})
+				w.add(&attempt{finding: f, made: made, sameInputs: sameInputs, started: run.Started, lastWrite: run.LastWrite, tried: map[string]bool{}})
 			}
 		}
 		if w.made[run.ID] != nil {
@@ -133,10 +139,16 @@ func (w *worklist) offers() []*attempt {
 
 // toSearch returns the attempts to search for now. The search needs a resource's arguments, which a plan shows only
 // once the attempts of its dependencies have ended. A create that was not seen to begin is searched for only if the
-// state has all its dependencies, because it cannot have begun without them.
+// state has all its dependencies, because it cannot have begun without them. In a cluster it is enough that each has
+// some instances, and the others are absent: the graph does not show for which of them the create had to wait.
 func (w *worklist) toSearch() []*attempt {
 	open := w.resources((*attempt).open)
-	notInState := w.resources(func(a *attempt) bool { return !a.inState() })
+	recovered := w.resources((*attempt).inState)
+	notInState := w.resources(func(a *attempt) bool {
+		resource := address.WithoutKeys(a.address)
+		isPartlyMade := a.is(absent) && provider.CreatesAtOnce(a.kind()) && (w.saved[resource] || recovered[resource])
+		return !a.inState() && !isPartlyMade
+	})
 	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool {
 		if !a.is(sought) || w.hasReceiptToTry(a) || w.lostSetting(a) != nil {
 			return true

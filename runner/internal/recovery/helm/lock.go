@@ -1,4 +1,5 @@
-// Package helm releases the lock that an interrupted upgrade has left on a Helm release.
+// Package helm releases the lock that an interrupted upgrade has left on a Helm release, and tells whether an
+// interrupted install may be repeated.
 //
 // Helm has no lock object. It stores each revision of a release in a Secret, and refuses to upgrade while the newest
 // one is pending. The provider ignores a stop, so an upgrade that outlasts the notice stays pending for ever. Like
@@ -81,12 +82,17 @@ func (u Upgrade) whyKeepLock(isOwn bool) string {
 // hasPlannedChart compares the chart of the pending revision with the plan. The plan only says where the chart
 // is, and a folder may have any name. If that place has not changed, the old revision has the chart's name.
 func (u Upgrade) hasPlannedChart() bool {
-	pending := u.Release
-	file := path.Base(u.chart)
-	isNamed := file == pending.Chart || file == pending.Chart+"-"+pending.Version+".tgz"
-	isUnchanged := u.chart == u.oldChart && pending.Chart == u.history.chart
-	hasVersion := strings.TrimPrefix(u.version, "v") == strings.TrimPrefix(pending.Version, "v")
-	return (isNamed || isUnchanged) && hasVersion
+	isUnchanged := u.chart == u.oldChart && u.Release.Chart == u.history.chart
+	return (namesChart(u.chart, u.Release) || isUnchanged) && hasVersion(u.Release, u.version)
+}
+
+func namesChart(place string, r provider.HelmRelease) bool {
+	file := path.Base(place)
+	return file == r.Chart || file == r.Chart+"-"+r.Version+".tgz"
+}
+
+func hasVersion(r provider.HelmRelease, version string) bool {
+	return strings.TrimPrefix(version, "v") == strings.TrimPrefix(r.Version, "v")
 }
 
 func (h *history) previousBeganBefore(seconds int64) bool {

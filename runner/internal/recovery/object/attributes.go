@@ -8,6 +8,7 @@ package object
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -74,6 +75,25 @@ func Same(kind string, a, b Attributes) bool {
 		}
 	}
 	return true
+}
+
+// Elements returns those of the list at a path, in order, apart from empty ones. The path of an element itself is "".
+func (a Attributes) Elements(list string) (elements []Attributes) {
+	byIndex := map[int]Attributes{}
+	for path, value := range a {
+		rest, inList := strings.CutPrefix(path, list+".")
+		step, inner, _ := strings.Cut(rest, ".")
+		if i, err := strconv.Atoi(step); inList && err == nil {
+			if byIndex[i] == nil {
+				byIndex[i] = Attributes{}
+			}
+			byIndex[i][inner] = value
+		}
+	}
+	for _, i := range slices.Sorted(maps.Keys(byIndex)) {
+		elements = append(elements, byIndex[i])
+	}
+	return elements
 }
 
 // remove deletes the value at a path, or all the values of a block.

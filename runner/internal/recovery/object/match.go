@@ -148,7 +148,7 @@ func (c Change) Arguments() Attributes {
 // address. Only a type that cannot have been taken over counts as a parent.
 func (c Change) Parents(o Attributes, parents map[string]string) (arguments []string) {
 	for at, id := range parents {
-		for _, inside := range provider.Inside(address.Type(at), c.Type, o) {
+		for _, inside := range provider.Inside(address.Type(at), c.Type) {
 			for path, value := range c.After {
 				if value == id && within(path, inside) && o.has(inside, id) {
 					arguments = append(arguments, path)

@@ -42,10 +42,8 @@ func FirstDeployed(o Attributes) time.Time {
 	return time.Unix(seconds, 0)
 }
 
-// isFirstInstall reports whether a release shows that its first install has not ended, and when that began.
-func isFirstInstall(release Attributes) bool {
-	return helm.cutOff(release) && helmMetadata(release, "revision") == "1" && !FirstDeployed(release).IsZero()
-}
+// HelmValues returns the values that a release was given, as JSON.
+func HelmValues(release Attributes) string { return helmMetadata(release, "values") }
 
 // HelmIsPending reports whether an error says that Helm refuses to upgrade a release because an earlier upgrade has not ended.
 func HelmIsPending(kind, message string) bool {

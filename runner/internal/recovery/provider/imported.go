@@ -22,8 +22,22 @@ func ImportReads(kind, path string) bool {
 	return Of(kind) == &kubernetes && (isAppLabel || !kubeUnread().MatchString(path))
 }
 
+// HidesValues reports whether a create with these arguments sends values that its plan or an import does not show.
+func HidesValues(kind string, planned Attributes) bool {
+	for path := range planned {
+		isNeverReturned := slices.ContainsFunc(NeverReturned(kind), func(outer string) bool { return strings.HasPrefix(path, outer) })
+		if isNeverReturned || strings.HasSuffix(path, "_wo_revision") {
+			return true
+		}
+	}
+	return false
+}
+
+// IsTypedKubernetes reports whether a type is one of the kubernetes provider, other than kubernetes_manifest.
+func IsTypedKubernetes(kind string) bool { return Of(kind) == &kubernetes && kind != manifestType }
+
 // WasUpgraded reports whether an object shows that it has been changed since its create. The import of a Helm
-// release reads none of its values, so only the revision shows that.
+// release fills in none of its arguments for values, so the revision has to show that.
 func WasUpgraded(kind string, o Attributes) bool {
 	return kind == HelmType && helmMetadata(o, "revision") != "1"
 }

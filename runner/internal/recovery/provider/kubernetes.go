@@ -3,6 +3,7 @@ package provider
 import (
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,8 @@ const (
 	kubeName      = "metadata.0.name"
 	kubeNamespace = "metadata.0.namespace"
 	kubeUID       = "metadata.0.uid"
+	// kubePolicyName is the name of a ValidatingAdmissionPolicy, whose metadata is no block.
+	kubePolicyName = "metadata.name"
 )
 
 var kubernetes = Provider{
@@ -27,6 +30,9 @@ var kubernetes = Provider{
 		if kind == manifestType {
 			return manifestID.fill(a, nil)
 		}
+		if a[kubePolicyName] != "" {
+			return a[kubePolicyName]
+		}
 		if a[kubeName] == "" || a[kubeUID] == "" { // the types that only edit an object have its name too
 			return ""
 		}
@@ -35,7 +41,7 @@ var kubernetes = Provider{
 	tags:       "metadata.0.labels",
 	places:     []string{kubeNamespace},
 	containers: map[string][]string{"kubernetes_namespace": {kubeNamespace, manifestNamespace}},
-	isMissing:  manifestIsMissing,
+	isMissing:  kubeIsMissing,
 	// The provider reads these only if the state has them. Once it does, a refresh shows a change by hand.
 	neverReturned: map[string][]string{
 		"kubernetes_secret":          {"binary_data"},
@@ -43,6 +49,13 @@ var kubernetes = Provider{
 		"kubernetes_stateful_set":    {"spec.0.update_strategy"},
 		"kubernetes_stateful_set_v1": {"spec.0.update_strategy"},
 	},
+}
+
+func kubeIsMissing(planned Attributes, message string) bool {
+	name := planned[kubeName]
+	account := fmt.Sprintf(`Unable to fetch service account "%s/%s" from Kubernetes: serviceaccounts %q not found`, planned[kubeNamespace], name, name)
+	policy := fmt.Sprintf("validatingadmissionpolicies.admissionregistration.k8s.io %q not found", planned[kubePolicyName])
+	return strings.HasPrefix(message, account) || strings.HasSuffix(message, policy) || manifestIsMissing(planned, message)
 }
 
 // collectionURI matches where objects are created. A subresource, such as a token, has more steps, and a

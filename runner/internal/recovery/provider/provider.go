@@ -131,9 +131,8 @@ func SaysMissing(kind string, planned Attributes, message string) bool {
 
 // Inside returns the arguments by which an object of this kind lies inside a parent of that type. There are none
 // if the create of the parent may have taken over an object that existed.
-func Inside(parent, kind string, o Attributes) []string {
-	// Helm's provider may point to another cluster, so the release itself has to show more.
-	if kind == "helm_release" && unversioned(parent) == "kubernetes_namespace" && isFirstInstall(o) {
+func Inside(parent, kind string) []string {
+	if kind == "helm_release" && unversioned(parent) == "kubernetes_namespace" {
 		return []string{"namespace"}
 	}
 	if Of(parent).name != Of(kind).name {

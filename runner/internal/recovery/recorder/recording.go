@@ -11,8 +11,10 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/journal"
@@ -36,6 +38,10 @@ const (
 	smallJournal           = 300
 	// retryTime is the pause after a write has failed.
 	retryTime = time.Second
+	// The journal is written every pulseTime during the first pulseSpan of a create in a cluster. An object without a
+	// receipt may count as the run's own only if it is no newer than the last write.
+	pulseTime = time.Second
+	pulseSpan = time.Minute
 )
 
 // recording keeps the journal up to date while a step runs, and never delays the step.
@@ -196,13 +202,19 @@ func drain(c <-chan struct{}) {
 
 // keepWriting writes until running ends. It pauses only while the journal says that it is busy.
 func (r *recording) keepWriting(running, requests context.Context) {
+	var pulse <-chan time.Time
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
 			return
 		case <-r.wake:
+		case <-pulse:
 		}
 		run, calls := r.takeChanges()
+		pulse = nil
+		if slices.ContainsFunc(run.Entries, needsPulse) {
+			pulse = time.After(pulseTime)
+		}
 		if err := r.write(requests, run); err != nil {
 			timeout.Sleep(running, retryTime)
 			r.writeSoon()
@@ -214,6 +226,10 @@ func (r *recording) keepWriting(running, requests context.Context) {
 			r.writeSoon()
 		}
 	}
+}
+
+func needsPulse(e journal.Entry) bool {
+	return e.Status == journal.Started && !e.Failed && time.Since(e.Began) < pulseSpan && provider.CreatesAtOnce(address.Type(e.Address))
 }
 
 // takeChanges returns the run for the next write, and the calls of its receipts. The run is busy if anything has happened since the last one.
@@ -257,6 +273,7 @@ func (r *recording) write(ctx context.Context, run journal.Run) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout.Request)
 	defer cancel()
+	run.LastWrite = time.Now().UTC()
 	err := r.Journal.Update(ctx, func(j *journal.Journal) error { j.Put(run); return nil })
 	where := ""
 	if err != nil {

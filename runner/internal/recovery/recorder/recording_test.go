@@ -165,3 +165,17 @@ func TestJournalFollowsAReplacement(t *testing.T) {
 		}
 	})
 }
+
+func TestJournalShowsThatACreateInAClusterIsAlive(t *testing.T) {
+	for at, want := range map[string]time.Duration{"helm_release.a": pulseSpan, "kubernetes_secret.a": pulseSpan, "aws_vpc.a": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startStep(t)
+			s.create("apply_start", at)
+			time.Sleep(time.Hour)
+			run, _ := s.stored(t)
+			if got := run.LastWrite.Sub(run.Started).Truncate(pulseTime); got != want {
+				t.Errorf("%s: the last write came after %s, want %s", at, got, want)
+			}
+		})
+	}
+}

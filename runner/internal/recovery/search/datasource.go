@@ -146,12 +146,13 @@ type lookups struct {
 }
 
 // planLookups adds a file to each of these modules, and plans.
-func (s *Search) planLookups(ctx context.Context, files map[string][]byte) (found lookups, err error) {
+func (s *Search) planLookups(ctx context.Context, files map[string][]byte, moreEnv ...string) (found lookups, err error) {
 	env, remove, err := s.Dir.GenerateIn("lookups.tf.json", files)
 	if err != nil {
 		return found, err
 	}
 	defer remove()
+	env = append(env, moreEnv...)
 	_ = os.Remove(s.Dir.Plan()) // if this plan fails, an earlier one must not stand in for it
 	defer os.Remove(s.Dir.Plan())
 	// Without the lock, the plan can be killed at its time limit.

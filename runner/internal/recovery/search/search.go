@@ -32,6 +32,8 @@ type Candidate struct {
 	Identity json.RawMessage // imports it in the place of ImportID, if it is set
 	// Attributes is nil if the ID was derived from the plan, so that only an import shows whether the object exists.
 	Attributes object.Attributes
+	// ByProvider is true if a Kubernetes object has the field manager of the provider.
+	ByProvider bool
 }
 
 // Answer is what a way has found.
@@ -39,6 +41,8 @@ type Answer struct {
 	Candidates []Candidate
 	// Complete is true if the object is among the candidates, provided that it exists.
 	Complete bool
+	// Generated is true if the candidates are all objects with the planned generate_name, whatever their values.
+	Generated bool
 	// More is true if there are further candidates, which the provider does not name.
 	More bool
 	// NoProviderKey is true if a lookup was left out, because no block can name the provider.
@@ -89,7 +93,7 @@ type way interface {
 }
 
 // ways are asked in this order, each about the creates that have no answer yet.
-var ways = []way{composed{}, query{}, dataSource{}, byName{}}
+var ways = []way{composed{}, generated{}, query{}, dataSource{}, byName{}}
 
 // Search looks for objects with the root in a working directory, after init.
 type Search struct {

@@ -1,0 +1,248 @@
+//go:build matrix && torture
+
+package cloud
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	authenticationv1 "k8s.io/api/authentication/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
+	"sigs.k8s.io/yaml"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// jobRates kills the Job of deploy/examples/apply.yaml. It runs one trial at a time, because load flatters the rate.
+func jobRates(t *testing.T) {
+	for _, row := range []struct {
+		name, root  string
+		day, trials int
+		share       float64 // that has to finish
+	}{{"bootstrap", "bootstrap", 1, 24, 0.75}, {"installs", "charts", 1, 10, 0.9}, {"upgrades", "charts", 2, 6, 0.8}} {
+		t.Run(row.name, func(t *testing.T) {
+			var board scoreboard
+			want := map[string]undisturbed{}
+			runtimes := []string{"tofu", "terraform"}
+			for _, runtime := range runtimes {
+				want[runtime] = newJobSite(t, runtime, row.root, row.day).measure(t)
+				t.Logf("%s takes %s, and leaves %d objects", runtime, want[runtime].took, len(want[runtime].objects))
+			}
+			for i := range row.trials {
+				t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
+					random, runtime := rand.New(rand.NewPCG(88, uint64(i))), runtimes[i%2]
+					s := newJobSite(t, runtime, row.root, row.day)
+					for !s.kill(t, time.Duration(random.Float64()*float64(want[runtime].took))) {
+						s = newJobSite(t, runtime, row.root, row.day)
+					}
+					o := s.startPod(t).Finish(t)
+					board.add(row.name, syscall.SIGKILL, s.judge(t, o, want[runtime].objects), o)
+				})
+			}
+			board.log(t)
+			if finished, trials := board.total(syscall.SIGKILL); trials == row.trials && float64(finished) < row.share*float64(trials) {
+				t.Errorf("%d of %d finished with no person, want at least %.0f %%", finished, trials, 100*row.share)
+			}
+		})
+	}
+}
+
+// jobSite has the example's Job, whose account may do everything, and stands in for its controller and its kubelet.
+type jobSite struct {
+	*site
+	client     kubernetes.Interface
+	namespaces []string // that the root may use
+	day        int
+	job        *batchv1.Job
+	pod        *corev1.Pod // the last one
+}
+
+// newJobSite returns a site whose earlier days are applied.
+func newJobSite(t *testing.T, runtime, root string, day int) *jobSite {
+	text, err := os.ReadFile("testdata/rates/" + root + ".tf")
+	must(t, err)
+	s := &jobSite{site: newFixture(t, runtime, string(text))}
+	s.client = s.kube.Server.Clientset()
+	home := s.kube.Object.Namespace
+	s.namespaces = []string{home + "-a", home + "-b", home + "-c"}
+	s.useCluster(t)
+	s.Write(t, "providers.tf", "") // they use the pod's account
+	s.Write(t, "chart/Chart.yaml", "apiVersion: v2\nname: cache\nversion: 1.0.0\n")
+	s.Write(t, "chart/templates/all.yaml", cacheChart)
+
+	manifest, err := os.ReadFile("../../deploy/examples/apply.yaml")
+	must(t, err)
+	must(t, yaml.Unmarshal(manifest, &s.job))
+	s.job, err = s.client.BatchV1().Jobs(home).Create(t.Context(), s.job, metav1.CreateOptions{})
+	must(t, err)
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: s.job.Spec.Template.Spec.ServiceAccountName}}
+	_, err = s.client.CoreV1().ServiceAccounts(home).Create(t.Context(), account, metav1.CreateOptions{})
+	must(t, err)
+	for _, name := range s.namespaces {
+		s.rollOutIn(t, name)
+	}
+	for s.day = 1; s.day < day; s.day++ {
+		wantExitCode(t, s.startPod(t), 0)
+	}
+	return s
+}
+
+// rollOutIn makes each generation of a StatefulSet ready after five seconds. If that fails, the apply does.
+func (s *jobSite) rollOutIn(t *testing.T, namespace string) {
+	ctx, sets := t.Context(), s.client.AppsV1().StatefulSets(namespace)
+	changes, err := sets.Watch(ctx, metav1.ListOptions{ResourceVersion: "0"})
+	must(t, err)
+	go func() {
+		for change := range changes.ResultChan() {
+			if set, ok := change.Object.(metav1.Object); ok {
+				const ready = `{"metadata": {"resourceVersion": %q}, "status": {"observedGeneration": %d, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1}}`
+				patch := fmt.Appendf(nil, ready, set.GetResourceVersion(), set.GetGeneration())
+				time.AfterFunc(5*time.Second, func() {
+					_, _ = sets.Patch(ctx, set.GetName(), types.MergePatchType, patch, metav1.PatchOptions{}, "status")
+				})
+			}
+		}
+	}()
+}
+
+// asPod gives a command the token and the host name of a pod.
+const asPod = `mount -t tmpfs none /var/run && mkdir -p /var/run/secrets/kubernetes.io &&
+ln -s "$0" /var/run/secrets/kubernetes.io/serviceaccount && hostname "$1" && shift && exec "$@"`
+
+// startPod reports that the last pod has ended, and starts the runner as process 1 of the next.
+func (s *jobSite) startPod(t *testing.T) *harness.Live {
+	ctx, home, core := t.Context(), s.job.Namespace, s.client.CoreV1()
+	var err error
+	if s.pod != nil {
+		_, err = core.Pods(home).Patch(ctx, s.pod.Name, types.MergePatchType, []byte(`{"status": {"phase": "Failed"}}`), metav1.PatchOptions{}, "status")
+		must(t, err)
+	}
+	owner := metav1.NewControllerRef(s.job, batchv1.SchemeGroupVersion.WithKind("Job"))
+	meta := metav1.ObjectMeta{GenerateName: s.job.Name + "-", OwnerReferences: []metav1.OwnerReference{*owner}}
+	s.pod, err = core.Pods(home).Create(ctx, &corev1.Pod{ObjectMeta: meta, Spec: s.job.Spec.Template.Spec}, metav1.CreateOptions{})
+	must(t, err)
+	bound := authenticationv1.TokenRequestSpec{BoundObjectRef: &authenticationv1.BoundObjectReference{APIVersion: "v1", Kind: "Pod", Name: s.pod.Name, UID: s.pod.UID}}
+	token, err := core.ServiceAccounts(home).CreateToken(ctx, s.pod.Spec.ServiceAccountName, &authenticationv1.TokenRequest{Spec: bound}, metav1.CreateOptions{})
+	must(t, err)
+	config := s.kube.Server.Config()
+	server, err := url.Parse(config.Host)
+	must(t, err)
+	account := filetest.Tree(t, map[string]string{"token": token.Status.Token, "namespace": home, "ca.crt": string(config.CAData)})
+	cmd := exec.Command("unshare", slices.Concat(
+		[]string{"--map-root-user", "--mount-proc", "--uts", "--pid", "--fork", "sh", "-c", asPod, account, s.pod.Name, s.Binary},
+		s.pod.Spec.Containers[0].Args,
+		[]string{"--root", s.Config, "--bin", s.Runtime.Path, "--providers", s.Mirror, "--workdir", s.Dir + "/" + s.pod.Name, "--result", s.Dir + "/result.json"},
+	)...)
+	cmd.Dir = s.Dir
+	cmd.Env = slices.Concat(s.Env, []string{
+		"KUBERNETES_SERVICE_HOST=" + server.Hostname(), "KUBERNETES_SERVICE_PORT=" + server.Port(), "TF_VAR_prefix=" + home, fmt.Sprint("TF_VAR_day=", s.day),
+	})
+	return s.StartCommand(t, cmd)
+}
+
+// awaitOutput looks more often than the harness does, because all changes together may take under a second.
+func awaitOutput(t *testing.T, l *harness.Live, holds func(stdout string) bool) {
+	for !holds(l.Stdout.String()) {
+		select {
+		case <-l.Ended:
+			if !holds(l.Stdout.String()) {
+				t.Fatalf("the run has ended too early\n%s", l.Outcome(t))
+			}
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
+}
+
+var (
+	planSummary = regexp.MustCompile(`Plan: (\d+) to add, (\d+) to change`)
+	changeEnds  = regexp.MustCompile(`: \w+ complete after`)
+)
+
+// changesHaveEnded is for a plan that has only creates, or only updates.
+func changesHaveEnded(stdout string) bool {
+	ended := len(changeEnds.FindAllString(stdout, -1))
+	return ended > 0 && slices.Contains(planSummary.FindStringSubmatch(stdout), fmt.Sprint(ended))
+}
+
+func (s *jobSite) measure(t *testing.T) undisturbed {
+	l := s.startPod(t)
+	awaitOutput(t, l, changeBegins.MatchString)
+	began := time.Now()
+	awaitOutput(t, l, changesHaveEnded)
+	took := time.Since(began)
+	wantExitCode(t, l, 0)
+	return undisturbed{took: took, objects: s.objects(t)}
+}
+
+// kill ends a pod at a moment after its first change. It returns false if the last change had ended by then.
+func (s *jobSite) kill(t *testing.T, moment time.Duration) bool {
+	l := s.startPod(t)
+	var runner []harness.Process
+	l.Await(t, "the runner has started", func() bool { runner = harness.ChildrenOf(l.Cmd.Process.Pid); return len(runner) > 0 })
+	awaitOutput(t, l, changeBegins.MatchString)
+	time.Sleep(moment)
+	if !isComplete(l) {
+		runner[0].Kill(t) // the kernel then ends the rest of the pod
+	}
+	<-l.Ended
+	t.Logf("%s, killed after %s", s.Runtime.Name, moment.Round(time.Millisecond))
+	return !changesHaveEnded(l.Stdout.String())
+}
+
+func (s *jobSite) judge(t *testing.T, o harness.Outcome, want []string) ending {
+	switch o.Code {
+	case result.ExitDone:
+		if diff := cmp.Diff(want, s.objects(t)); diff != "" {
+			t.Errorf("objects (-undisturbed +retried):\n%s\n%s", diff, o)
+		}
+		harness.WantChanges(t, s.startPod(t).Finish(t), result.Changes{})
+		if t.Failed() {
+			return wrongUnsaid
+		}
+		return finishedAlone
+	case result.ExitPerson:
+		t.Logf("it asks: %v", o.Result.Error.Resources)
+		lacksObject := func(r result.ErrorResource) bool { return !strings.Contains(r.Summary, "; it may be ") }
+		if changeBegins.MatchString(o.Stdout) || slices.ContainsFunc(o.Result.Error.Resources, lacksObject) {
+			t.Errorf("want no change, and questions only about objects that exist\n%s", o)
+		}
+		return stoppedToAsk
+	}
+	t.Errorf("exit %d\n%s", o.Code, o)
+	return endedInError
+}
+
+// objects leaves out what differs from one apply to the next. An apply without changes shows that the values are right.
+func (s *jobSite) objects(t *testing.T) (all []string) {
+	client := dynamic.NewForConfigOrDie(s.kube.Server.Config())
+	for i, name := range s.namespaces {
+		for _, resource := range []string{"configmaps", "secrets", "serviceaccounts", "roles", "rolebindings", "statefulsets"} {
+			list, err := namespace{client, name}.api(resource).List(t.Context(), metav1.ListOptions{LabelSelector: "status!=superseded"})
+			must(t, err)
+			for _, o := range list.Items {
+				if !isRepeated(o, list.Items) {
+					all = append(all, fmt.Sprint(i, " ", resource, " ", o.GetGenerateName(), o.GetLabels()["status"], o.Object["spec"]))
+				}
+			}
+		}
+	}
+	slices.Sort(all)
+	return all
+}

@@ -1,0 +1,75 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+)
+
+// whyUnprovenInNamespace is [attempt.whyUnproven] for a typed Kubernetes object in a namespace that the killed run has
+// made. That alone is not enough, because a colleague may have used the namespace since.
+func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
+	if argument := a.planned.Unconfirmed(imported); argument != "" {
+		return "nothing shows that it has the planned " + argument
+	}
+	switch {
+	case a.derived():
+		return ""
+	case !a.answer.Generated:
+		return "nothing shows that it is the only such object"
+	case provider.HidesValues(a.kind(), a.planned.After):
+		return "an import cannot read all its values"
+	case !a.offer.ByProvider:
+		return "another program than the provider has made it"
+	}
+	return a.whyNotOfThisRun(a.offer.Attributes.Created())
+}
+
+// whyUnprovenRelease is [attempt.whyUnproven] for a Helm release.
+func (a *attempt) whyUnprovenRelease(o object.Attributes) string {
+	inNewNamespace := len(a.inside(o)) > 0
+	return cmp.Or(a.install.WhyNotRepeat(inNewNamespace), a.whyNotOfThisRun(o.Created()))
+}
+
+// whyNotOfThisRun says why an object that has the values of today's plan may still be somebody else's, or nothing.
+func (a *attempt) whyNotOfThisRun(created time.Time) string {
+	began := cmp.Or(a.entry.Began, a.lastWrite) // the journal would have an earlier start
+	switch {
+	case !a.sameInputs:
+		return "the root or its variables have changed since, so its values prove nothing"
+	case created.IsZero(), created.Before(began.Add(-clockSkew)), created.After(a.lastWrite.Add(clockSkew)):
+		return "nothing shows that it was made while the create was running"
+	}
+	return a.untimely(created)
+}
+
+// useGenerated takes in all objects whose names have the planned prefix. Other values do not rule one out, because a
+// webhook or a person may have changed them.
+func (a *attempt) useGenerated(answer search.Answer, stored []object.Stored) {
+	finished := slices.Collect(maps.Values(a.made))
+	answer.Candidates = slices.DeleteFunc(slices.Clone(answer.Candidates), func(c search.Candidate) bool {
+		created := c.Attributes.Created()
+		isOld := !created.IsZero() && created.Before(a.started.Add(-stampDelay))
+		return isOld || slices.Contains(finished, c.ImportID) || a.holder(c.Attributes, stored) != ""
+	})
+	a.choose(answer)
+}
+
+// readInstalls gathers the facts about the Helm releases that a plan has imported for creates in flight.
+func (r *Recovery) readInstalls(ctx context.Context, offers []*attempt, p importPlan) {
+	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
+	for _, a := range offers {
+		if change := p.changes[a.address]; change.Imports && a.inFlight() && a.kind() == provider.HelmType {
+			a.install = helm.ReadInstall(ctx, r.Cluster, r.Dir.Root, a.planned, change.Before)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// kubernetesList is the data source that returns all objects of a kind.
+const kubernetesList = "kubernetes_resources"
+
+// generated lists the Kubernetes objects whose names the server has made from the planned prefix.
+type generated struct{}
+
+func (generated) find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error) {
+	asked, blocks := map[string]Create{}, map[string]map[string]body{}
+	shared := map[string]string{} // the name of each block, by what it lists
+	blockOf := make([]string, len(creates))
+	for i, c := range creates {
+		prefix, in := provider.GeneratedName(c.Type, c.After, c.Unknown)
+		if prefix == "" || c.ID != "" || c.Provider.LacksKey() {
+			continue
+		}
+		list := fmt.Sprint(c.Provider, in)
+		if shared[list] == "" {
+			name := blockName(i)
+			shared[list], asked[name] = name, c
+			blocks[name] = map[string]body{kubernetesList: {
+				"provider": encode(c.Provider.Reference()), "api_version": encode(in.APIVersion), "kind": encode(in.Kind), "namespace": encode(address.Literal(in.Namespace)),
+			}}
+		}
+		blockOf[i] = shared[list]
+		s.await(ctx, c)
+	}
+	var found lookups
+	err := despiteCulprits(asked, func() (culprits []string, err error) {
+		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), "TF_LOG=off") // --debug-log would get other people's Secrets
+		return found.culprits, err
+	})
+	answers := map[string]Answer{}
+	for name := range asked {
+		for _, read := range found.read[kubernetesList+"."+name] { // a list that was refused has none
+			listed := byPrefix(read)
+			for i, c := range creates {
+				if blockOf[i] == name {
+					prefix, _ := provider.GeneratedName(c.Type, c.After, c.Unknown)
+					answers[c.Address] = Answer{Candidates: listed[prefix], Complete: true, Generated: true}
+				}
+			}
+		}
+	}
+	return answers, err
+}
+
+// byPrefix returns the objects of a list by their generateName, and keeps only their metadata.
+func byPrefix(read object.Attributes) map[string][]Candidate {
+	all := map[string][]Candidate{}
+	isProvider := func(fields object.Attributes) bool { return fields["manager"] == provider.KubeFieldManager }
+	// A state file has the list as a value beside its type, and the JSON of a plan has it alone.
+	for _, o := range append(read.Elements("objects.value"), read.Elements("objects")...) {
+		prefix := o["metadata.generateName"]
+		id := strings.TrimPrefix(o["metadata.namespace"]+"/"+o["metadata.name"], "/")
+		all[prefix] = append(all[prefix], Candidate{
+			ImportID:   id,
+			Attributes: object.Attributes{"id": id, "creation_timestamp": o["metadata.creationTimestamp"]},
+			ByProvider: slices.ContainsFunc(o.Elements("metadata.managedFields"), isProvider),
+		})
+	}
+	return all
+}
