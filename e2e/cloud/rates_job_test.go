@@ -92,9 +92,6 @@ func newJobSite(t *testing.T, runtime, root string, day int) *jobSite {
 	must(t, yaml.Unmarshal(manifest, &s.job))
 	s.job, err = s.client.BatchV1().Jobs(home).Create(t.Context(), s.job, metav1.CreateOptions{})
 	must(t, err)
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: s.job.Spec.Template.Spec.ServiceAccountName}}
-	_, err = s.client.CoreV1().ServiceAccounts(home).Create(t.Context(), account, metav1.CreateOptions{})
-	must(t, err)
 	for _, name := range s.namespaces {
 		s.rollOutIn(t, name)
 	}

@@ -69,6 +69,17 @@ func TestNotFoundCountsOnlyForItsOwnImport(t *testing.T) {
 	}
 }
 
+func TestAbsentAccountSaysNothingOfARoleWithItsName(t *testing.T) {
+	var offers []*attempt
+	for _, at := range []string{"kubernetes_service_account_v1.a", "kubernetes_role_v1.a"} {
+		offers = append(offers, &attempt{finding: finding{address: at}, arguments: attributes{"metadata.0.namespace": "n", "metadata.0.name": "a"}})
+	}
+	p := importPlan{errors: []runtime.Diagnostic{{Summary: `Unable to fetch service account "n/a" from Kubernetes: serviceaccounts "a" not found`}}}
+	if got := p.saidMissing(offers); len(got) != 1 || !got[offers[0].address] {
+		t.Errorf("%v are missing", got)
+	}
+}
+
 func TestCreatesInFlightAreNamedFirst(t *testing.T) {
 	found := []finding{
 		findingOf(journal.Entry{Address: "aws_vm.a", Search: true, Unseen: true}),

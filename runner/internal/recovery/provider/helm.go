@@ -23,7 +23,7 @@ var helm = Provider{
 	name:     "helm",
 	importID: func(_ string, a, _ Attributes) string { return template("{namespace}/{name}").fill(a, nil) },
 	cutOff:   func(o Attributes) bool { return o["status"] == "pending-install" },
-	isMissing: func(planned Attributes, message string) bool {
+	isMissing: func(_ string, planned Attributes, message string) bool {
 		return strings.HasSuffix(message, "Unable to get Helm release "+planned["name"]+": release: not found")
 	},
 }

@@ -51,11 +51,15 @@ var kubernetes = Provider{
 	},
 }
 
-func kubeIsMissing(planned Attributes, message string) bool {
-	name := planned[kubeName]
-	account := fmt.Sprintf(`Unable to fetch service account "%s/%s" from Kubernetes: serviceaccounts %q not found`, planned[kubeNamespace], name, name)
-	policy := fmt.Sprintf("validatingadmissionpolicies.admissionregistration.k8s.io %q not found", planned[kubePolicyName])
-	return strings.HasPrefix(message, account) || strings.HasSuffix(message, policy) || manifestIsMissing(planned, message)
+func kubeIsMissing(kind string, planned Attributes, message string) bool {
+	switch unversioned(kind) {
+	case "kubernetes_service_account", "kubernetes_default_service_account":
+		const words = `Unable to fetch service account "%s/%s" from Kubernetes: serviceaccounts %[2]q not found`
+		return strings.HasPrefix(message, fmt.Sprintf(words, planned[kubeNamespace], planned[kubeName]))
+	case "kubernetes_validating_admission_policy":
+		return strings.HasSuffix(message, fmt.Sprintf("validatingadmissionpolicies.admissionregistration.k8s.io %q not found", planned[kubePolicyName]))
+	}
+	return manifestIsMissing(planned, message)
 }
 
 // collectionURI matches where objects are created. A subresource, such as a token, has more steps, and a

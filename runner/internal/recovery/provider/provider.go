@@ -35,7 +35,7 @@ type Provider struct {
 	// arguments of its create, for a part that no call names.
 	importID func(kind string, a, planned Attributes) string
 	// isMissing is [SaysMissing], for the types whose import has words of its own for that.
-	isMissing func(planned Attributes, message string) bool
+	isMissing func(kind string, planned Attributes, message string) bool
 	// likelyIDs are the identifiers of a receipt that may be the import ID if none can be composed.
 	likelyIDs []string
 	// inPlace returns the import ID of an object that is not where the provider's settings point.
@@ -126,7 +126,7 @@ func InPlace(kind, id string, configured Attributes) string {
 // no resource, so it may be about a namesake in another place.
 func SaysMissing(kind string, planned Attributes, message string) bool {
 	p := Of(kind)
-	return p.isMissing != nil && p.isMissing(planned, message)
+	return p.isMissing != nil && p.isMissing(kind, planned, message)
 }
 
 // Inside returns the arguments by which an object of this kind lies inside a parent of that type. There are none
