@@ -163,3 +163,49 @@ resource "helm_release" "a" {
 		s.wantOutputs(t, nil)
 	})
 }
+
+// The provider and the server both fill in many values of these, and spell some differently.
+func TestWorkloadsWithoutReceiptsInANewNamespaceAreFound(t *testing.T) {
+	s := newState(t, tools.EitherRuntime(t)[0].Name, "")
+	cluster := s.useCluster(t)
+	const selector = `selector { match_labels = { app = "shop" } }`
+	const template = `
+template {
+  metadata { labels = { app = "shop" } }
+  spec {
+    container {
+      name  = "shop"
+      image = "shop"
+      resources { limits = { cpu = "0.5" } }
+      port { container_port = 80 }
+    }
+  }
+}`
+	kinds := map[string]struct{ spec, wait string }{
+		"deployment":   {selector + template, "wait_for_rollout = false"},
+		"daemon_set":   {selector + template, "wait_for_rollout = false"},
+		"stateful_set": {"service_name = \"shop\"\n" + selector + template, "wait_for_rollout = false"},
+		"job":          {template, "wait_for_completion = false"},
+		"cron_job":     {"schedule = \"@daily\"\njob_template {\nmetadata {}\nspec {" + template + "\n}\n}", ""},
+		"service":      {"port { port = 80 }", ""},
+	}
+	s.Write(t, "main.tf", fmt.Sprintf("resource \"kubernetes_namespace_v1\" \"a\" {\n metadata { name = %q }\n}", s.kube.Object.Namespace+"-new"))
+	for kind, body := range kinds {
+		s.Write(t, kind+".tf", fmt.Sprintf(`
+resource "kubernetes_%s_v1" "a" {
+  metadata {
+    namespace = kubernetes_namespace_v1.a.metadata[0].name
+    name      = "unanswered"
+  }
+  spec {
+    %s
+  }
+  %s
+}`, kind, body.spec, body.wait))
+	}
+	s.killWhen(t, "all creates are held", func(journal.Run) bool { return int(cluster.held.Load()) == len(kinds) })
+	cluster.released.Store(true)
+	if o := s.Must(t, 0, "apply", s.nextJob(t, "--guard-deletes")...); o.Result.Recovery.Found != len(kinds) {
+		t.Errorf("want that all are found\n%s", o)
+	}
+}
