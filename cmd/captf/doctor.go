@@ -164,6 +164,12 @@ func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen
 	if err != nil {
 		return err
 	}
+	if stack.History != nil {
+		seen.History, err = cl.wholeHistory(ctx, *stack.History)
+		if err != nil {
+			return err
+		}
+	}
 	seen.Summary = st.Summary
 	seen.Stopped, seen.Unread = st.stopped, st.unread
 	seen.Stopping = map[string]bool{}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
@@ -18,6 +19,8 @@ import (
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/test/kubetest"
 	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -176,6 +179,29 @@ func TestDoctorAdvisesNoRestoreOfAnOvertakenState(t *testing.T) {
 	e.want(t, 1, "import what the state lacks", "captf state diff", "then delete the Job")
 	if strings.Contains(e.out, "restore ") {
 		t.Errorf("it advises a restore:\n%s", e.out)
+	}
+}
+
+func TestDoctorAdvisesNoRestoreForAnOvertakenStandaloneJob(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	c.Put(t, statetest.Gzip([]byte(document(7))))
+	putRescue(t, c, 8)
+	overtaken := &result.Result{
+		State: &result.State{Saved: result.SavedRescued, Where: "Secret n/" + naming.RescueSecret(c.Suffix, 8, 0)},
+		Error: &result.Error{Step: "apply", Kind: result.KindStep, Reason: result.ReasonStateWrite, Tail: "another run has taken the lock and written the state"},
+	}
+	histories := store.Store{Secrets: kubetest.Shared(t).Clientset().CoreV1().Secrets(c.Object.Namespace)}
+	for i, res := range []*result.Result{overtaken, {}} { // the other run may be on record too
+		run := history.NewPlain(fmt.Sprint(i), naming.Apply, history.Plain{Pod: "pod"}, time.Now()).Ended(res, time.Now())
+		if err := histories.Change(t.Context(), c.Object, func(h history.History) history.History { return h.With(run) }); err != nil {
+			t.Fatal(err)
+		}
+		e := operator(t, c).run(t, "doctor", "tm/worker-0")
+		e.want(t, 1, "import what the state lacks")
+		if strings.Contains(e.out, "restore the set") || strings.Contains(e.out, "be restored") {
+			t.Errorf("it advises a restore:\n%s", e.out)
+		}
 	}
 }
 

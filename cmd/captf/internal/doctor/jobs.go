@@ -183,9 +183,11 @@ func (s Observed) afterFailure(r launch.Run, o launch.Outcome) next.Part {
 	return do("", s.logs(r))
 }
 
-// isOvertaken reports whether a Job says that this rescue set must not be restored.
+// isOvertaken reports whether a run says that this rescue set must not be restored.
 func (s Observed) isOvertaken(set string) bool {
-	return slices.ContainsFunc(s.Runs, func(r launch.Run) bool {
-		return r.Outcome != nil && advice.WasOvertaken(r.Outcome.Message) && strings.Contains(r.Outcome.Message, "/"+set+":")
-	})
+	says := func(message string) bool {
+		return advice.WasOvertaken(message) && strings.Contains(message, "/"+set+":")
+	}
+	return slices.ContainsFunc(s.History.Runs, func(r history.Run) bool { return says(r.Message) }) ||
+		slices.ContainsFunc(s.Runs, func(r launch.Run) bool { return r.Outcome != nil && says(r.Outcome.Message) })
 }

@@ -45,6 +45,7 @@ type Observed struct {
 	LeasesErr  error
 	Runs       []launch.Run // oldest first
 	RunsErr    error
+	History    history.History  // it also has the runs of standalone Jobs
 	Summary    history.Summary  // the same as for captf status
 	Stopping   map[string]bool  // by the name of a Job: its pod has been told to stop
 	Stopped    *next.Facts      // nil if there is no incident
