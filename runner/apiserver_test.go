@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -20,6 +21,8 @@ type apiServer struct {
 	url string
 	// before is called ahead of each request, such as "GET pods/a". It may return a status to fail the request with.
 	before func(request string) int
+	// refusal is the message of such a failure, if not that of its status.
+	refusal string
 
 	mu       sync.Mutex
 	objects  map[string]apiObject // by resource and name, such as pods/a
@@ -79,7 +82,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if status != 0 {
 		w.WriteHeader(status)
 		_ = json.NewEncoder(w).Encode(metav1.Status{
-			TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusFailure, Code: int32(status), Message: http.StatusText(status),
+			TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusFailure, Code: int32(status), Message: cmp.Or(a.refusal, http.StatusText(status)),
 		})
 	}
 }
