@@ -119,17 +119,12 @@ func (s Sandbox) copyByRuntime(ctx context.Context) error {
 			return failure.Workdir(err)
 		}
 	}
-	exit, output, err := s.Steps.Runtime.RunInput(ctx, s.Steps.Args.StatePush("-", false), bytes.NewReader(state), silence{})
+	exit, output, err := s.Steps.Runtime.RunInput(ctx, s.Steps.Args.StatePush("-", false), bytes.NewReader(state), runtime.Discard)
 	if err == nil && exit.Code != 0 {
 		return s.Steps.Failed(step.StatePush, exit, output)
 	}
 	return err
 }
-
-type silence struct{}
-
-func (silence) Event(runtime.Event, *runtime.Output) {}
-func (silence) Text(string)                          {}
 
 // pull returns the state of the real backend.
 func (s Sandbox) pull(ctx context.Context) (state []byte, _ error) {
