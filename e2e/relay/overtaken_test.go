@@ -20,13 +20,15 @@ import (
 func TestOvertakenStateIsNeverPushed(t *testing.T) {
 	t.Parallel()
 	for _, saved := range tools.Thin([]result.Saved{result.SavedRescued, result.SavedLost}) {
-		t.Run(string(saved), func(t *testing.T) {
-			harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) { testOvertaken(t, runtime, saved) })
-		})
+		for name, isCutOff := range map[string]bool{"seen by a save": false, "seen by the rescue": true} {
+			t.Run(string(saved)+","+name, func(t *testing.T) {
+				harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) { testOvertaken(t, runtime, saved, isCutOff) })
+			})
+		}
 	}
 }
 
-func testOvertaken(t *testing.T, runtime tools.Runtime, saved result.Saved) {
+func testOvertaken(t *testing.T, runtime tools.Runtime, saved result.Saved, isCutOff bool) {
 	s := newSite(t, runtime)
 	s.Write(t, "main.tf", harness.RootModule)
 	s.Variables(t, nil)
@@ -38,9 +40,11 @@ func testOvertaken(t *testing.T, runtime tools.Runtime, saved result.Saved) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	others := s.kube.State(t)
-	if saved == result.SavedLost {
-		s.faults.Harms(harness.When(func(r *http.Request) bool { return r.Method == http.MethodPost }, harness.Denied))
-	}
+	s.faults.Harms(harness.When(func(r *http.Request) bool {
+		isAboutState := strings.Contains(r.URL.Path, "/secrets/tfstate-")
+		isCutOff = isCutOff && !reads("leases")(r) // the unlock follows the last save
+		return (isCutOff && isAboutState) || (saved == result.SavedLost && r.Method == http.MethodPost)
+	}, harness.Denied))
 	open()
 	o := l.Finish(t)
 	harness.WantSaved(t, o, saved)

@@ -4,6 +4,7 @@ package backend_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -90,6 +91,16 @@ func testOvertaken(t *testing.T, b *kubernetes.Backend) {
 	}
 	if err := errors.Join(b.Acquire(ctx, lock.Info{ID: "other"}, "own"), b.Fence(ctx, "own"), own.Save(ctx, []byte("2"))); err != nil {
 		t.Fatalf("while the data is ours: %v", err)
+	}
+	if err := own.CheckUnchanged(ctx); !errors.Is(err, lock.ErrHeld) {
+		t.Errorf("a push while the other run may still write: %v", err)
+	}
+	ended, cancel := context.WithCancel(ctx)
+	cancel()
+	_, _ = own.Save(ended, []byte("late")), own.Save(ended, []byte("never"))
+	_, err = b.Release(ctx, "other", nil)
+	if err := errors.Join(err, othersSave("late"), own.CheckUnchanged(ctx)); err != nil {
+		t.Errorf("a push after a failed write that has arrived: %v", err)
 	}
 	if err := errors.Join(othersSave("3"), own.Save(ctx, []byte("3")), othersSave("other")); err != nil {
 		t.Fatalf("a write that has arrived already: %v", err)

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/incurable"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/internal/text/plugin"
@@ -36,8 +35,11 @@ func (r *Runner) Failed(name string, exit runtime.Exit, output *runtime.Output) 
 
 // judge returns why a command failed.
 func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
+	if errors.Is(o.RelayErr, backend.ErrOvertaken) {
+		return o.AsOvertaken(), runtime.FailureStateWrite
+	}
 	stopped, out := r.Stop.Cause() != nil, o.Output
-	if o.Exit.Asked && stopped && o.causedByStop() && !o.Overtaken() {
+	if o.Exit.Asked && stopped && o.causedByStop() {
 		if f := o.failureBeforeStop(); f != nil {
 			return f, runtime.FailureProvider
 		}
@@ -64,10 +66,6 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 		f.Err = fmt.Errorf("%w a request of the step, which was stopped after %s (--lock-timeout is %s): try again when it does",
 			backend.ErrUnanswered, o.Exit.Duration.Round(time.Second), r.Budget.Total)
 		f.Tail = strings.TrimSpace(f.Err.Error() + "\n" + out.Tail())
-	}
-	if o.Overtaken() {
-		f.Err = fmt.Errorf("%w, so this run has not saved its own; %s", backend.ErrOvertaken, advice.AfterOvertaken)
-		f.Tail = f.Err.Error()
 	}
 	return f, class
 }
@@ -99,8 +97,6 @@ func classOf(o Outcome, stopped bool) runtime.Failure {
 		return runtime.FailureBackend
 	case overdue:
 		return runtime.FailureLocked
-	case o.Overtaken():
-		return runtime.FailureStateWrite
 	case o.failedByRelay(class):
 		return runtime.Failure(failure.Request("", o.RelayErr).Reason)
 	case (o.Name == StatePush || o.Name == Exec) && class == runtime.FailureStateWrite && Forbidden().MatchString(o.Output.Text()):

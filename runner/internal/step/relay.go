@@ -3,10 +3,14 @@ package step
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plugin"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -19,6 +23,9 @@ type Relay interface {
 	Busy() bool
 	// Failures returns the errors that the last command has got for its requests, or nil.
 	Failures() error
+	// CheckUnchanged returns nil if the stored state is as the last command has left it, and nobody else has its lock.
+	// It returns [backend.ErrOvertaken] if the state has been written since.
+	CheckUnchanged(context.Context) error
 	// FallBack reports whether no runtime has made a request so far. If so, later commands go without the relay.
 	FallBack() bool
 }
@@ -45,8 +52,17 @@ func (o Outcome) failedBeforePlan() bool {
 	return o.Failure != nil && o.Exit.Code == 1 && out.PlannedCounts == nil && len(out.Planned) == 0 && len(out.Changes) == 0
 }
 
-// Overtaken reports whether the relay has refused the command's saves, because another run has written the state.
-func (o Outcome) Overtaken() bool { return errors.Is(o.RelayErr, backend.ErrOvertaken) }
+// Overtaken reports whether the command's state must not be saved, because another run has written the stored one.
+func (o Outcome) Overtaken() bool {
+	return o.Failure != nil && errors.Is(o.Failure, backend.ErrOvertaken)
+}
+
+// AsOvertaken returns the failure of such a command.
+func (o Outcome) AsOvertaken() *failure.Error {
+	f := failure.New(result.ReasonStateWrite, o.Name, fmt.Errorf("%w, so this run has not saved its own; %s", backend.ErrOvertaken, advice.AfterOvertaken))
+	f.Tail, f.Resources = f.Err.Error(), failedResources(o.Output)
+	return f
+}
 
 // MayBeOfBackend reports whether an error may be that of a checkpoint, which fails with the backend's bare text. The
 // error of a provider names a resource or a place in the configuration.

@@ -3,9 +3,11 @@ package kubernetes
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -26,7 +28,7 @@ type Relayed struct {
 	*Backend
 	splits    bool                 // the runtime reads a state of several Secrets
 	known     map[int]*kube.Secret // the chunks as they were last read or written
-	unsure    bool                 // the last write has failed, and may have been carried out all the same
+	unsure    [][sha256.Size]byte  // of the writes that have failed since the last success: any may have been carried out
 	lockID    string               // of the runtime
 	overtaken error                // refuses every save, once another run has written the state
 }
@@ -96,17 +98,17 @@ func (r *Relayed) Save(ctx context.Context, compressed []byte) error {
 // way when the pod dies names a version too, so [Backend.Fence] keeps it out.
 func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) (err error) {
 	var written *kube.Secret
-	if !r.unsure {
+	if r.unsure == nil {
 		written, err = r.write(ctx, part, r.known[part], data)
 	}
-	if r.unsure || isOutdated(err) {
+	if r.unsure != nil || isOutdated(err) {
 		written, err = r.readAndWrite(ctx, part, data)
 	}
-	r.unsure = err != nil
 	if err != nil {
+		r.unsure = append(r.unsure, sha256.Sum256(data))
 		return fmt.Errorf("write %s: %w", r.where(naming.StateSecret(r.suffix, part)), err)
 	}
-	r.known[part] = written
+	r.known[part], r.unsure = written, nil
 	return nil
 }
 
@@ -121,7 +123,7 @@ func (r *Relayed) readAndWrite(ctx context.Context, part int, data []byte) (*kub
 		return nil, failure.New(result.ReasonConfig, "", errors.New("it belongs to another state"))
 	case holds(current, data): // only the answer to an earlier try was lost
 		return current, nil
-	case !holds(r.known[part], current.Data[state.DataKey]):
+	case !r.isOwn(part, current):
 		holder, err := r.Holder(ctx)
 		if err != nil {
 			return nil, err
@@ -132,6 +134,28 @@ func (r *Relayed) readAndWrite(ctx context.Context, part int, data []byte) (*kub
 		}
 	}
 	return r.write(ctx, part, current, data)
+}
+
+// CheckUnchanged implements [relay.State]. The first chunk has the serial, so every save changes it.
+func (r *Relayed) CheckUnchanged(ctx context.Context) error {
+	holder, err := r.Holder(ctx)
+	if err != nil {
+		return err
+	}
+	first, err := r.state.Get(ctx, naming.StateSecret(r.suffix, 0))
+	switch {
+	case first != nil && !r.isOwn(0, first):
+		return backend.ErrOvertaken
+	case holder != nil && holder.ID != r.lockID: // it may be about to write
+		return fmt.Errorf("%w: %s", lock.ErrHeld, holder)
+	}
+	return err
+}
+
+// isOwn reports whether a chunk has what this run has last read or sent.
+func (r *Relayed) isOwn(part int, chunk *kube.Secret) bool {
+	data := chunk.Data[state.DataKey]
+	return holds(r.known[part], data) || slices.Contains(r.unsure, sha256.Sum256(data))
 }
 
 func holds(chunk *kube.Secret, data []byte) bool {

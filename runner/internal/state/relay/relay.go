@@ -26,6 +26,8 @@ import (
 type State interface {
 	// Load returns the compressed state, or nil if there is none.
 	Load(context.Context) ([]byte, error)
+	// CheckUnchanged is that of [step.Relay].
+	CheckUnchanged(context.Context) error
 	// Save returns once the compressed state is stored. It must not keep the slice.
 	Save(ctx context.Context, compressed []byte) error
 
@@ -101,6 +103,13 @@ func (r *Relay) Failures() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.failures
+}
+
+// CheckUnchanged implements [step.Relay].
+func (r *Relay) CheckUnchanged(ctx context.Context) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.state.CheckUnchanged(ctx)
 }
 
 var errUnreached = errors.New("the runtime has failed without a request to it")

@@ -38,6 +38,7 @@ type memory struct {
 }
 
 func (m *memory) Load(context.Context) ([]byte, error)       { return m.compressed, nil }
+func (m *memory) CheckUnchanged(context.Context) error       { return nil }
 func (m *memory) Holder(context.Context) (*lock.Info, error) { return m.holder, nil }
 
 func (m *memory) Save(ctx context.Context, compressed []byte) error {

@@ -91,6 +91,9 @@ func (s *Saver) pushOnce(ctx context.Context, stop *runtime.Stop, state tfstate.
 	case err != nil:
 		return err
 	}
+	if err := s.checkOvertaken(ctx, state); err != nil {
+		return err
+	}
 	if err := s.locks.Reserve(ctx, state); err != nil {
 		return pushError(err.Error())
 	}

@@ -78,6 +78,8 @@ type Saver struct {
 	steps *step.Runner
 	locks *locking.Tracker
 	dir   *workdir.Dir
+
+	rescuing step.Outcome // of the command whose state is being rescued, or zero
 }
 
 // New returns a saver for the runtime that works in dir.
@@ -138,12 +140,11 @@ func refusedState(state tfstate.File, saved result.Saved, where, message string)
 func (s *Saver) rescue(ctx context.Context, o step.Outcome, state tfstate.File) result.State {
 	s.noteLost(o, located(state, result.SavedLost, "")) // in case the rescue does not finish
 	s.steps.Console.Error("the state could not be saved: rescuing it", "serial", state.Serial, "lineage", state.Lineage)
-	save, hints := s.saveSomewhere, s.steps.Hints
+	saved, where := s.saveOrSetAside(ctx, o, state)
+	hints := s.steps.Hints
 	if o.Overtaken() {
-		save = s.setAside
 		hints.Whereabouts = func(_ result.Saved, where string) string { return where + ", and no run will push it" }
 	}
-	saved, where := save(ctx, state)
 	rescued := refusedState(state, saved, where, o.Output.Tail())
 	s.steps.Report.State(rescued)
 	if saved != result.SavedLost {
