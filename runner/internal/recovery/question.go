@@ -109,7 +109,7 @@ func (r *Recovery) commonAnswers(about []finding, command func(flags ...string) 
 }
 
 func (r *Recovery) whyStuck(f finding) string {
-	why := f.outcome.why
+	why := failure.WithoutMasked(f.outcome.why, f.address, r.Steps.Console.Secrets.String)
 	switch {
 	case r.cannotImport(f):
 		why = "its provider cannot import this type"

@@ -2,12 +2,16 @@ package recovery
 
 import (
 	"fmt"
+	"io"
+	"log/slog"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -132,4 +136,15 @@ func TestQuestionAdvisesNoMaskedCommand(t *testing.T) {
 		s.kill()
 		s.want(asks, "", ": captf doctor .*\n.*: captf state recover prod --dismiss aws_vpc.main")
 	})
+}
+
+func TestReasonAdvisesNoMaskedUntaint(t *testing.T) {
+	const at = `a.b["hunter2"]`
+	r := &Recovery{Parts: Parts{Steps: &step.Runner{Console: console.New(io.Discard, false, slog.DiscardHandler)}}}
+	r.Steps.Console.Secrets.Add("hunter2")
+	var f finding
+	f.address, f.outcome = at, askAboutUndeletable(at, provenObject{})
+	if why := r.whyStuck(f); !strings.Contains(why, "untaint ADDRESS`") {
+		t.Errorf("the reason is %q", why)
+	}
 }

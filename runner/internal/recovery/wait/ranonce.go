@@ -23,14 +23,15 @@ func (w *Waiter) isQuestion(load *workload) bool {
 
 // answersAbout returns the ways on for such a workload.
 func (w *Waiter) answersAbout(at string) string {
+	untaint := failure.WithoutMasked(failure.UntaintCommand(at), at, w.Steps.Console.Secrets.String)
 	if !w.KeepAsking {
-		return "check what it has done: the apply of a new plan runs it again, unless you first run " + failure.UntaintCommand(at)
+		return "check what it has done: the apply of a new plan runs it again, unless you first run " + untaint
 	}
 	again := "approve a new plan"
 	if w.ExpectPlan == "" {
 		again += ", or run `" + w.dismissal([]string{at}) + "`"
 	}
-	return "check what it has done: to have it run again, " + again + "; to keep it, run " + failure.UntaintCommand(at)
+	return "check what it has done: to have it run again, " + again + "; to keep it, run " + untaint
 }
 
 // stopForRanOnce repeats that question while the state has the workload as tainted. An approval answers it, because the

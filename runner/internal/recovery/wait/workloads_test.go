@@ -1,12 +1,16 @@
 package wait
 
 import (
+	"io"
+	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/captf/captf-runner/runner/internal/approving/resume"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 )
@@ -29,7 +33,7 @@ func TestUnapprovedApplyReplacesAFailedWorkloadUnlessItRunsOnce(t *testing.T) {
 	planned := attributes{"wait_for_completion": "true", "wait_for_rollout": "true"}
 	for kind, stops := range map[string]bool{"kubernetes_job_v1": true, "kubernetes_deployment_v1": false} {
 		load := newWorkload(object.Change{Address: kind + ".a", Type: kind, Before: planned, After: planned}, plan.Create, began)
-		w := Waiter{Op: naming.Apply, Resumption: &resume.Tracker{}, workloads: map[string]*workload{load.Address: load}}
+		w := Waiter{Steps: &step.Runner{Console: console.New(io.Discard, false, slog.DiscardHandler)}, Op: naming.Apply, Resumption: &resume.Tracker{}, workloads: map[string]*workload{load.Address: load}}
 		w.FailWorkload(load.Address)
 		if err := w.WorkloadFailure(); (err != nil) != stops {
 			t.Errorf("%s: %v", kind, err)

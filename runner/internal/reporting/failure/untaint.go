@@ -1,6 +1,10 @@
 package failure
 
-import "github.com/captf/captf-runner/internal/text/shell"
+import (
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/shell"
+)
 
 // UntaintCommand returns the command with which a person keeps a tainted object.
 func UntaintCommand(at string) string {
@@ -10,4 +14,12 @@ func UntaintCommand(at string) string {
 // TaintCommand returns the command with which a person has an object replaced.
 func TaintCommand(at string) string {
 	return "`captf launch exec STACK -- taint " + shell.Quote(at) + "`"
+}
+
+// WithoutMasked returns a text with those commands, in which a placeholder stands for an address that mask would change.
+func WithoutMasked(text, at string, mask func(string) string) string {
+	if mask(at) == at {
+		return text
+	}
+	return strings.ReplaceAll(text, "taint "+shell.Quote(at)+"`", "taint ADDRESS` (the address is masked here: see `captf doctor STACK`)")
 }
