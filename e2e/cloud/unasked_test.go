@@ -193,9 +193,10 @@ template {
 	for kind, body := range kinds {
 		s.Write(t, kind+".tf", fmt.Sprintf(`
 resource "kubernetes_%s_v1" "a" {
+  for_each = toset(["unsent", "unanswered"])
   metadata {
     namespace = kubernetes_namespace_v1.a.metadata[0].name
-    name      = "unanswered"
+    name      = each.key
   }
   spec {
     %s
@@ -203,9 +204,9 @@ resource "kubernetes_%s_v1" "a" {
   %s
 }`, kind, body.spec, body.wait))
 	}
-	s.killWhen(t, "all creates are held", func(journal.Run) bool { return int(cluster.held.Load()) == len(kinds) })
+	s.killWhen(t, "all creates are held", func(journal.Run) bool { return int(cluster.held.Load()) == 2*len(kinds) }, "--parallelism=20")
 	cluster.released.Store(true)
-	if o := s.Must(t, 0, "apply", s.nextJob(t, "--guard-deletes")...); o.Result.Recovery.Found != len(kinds) {
-		t.Errorf("want that all are found\n%s", o)
+	if o := s.Must(t, 0, "apply", s.nextJob(t, "--guard-deletes", "--on-unknown=stop")...); o.Result.Recovery.Found != len(kinds) {
+		t.Errorf("want that all unanswered ones are found\n%s", o)
 	}
 }

@@ -43,9 +43,13 @@ func (c Change) Identity() Attributes {
 	return identity
 }
 
-// Identified reports whether all of them are known, apart from a place that the provider picks.
+// Identified reports whether all of them are known, apart from a place that the provider picks. A Kubernetes object
+// that stays is found by its name, so its labels may be unknown, as those of a Job usually are.
 func (c Change) Identified() bool {
-	return !slices.ContainsFunc(c.Unknown, func(path string) bool { return c.Configured[argument(path)] && c.identifies(path) })
+	needsTags := !provider.ImportsByName(c.Type, c.Unknown) || provider.RunsAndGoes(c.Type, c.After)
+	return !slices.ContainsFunc(c.Unknown, func(path string) bool {
+		return c.Configured[argument(path)] && c.identifies(path) && (needsTags || !c.isTag(path))
+	})
 }
 
 // Match is how an object compares with the Identity of a change.

@@ -30,3 +30,18 @@ func TestUnconfirmedArgument(t *testing.T) {
 		}
 	}
 }
+
+func TestJobIsIdentifiedWithoutItsLabels(t *testing.T) {
+	for _, tt := range []struct {
+		unknown, ttl string
+		want         bool
+	}{{"labels", "", true}, {"labels", "60", false}, {"name", "", false}, {"namespace", "", false}} {
+		job := Change{
+			Type: "kubernetes_job_v1", After: Attributes{"spec.0.ttl_seconds_after_finished": tt.ttl},
+			Unknown: []string{"metadata.0.uid", "metadata.0." + tt.unknown}, Configured: map[string]bool{"metadata": true},
+		}
+		if job.Identified() != tt.want {
+			t.Errorf("%+v: got the opposite", tt)
+		}
+	}
+}
