@@ -89,12 +89,12 @@ func plainPlans(h history.History) (runs []launch.Run) {
 	return runs
 }
 
-// plainAwaitsRecovery reports whether the diff in this Secret is that of a plain plan without a hash. A later Job of the
+// plainAwaitsRecovery reports whether the diff in this Secret is that of a plain plan that awaits a recovery. A later Job of the
 // same name replaces the diff.
 func plainAwaitsRecovery(h history.History, secret string) bool {
 	for _, r := range slices.Backward(h.Runs) {
 		if r.Plain != nil && r.Plan != nil && naming.PlanSecret(r.Job) == secret {
-			return r.Op == naming.Plan && r.Plan.Hash == ""
+			return r.Op == naming.Plan && r.Plan.Hash == "" && !r.Keyless
 		}
 	}
 	return false

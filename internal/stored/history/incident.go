@@ -71,7 +71,7 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 	}
 	if plan := newest(runs, hasOp(naming.Plan)); isLater(plan, in.Run) && plan.Outcome == succeeded && plan.Plan != nil {
 		wasRecoveredSince := plan.Plan.Hash == "" && plan != newest(runs, decidesChange)
-		if !wasRecoveredSince {
+		if !wasRecoveredSince && !plan.Keyless {
 			in.Plan = plan
 		}
 	}

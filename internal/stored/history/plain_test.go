@@ -59,3 +59,15 @@ func TestHistoryEndsNoApprovalThatMayBeGivenAgain(t *testing.T) {
 		t.Errorf("it ends %v", got)
 	}
 }
+
+func TestPlanWithoutAKeyWaitsOnlyForARecoveryThatIsDue(t *testing.T) {
+	killed := plainApply("first")
+	killed.interrupt("killed", "")
+	for isDue, want := range map[bool]Wait{false: Apply, true: Recovery} {
+		res := &result.Result{Plan: &result.Plan{Create: 1}, Recovery: &result.Recovery{Due: isDue}}
+		plan := NewPlain("second", naming.Plan, Plain{}, time.Unix(300, 0)).Ended(res, time.Unix(400, 0))
+		if s := Summarize([]Run{killed, plan}, nil); s.Waits != want || (s.Incident.Plan != nil) != isDue {
+			t.Errorf("with a recovery due: %t, the stack waits for %q, and the incident has the plan %+v", isDue, s.Waits, s.Incident.Plan)
+		}
+	}
+}

@@ -91,6 +91,8 @@ type Run struct {
 	Obstacles *cause.Stop `json:"obstacles,omitempty"`
 	// Recovered counts the objects of earlier runs that this run has imported.
 	Recovered int `json:"recovered,omitempty"`
+	// Keyless is true for a plan that has no hash only because its run had no key. Any other plan without one awaits a recovery.
+	Keyless bool `json:"keyless,omitempty"`
 	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
 	Changes *result.Changes `json:"changes,omitempty"`
 	Plan    *result.Plan    `json:"plan,omitempty"`
@@ -217,6 +219,7 @@ func (r *Run) SetOutcome(o Outcome, res *result.Result) {
 			Hash: result.Cut(p.Hash, MaxText), Create: p.Create, Update: p.Update, Replace: p.Replace, Delete: p.Delete,
 			OutputChanges: p.OutputChanges, Import: p.Import, Move: p.Move, Forget: p.Forget, Actions: p.Actions,
 		}
+		r.Keyless = r.Op == naming.Plan && r.Succeeded() && p.Hash == "" && !res.AwaitsRecovery()
 		if res.AwaitsRecovery() { // the runner reports a hash only for the sake of older launchers
 			r.Plan.Hash = ""
 		}

@@ -93,7 +93,7 @@ func askedBy(r *Run) Wait {
 	if r.Outcome == blocked || refusedWithNewPlan {
 		return Approval
 	}
-	hasPlanned := r.Op == naming.Plan && r.Outcome == succeeded && r.Plan != nil
+	hasPlanned := r.Op == naming.Plan && r.Outcome == succeeded && r.Plan != nil && !r.Keyless
 	if !hasPlanned {
 		return ""
 	}
