@@ -70,6 +70,7 @@ func (r *Replay) gatherVolumes(ctx context.Context) error {
 			continue
 		}
 		sources, canCopy := sourcesOf(v)
+		canCopy = canCopy && m.SubPathExpr == "" // only the kubelet knows which part the pod has got
 		if !canCopy || r.isFilledByOthers(v) {
 			if err := r.goWithout(v.Name, at); err != nil {
 				return err

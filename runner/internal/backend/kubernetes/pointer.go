@@ -75,9 +75,9 @@ func (b *Backend) CheckOwn(p Place, kind, location string) error {
 			kind, b.stateCommand("pull"), b.stateCommand("forget"))
 	}
 	if p.IsTied() && location != "" && p.secret.Annotations[naming.AnnotationLocation] != location {
-		return failure.Usagef("the settings of backend %q name another state than in this object's earlier runs: everything could be created again; "+
+		return failure.Usagef("the settings of backend %q name another state than in this stack's earlier runs: everything could be created again; "+
 			"if the new settings name the right state, copy nothing, and run `%s`; for a second state, use another name for the stack; "+
-			"to move the state, copy it to the new place, check that a plan there shows no changes, and only then run that command",
+			"to move the state, copy it to the new place, check that the runtime's own plan there shows no changes, and only then run that command",
 			kind, b.stateCommand("forget"))
 	}
 	return nil

@@ -50,7 +50,7 @@ func Workdir(err error) error {
 
 // Config returns the error for a rendered root that cannot be read.
 func Config(err error) error {
-	return fmt.Errorf("config: %w: %s", err, OrMoreFiles(err, "name a readable directory with the rendered root with --config"))
+	return fmt.Errorf("config: %w: %s", err, OrMoreFiles(err, "name a readable directory with the rendered root with --config; for a root module of your own, give --root or --local"))
 }
 
 // Module returns the error for a module that cannot be read.

@@ -33,9 +33,14 @@ func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) err
 		return err
 	}
 	createsNothing := op.Op == naming.Drift || op.Op == naming.Refresh
-	if createsNothing && !found.IsTied() { // an empty state may only mean that a setting is missing
-		if state, err := op.Recovery.Pull(ctx); err != nil || len(state.Instances) == 0 {
+	if createsNothing && !found.IsTied() {
+		state, err := op.Recovery.Pull(ctx)
+		if err != nil {
 			return err
+		}
+		if len(state.Instances) == 0 {
+			p.steps.Console.Warn("the state has no resources: if this root has been applied before, check --workspace and --backend-config before you apply")
+			return nil
 		}
 	}
 	return p.point(ctx, found, location)
