@@ -174,7 +174,7 @@ func (s *subject) apply(t *testing.T, object runtime.Object) {
 }
 
 // awaitReceipt returns the UID of the Deployment once the journal has its receipt, and is up to date. While the journal
-// is busy, it does not rule out that the Secret was begun. No search finds that Secret, so --on-unknown=stop would ask.
+// is busy, it does not rule out that the Secret was begun. The Job may not search for it, so --on-unknown=stop would ask.
 func (s *subject) awaitReceipt(t *testing.T) (uid string) {
 	t.Helper()
 	poll(t, "a receipt", func(ctx context.Context) (bool, error) {

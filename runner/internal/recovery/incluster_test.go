@@ -2,9 +2,13 @@ package recovery
 
 import (
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/captf/captf-runner/runner/internal/step"
 )
 
 const newNamespace = "kubernetes_namespace.n"
@@ -52,7 +56,7 @@ func TestGeneratedName(t *testing.T) {
 		"an old one":               {goesOn, "n=new", none, func(s *stack) { found(s, -11*time.Minute) }},
 		"another prefix":           {goesOn, "n=new", none, func(s *stack) { found(s, 0); s.listed[first+"generateName"] = "a-b-" }},
 		"one in the state":         {goesOn, "b=new/a-0, n=new", none, func(s *stack) { found(s, 0); s.save("kubernetes_job.b", "new/a-0", "") }},
-		"a refused list":           {asks, "n=new", unknown, func(s *stack) { found(s); s.listed = nil }},
+		"a refused list":           {asks, "n=new", "(?s)customresourcedefinitions.*" + unknown, func(s *stack) { found(s); s.listed = nil }},
 		"none, other inputs":       {asks, "n=new", unknown, func(s *stack) { found(s); s.killed.Inputs = "other" }},
 		"none, with a TTL":         {asks, "n=new", unknown, func(s *stack) { found(s).arguments["spec.0.ttl_seconds_after_finished"] = "0" }},
 		"its own":                  {goesOn, "a=new/a-0, n=new", "", func(s *stack) { found(s, 7*time.Second) }},
@@ -69,6 +73,21 @@ func TestGeneratedName(t *testing.T) {
 		"another manager":          {asks, "n=new", "another program", func(s *stack) { found(s, 0); s.listed[first+"managedFields.0.manager"] = "kubectl" }},
 		"elsewhere":                {asks, "n=new", "nothing proves", func(s *stack) { found(s, 0).needs = "" }},
 	}.check(t)
+	withStack(t, "the list waits for the delay, and stays in no log or file", func(s *stack) {
+		found(s)
+		s.configure = func(r *Recovery) { r.SearchDelay = time.Minute }
+		start := time.Now()
+		s.onLookup = func(c step.Reading) {
+			if waited := time.Since(start); waited < time.Minute || !slices.Contains(c.Env, "TF_LOG=off") {
+				s.t.Errorf("it lists after %s, with %q", waited, c.Env)
+			}
+		}
+		s.kill()
+		s.want(goesOn, "n=new", none)
+		if _, err := os.Stat(s.dir.Plan()); err == nil {
+			s.t.Error("the plan with the list is left")
+		}
+	})
 }
 
 func TestPendingInstall(t *testing.T) {

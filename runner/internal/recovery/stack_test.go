@@ -28,6 +28,7 @@ type stack struct {
 	listed          attributes // what a list of Kubernetes objects reads; nil if it is refused
 	plans           int
 	onPlan          func(step.Command)
+	onLookup        func(step.Reading) // may be nil
 	configure       func(*Recovery)
 	fault           func(request string) error // comes before each request
 }

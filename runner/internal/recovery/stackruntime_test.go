@@ -53,6 +53,9 @@ func (s *stack) Read(ctx context.Context, c step.Reading, read func(io.Reader) e
 	var dot bytes.Buffer
 	switch c.Name {
 	case step.Lookup:
+		if s.onLookup != nil {
+			s.onLookup(c)
+		}
 		s.savePlan("", s.state)
 		if s.listed != nil {
 			s.savePlan("", stateOf(`{"mode": "data", "type": "kubernetes_resources", "name": "captf_recovery_0", "instances": [{"attributes": `+jsonOf(s.listed)+`}]}`))

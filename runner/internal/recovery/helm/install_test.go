@@ -3,11 +3,14 @@ package helm
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/kube"
 )
 
 func TestInstallOutsideANewNamespaceMustBeHarmlessToRepeat(t *testing.T) {
@@ -67,6 +70,30 @@ func TestAnyEscapedNameIsOneKey(t *testing.T) {
 		}
 		if escaped := strings.NewReplacer(`.`, `\.`, `[`, `\[`, `\`, `\\`).Replace(key); !sets(escaped) || sets(key) != (key == escaped) {
 			t.Fatalf("%s: %t, and unescaped %t", escaped, sets(escaped), sets(key))
+		}
+	}
+}
+
+func TestHooksOfANamesakeInAnotherClusterDoNotCount(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		secret := kube.Secret{Data: map[string][]byte{payloadKey: pack(release(1, "pending-install", "", "{}"))}}
+		secret.Name = "sh.helm.release.v1.a.v1"
+		_ = json.NewEncoder(w).Encode(secret)
+	}))
+	defer server.Close()
+	client, err := kube.New(kube.Config{Host: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	planned := object.Change{After: object.Attributes{"chart": "shop", "version": "2.0.0"}}
+	for firstDeployed, isSame := range map[string]bool{"1": true, "2": false} {
+		found := object.Attributes{
+			"name": "a", "namespace": "n", "status": "pending-install", "metadata.revision": "1", "metadata.chart": "shop", "metadata.version": "2.0.0",
+			"metadata.values": "{}", "metadata.first_deployed": firstDeployed, "metadata.last_deployed": "1800000001",
+		}
+		if why := ReadInstall(t.Context(), client.Secrets, t.TempDir(), planned, found).WhyNotRepeat(false); (why == "") != isSame {
+			t.Errorf("first deployed at %s: %q", firstDeployed, why)
 		}
 	}
 }

@@ -43,8 +43,12 @@ func (generated) find(ctx context.Context, s *Search, creates []Create) (map[str
 		return found.culprits, err
 	})
 	answers := map[string]Answer{}
-	for name := range asked {
-		for _, read := range found.read[kubernetesList+"."+name] { // a list that was refused has none
+	for name, first := range asked {
+		lists := found.read[kubernetesList+"."+name]
+		if len(lists) == 0 && err == nil { // the provider's own words may quote a Secret
+			s.Steps.Console.Info("the search for a generate_name got no list: the provider needs the rights to list that kind and customresourcedefinitions", "resource", first.Address)
+		}
+		for _, read := range lists {
 			listed := byPrefix(read)
 			for i, c := range creates {
 				if blockOf[i] == name {
