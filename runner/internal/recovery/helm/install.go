@@ -67,6 +67,8 @@ func (in Install) WhyNotRepeat(inNewNamespace bool) string {
 		return "the runner cannot read its hooks from its Secret with the account that stores the state"
 	case slices.ContainsFunc(in.stored.hooks, runsInReinstall):
 		return "it has an install or delete hook, which may not bear another run"
+	case in.stored.holdsData: // even without take_ownership, Helm takes over an object that has the release's marks
+		return "it has a volume, a namespace or a CRD that may have been there before, and an uninstall would delete its data"
 	}
 	return ""
 }

@@ -97,3 +97,17 @@ func TestHooksOfANamesakeInAnotherClusterDoNotCount(t *testing.T) {
 		}
 	}
 }
+
+func TestInstallThatMayHaveTakenOverDataIsNotRepeated(t *testing.T) {
+	found := object.Attributes{"status": "pending-install", "metadata.revision": "1", "metadata.chart": "shop", "metadata.values": "{}"}
+	for manifest, asks := range map[string]bool{
+		`kind: Service\n---\nkind: PersistentVolumeClaim`: true, `kind: \"Namespace\"`: true, `{\"kind\":\"CustomResourceDefinition\"}`: true,
+		`kind: Deployment\npersistentVolumeClaim: {}`: false,
+	} {
+		stored, err := decode(pack([]byte(`{"manifest": "` + manifest + `"}`)))
+		in := Install{found: found, chart: "shop", stored: &stored}
+		if why := in.WhyNotRepeat(false); err != nil || (why != "") != asks || in.WhyNotRepeat(true) != "" {
+			t.Errorf("%s: %q, error %v", manifest, why, err)
+		}
+	}
+}

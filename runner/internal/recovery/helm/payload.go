@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
@@ -26,8 +27,12 @@ var errFormat = errors.New("the Secret has no Helm release in a known format")
 // revision is what the runner needs of a payload.
 type revision struct {
 	provider.HelmRelease
-	hooks []string // their events
+	hooks     []string // their events
+	holdsData bool
 }
+
+// dataKind matches an object in a manifest whose deletion takes along what no install brings back.
+var dataKind = lazyregexp.New(`\bkind\W+(PersistentVolume(Claim)?|Namespace|CustomResourceDefinition)\b`)
 
 func decode(payload []byte) (revision, error) {
 	var doc struct {
@@ -41,7 +46,8 @@ func decode(payload []byte) (revision, error) {
 		Chart struct {
 			Metadata struct{ Name, Version string }
 		}
-		Hooks []struct{ Events []string }
+		Hooks    []struct{ Events []string }
+		Manifest string
 	}
 	if json.Unmarshal(unpack(payload), &doc) != nil {
 		return revision{}, errFormat
@@ -51,6 +57,7 @@ func decode(payload []byte) (revision, error) {
 		Chart: doc.Chart.Metadata.Name, Version: doc.Chart.Metadata.Version,
 		FirstDeployed: doc.Info.FirstDeployed.Unix(), LastDeployed: doc.Info.LastDeployed.Unix(),
 	}}
+	r.holdsData = dataKind().MatchString(doc.Manifest)
 	for _, hook := range doc.Hooks {
 		r.hooks = append(r.hooks, hook.Events...)
 	}
