@@ -17,7 +17,7 @@ lock() {
 	local holder announced=
 	held=$1/.holder
 	mkdir -p "$1"
-	[ -w "$1" ] || { say "$1 is not writable"; exit 1; }
+	ln -sf $$ "$held.$$" && rm "$held.$$" || exit 1 # or else a full or read-only disk would look like a held lock
 	until ln -s $$ "$held" 2>/dev/null; do
 		holder=$(readlink "$held") || continue
 		if kill -0 "$holder" 2>/dev/null; then
