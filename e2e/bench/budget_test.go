@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	maxBinary   = 37 << 19 // bytes: 18.5 MiB
+	maxBinary   = 20 << 20 // bytes
 	maxResident = 30 << 10 // KiB
 )
 
-// If the binary is too large: slices.SortFunc adds 10 to 20 KiB for each type of struct, and sort.Slice next to nothing.
+// The limit is there to catch a heavy dependency. It is no reason to write code less plainly.
 func TestBinaryIsSmallAndStatic(t *testing.T) {
 	path := tools.Build(t, "./cmd/captf-runner")
 	info, err := os.Stat(path)

@@ -1,9 +1,10 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"sort"
+	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/runner/naming"
@@ -83,7 +84,7 @@ func (s Source) parts() ([]part, error) {
 		}
 		parts = append(parts, part{n, c})
 	}
-	sort.Slice(parts, func(i, j int) bool { return parts[i].number < parts[j].number })
+	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.number, b.number) })
 	return parts, nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -93,9 +92,8 @@ func sets(suffix string, secrets []secret.Secret) []Set {
 			parts = append(parts, p)
 		}
 	}
-	sort.Slice(parts, func(i, j int) bool {
-		a, b := parts[i], parts[j]
-		return cmp.Or(strings.Compare(a.set.Name, b.set.Name), cmp.Compare(a.part, b.part)) < 0
+	slices.SortFunc(parts, func(a, b piece) int {
+		return cmp.Or(strings.Compare(a.set.Name, b.set.Name), cmp.Compare(a.part, b.part))
 	})
 	var all []Set
 	for _, p := range parts {
@@ -110,9 +108,8 @@ func sets(suffix string, secrets []secret.Secret) []Set {
 			s.stray = append(s.stray, p.part)
 		}
 	}
-	sort.Slice(all, func(i, j int) bool {
-		a, b := all[i], all[j]
-		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.Serial, a.Serial), strings.Compare(a.Name, b.Name)) < 0
+	slices.SortFunc(all, func(a, b Set) int {
+		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.Serial, a.Serial), strings.Compare(a.Name, b.Name))
 	})
 	return all
 }

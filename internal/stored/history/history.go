@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sort"
 	"strconv"
 	"time"
 
@@ -84,7 +83,7 @@ func (h History) With(runs ...Run) History {
 			all[i] = r
 		}
 	}
-	sort.SliceStable(all, func(i, j int) bool { return all[i].Started.Before(all[j].Started) })
+	slices.SortStableFunc(all, func(a, b Run) int { return a.Started.Compare(b.Started) })
 	if len(h.Runs) > 0 && all[len(all)-1].UID != h.Runs[len(h.Runs)-1].UID {
 		h.Destroyed = time.Time{}
 	}

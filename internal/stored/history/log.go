@@ -2,7 +2,6 @@ package history
 
 import (
 	"slices"
-	"sort"
 	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -64,7 +63,7 @@ func DecodeLog(data map[string][]byte) Log {
 // SurplusLogs returns the names of the logs that have to go before one more is added.
 func SurplusLogs(logs []metav1.ObjectMeta) (names []string) {
 	logs = slices.DeleteFunc(slices.Clone(logs), func(m metav1.ObjectMeta) bool { return m.Name != LogName(FromLog(m).UID) })
-	sort.SliceStable(logs, func(i, j int) bool { return logs[i].CreationTimestamp.Before(&logs[j].CreationTimestamp) })
+	slices.SortStableFunc(logs, func(a, b metav1.ObjectMeta) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for len(logs) >= MaxLogs {
 		i := expendable(logs, func(m metav1.ObjectMeta) naming.Op { return FromLog(m).Op })
 		names = append(names, logs[i].Name)

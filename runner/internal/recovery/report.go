@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
@@ -34,8 +33,8 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 		doc.Resources = append(doc.Resources, result.RecoveredResource{Address: f.address, ID: f.entry.PublicID(), Fate: fate, Tainted: made.tainted, Unfinished: made.unfinished})
 		names[fate] = append(names[fate], f.String())
 	}
-	sort.SliceStable(doc.Resources, func(i, j int) bool {
-		return slices.Index(byUrgency, doc.Resources[i].Fate) < slices.Index(byUrgency, doc.Resources[j].Fate)
+	slices.SortStableFunc(doc.Resources, func(a, b result.RecoveredResource) int {
+		return slices.Index(byUrgency, a.Fate) - slices.Index(byUrgency, b.Fate)
 	})
 	doc.Pending = len(names[result.FatePending])
 	doc.Unknown = len(names[result.FateUnknown])

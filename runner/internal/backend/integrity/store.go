@@ -2,11 +2,12 @@ package integrity
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"sort"
+	"slices"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -82,7 +83,7 @@ func (s *Store) readAll(ctx context.Context, listed []kube.Metadata, version str
 			}
 		}
 	}
-	sort.Slice(scan.chunks, func(i, j int) bool { return scan.chunks[i].part < scan.chunks[j].part })
+	slices.SortFunc(scan.chunks, func(a, b chunk) int { return cmp.Compare(a.part, b.part) })
 	return scan, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/state/address"
@@ -49,7 +48,7 @@ func StaleSecrets(changes map[string]Change, imported map[string]bool) (all []St
 			}
 		}
 	}
-	sort.Slice(all, func(i, j int) bool { return all[i].String() < all[j].String() })
+	slices.SortFunc(all, func(a, b StaleSecret) int { return strings.Compare(a.String(), b.String()) })
 	return all
 }
 
