@@ -38,7 +38,7 @@ func TestIDOfALivingPodIsNeverOffered(t *testing.T) {
 	}{
 		"it runs":           {func(r *podRun) { r.pod("old", lock.PodRunning, oneRunner) }, false},
 		"it is on record":   {func(r *podRun) { r.pod("old", lock.PodRunning, oneRunner); r.turnOf("old") }, false},
-		"it cannot be read": {func(r *podRun) { r.fail("GET pods/old", http.StatusInternalServerError) }, false},
+		"it cannot be read": {func(r *podRun) { r.Fail("GET pods/old", http.StatusInternalServerError) }, false},
 		"it has ended":      {func(r *podRun) { r.pod("old", lock.PodFailed, oneRunner) }, true},
 		"it is no pod":      {func(*podRun) {}, true},
 	} {
@@ -99,7 +99,7 @@ func TestLogGetsNoDiffOfAnEncryptedState(t *testing.T) {
 	for text, want := range map[string]bool{`{"version": 4, "serial": 1, "lineage": "l"}`: true, `{"serial": 1, "lineage": "l", "encrypted_data": "eA==", "encryption_version": "v0"}`: false} {
 		r := newRecordedRun(t)
 		r.state(r.suffix, "prod", "")
-		r.objects["secrets/"+naming.StateSecret(r.suffix, 0)].Data[state.DataKey] = tfstate.Compress([]byte(text))
+		r.Objects["secrets/"+naming.StateSecret(r.suffix, 0)].Data[state.DataKey] = tfstate.Compress([]byte(text))
 		s := r.ends(reachedInit)
 		s.standalone.WithholdDiff(t.Context(), s.operation, false)
 		if s.operation.PrintDiff != want {
@@ -170,7 +170,7 @@ func TestStackSufficesToKeepTheLogAndTheDiff(t *testing.T) {
 	r.options.KeepLog, r.options.KeepDiff = true, true
 	s := r.ends(reachedInit)
 	name := history.LogMeta("s", history.Run{UID: s.standalone.ID}).Name
-	if _, saved := r.objects["secrets/"+name]; !saved || strings.Contains(r.log.String(), "--keep-") {
+	if _, saved := r.Objects["secrets/"+name]; !saved || strings.Contains(r.log.String(), "--keep-") {
 		t.Errorf("the log is saved: %t\n%s", saved, &r.log)
 	}
 	r.stack = nil

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
@@ -25,7 +26,7 @@ import (
 // fails in init, so a run that was let through ends with reachedInit. While there is no state, the runner releases a
 // stale lock before that.
 type podRun struct {
-	*apiServer
+	*fakeapi.Server
 	t       *testing.T
 	dir     string
 	options Options
@@ -44,10 +45,10 @@ const (
 
 func newPodRun(t *testing.T) *podRun {
 	dir := filetest.Tree(t, map[string]string{"src/main.tf": "", "account/namespace": "ns"})
-	r := &podRun{apiServer: newAPIServer(t), t: t, dir: dir, process: pod.Process{PID: 1, Host: "me", Account: filepath.Join(dir, "account")}}
+	r := &podRun{Server: fakeapi.New(t), t: t, dir: dir, process: pod.Process{PID: 1, Host: "me", Account: filepath.Join(dir, "account")}}
 	r.options = Options{
 		Op: naming.Apply, Root: filepath.Join(dir, "src"), Bin: []string{"false"}, Workdir: filepath.Join(dir, "work"), Result: filepath.Join(dir, "result"),
-		BackendConfig: []string{"secret_suffix=s", "namespace=ns", "host=" + r.url}, UnlockStale: true, LockTimeout: 20 * time.Millisecond,
+		BackendConfig: []string{"secret_suffix=s", "namespace=ns", "host=" + r.URL}, UnlockStale: true, LockTimeout: 20 * time.Millisecond,
 	}
 	r.token(`{"namespace": "ns", "pod": {"name": "me", "uid": "uid"}}`)
 	r.pod("me", lock.PodRunning, oneRunner)
@@ -63,12 +64,12 @@ func (r *podRun) token(binding string) {
 // pod stores a pod whose container has ended, which must count for nothing.
 func (r *podRun) pod(name string, phase lock.PodPhase, spec string) {
 	status := fmt.Appendf(nil, `{"phase": %q, "containerStatuses": [{"name": "runner", "state": {"terminated": {"exitCode": 137}}}]}`, phase)
-	r.put("pods", apiObject{ObjectMeta: metav1.ObjectMeta{Name: name, UID: "uid"}, Spec: []byte(spec), Status: status})
+	r.Put("pods", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: name, UID: "uid"}, Spec: []byte(spec), Status: status})
 }
 
 func (r *podRun) lease(key, holder string, annotations map[string]string) {
 	meta := metav1.ObjectMeta{Name: filepath.Base(key), Annotations: annotations}
-	r.put("leases", apiObject{ObjectMeta: meta, Spec: fmt.Appendf(nil, `{"holderIdentity": %q}`, holder)})
+	r.Put("leases", fakeapi.Object{ObjectMeta: meta, Spec: fmt.Appendf(nil, `{"holderIdentity": %q}`, holder)})
 }
 
 // lockedBy stores a lock with the ID lock-id.
@@ -85,7 +86,7 @@ func (r *podRun) turnOf(pod string, earlier ...string) {
 func (r *podRun) state(suffix, owner, resources string) {
 	meta := metav1.ObjectMeta{Name: naming.StateSecret(suffix, 0), Labels: naming.BackendSelector(suffix, map[string]string{naming.LabelOwnerName: owner})}
 	text := `{"version": 4, "terraform_version": "1.9.1", "serial": 1, "lineage": "l", "resources": [` + resources + `]}`
-	r.put("secrets", apiObject{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: tfstate.Compress([]byte(text))}})
+	r.Put("secrets", fakeapi.Object{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: tfstate.Compress([]byte(text))}})
 }
 
 func (r *podRun) newSetup(host Host) *setup {
@@ -113,14 +114,14 @@ func (r *podRun) ends(code int, texts ...string) *setup {
 
 func (r *podRun) wantLocked(want bool) {
 	r.t.Helper()
-	if got := strings.Contains(string(r.objects[lockLease].Spec), "lock-id"); got != want {
+	if got := strings.Contains(string(r.Objects[lockLease].Spec), "lock-id"); got != want {
 		r.t.Errorf("the lock is held: %t, want %t", got, want)
 	}
 }
 
 func (r *podRun) wantRecord(pod, earlier string) {
 	r.t.Helper()
-	got := r.objects[podLease]
+	got := r.Objects[podLease]
 	if got.Annotations["captf.io/pod"] != pod || got.Annotations["captf.io/earlier-pods"] != earlier || len(got.Labels) > 0 {
 		r.t.Errorf("the record is %v with the labels %v, want the pod %q after %q", got.Annotations, got.Labels, pod, earlier)
 	}

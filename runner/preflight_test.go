@@ -13,14 +13,15 @@ import (
 	"github.com/captf/captf-runner/internal/stored/forgotten"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/rootslot"
+	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state"
 )
 
-func launchedRoot(name string) apiObject {
-	return apiObject{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}}
+func launchedRoot(name string) fakeapi.Object {
+	return fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{rootslot.Annotation: `{"byHand":true}`}}}
 }
 
 func (r stackRun) stateKey() string { return "secrets/" + naming.StateSecret(r.suffix, 0) }
@@ -29,18 +30,18 @@ func TestLostStateIsNotMadeAgain(t *testing.T) {
 	r := newRecordedRun(t)
 	r.state(r.suffix, "prod", resourceInState)
 	r.ends(reachedInit)
-	empty := r.objects[r.stateKey()]
-	delete(r.objects, r.stateKey())
+	empty := r.Objects[r.stateKey()]
+	delete(r.Objects, r.stateKey())
 	r.ends(result.ExitPerson, "captf state forget prod -n ns", "restores it")
 
 	empty.Data = map[string][]byte{state.DataKey: tfstate.Compress([]byte(`{"version": 4, "serial": 1, "lineage": "of-a-plan"}`))}
-	r.put("secrets", empty)
+	r.Put("secrets", empty)
 	r.ends(result.ExitPerson, "captf state forget prod -n ns", "of-a-plan")
 	if runs := r.history().Runs; len(runs) != 3 || runs[2].Outcome != "Failed" || !runs[2].Untouched {
 		t.Errorf("the history lacks the refused runs: %+v", runs)
 	}
 
-	marks := r.objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)].Annotations
+	marks := r.Objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)].Annotations
 	marks[forgotten.Annotation], marks[forgotten.At] = "true", "2026-01-02T03:04:05Z"
 	r.ends(reachedInit)
 	if !strings.Contains(r.log.String(), "was forgotten at 2026-01-02") {
@@ -70,12 +71,12 @@ func TestStateOfAnEarlyReaderIsClaimedOnlyAfterTheChecks(t *testing.T) {
 			if tt.hasNamesake {
 				r.state("other", "prod", resourceInState)
 			}
-			left := r.objects[r.stateKey()]
+			left := r.Objects[r.stateKey()]
 			left.Labels = naming.BackendSelector(r.suffix, nil)
 			left.Data = map[string][]byte{state.DataKey: tfstate.Compress([]byte(`{"version": 4, "lineage": "of-a-reader", ` + tt.content + `}`))}
-			r.put("secrets", left)
+			r.Put("secrets", left)
 			r.ends(tt.code, tt.says...)
-			if labels := r.objects[r.stateKey()].Labels; (labels[naming.LabelOwnerName] != "") != (tt.name == "empty") {
+			if labels := r.Objects[r.stateKey()].Labels; (labels[naming.LabelOwnerName] != "") != (tt.name == "empty") {
 				t.Errorf("the state has the labels %v", labels)
 			}
 		})
@@ -87,10 +88,10 @@ func TestDestroyLeavesTheObjectsOfARenamedStack(t *testing.T) {
 	r.options.Op = naming.Destroy
 	r.state(r.suffix, "prod", resourceInState)
 	r.state("new", "new", strings.Replace(resourceInState, `"1"`, `"2"`, 1))
-	r.objects["secrets/"+naming.StateSecret("new", 0)].Labels[naming.LabelManaged] = "true"
+	r.Objects["secrets/"+naming.StateSecret("new", 0)].Labels[naming.LabelManaged] = "true"
 	r.ends(reachedInit)
 	r.state("new", "new", resourceInState)
-	r.objects["secrets/"+naming.StateSecret("new", 0)].Labels[naming.LabelManaged] = "true"
+	r.Objects["secrets/"+naming.StateSecret("new", 0)].Labels[naming.LabelManaged] = "true"
 	r.ends(result.ExitPerson, "both manage terraform_data.a")
 	r.options.ExpectPlan = "p3:" + strings.Repeat("1", 64)
 	r.ends(reachedInit)
@@ -99,9 +100,9 @@ func TestDestroyLeavesTheObjectsOfARenamedStack(t *testing.T) {
 func TestStackOnlyReadsTheStateOfAController(t *testing.T) {
 	r := newRecordedRun(t)
 	r.state(r.suffix, "prod", resourceInState)
-	owned := r.objects[r.stateKey()]
+	owned := r.Objects[r.stateKey()]
 	owned.OwnerReferences = []metav1.OwnerReference{{Kind: "TerraformCluster", Name: "prod"}}
-	r.put("secrets", owned)
+	r.Put("secrets", owned)
 	r.ends(result.ExitUsage, "belongs to TerraformCluster prod")
 	r.options.Op = naming.Drift
 	r.ends(reachedInit)
@@ -112,15 +113,15 @@ func TestDriftCheckSavesNothingInTheStateOfAController(t *testing.T) {
 	r := newRecordedRun(t)
 	r.options.Op = naming.Drift
 	r.state(r.suffix, "prod", resourceInState)
-	r.put("secrets", launchedRoot(naming.AppliedSecret(r.suffix)))
+	r.Put("secrets", launchedRoot(naming.AppliedSecret(r.suffix)))
 	r.scripted(result.ExitFailed, refreshFails)
 
-	owned := r.objects[r.stateKey()]
+	owned := r.Objects[r.stateKey()]
 	owned.OwnerReferences = []metav1.OwnerReference{{Kind: "TerraformCluster", Name: "prod"}}
-	r.put("secrets", owned)
+	r.Put("secrets", owned)
 	r.scripted(result.ExitDone, refreshFails)
 
-	r.fail("GET leases/"+naming.RunLease(r.suffix), http.StatusInternalServerError)
+	r.Fail("GET leases/"+naming.RunLease(r.suffix), http.StatusInternalServerError)
 	r.scripted(result.ExitRetry, refreshFails)
 }
 
@@ -142,7 +143,7 @@ func TestLaunchersFirstApplyStopsARunThatHasPassedItsChecks(t *testing.T) {
 		applied := r.passesInit()
 		r.options.Op = op
 		held := naming.RunLease(r.suffix)
-		r.at(look, "GET leases/"+held, func() { r.lease(held, "first", map[string]string{lease.AnnotationOp: "apply"}) })
+		r.At(look, "GET leases/"+held, func() { r.lease(held, "first", map[string]string{lease.AnnotationOp: "apply"}) })
 		s := r.newSetup(Host{})
 		res, err := s.run(t.Context())
 		s.close()
@@ -158,16 +159,16 @@ func TestPlainJobDeletesTheRootOfALaunchOnItsStack(t *testing.T) {
 	applied := r.passesInit()
 	r.record(history.Run{UID: "earlier", Op: naming.Apply, Outcome: "Succeeded", Plain: &history.Plain{}})
 	root := naming.AppliedSecret(r.suffix)
-	r.put("secrets", launchedRoot(root))
-	r.put("secrets", launchedRoot(naming.Part(root, 1)))
-	r.at(1, "DELETE secrets/"+root, func() {
+	r.Put("secrets", launchedRoot(root))
+	r.Put("secrets", launchedRoot(naming.Part(root, 1)))
+	r.At(1, "DELETE secrets/"+root, func() {
 		if applied() {
 			t.Error("the root is deleted only after the apply")
 		}
 	})
 	r.ends(reachedInit)
-	_, hasFirst := r.objects["secrets/"+root]
-	_, hasSecond := r.objects["secrets/"+naming.Part(root, 1)]
+	_, hasFirst := r.Objects["secrets/"+root]
+	_, hasSecond := r.Objects["secrets/"+naming.Part(root, 1)]
 	if hasFirst || hasSecond || !applied() {
 		t.Errorf("the Secrets of the root exist: %t and %t, or there was no apply", hasFirst, hasSecond)
 	}
@@ -177,10 +178,10 @@ func TestRunThatEndsBeforeItsApplyLeavesTheRootOfALaunch(t *testing.T) {
 	r := newRecordedRun(t)
 	r.record(history.Run{UID: "earlier", Op: naming.Apply, Outcome: "Succeeded", Plain: &history.Plain{}})
 	root := naming.AppliedSecret(r.suffix)
-	r.put("secrets", launchedRoot(root))
+	r.Put("secrets", launchedRoot(root))
 	r.options.ExpectPlan = "p3:" + strings.Repeat("1", 64)
 	_, message := r.scripted(result.ExitFailed, "plan) exit 1 ;;")
-	if _, exists := r.objects["secrets/"+root]; !exists || !strings.Contains(message, "plan") {
+	if _, exists := r.Objects["secrets/"+root]; !exists || !strings.Contains(message, "plan") {
 		t.Errorf("the root exists: %t, after the error %s", exists, message)
 	}
 }

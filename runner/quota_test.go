@@ -6,6 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/naming"
@@ -23,10 +24,10 @@ func TestFullQuotaCostsAnOldLogUnlessTheRunRestores(t *testing.T) {
 			r := newPodRun(t)
 			r.options.Op = op
 			log := history.LogMeta("s", history.Run{UID: "old"})
-			r.put("secrets", apiObject{ObjectMeta: log})
-			hasLog := func() bool { return r.objects["secrets/"+log.Name].Name != "" }
-			r.refusal = "exceeded quota"
-			r.before = func(request string) int {
+			r.Put("secrets", fakeapi.Object{ObjectMeta: log})
+			hasLog := func() bool { return r.Objects["secrets/"+log.Name].Name != "" }
+			r.Refusal = "exceeded quota"
+			r.Before = func(request string) int {
 				if request == "POST secrets" && hasLog() {
 					return http.StatusForbidden
 				}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -28,36 +29,36 @@ func newRecordedRun(t *testing.T) stackRun {
 	r.suffix = naming.Suffix(r.stack.Object)
 	r.options.BackendConfig[0] = "secret_suffix=" + r.suffix
 	r.options.PlanKeyFile = r.process.Account + "/token"
-	me := r.objects["pods/me"]
+	me := r.Objects["pods/me"]
 	me.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: "nightly", UID: "job-uid"}}
-	r.put("pods", me)
+	r.Put("pods", me)
 	return r
 }
 
 // locksAtStart changes the lock's Lease once the run has begun, as a runtime would that takes and releases it.
 func (r stackRun) locksAtStart() {
-	r.at(1, "POST secrets", func() { r.lease(naming.LockLease(r.suffix), "", nil) })
+	r.At(1, "POST secrets", func() { r.lease(naming.LockLease(r.suffix), "", nil) })
 }
 
 func (r stackRun) history() history.History {
-	h, _ := history.Decode(r.objects["secrets/"+history.SecretName(r.suffix)].Data)
+	h, _ := history.Decode(r.Objects["secrets/"+history.SecretName(r.suffix)].Data)
 	return h
 }
 
 func (r stackRun) record(runs ...history.Run) {
 	meta, data, _ := history.History{Runs: runs}.Encode(r.stack.Object)
-	r.put("secrets", apiObject{ObjectMeta: meta, Data: data})
+	r.Put("secrets", fakeapi.Object{ObjectMeta: meta, Data: data})
 }
 
 func (r stackRun) hasBackup() bool {
-	_, exists := r.objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)]
+	_, exists := r.Objects["secrets/"+naming.BackupSecret(r.suffix, 1, 0)]
 	return exists
 }
 
 func TestRunIsRecordedAtItsStartAndItsEnd(t *testing.T) {
 	r := newRecordedRun(t)
 	var started history.History
-	r.at(1, "PUT secrets/"+history.SecretName(r.suffix), func() { started = r.history() })
+	r.At(1, "PUT secrets/"+history.SecretName(r.suffix), func() { started = r.history() })
 	s := r.ends(reachedInit)
 	r.ends(reachedInit)
 	if len(started.Runs) != 1 || !started.Runs[0].RunsInPod() {
@@ -74,7 +75,7 @@ func TestRunIsRecordedAtItsStartAndItsEnd(t *testing.T) {
 
 func TestRunThatNeverStartsIsRecordedUnlessItIsRefused(t *testing.T) {
 	r := newRecordedRun(t)
-	r.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-" + r.suffix}})
+	r.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-" + r.suffix}})
 	r.ends(result.ExitUsage, "requires an approval")
 	r.options.Root += "/missing"
 	r.ends(result.ExitUsage, "missing")
@@ -91,7 +92,7 @@ func TestRunRecordsThatEarlierOnesHaveDied(t *testing.T) {
 	for pod, phase := range map[string]lock.PodPhase{"gone": "", "failed": lock.PodFailed, "living": lock.PodRunning} {
 		earlier = append(earlier, history.Run{UID: pod, Op: naming.Apply, Outcome: history.Running, Plain: &history.Plain{Pod: pod, PodUID: pod}})
 		if phase != "" {
-			r.put("pods", apiObject{ObjectMeta: metav1.ObjectMeta{Name: pod, UID: types.UID(pod)}, Status: []byte(`{"phase": "` + phase + `"}`)})
+			r.Put("pods", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: pod, UID: types.UID(pod)}, Status: []byte(`{"phase": "` + phase + `"}`)})
 		}
 	}
 	r.record(earlier...)
@@ -113,7 +114,7 @@ func TestStateIsBackedUpAroundARunThatMayWriteIt(t *testing.T) {
 		if r.hasBackup() != want.after || r.history().Runs[0].Untouched {
 			t.Errorf("after %s, there is a backup: %t", op, r.hasBackup())
 		}
-		delete(r.objects, "secrets/"+naming.BackupSecret(r.suffix, 1, 0))
+		delete(r.Objects, "secrets/"+naming.BackupSecret(r.suffix, 1, 0))
 		s.standalone.Open(t.Context(), &s.request, &s.stores)
 		_ = s.standalone.Enter(t.Context())
 		if r.hasBackup() != want.before {
@@ -132,7 +133,7 @@ func TestStateIsBackedUpOnlyOnceItsLockIsFree(t *testing.T) {
 	}
 
 	r.options.LockTimeout = time.Minute
-	r.at(1, "PUT secrets/"+history.SecretName(r.suffix), func() { r.lease(naming.LockLease(r.suffix), "", nil) })
+	r.At(1, "PUT secrets/"+history.SecretName(r.suffix), func() { r.lease(naming.LockLease(r.suffix), "", nil) })
 	r.options.Op = naming.Destroy
 	s := r.newSetup(Host{})
 	defer s.close()
@@ -149,7 +150,7 @@ func TestStateIsBackedUpOnlyOnceItsLockIsFree(t *testing.T) {
 func TestRunGoesOnWithoutItsRecord(t *testing.T) {
 	r := newRecordedRun(t)
 	r.state(r.suffix, "prod", resourceInState)
-	r.fail("POST secrets", http.StatusForbidden)
+	r.Fail("POST secrets", http.StatusForbidden)
 	r.ends(reachedInit)
 	for _, warning := range []string{"could not be recorded", "could not be backed up"} {
 		if !strings.Contains(r.log.String(), warning) {

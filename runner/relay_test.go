@@ -36,7 +36,7 @@ func TestWhichRunGetsARelay(t *testing.T) {
 		"asked for, in a script":        {func(r *podRun) { r.process.PID = 7 }, "1.15.5", fallsBack},
 		"no checkpoints":                {func(r *podRun) { byProvider(r); r.options.NoCheckpoint = true }, "1.15.5", "kubernetes"},
 		"checkpoints do not work":       {func(*podRun) {}, "1.5.7", "kubernetes"},
-		"no Secret is seen":             {func(r *podRun) { delete(r.objects, "secrets/tfstate-default-s") }, "1.15.5", "kubernetes"},
+		"no Secret is seen":             {func(r *podRun) { delete(r.Objects, "secrets/tfstate-default-s") }, "1.15.5", "kubernetes"},
 	} {
 		r := newPlainRun(t)
 		r.state("s", "", "")

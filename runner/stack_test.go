@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/lock"
@@ -103,7 +104,7 @@ func TestStackStartsNoStateBesideANamesake(t *testing.T) {
 func TestStackOnlyReadsWhatALauncherLooksAfter(t *testing.T) {
 	for _, secret := range []string{"captf-applied-s", "captf-unfinished-s", "captf-targeted-s", "captf-require-approval-s"} {
 		r := newStackRun(t)
-		r.put("secrets", launchedRoot(secret))
+		r.Put("secrets", launchedRoot(secret))
 		for _, op := range []naming.Op{naming.Apply, naming.Destroy, naming.Refresh, naming.Recover} {
 			r.options.Op = op
 			r.ends(result.ExitUsage, "only plan and drift", "--backend-config=secret_suffix="+naming.Suffix(r.stack.Object))
@@ -120,9 +121,9 @@ func TestStackIsCheckedAgainAfterAWait(t *testing.T) {
 	r := newStackRun(t)
 	r.turnOf("old")
 	r.pod("old", lock.PodRunning, oneRunner)
-	r.at(2, "GET pods/old", func() {
+	r.At(2, "GET pods/old", func() {
 		r.pod("old", lock.PodSucceeded, oneRunner)
-		r.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-s"}})
+		r.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "captf-require-approval-s"}})
 	})
 	r.ends(result.ExitUsage, "requires an approval")
 	r.wantRecord("", "")
@@ -131,7 +132,7 @@ func TestStackIsCheckedAgainAfterAWait(t *testing.T) {
 func TestStackThatCannotBeCheckedIsNotRun(t *testing.T) {
 	for request, says := range map[string]string{"GET secrets": "list the states", "GET secrets/captf-require-approval-s": "captf-require-approval-s"} {
 		r := newStackRun(t)
-		r.fail(request, http.StatusInternalServerError)
+		r.Fail(request, http.StatusInternalServerError)
 		r.ends(result.ExitRetry, says)
 	}
 }

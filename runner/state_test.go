@@ -14,6 +14,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -53,10 +54,10 @@ func TestNamespaceOfTheBlockWinsUnlessThePodsIsInUse(t *testing.T) {
 	}{
 		"nothing yet":             {func(*podRun) {}, false},
 		"a plan has left a state": {func(own *podRun) { own.state("s", "", "") }, false},
-		"no rights in the pod's":  {func(own *podRun) { own.fail("GET secrets/tfstate-default-s", http.StatusForbidden) }, false},
+		"no rights in the pod's":  {func(own *podRun) { own.Fail("GET secrets/tfstate-default-s", http.StatusForbidden) }, false},
 		"resources":               {func(own *podRun) { own.state("s", "", resourceInState) }, true},
 		"a journal": {func(own *podRun) {
-			own.put("secrets", apiObject{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret("s")}, Data: map[string][]byte{journal.DataKey: pending}})
+			own.Put("secrets", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: naming.JournalSecret("s")}, Data: map[string][]byte{journal.DataKey: pending}})
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,7 +88,7 @@ func TestNamespaceInDoubtIsRefused(t *testing.T) {
 	states.state("s", "", resourceInState)
 	r.ends(result.ExitUsage, "both have resources", "--backend-config namespace=")
 
-	r.fail("GET secrets/tfstate-default-s", http.StatusInternalServerError)
+	r.Fail("GET secrets/tfstate-default-s", http.StatusInternalServerError)
 	r.ends(result.ExitRetry)
 
 	r.write("src/main.tf", kubernetesBlock("\nnamespace = \"states\"\ntoken = var.token\n"))
@@ -103,16 +104,16 @@ func TestHandoverIsReadBesideTheStateThatTheRootNames(t *testing.T) {
 	r.options.JobName = "job"
 	r.options.JobUID = "uid"
 	meta := metav1.ObjectMeta{Name: "job-handover", OwnerReferences: []metav1.OwnerReference{{UID: "uid"}}}
-	states.put("secrets", apiObject{ObjectMeta: meta, Data: map[string][]byte{"handover.json": []byte(`{"provisioners":"a.b"}`)}})
+	states.Put("secrets", fakeapi.Object{ObjectMeta: meta, Data: map[string][]byte{"handover.json": []byte(`{"provisioners":"a.b"}`)}})
 	r.ends(result.ExitPerson, "an earlier pod")
 }
 
 // inWorkspace stores a state with the suffix "s".
 func (r *podRun) inWorkspace(workspace, resources string) {
 	r.state("moved", "", resources)
-	secret := r.objects["secrets/tfstate-default-moved"]
+	secret := r.Objects["secrets/tfstate-default-moved"]
 	secret.Name = "tfstate-" + workspace + "-s"
-	r.put("secrets", secret)
+	r.Put("secrets", secret)
 }
 
 func TestApplyReplacesNothingThatIsNamedAfterTheSelectedWorkspace(t *testing.T) {
@@ -198,16 +199,16 @@ func TestRootThatWasInitialisedForAnotherStateIsRefused(t *testing.T) {
 
 func TestOrdinaryRunLooksForNoOtherState(t *testing.T) {
 	r := newPlainRun(t)
-	r.options.BackendConfig = []string{"secret_suffix=s", "host=" + r.url}
+	r.options.BackendConfig = []string{"secret_suffix=s", "host=" + r.URL}
 	r.environ = []string{"TF_WORKSPACE=default"}
 	r.write("src/main.tf", kubernetesBlock(`namespace = "ns"`))
 	r.ends(reachedInit)
 	plain := newPlainRun(t)
 	plain.ends(reachedInit)
-	slices.Sort(r.requests)
-	slices.Sort(plain.requests)
-	if !slices.Equal(r.requests, plain.requests) {
-		t.Errorf("requests %q, want %q", r.requests, plain.requests)
+	slices.Sort(r.Requests)
+	slices.Sort(plain.Requests)
+	if !slices.Equal(r.Requests, plain.Requests) {
+		t.Errorf("requests %q, want %q", r.Requests, plain.Requests)
 	}
 }
 
@@ -245,7 +246,7 @@ func (r *podRun) useScript(cases string) {
 // keepOwnBackend gives the root the backend s3, beside the Secrets.
 func (r *podRun) keepOwnBackend() {
 	r.write("src/main.tf", s3Block)
-	r.write("kubeconfig", fmt.Sprintf(`{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, r.url))
+	r.write("kubeconfig", fmt.Sprintf(`{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, r.URL))
 	r.options.BackendConfig = []string{"secret_suffix=s", "namespace=ns", "config_path=" + filepath.Join(r.dir, "kubeconfig")}
 	r.options.OwnBackend = true
 }
@@ -290,7 +291,7 @@ func TestWorkspaceThatThePointerNamesIsNotToBeCreated(t *testing.T) {
 	r.keepOwnBackend()
 	r.options.Workspace = "staging"
 	_, message := r.played(result.ExitUsage, selectsDefault)
-	if _, pointed := r.objects["secrets/tfstate-default-s"]; pointed || !strings.Contains(message, "workspace new") {
+	if _, pointed := r.Objects["secrets/tfstate-default-s"]; pointed || !strings.Contains(message, "workspace new") {
 		t.Errorf("the pointer is written: %t; %s", pointed, message)
 	}
 	r.played(result.ExitFailed, "") // it leaves the pointer that an earlier release left

@@ -49,7 +49,7 @@ func TestAnErrorNeverMeansThatAPodIsGone(t *testing.T) {
 			r := newPodRun(t)
 			r.lockedBy("old")
 			r.turnOf("old")
-			r.fail(request, http.StatusInternalServerError)
+			r.Fail(request, http.StatusInternalServerError)
 			r.ends(result.ExitRetry)
 			r.wantLocked(true)
 			r.wantRecord("old", "")
@@ -63,7 +63,7 @@ func TestRunWaitsForAPodThatHasNoLockYet(t *testing.T) {
 	r.pod("old", lock.PodRunning, oneRunner)
 	r.ends(result.ExitRetry, "pod old", "delete that pod without --force")
 	r.wantRecord("old", "")
-	if all := strings.Join(r.requests, "\n"); strings.Contains(all, "secrets") {
+	if all := strings.Join(r.Requests, "\n"); strings.Contains(all, "secrets") {
 		t.Errorf("it has read what the other run may still write:\n%s", all)
 	}
 }
@@ -72,7 +72,7 @@ func TestLockThatAPodTakesJustBeforeItDiesIsFound(t *testing.T) {
 	r := newPodRun(t)
 	r.turnOf("old")
 	r.pod("old", lock.PodRunning, oneRunner)
-	r.at(2, "GET pods/old", func() { // during the wait, and after the lock was read
+	r.At(2, "GET pods/old", func() { // during the wait, and after the lock was read
 		r.lockedBy("old")
 		r.pod("old", lock.PodFailed, oneRunner)
 	})
@@ -85,7 +85,7 @@ func TestLoserOfARaceWaitsForTheWinner(t *testing.T) {
 	r.lockedBy("old")
 	r.turnOf("old")
 	r.pod("winner", lock.PodRunning, oneRunner)
-	r.at(1, "PUT "+podLease, func() { r.turnOf("winner", "old") })
+	r.At(1, "PUT "+podLease, func() { r.turnOf("winner", "old") })
 	r.ends(result.ExitRetry, "pod winner")
 	r.wantLocked(true)
 	r.wantRecord("winner", "old")
@@ -97,14 +97,14 @@ func TestPodStaysOnRecordUntilItsLockIsGone(t *testing.T) {
 		r.state("s", "", "") // so the release would follow init
 		r.lockedBy("old")
 		r.turnOf("old")
-		r.at(1, "GET secrets", func() { r.wantRecord("me", "old") }) // which a second kill would leave
+		r.At(1, "GET secrets", func() { r.wantRecord("me", "old") }) // which a second kill would leave
 		r.ends(reachedInit)
 		r.wantLocked(true)
 		r.wantRecord("", "old")
 	})
 	t.Run("the run's own", func(t *testing.T) {
 		r := newPodRun(t)
-		r.at(1, "GET secrets", func() { r.lockedBy("me") })
+		r.At(1, "GET secrets", func() { r.lockedBy("me") })
 		r.ends(reachedInit)
 		r.wantRecord("", "me")
 	})
@@ -173,9 +173,9 @@ func TestUnlockStaleRefusesWhereALockWouldNotLeadToThePod(t *testing.T) {
 		"but the state is in ns": func(r *podRun) { r.token(`{"namespace": "other", "pod": {"name": "me", "uid": "uid"}}`) },
 		"another UID":            func(r *podRun) { r.token(`{"namespace": "ns", "pod": {"name": "me", "uid": "other"}}`) },
 		`host name "node0"`:      func(r *podRun) { r.process.Host = "node0" },
-		"has no pod me":          func(r *podRun) { delete(r.objects, "pods/me") },
-		"right to get pods":      func(r *podRun) { r.fail("GET pods/me", http.StatusForbidden) },
-		"not in Secrets":         func(r *podRun) { r.options.BackendConfig = []string{"address=" + r.url} },
+		"has no pod me":          func(r *podRun) { delete(r.Objects, "pods/me") },
+		"right to get pods":      func(r *podRun) { r.Fail("GET pods/me", http.StatusForbidden) },
+		"not in Secrets":         func(r *podRun) { r.options.BackendConfig = []string{"address=" + r.URL} },
 		"no access of its own":   func(r *podRun) { r.write("src/main.tf", kubernetesBlock("token = var.token")) },
 	} {
 		t.Run(cause, func(t *testing.T) {
@@ -186,7 +186,7 @@ func TestUnlockStaleRefusesWhereALockWouldNotLeadToThePod(t *testing.T) {
 	}
 	t.Run("an error that may pass", func(t *testing.T) {
 		r := newPodRun(t)
-		r.fail("GET pods/me", http.StatusServiceUnavailable)
+		r.Fail("GET pods/me", http.StatusServiceUnavailable)
 		r.ends(result.ExitRetry, "get pod me")
 	})
 }
@@ -213,7 +213,7 @@ func TestRunWithoutTheFlagAsksForNoPodAndReleasesNothing(t *testing.T) {
 	r.turnOf("old")
 	hint := r.ends(reachedInit).steps.Hints.DeadHolder
 	r.wantLocked(true)
-	for _, request := range r.requests {
+	for _, request := range r.Requests {
 		if request != "GET secrets" && !strings.HasSuffix(request, "tfstate-default-s") {
 			t.Errorf("it has asked for more than the state and its lock: %s", request)
 		}

@@ -1,0 +1,159 @@
+// Package fakeapi is an API server in memory, for unit tests. It lets a pod die or a rival write between two given
+// requests, which a real server cannot do. A fake can drift, so the tests in e2e have the same runs on a real one.
+package fakeapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+// Server keeps the objects of the namespace "ns". A test uses its fields and methods between requests, or in Before.
+type Server struct {
+	URL string
+	// Before is called ahead of each request, such as "GET pods/a". It may return a status to fail the request with.
+	Before func(request string) int
+	// Refusal is the message of such a failure, if not that of its status.
+	Refusal string
+
+	Objects  map[string]Object // by resource and name, such as pods/a
+	Requests []string
+
+	mu      sync.Mutex
+	version int
+	losing  string // the next request of this kind gets no answer
+}
+
+// Object is a pod, a Lease or a Secret.
+type Object struct {
+	metav1.ObjectMeta `json:"metadata"`
+	Spec              json.RawMessage   `json:"spec,omitempty"`
+	Status            json.RawMessage   `json:"status,omitempty"`
+	Data              map[string][]byte `json:"data,omitempty"`
+}
+
+// New starts a server on loopback, which ends with the test.
+func New(tb testing.TB) *Server {
+	s := &Server{Objects: map[string]Object{}, Before: func(string) int { return 0 }}
+	server := httptest.NewServer(s)
+	tb.Cleanup(server.Close)
+	s.URL = server.URL
+	return s
+}
+
+// Put stores a new version of an object.
+func (s *Server) Put(resource string, o Object) {
+	s.version++
+	o.ResourceVersion = strconv.Itoa(s.version)
+	s.Objects[resource+"/"+o.Name] = o
+}
+
+// Has reports whether there is an object, such as pods/a.
+func (s *Server) Has(key string) bool { return s.Objects[key].Name != "" }
+
+// At calls do ahead of the nth request of this kind.
+func (s *Server) At(n int, request string, do func()) {
+	s.Before = func(got string) int {
+		if got != request {
+			return 0
+		}
+		if n--; n == 0 {
+			do()
+		}
+		return 0
+	}
+}
+
+// Fail answers each request of this kind with a status.
+func (s *Server) Fail(request string, status int) {
+	s.Before = func(got string) int { return map[string]int{request: status}[got] }
+}
+
+// LoseAnswer carries out the next request of this kind, and answers it with a timeout.
+func (s *Server) LoseAnswer(request string) { s.losing = request }
+
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, key, _ := strings.Cut(r.URL.Path, "/namespaces/ns/")
+	request := r.Method + " " + key
+	s.Requests = append(s.Requests, request)
+	var body []byte
+	code, message := s.Before(request), s.Refusal
+	if code == 0 {
+		body, code = s.answer(r, key)
+		message = ""
+	}
+	if request == s.losing {
+		s.losing, code = "", http.StatusGatewayTimeout
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if code != 0 {
+		status := metav1.Status{Status: metav1.StatusFailure, Code: int32(code), Message: cmp.Or(message, http.StatusText(code))}
+		status.Kind, status.APIVersion = "Status", "v1"
+		if code == http.StatusConflict && r.Method == http.MethodPost {
+			status.Reason = metav1.StatusReasonAlreadyExists
+		}
+		body, _ = json.Marshal(status)
+		w.WriteHeader(code)
+	}
+	_, _ = w.Write(body)
+}
+
+// answer returns the status of a request that fails, and otherwise 0.
+func (s *Server) answer(r *http.Request, key string) (body []byte, status int) {
+	resource, name, _ := strings.Cut(key, "/")
+	if r.Method == http.MethodGet && name == "" {
+		return s.list(resource, r.URL.Query().Get("labelSelector"))
+	}
+	var sent struct {
+		Object
+		Preconditions struct{ ResourceVersion string } // of a delete
+	}
+	if r.Method != http.MethodGet && json.NewDecoder(r.Body).Decode(&sent) != nil {
+		return nil, http.StatusBadRequest
+	}
+	key = resource + "/" + cmp.Or(name, sent.Name)
+	version := cmp.Or(sent.ResourceVersion, sent.Preconditions.ResourceVersion)
+	switch creates := r.Method == http.MethodPost; {
+	case !creates && !s.Has(key):
+		return nil, http.StatusNotFound
+	case creates && s.Has(key), version != "" && version != s.Objects[key].ResourceVersion:
+		return nil, http.StatusConflict
+	case r.Method == http.MethodDelete:
+		defer delete(s.Objects, key)
+	case r.Method != http.MethodGet:
+		s.Put(resource, sent.Object)
+	}
+	body, _ = json.Marshal(s.Objects[key])
+	return body, 0
+}
+
+func (s *Server) list(resource, selector string) (body []byte, status int) {
+	wanted, err := labels.Parse(selector)
+	if err != nil {
+		return nil, http.StatusBadRequest
+	}
+	var list struct {
+		Metadata metav1.ListMeta
+		Items    []Object
+	}
+	list.Metadata.ResourceVersion = "1"
+	for _, key := range slices.Sorted(maps.Keys(s.Objects)) {
+		if o := s.Objects[key]; strings.HasPrefix(key, resource+"/") && wanted.Matches(labels.Set(o.Labels)) {
+			list.Items = append(list.Items, o)
+		}
+	}
+	body, _ = json.Marshal(list)
+	return body, 0
+}
