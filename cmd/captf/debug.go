@@ -88,6 +88,9 @@ func (a *app) debug(ctx context.Context, flags *objectFlags, args []string, opti
 	for _, missing := range r.Missing {
 		fmt.Fprintf(a.streams.ErrOut, "warning: the script lacks %s\n", table.Printable(missing))
 	}
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(a.streams.ErrOut, "warning: %s\n", table.Printable(warning))
+	}
 	_, err = fmt.Fprintln(a.streams.Out, script)
 	return err
 }

@@ -22,7 +22,7 @@ import (
 
 // findPod prefers a pod to the Job's template, because it has what webhooks have added.
 func (r *Replay) findPod(ctx context.Context) error {
-	r.pod = corev1.Pod{ObjectMeta: r.job.Spec.Template.ObjectMeta, Spec: r.job.Spec.Template.Spec}
+	r.pod = corev1.Pod{ObjectMeta: r.job.Spec.Template.ObjectMeta, Spec: *r.job.Spec.Template.Spec.DeepCopy()}
 	pods, err := r.api.Pods(r.job.Namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(r.job.UID)})
 	if err != nil {
 		return err

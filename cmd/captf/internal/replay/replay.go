@@ -21,9 +21,6 @@ import (
 	"github.com/captf/captf-runner/internal/options/runflag"
 )
 
-// ErrNoRoot means that the Secret with the Job's root is gone.
-var ErrNoRoot = errors.New("its root is no longer kept, because it may hold credentials or was deleted with the state: launch a plan with the same inputs and --keep-root, and debug that")
-
 // Names in the folder, and where the container has them.
 const (
 	Script     = "run"
@@ -64,6 +61,8 @@ func (o Options) AddFolder(text string) error {
 type Replay struct {
 	// Missing names what the pod had and the replay has not.
 	Missing []string
+	// Warnings has what else a person should know of it.
+	Warnings []string
 	// Failure is the error of the Job's run, if it is known to have one.
 	Failure string
 
@@ -105,7 +104,7 @@ func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Conf
 		return nil, fmt.Errorf("environment: %w", err)
 	}
 	r.readFlags()
-	if err := cmp.Or(r.gatherOutcome(ctx), r.gatherVolumes(ctx)); err != nil {
+	if err := cmp.Or(r.gatherOutcome(ctx), r.findConfig(ctx), r.gatherVolumes(ctx)); err != nil {
 		return nil, err
 	}
 	if err := r.gatherAccess(ctx, rest.CopyConfig(cluster)); err != nil {

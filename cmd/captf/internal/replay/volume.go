@@ -56,12 +56,16 @@ func isBackup(item corev1.KeyToPath) bool {
 	return item.Key == state.DataKey && path.Dir(item.Path) == "restore"
 }
 
+// volume returns the one that a mount names. The API server has checked that it exists.
+func (r *Replay) volume(name string) *corev1.Volume {
+	return &r.pod.Spec.Volumes[slices.IndexFunc(r.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })]
+}
+
 // gatherVolumes gives the container its mounts, and a working directory that outlives it.
 func (r *Replay) gatherVolumes(ctx context.Context) error {
-	volumes := r.pod.Spec.Volumes
 	for _, m := range r.runner.VolumeMounts {
 		at := path.Clean(m.MountPath)
-		v := volumes[slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == m.Name })] // the API server has checked that
+		v := *r.volume(m.Name)
 		if at == accountPath && v.Projected != nil {
 			r.pod.Spec.AutomountServiceAccountToken = nil // the account of addAccount takes its place
 			continue
@@ -69,7 +73,7 @@ func (r *Replay) gatherVolumes(ctx context.Context) error {
 		if r.options.Folders[at] != "" {
 			continue
 		}
-		sources, canCopy := sourcesOf(v)
+		_, canCopy := sourcesOf(v)
 		canCopy = canCopy && m.SubPathExpr == "" // only the kubelet knows which part the pod has got
 		if !canCopy || r.isFilledByOthers(v) {
 			if err := r.goWithout(v.Name, at); err != nil {
@@ -79,11 +83,7 @@ func (r *Replay) gatherVolumes(ctx context.Context) error {
 		if !canCopy {
 			continue
 		}
-		err := r.gatherVolume(ctx, v, sources)
-		if absent.Is(err) && at == naming.ConfigPath {
-			return ErrNoRoot
-		}
-		if err != nil {
+		if err := r.gatherVolume(ctx, v); err != nil {
 			return fmt.Errorf("volume %s: %w", v.Name, err)
 		}
 		r.mounts[at] = mount{path.Join(volumesDir, v.Name, m.SubPath), m.ReadOnly || v.EmptyDir == nil}
@@ -115,7 +115,7 @@ func (r *Replay) goWithout(name, at string) error {
 	return nil
 }
 
-func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume, sources []source) error {
+func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume) error {
 	folder := path.Join(volumesDir, v.Name)
 	r.folders = append(r.folders, folder)
 	hasPrograms := v.ConfigMap != nil && v.ConfigMap.DefaultMode != nil && *v.ConfigMap.DefaultMode&0o111 != 0
@@ -123,10 +123,8 @@ func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume, sources []so
 		r.files[path.Join(folder, file)] = data
 		r.programs[path.Join(folder, file)] = hasPrograms
 	}
-	for _, s := range sources {
-		if err := r.read(ctx, s, add); err != nil {
-			return err
-		}
+	if err := r.readVolume(ctx, v, add); err != nil {
+		return err
 	}
 	for _, p := range cmp.Or(v.Projected, &corev1.ProjectedVolumeSource{}).Sources {
 		if wanted := p.ServiceAccountToken; wanted != nil {
@@ -135,6 +133,17 @@ func (r *Replay) gatherVolume(ctx context.Context, v corev1.Volume, sources []so
 				return err
 			}
 			add(wanted.Path, []byte(token))
+		}
+	}
+	return nil
+}
+
+// readVolume calls add for each file that a volume has from Secrets and ConfigMaps.
+func (r *Replay) readVolume(ctx context.Context, v corev1.Volume, add func(name string, value []byte)) error {
+	sources, _ := sourcesOf(v)
+	for _, s := range sources {
+		if err := r.read(ctx, s, add); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -1,0 +1,56 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// ErrNoRoot means that the Secret with the Job's root is gone.
+var ErrNoRoot = errors.New("its root is no longer kept, because it may hold credentials or was deleted with the state: launch a plan with the same inputs and --keep-root, and debug that")
+
+// captfPrefix starts the labels of CAPTF. A launcher sets some of them too, but not that of the operation.
+const captfPrefix = "captf.infrastructure.cluster.x-k8s.io/"
+
+// findConfig makes sure that the volume with a rendered root can still be filled.
+func (r *Replay) findConfig(ctx context.Context) error {
+	i := slices.IndexFunc(r.runner.VolumeMounts, func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == naming.ConfigPath })
+	if i < 0 || r.options.Folders[naming.ConfigPath] != "" {
+		return nil
+	}
+	volume := r.volume(r.runner.VolumeMounts[i].Name)
+	err := r.readVolume(ctx, *volume, func(string, []byte) {})
+	switch {
+	case !absent.Is(err):
+		return err
+	case r.job.Labels[captfPrefix+"op"] == "":
+		return ErrNoRoot
+	}
+	lasting := inputsSecret(r.job.ObjectMeta)
+	volume.VolumeSource = corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: lasting}}
+	if err := r.readVolume(ctx, *volume, func(string, []byte) {}); err != nil {
+		return fmt.Errorf("CAPTF has deleted its root, and that of the last apply cannot be read: %w", err)
+	}
+	r.Warnings = append(r.Warnings, "the root is that of the last apply, from the Secret "+lasting+", because CAPTF has deleted the Job's own")
+	return nil
+}
+
+// inputsSecret returns the Secret in which CAPTF keeps the root of the last apply that it has started for a Job's object.
+func inputsSecret(job metav1.ObjectMeta) string {
+	object := history.OwnerOf(job)
+	for _, owner := range job.OwnerReferences {
+		if owner.Kind == string(object.Kind) { // the label has only the hash of a long name
+			object.Name = owner.Name
+		}
+	}
+	return "captf-inputs-" + object.Kind.Short() + "-" + object.Name
+}
