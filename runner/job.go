@@ -148,7 +148,7 @@ func (s *setup) connect() error {
 			s.stores.Handover = cluster.Handover(o.JobName, o.JobUID)
 		}
 	}
-	if s.canKeep() {
+	if s.place.Stack == nil { // a stack may be somebody else's, which only its checks show
 		s.keepLog()
 	}
 	if about, err := kubernetes.ParseEventObject(o.EventObject); err == nil {

@@ -26,12 +26,14 @@ func (s *setup) newConsole(o Options, host Host) *console.Console {
 	return console.New(out, host.Terminal, log)
 }
 
-// keepLog saves the log from now on, until the run has ended.
+// keepLog saves the log from now on, until the run has ended. That deletes the oldest log of the state, so a run on
+// somebody else's stack keeps none.
 func (s *setup) keepLog() {
 	o := &s.options
-	if s.tail == nil {
+	if s.tail == nil || s.keepsLog || s.place.Cluster == nil || !s.canKeep() || s.standalone.IsOthers() {
 		return
 	}
+	s.keepsLog = true
 	run := history.Run{UID: o.JobUID, Job: o.JobName, Op: o.Op}
 	if s.place.Stack != nil {
 		run.UID = s.standalone.ID

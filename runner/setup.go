@@ -37,6 +37,7 @@ type setup struct {
 	standalone *standalone.Job
 	frame      frame
 	tail       *logtail.Tail   // nil without KeepLog
+	keepsLog   bool            // the tail is being saved
 	runtime    command.Runtime // nil unless a test stands in for the runtime
 	closers    []func()
 

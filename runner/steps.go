@@ -32,7 +32,11 @@ func (s *setup) printCommands() error {
 
 // initBackend runs init, once it is this run's turn.
 func (s *setup) initBackend(ctx context.Context) error {
-	if err := inOrder(ctx, s.standalone.Enter, s.operation.OpenHandover); err != nil {
+	if err := s.standalone.Enter(ctx); err != nil {
+		return err
+	}
+	s.keepLog()
+	if err := s.operation.OpenHandover(ctx); err != nil {
 		return err
 	}
 	err := s.place.Init(ctx, s.operation)
@@ -112,6 +116,7 @@ func (s *setup) writeResult(err error) (*result.Result, error) {
 	}
 	res, err := s.frame.Conclude(err, func(err error) error { return s.steps.Report.End(err, s.frame.State(), leftLock) })
 	s.standalone.Record(res)
+	s.keepLog() // of a run that has ended before its turn
 	s.logEnd(err)
 	return res, err
 }
