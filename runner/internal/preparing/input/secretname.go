@@ -27,7 +27,7 @@ func secretName(name string) bool {
 	if !redact.SecretVariable(name) {
 		return false
 	}
-	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return r == '_' || r == '-' })
+	words := wordsOf(name)
 	for _, word := range words {
 		if redact.SecretName(word) && !slices.Contains(qualifiers, word) {
 			return true
@@ -42,6 +42,18 @@ func secretName(name string) bool {
 		}
 	}
 	return true
+}
+
+func wordsOf(name string) []string {
+	return strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return r == '_' || r == '-' })
+}
+
+// isCertLocation reports whether a variable such as cert_dir only says where certificates are.
+func isCertLocation(name string) bool {
+	name = strings.ToLower(name)
+	isLocation := strings.HasSuffix(name, "_dir") || strings.HasSuffix(name, "_path")
+	hasPreposition := slices.ContainsFunc(wordsOf(name), func(word string) bool { return slices.Contains(prepositions, word) })
+	return isLocation && !hasPreposition && !redact.SecretName(strings.ReplaceAll(name, "cert", "_"))
 }
 
 var (
@@ -108,5 +120,5 @@ func (r *Root) MaskingNote() string {
 
 // hides reports whether the values of a variable are masked, as far as they are read.
 func (r *Root) hides(name string) bool {
-	return r.markedSensitive(name) || (r.sensitive(name) && !isPublicAddress(name, r.leaves(name)))
+	return r.markedSensitive(name) || (r.sensitive(name) && !isPublicAddress(name, r.leaves(name)) && !isCertLocation(name))
 }

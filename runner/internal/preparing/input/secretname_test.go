@@ -3,7 +3,26 @@ package input
 import (
 	"strings"
 	"testing"
+
+	"github.com/captf/captf-runner/runner/root"
 )
+
+func TestPlaceOfCertificatesIsShown(t *testing.T) {
+	r := &Root{Module: &root.Module{Variables: map[string]root.Variable{"marked_cert_dir": {Sensitive: true}}}, Sources: Sources{HideVars: []string{"hidden_cert_dir"}}}
+	for want, names := range map[bool]string{
+		false: "cert_dir certs_dir ca_cert_path CERTIFICATE_PATH",
+		true:  "cert cert_file cert_key_path private_cert_dir secrets_dir secrets_by_path certs_by_path cert_dir_password marked_cert_dir hidden_cert_dir",
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if r.hides(name) != want {
+				t.Errorf("hides(%q) is not %v", name, want)
+			}
+			if !r.sensitive(name) {
+				t.Errorf("%s no longer counts as sensitive, which changes the digest of the inputs", name)
+			}
+		}
+	}
+}
 
 func TestOnlyOrdinaryNamesAreExempt(t *testing.T) {
 	for want, names := range map[bool]string{
