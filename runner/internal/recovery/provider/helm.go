@@ -24,7 +24,8 @@ var helm = Provider{
 	importID: func(_ string, a, _ Attributes) string { return template("{namespace}/{name}").fill(a, nil) },
 	cutOff:   func(o Attributes) bool { return o["status"] == "pending-install" },
 	isMissing: func(_ string, planned Attributes, message string) bool {
-		return strings.HasSuffix(message, "Unable to get Helm release "+planned["name"]+": release: not found")
+		isOfVersion2 := message == "release not found: " // it names no release, and has no detail
+		return isOfVersion2 || strings.HasSuffix(message, "Unable to get Helm release "+planned["name"]+": release: not found")
 	},
 }
 
