@@ -90,6 +90,14 @@ func (s *setup) checkCluster(context.Context) error {
 	return nil
 }
 
+// checkHome follows init, which installs the modules.
+func (s *setup) checkHome(context.Context) error {
+	if !s.profile.checksHome {
+		return nil
+	}
+	return s.root.CheckHome()
+}
+
 // checkTerragruntState follows init, before which the state cannot be read.
 func (s *setup) checkTerragruntState(ctx context.Context) error {
 	return s.root.CheckTerragruntState(s.profile.terragrunt, func() (bool, error) {

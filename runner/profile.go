@@ -36,6 +36,7 @@ type profile struct {
 	dropRule      passenv.Rule // for the variables that the runtime does not get
 	refusesDoubt  bool         // a provider that may work on another cluster is an error, and not a warning
 	checksMounted bool         // the workspace and the last init of the root's own folder count
+	checksHome    bool         // a fileset that misses the files of the real home is an error, and not a warning
 	checksResume  bool         // it looks at what an earlier pod of its Job was cut off in
 	terragrunt    input.TerragruntUse
 
@@ -61,6 +62,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 	p := profile{
 		inPod:         getenv("KUBERNETES_SERVICE_HOST") != "",
 		checksMounted: changes && !isUnalterable,
+		checksHome:    o.Op == naming.Apply && !o.isReviewed() && !isCAPTF,
 		terragrunt: input.TerragruntUse{
 			Applies:       o.Op == naming.Apply || (o.Op == naming.Plan && !o.Scope.Destroy),
 			Stored:        isInJobsSecret || isArchive,

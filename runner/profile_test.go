@@ -45,6 +45,7 @@ func TestProfiles(t *testing.T) {
 		{"LDFS...", func(p profile) bool { return p.dropRule.IsStrict() }, "nobody can change a controller's Job, so its deletion would get stuck"},
 		{"LDFS...", func(p profile) bool { return p.refusesDoubt }, "the same, for a provider's cluster"},
 		{"LDFS...", func(p profile) bool { return p.checksMounted }, "the same, for a selected workspace"},
+		{"LDFSJ..", func(p profile) bool { return p.checksHome }, "CAPTF cannot pass HOME"},
 		{"....J..", func(p profile) bool { return p.dropRule.OnlyLimits }, "a dropped -target widens an apply, but CAPTF's contract drops it"},
 		{".DFSJC.", func(p profile) bool { return p.terragrunt.Stored }, "an archive lacks the files that a terragrunt.hcl includes"},
 		{"....JC.", func(p profile) bool { return p.terragrunt.MayStartEmpty }, "whoever has uploaded the root has checked its state"},

@@ -75,6 +75,7 @@ func (s *setup) checkAfterInit(ctx context.Context) error {
 		s.root.InspectModules,
 		op.SettleModules,
 		s.checkCluster,
+		s.checkHome,
 		s.checkTerragruntState,
 	)
 	if err == nil && s.profile.dropRule.IsStrict() {

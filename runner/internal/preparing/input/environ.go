@@ -1,17 +1,14 @@
 package input
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/options/passenv"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/root"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -77,45 +74,6 @@ func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 		}
 		if loss := lostWith(name, module); loss != "" {
 			log.Warn(name + " is dropped, so " + loss + ": --pass-env " + name + " passes it")
-		}
-	}
-}
-
-// loginReaders has the folders of a home directory with a login, and the providers and backends that read each.
-var loginReaders = map[string][]string{
-	".aws":           {"aws", "awscc", "s3"},
-	".azure":         {"azapi", "azuread", "azurerm"},
-	".config/gcloud": {"gcs", "google", "google-beta"},
-	".kube":          kubeProviders,
-	".oci":           {"oci"},
-}
-
-// WarnOfHome names the logins in the real home directory that this root may miss. It follows init, which installs the providers.
-func (r *Root) WarnOfHome(initErr error) {
-	home := Getenv(r.Environ, "HOME")
-	if home == "" || home == Getenv(r.runtime.Env.Vars, "HOME") {
-		return
-	}
-	warn := func(name, effect string) {
-		if _, err := os.Stat(filepath.Join(home, name)); err == nil {
-			r.console.Warn("the runtime gets another HOME, without ~/" + name + ", " + effect + ": --pass-env HOME passes it")
-		}
-	}
-	var used []string
-	if r.backend != "kubernetes" { // that gets the whole path of its kubeconfig
-		used = append(used, r.backend)
-	}
-	for _, source := range r.dir.Providers() {
-		used = append(used, filepath.Base(source))
-	}
-	for _, folder := range slices.Sorted(maps.Keys(loginReaders)) {
-		if slices.ContainsFunc(used, func(name string) bool { return slices.Contains(loginReaders[folder], name) }) {
-			warn(folder, "so it may work in another account")
-		}
-	}
-	if f, failed := errors.AsType[*failure.Error](initErr); failed && f.Step == "init" {
-		for _, name := range []string{".gitconfig", ".netrc", ".pgpass", ".ssh"} {
-			warn(name, "which init may need")
 		}
 	}
 }

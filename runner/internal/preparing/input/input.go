@@ -42,6 +42,7 @@ type Root struct {
 	runtime *runtime.Runtime // nil until it is needed
 
 	maskedByName []string // variables; known once the called modules are
+	listedInHome []string // the folders below ~ that a fileset names; likewise
 
 	pins    map[string]string // the versions that were added to the lock file, by source
 	ownLock []byte            // the lock file without them

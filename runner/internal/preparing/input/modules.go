@@ -63,6 +63,7 @@ func (r *Root) InspectModules(ctx context.Context) error {
 	}
 	r.console.Secrets.Add(secrets...)
 	r.noteMaskedByName(secrets)
+	r.warnOfNamedPaths()
 	r.values = root.Inputs{}
 	return nil
 }

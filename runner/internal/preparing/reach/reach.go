@@ -1,5 +1,5 @@
 // Package reach tells whether the strings of a module show which files around its root it reads. The plan
-// hash and the digest of a checkout may leave files out only if they do.
+// hash and the digest of a checkout may leave files out only if they do. It also finds the paths below ~ that a module names.
 package reach
 
 import (

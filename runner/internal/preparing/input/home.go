@@ -1,0 +1,109 @@
+package input
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/preparing/reach"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+)
+
+// The runtime's HOME is the working directory, which it can write. These checks find what it may miss of the real one.
+
+// loginReaders has the folders of a home directory with a login, and the providers and backends that read each.
+var loginReaders = map[string][]string{
+	".aws":           {"aws", "awscc", "s3"},
+	".azure":         {"azapi", "azuread", "azurerm"},
+	".config/gcloud": {"gcs", "google", "google-beta"},
+	".kube":          kubeProviders,
+	".oci":           {"oci"},
+}
+
+// WarnOfHome names the logins in the real home directory that this root may miss. It follows init, which installs the providers.
+func (r *Root) WarnOfHome(initErr error) {
+	var used []string
+	if r.backend != "kubernetes" { // that gets the whole path of its kubeconfig
+		used = append(used, r.backend)
+	}
+	for _, source := range r.dir.Providers() {
+		used = append(used, filepath.Base(source))
+	}
+	for _, folder := range slices.Sorted(maps.Keys(loginReaders)) {
+		if slices.ContainsFunc(used, func(name string) bool { return slices.Contains(loginReaders[folder], name) }) {
+			r.warnIfMissed("~/"+folder, "so it may work in another account")
+		}
+	}
+	if f, failed := errors.AsType[*failure.Error](initErr); failed && f.Step == "init" {
+		for _, name := range []string{".gitconfig", ".netrc", ".pgpass", ".ssh"} {
+			r.warnIfMissed("~/"+name, "which init may need")
+		}
+		r.warnOfNamedPaths()
+	}
+}
+
+// warnOfNamedPaths warns of the paths below ~ that only the real home has, if the root, its variables or a known module names them.
+func (r *Root) warnOfNamedPaths() {
+	var named reach.Home
+	named.AddModule(r.dir.Root)
+	for call, dir := range r.tree {
+		if call != "" {
+			named.AddModule(dir)
+		}
+	}
+	for name := range r.Module.Variables {
+		for _, value := range r.values.Leaves(name) {
+			named.AddPath(value) // only a whole value is masked
+		}
+	}
+	r.listedInHome = named.Listed
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(named.Paths, named.Listed)))) {
+		r.warnIfMissed(name, "which the root names")
+	}
+}
+
+// CheckHome returns an error if a fileset lists a folder that has files only in the real home. It follows [Root.InspectModules].
+func (r *Root) CheckHome() error {
+	for _, folder := range r.listedInHome {
+		if r.onlyRealHome(hasFiles, folder) {
+			return failure.Usagef("the runtime gets another HOME, so a fileset finds none of the files in %s, and the apply could destroy what was made of them: "+
+				"give --pass-env HOME, and read a plan first", folder)
+		}
+	}
+	return nil
+}
+
+func (r *Root) warnIfMissed(name, effect string) {
+	if r.onlyRealHome(exists, name) {
+		r.console.Warn("the runtime gets another HOME, without " + name + ", " + effect + ": --pass-env HOME passes it")
+	}
+}
+
+// onlyRealHome reports whether something holds for a path below ~ in the runner's home, and not in the runtime's.
+func (r *Root) onlyRealHome(holds func(path string) bool, name string) bool {
+	in := func(environ []string) bool {
+		home := Getenv(environ, "HOME")
+		return home != "" && holds(filepath.Join(home, strings.TrimPrefix(name, "~")))
+	}
+	return in(r.Environ) && !in(r.runtime.Env.Vars)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// hasFiles counts a link as a file, since a mounted Secret consists of links.
+func hasFiles(dir string) (found bool) {
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, entry fs.DirEntry, err error) error {
+		if found = err == nil && !entry.IsDir(); found {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return found
+}

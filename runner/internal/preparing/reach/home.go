@@ -1,0 +1,128 @@
+package reach
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// Home has the paths below ~ that are written out in modules. Each starts with ~/. Those that are computed are missing.
+type Home struct {
+	Paths  []string // in any string
+	Listed []string // the folders whose files a fileset lists
+}
+
+// AddModule adds what the module in dir names. It skips what it cannot read or parse, which the runtime reports.
+func (h *Home) AddModule(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if !root.IsConfig(entry.Name()) {
+			continue
+		}
+		src, err := hclfile.Read(filepath.Join(dir, entry.Name()))
+		switch {
+		case err != nil || !bytes.Contains(src, []byte("~")):
+		case hclfile.IsJSON(entry.Name()):
+			h.addJSON(src)
+		default:
+			body, _ := hclfile.Parse(src, entry.Name())
+			if native, ok := body.(*hclsyntax.Body); ok {
+				h.addBody(native)
+			}
+		}
+	}
+}
+
+// AddPath adds a path if it is below ~.
+func (h *Home) AddPath(name string) {
+	if isBelowHome(name) {
+		h.Paths = append(h.Paths, name)
+	}
+}
+
+// addText adds the paths in a text, which may be a command.
+func (h *Home) addText(text string) {
+	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" \t\r\n\"'=:;,()<>|&", c) }) {
+		h.AddPath(word)
+	}
+}
+
+func isBelowHome(name string) bool {
+	return strings.HasPrefix(name, "~/") && strings.HasPrefix(path.Clean(name), "~/")
+}
+
+func (h *Home) addBody(body *hclsyntax.Body) {
+	for name, attribute := range body.Attributes {
+		if name != "description" && name != "error_message" { // those are prose
+			hclsyntax.VisitAll(attribute.Expr, h.addNode)
+		}
+	}
+	for _, block := range body.Blocks {
+		isInSecrets := block.Type == "backend" && slices.Contains(block.Labels, "kubernetes")
+		if !isInSecrets { // the runner expands the ~ of that backend's kubeconfig
+			h.addBody(block.Body)
+		}
+	}
+}
+
+// addJSON takes each string for a template.
+func (h *Home) addJSON(src []byte) {
+	tokens := json.NewDecoder(bytes.NewReader(src))
+	for token, err := tokens.Token(); err == nil; token, err = tokens.Token() {
+		text, _ := token.(string)
+		if template, diags := hclsyntax.ParseTemplate([]byte(text), "", hcl.InitialPos); !diags.HasErrors() {
+			hclsyntax.VisitAll(template, h.addNode)
+		}
+	}
+}
+
+func (h *Home) addNode(node hclsyntax.Node) hcl.Diagnostics {
+	switch e := node.(type) {
+	case *hclsyntax.LiteralValueExpr:
+		h.addText(literal(e))
+	case *hclsyntax.TemplateExpr:
+		h.addText(literal(e))
+	case *hclsyntax.FunctionCallExpr:
+		if e.Name != "fileset" || len(e.Args) != 2 {
+			break
+		}
+		pattern := literal(e.Args[1])
+		if wild := strings.IndexAny(pattern, "*?[{"); wild >= 0 {
+			pattern = pattern[:wild]
+		}
+		if base := literal(e.Args[0]); base != "" && isBelowHome(base+"/"+path.Dir(pattern)) {
+			h.Listed = append(h.Listed, path.Join(base, path.Dir(pattern)))
+		}
+	}
+	return nil
+}
+
+// keepingTilde lets pathexpand return its argument.
+var keepingTilde = &hcl.EvalContext{Functions: map[string]function.Function{
+	"pathexpand": function.New(&function.Spec{
+		Params: []function.Parameter{{Type: cty.String}},
+		Type:   function.StaticReturnType(cty.String),
+		Impl:   func(args []cty.Value, _ cty.Type) (cty.Value, error) { return args[0], nil },
+	}),
+}}
+
+// literal returns the value of a string that needs no other function and no variable, or else "".
+func literal(e hclsyntax.Expression) string {
+	value, diags := e.Value(keepingTilde)
+	if diags.HasErrors() || !value.IsKnown() || value.IsNull() || value.Type() != cty.String {
+		return ""
+	}
+	return value.AsString()
+}
