@@ -57,6 +57,9 @@ func (s secretStore) Swap(ctx context.Context, version string, data []byte) (_ s
 	default:
 		secret, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{})
 	}
+	if version == "" && absent.Is(err) { // what a create misses is the namespace, and no other try brings that back
+		return "", err
+	}
 	if err != nil {
 		return "", swapError(err)
 	}

@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
@@ -27,7 +28,7 @@ type room struct {
 	log *slog.Logger // nil if nothing may be deleted
 
 	mu     sync.Mutex // guards the rest
-	tried  bool
+	done   bool
 	madeAt time.Time
 }
 
@@ -37,39 +38,52 @@ func (b *Backend) AllowMakingRoom(log *slog.Logger) { b.room.log = log }
 
 func overQuota(err error) bool { return denied(err) && strings.Contains(err.Error(), "exceeded quota") }
 
-// createVital creates the journal, a chunk or a part of a rescue set.
+// createVital creates the journal, a chunk or a part of a rescue set. If room could not be made for a reason that
+// may pass, the error is that reason, so that the caller does not take the refusal for final.
 func (b *Backend) createVital(ctx context.Context, secret *kube.Secret) (*kube.Secret, error) {
-	for {
-		created, err := b.secrets.Create(ctx, secret, metav1.CreateOptions{})
-		if !overQuota(err) {
-			return created, err
-		}
-		if there, _ := b.state.Get(ctx, secret.Name); there != nil { // the API server checks quotas before names
-			return nil, apierrors.NewAlreadyExists(schema.GroupResource{Resource: "secrets"}, secret.Name)
-		}
-		if time.Since(b.makeRoom(ctx, secret.Name)) > recountTime || !timeout.Sleep(ctx, recountPause) {
-			return nil, err
-		}
+	created, err := b.createUnderQuota(ctx, secret)
+	if !overQuota(err) {
+		return created, err
 	}
+	madeAt, errRoom := b.makeRoom(ctx, secret.Name)
+	for overQuota(err) && time.Since(madeAt) <= recountTime && timeout.Sleep(ctx, recountPause) {
+		created, err = b.createUnderQuota(ctx, secret)
+	}
+	if overQuota(err) && errRoom != nil && !denied(errRoom) {
+		return nil, fmt.Errorf("make room, since a quota is full: %w", errRoom)
+	}
+	return created, err
 }
 
-// makeRoom returns when this run has deleted something, or the zero time.
-func (b *Backend) makeRoom(ctx context.Context, refused string) time.Time {
+// createUnderQuota says so if the Secret exists. The API server does not, because it checks quotas before names.
+func (b *Backend) createUnderQuota(ctx context.Context, secret *kube.Secret) (*kube.Secret, error) {
+	created, err := b.secrets.Create(ctx, secret, metav1.CreateOptions{})
+	if overQuota(err) {
+		if there, _ := b.state.Get(ctx, secret.Name); there != nil {
+			return nil, apierrors.NewAlreadyExists(schema.GroupResource{Resource: "secrets"}, secret.Name)
+		}
+	}
+	return created, err
+}
+
+// makeRoom returns when this run has deleted something, or the zero time. A try that fails does not count.
+func (b *Backend) makeRoom(ctx context.Context, refused string) (time.Time, error) {
 	r := &b.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.log == nil || r.tried {
-		return r.madeAt
+	if r.log == nil || r.done {
+		return r.madeAt, nil
 	}
 	logs, errLogs := b.deleteLogs(ctx, b.logsOfOthers)
 	backups, errBackups := b.Copies().Thin(ctx, b.suffix)
-	r.tried = ctx.Err() == nil
 	if len(logs)+len(backups) > 0 {
 		r.madeAt = time.Now()
 		r.log.Warn("a quota has refused a Secret, so the run has deleted old logs and backups of this stack: raise the quota", "secret", refused, "logs", logs, "backups", backups)
 	}
-	if err := errors.Join(errLogs, errBackups); err != nil {
+	err := errors.Join(errLogs, errBackups)
+	if err != nil {
 		r.log.Warn("a quota has refused a Secret, and old logs or backups could not be deleted", "secret", refused, "error", err)
 	}
-	return r.madeAt
+	r.done = err == nil
+	return r.madeAt, err
 }

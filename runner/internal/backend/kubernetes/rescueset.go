@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/kube"
@@ -100,7 +101,7 @@ func (b *Backend) createSecret(ctx context.Context, secret *kube.Secret) error {
 				return nil
 			}
 			return backoff.Permanent(errOtherSet)
-		case apierrors.IsForbidden(err), apierrors.IsInvalid(err):
+		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), absent.Is(err): // the last means that the namespace is gone
 			return backoff.Permanent(err)
 		}
 		return err
