@@ -14,6 +14,7 @@ releases=(
 	e72d6b80a2ad3f923e913b17d7a93962c7fb7347
 	fbfa05a081bc96d03ec6d980021faedda874f19f
 	8d9c554f0a1b944d9d0ef507e5ff2013e546e197
+	8065c67edba2507ce548ce19ef2d8cab83219e6e
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 

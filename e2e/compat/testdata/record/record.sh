@@ -14,6 +14,7 @@ git archive "$RELEASE" | tar -x -C "$tmp"
 ln -s "$PWD/.tools" "$tmp/.tools"
 mkdir "$tmp/compat"
 cp "$compat"/shared*_test.go "$compat"/testdata/record/{record,"$RELEASE"}_test.go "$tmp/compat"
+! grep -q runInPod "$tmp/compat/${RELEASE}_test.go" || cp "$compat/testdata/record/pod_test.go" "$tmp/compat"
 [ -f "$tmp/internal/test/jobtest/pod.go" ] || rm "$tmp/compat/shared_launch_test.go" # it needs jobtest.Mount
 [ -d "$tmp/internal/test" ] || sed -i 's,/internal/test/,/internal/,' "$tmp"/compat/*.go
 ln -s "$compat/testdata" "$tmp/compat/testdata"

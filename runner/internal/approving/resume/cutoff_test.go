@@ -29,17 +29,19 @@ func trackerIn(t *testing.T, dir string, from input.Sources) *Tracker {
 }
 
 func TestRetryOfAReleasedRunner(t *testing.T) {
-	dir := t.TempDir()
-	must(t, exec.Command("tar", "-xzf", "../../../../e2e/compat/testdata/asked.tar.gz", "--no-same-owner", "-C", dir).Run())
-	text, err := os.ReadFile(filepath.Join(dir, "objects.json"))
-	must(t, err)
-	var stored struct{ Secrets []kube.Secret }
-	must(t, json.Unmarshal(text, &stored))
-	i := slices.IndexFunc(stored.Secrets, func(s kube.Secret) bool { return s.Labels[approval.CutOffLabel] != "" })
-	record, err := approval.Decode[approval.Ledger](stored.Secrets[i].Data[approval.DataKey])
-	must(t, err)
-	if update := record.CutOff["probe_file.page"]; !trackerIn(t, dir, input.Sources{}).IsRetryOf(update) {
-		t.Errorf("a run of the same root is no retry of %+v", update)
+	for fixture, vars := range map[string][]string{"asked": nil, "keyless": {"token=new"}} {
+		dir := t.TempDir()
+		must(t, exec.Command("tar", "-xzf", "../../../../e2e/compat/testdata/"+fixture+".tar.gz", "--no-same-owner", "-C", dir).Run())
+		text, err := os.ReadFile(filepath.Join(dir, "objects.json"))
+		must(t, err)
+		var stored struct{ Secrets []kube.Secret }
+		must(t, json.Unmarshal(text, &stored))
+		i := slices.IndexFunc(stored.Secrets, func(s kube.Secret) bool { return s.Labels[approval.CutOffLabel] != "" })
+		record, err := approval.Decode[approval.Ledger](stored.Secrets[i].Data[approval.DataKey])
+		must(t, err)
+		if update := record.CutOff["probe_file.page"]; !trackerIn(t, dir, input.Sources{Vars: vars}).IsRetryOf(update) {
+			t.Errorf("%s: a run of the same root is no retry of %+v", fixture, update)
+		}
 	}
 }
 
