@@ -27,8 +27,11 @@ func (d Dialect) Open(path string) (*File, error) {
 	return f, err
 }
 
-// The limits of CAPTF's lists, and of one failed resource in bytes.
-const captfPlanned, captfDrifted, captfFailed, captfFailure = 50, 20, 10, 512
+// How many elements CAPTF takes in a list.
+const captfPlanned, captfDrifted, captfFailed, captfSteps = 50, 20, 10, 16
+
+// captfText is how many bytes CAPTF takes of an address, a failed resource or an image's reference.
+const captfText = 512
 
 // CAPTF knows a crashed run only by a result that it cannot read, so a partial one starts otherwise.
 const finishedHead, unfinishedHead = `{"version":1,`, `{"version":"unfinished",`
@@ -40,14 +43,18 @@ func (d Dialect) marshal(r *Result) []byte {
 	// An outer field hides the embedded one of the same name.
 	type plan struct {
 		Plan
+		olderCounts
+		Outputs   int      `json:"outputs,omitempty"`
 		Resources []string `json:"resources,omitempty"`
 	}
 	type drift struct {
 		Drift
+		olderCounts
 		Resources []string `json:"resources"`
 	}
 	type failure struct {
 		Error
+		Step      *string  `json:"step"`
 		Resources []string `json:"resources,omitempty"`
 	}
 	doc := struct {
@@ -60,20 +67,70 @@ func (d Dialect) marshal(r *Result) []byte {
 		sorted := slices.SortedFunc(slices.Values(p.Resources), byAddress)
 		slices.SortStableFunc(sorted, byAction) // the action decides which ones fit, but CAPTF has them by address
 		slices.SortFunc(sorted[:min(len(sorted), captfPlanned)], byAddress)
-		doc.Plan = &plan{*p, texts(sorted, captfPlanned, Change.labelled)}
+		doc.Plan = &plan{*p, olderCountsOf(p.Create, p.Update, p.Replace, p.Delete), p.OutputChanges, texts(sorted, captfPlanned, Change.labelled)}
 		doc.Plan.Truncated = p.Truncated || len(sorted) > captfPlanned
 	}
 	if d := r.Drift; d != nil {
-		doc.Drift = &drift{*d, texts(d.Resources, captfDrifted, func(c Change) string { return c.Address })}
+		doc.Drift = &drift{*d, olderCountsOf(d.Create, d.Update, d.Replace, d.Delete), texts(d.Resources, captfDrifted, Change.shortAddress)}
 		doc.Drift.Truncated = d.Truncated || len(d.Resources) > captfDrifted
 	}
 	if e := r.Error; e != nil {
-		doc.Error = &failure{*e, texts(e.Resources, captfFailed, func(f ErrorResource) string { return Cut(f.Address+": "+f.Summary, captfFailure) })}
+		doc.Error = &failure{Error: *e, Resources: texts(e.Resources, captfFailed, func(f ErrorResource) string { return short(f.Address+": "+f.Summary, captfText) })}
+		if e.Step != "" { // CAPTF would print a failed step without a name
+			doc.Error.Step = &e.Step
+		}
 	}
 	if r.Partial {
 		return swapHead(marshal(doc), finishedHead, unfinishedHead)
 	}
 	return marshal(doc)
+}
+
+// olderCounts are the counts under the names that CAPTF's older manager reads.
+type olderCounts struct {
+	Add     int `json:"add"`
+	Change  int `json:"change"`
+	Destroy int `json:"destroy"`
+}
+
+func olderCountsOf(creates, updates, replacements, deletes int) olderCounts {
+	return olderCounts{Add: creates + replacements, Change: updates, Destroy: deletes + replacements}
+}
+
+// limitForCAPTF cuts what would keep CAPTF from writing an object's status. r is a copy made by normal.
+func limitForCAPTF(r *Result) {
+	for len(r.Steps) > captfSteps {
+		dropSpareStep(r)
+	}
+	r.Steps = slices.Clone(r.Steps)
+	for i, s := range r.Steps {
+		r.Steps[i].Name, r.Steps[i].Signal, r.Steps[i].Seconds = word(s.Name), word(s.Signal), max(s.Seconds, 0)
+	}
+	r.Runtime.Version, r.Image.Ref = word(r.Runtime.Version), short(r.Image.Ref, captfText)
+	if r.Error != nil {
+		r.Error.Step = word(r.Error.Step)
+	}
+	if r.Plan != nil {
+		r.Plan.Hash = short(r.Plan.Hash, maxHash)
+	}
+}
+
+// dropSpareStep is a bite that keeps the failed step, and the step apply, by which CAPTF knows that resources may have changed.
+func dropSpareStep(r *Result) bool {
+	var spare []int
+	for i, s := range r.Steps {
+		isNeeded := s.Name == "apply" || (r.Error != nil && s.Name == r.Error.Step)
+		isSame := func(later Step) bool { return later.Name == s.Name }
+		if !isNeeded || slices.ContainsFunc(r.Steps[i+1:], isSame) {
+			spare = append(spare, i)
+		}
+	}
+	if len(spare) == 0 {
+		return false
+	}
+	middle := spare[len(spare)/2]
+	r.Steps = slices.Concat(r.Steps[:middle], r.Steps[middle+1:])
+	return true
 }
 
 func swapHead(doc []byte, from, to string) []byte {
@@ -99,8 +156,10 @@ func (c Change) labelled() string {
 	if c.AlsoMoved {
 		labels += ", move"
 	}
-	return c.Address + " (" + labels + ")"
+	return c.shortAddress() + " (" + labels + ")"
 }
+
+func (c Change) shortAddress() string { return short(c.Address, captfText) }
 
 // UnmarshalJSON also reads CAPTF's "ADDRESS (LABEL, …)" and "ADDRESS".
 func (c *Change) UnmarshalJSON(doc []byte) error {

@@ -23,8 +23,11 @@ func EncodeMax(r *Result, limit int) []byte { return Native.encode(r, limit) }
 func (d Dialect) encode(r *Result, limit int) []byte {
 	limit = max(limit, MaxSize)
 	c := normal(r)
+	if d == CAPTF {
+		limitForCAPTF(c)
+	}
 	doc := d.marshal(c)
-	for _, bite := range bites() {
+	for _, bite := range d.bites() {
 		for len(doc) > limit && bite(c) {
 			doc = d.marshal(c)
 		}

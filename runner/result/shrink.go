@@ -8,7 +8,13 @@ const tailBite = 64
 // bites returns the functions that shrink a result, those for its least useful parts first.
 // Each removes a little from a copy made by normal, never writes to a list that the original
 // shares, and reports whether there was anything to remove. The unsaved resources go last.
-func bites() []func(*Result) bool {
+func (d Dialect) bites() []func(*Result) bool {
+	if d == CAPTF { // its older manager shows only the tail of a blocked apply
+		return []func(*Result) bool{
+			halveRecovered, dropProvidersOfFailure, dropCauseOfRecovery, halvePlanResources, dropChanges, halveErrorResources, cutTail,
+			halveDriftResources, dropSpareStep, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved,
+		}
+	}
 	return []func(*Result) bool{
 		halveRecovered, dropChanges, dropProvidersOfFailure, dropCauseOfRecovery, halveErrorResources, cutTail,
 		halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved,
@@ -120,7 +126,7 @@ const (
 // operation, error kind, plan hash and counts, and what keeps a reader from being misled, namely
 // where the state is, whether there is drift, and whether the run had finished.
 func minimal(r *Result) *Result {
-	m := &Result{Version: r.Version, Op: word(r.Op), Steps: []Step{}, Drift: clone(r.Drift), Partial: r.Partial, Document: short(r.Document, maxName)}
+	m := &Result{Version: r.Version, Op: word(r.Op), Steps: list(r.Steps), Drift: clone(r.Drift), Partial: r.Partial, Document: short(r.Document, maxName)}
 	m.Runtime.Command, m.Targeted, m.Commit = []string{}, r.Targeted, word(r.Commit)
 	m.Recovery, m.Journal = r.Recovery, short(r.Journal, maxName)
 	m.Changes = r.Changes

@@ -4,8 +4,10 @@ package captftest
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
+	"unicode/utf8"
 )
 
 // Result has the fields that CAPTF knows, with its types.
@@ -20,38 +22,75 @@ type Result struct {
 		Command []string
 		Version string
 	}
-	Steps []struct {
-		Name    string
-		Exit    int
-		Seconds float64
-	}
+	Steps   []Step
 	Changes struct{ Add, Change, Destroy, Import int }
 	Drift   struct {
+		OlderCounts
 		Detected                        bool
 		Create, Update, Replace, Delete int
 		Resources                       []string
 	}
-	Error struct {
-		Kind, Step, Tail string
-		Resources        []string
+	Error *struct {
+		Kind, Tail string
+		Step       *string
+		Resources  []string
 	}
 	Plan struct {
-		Hash                                                                 string
-		Create, Update, Replace, Delete, OutputChanges, Import, Move, Forget int
-		Truncated                                                            bool
-		Resources                                                            []string
+		OlderCounts
+		Hash                                                                          string
+		Create, Update, Replace, Delete, Outputs, OutputChanges, Import, Move, Forget int
+		Truncated                                                                     bool
+		Resources                                                                     []string
 	}
 }
 
-// Parse fails for a field of another type, another version, or anything beyond its limit.
+// Step is one process of the runtime.
+type Step struct {
+	Name    string
+	Exit    int
+	Seconds float64
+}
+
+// OlderCounts are those that the older manager reads. A replacement is an add and a destroy.
+type OlderCounts struct{ Add, Change, Destroy int }
+
+// ErrInvalid means that CAPTF can read a result, but cannot write it into an object's status.
+var ErrInvalid = errors.New("the status would be refused")
+
+// Parse fails for a field of another type or another version, and with [ErrInvalid] for anything beyond its limit.
 func Parse(doc []byte) (r Result, err error) {
 	switch err = json.Unmarshal(doc, &r); {
 	case err != nil:
 	case r.Version != 1:
 		err = fmt.Errorf("version %d", r.Version)
-	case len(doc) > 4096, len(r.Plan.Resources) > 50, len(r.Drift.Resources) > 20, len(r.Error.Resources) > 10,
-		slices.ContainsFunc(r.Error.Resources, func(s string) bool { return len(s) > 512 }):
-		err = fmt.Errorf("beyond a limit: %s", doc)
+	case len(doc) > 4096 || !r.isValid():
+		err = fmt.Errorf("%w: %s", ErrInvalid, doc)
 	}
 	return r, err
+}
+
+func (r Result) isValid() bool {
+	p, d := r.Plan, r.Drift
+	counts := []int{p.Add, p.Change, p.Destroy, p.Create, p.Update, p.Replace, p.Delete, d.Add, d.Change, d.Destroy, d.Create, d.Update, d.Replace, d.Delete}
+	isBadStep := func(s Step) bool { return s.Name == "" || !fits(64, s.Name) || s.Seconds < 0 }
+	return slices.Min(counts) >= 0 && r.hasValidError() &&
+		len(r.Steps) <= 16 && !slices.ContainsFunc(r.Steps, isBadStep) &&
+		fits(64, r.Runtime.Version) && fits(512, r.Image.Ref) && fits(128, p.Hash) &&
+		len(p.Resources) <= 50 && fits(600, p.Resources...) &&
+		len(d.Resources) <= 20 && fits(512, d.Resources...)
+}
+
+func (r Result) hasValidError() bool {
+	e := r.Error
+	if e == nil {
+		return true
+	}
+	hasValidStep := e.Step == nil || (*e.Step != "" && fits(64, *e.Step))
+	isTooLong := func(text string) bool { return len(text) > 512 }
+	return slices.Contains([]string{"image-layout", "step", "interrupted", "blocked", "plan-changed"}, e.Kind) && hasValidStep &&
+		!isTooLong(e.Tail) && len(e.Resources) <= 10 && !slices.ContainsFunc(e.Resources, isTooLong)
+}
+
+func fits(characters int, texts ...string) bool {
+	return !slices.ContainsFunc(texts, func(text string) bool { return utf8.RuneCountInString(text) > characters })
 }
