@@ -57,10 +57,11 @@ func (s *setup) readOptions() (err error) {
 	s.request = operation.Request{
 		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: s.profile.checkpoints, PrintDiff: s.host.Terminal,
 		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,
+		MarksNoChanges: s.profile.marksNoChanges, OffersNextPlan: s.profile.offersNextPlan,
 		ApproveOnce: o.ApproveOnce, NoReceipts: o.NoReceipts, StopOnUnknown: o.StopOnUnknown, SearchDelay: cmp.Or(o.SearchDelay, DefaultSearchDelay),
 		Approval: operation.Approval{
 			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
-			KeepDiff: o.KeepDiff && o.Op == naming.Apply,
+			KeepDiff: o.KeepDiff && o.Op == naming.Apply, NamesDeletes: s.profile.namesDeletes,
 		},
 	}
 	s.request.Exec, _ = statecmd.Of(o.Op, &o.Scope) // the options are valid

@@ -47,6 +47,10 @@ type profile struct {
 	copiesOutputs            bool // of an encrypted state
 	alwaysHashes, prefixP2   bool // as in operation.Request
 	needsPlanKey             bool // from a file
+
+	marksNoChanges, offersNextPlan bool // as in operation.Request
+	namesDeletes                   bool // as in operation.Approval
+	dropsApprovals                 bool // after a successful destroy, if the state has CAPTF's labels
 }
 
 // profileOf is the only place that infers what kind of run this is.
@@ -55,6 +59,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 	isLaunched, isCAPTF := jobmark.IsLaunched(o.JobName), o.Dialect == result.CAPTF
 	isUnalterable := isLaunched || isCAPTF // nobody can change the Job that deletes an object, so it must not get stuck
 	namesJob := o.JobName != ""
+	hasManager := isCAPTF && !o.Local // with --runner-events=false, it names no Job
 	changes := o.Op == naming.Apply || o.Op == naming.Destroy
 	_, _, isArchive := runflag.CutArchive(o.Root)
 	isInJobsSecret := o.Root == "" && namesJob
@@ -71,11 +76,16 @@ func profileOf(o Options, environ []string, pid int) profile {
 		writesResult:  !o.DryRun && !o.debugs,
 		keepsEdits:    o.debugs,
 		takesTurns:    o.UnlockStale,
-		keepsAsking:   o.KeepAsking || o.UnlockStale,
+		keepsAsking:   o.KeepAsking || o.UnlockStale || (hasManager && o.Op == naming.Apply),
 		copiesOutputs: o.JobUID != "",
-		alwaysHashes:  namesJob,
-		prefixP2:      namesJob && !o.P3Prefix,
+		alwaysHashes:  namesJob || hasManager,
+		prefixP2:      (namesJob || hasManager) && !o.P3Prefix,
 		needsPlanKey:  !o.Local && (o.isReviewed() || (o.Op == naming.Plan && isUnalterable)), // a controller waits for the hash
+
+		marksNoChanges: hasManager,
+		offersNextPlan: hasManager,
+		namesDeletes:   hasManager,
+		dropsApprovals: hasManager && o.Op == naming.Destroy && !o.Scope.Targeted() && !o.ApproveOnce && o.Stack == "",
 	}
 	switch {
 	case o.debugs:

@@ -34,7 +34,7 @@ func TestProfiles(t *testing.T) {
 		{"Flags of the backend", Options{}, inPod},
 		{"Stack", Options{Stack: "prod", UnlockStale: true}, inPod},
 		{"Job of a launcher", Options{JobName: launchersJob, JobUID: "uid", Checkpoint: true, KeepHandover: true}, append(inPod, original.EnvPodUID+"=uid")},
-		{"CAPTF", Options{JobName: "prod-apply", Dialect: result.CAPTF}, inPod},
+		{"CAPTF, without events", Options{Dialect: result.CAPTF}, inPod},
 		{"Replay of any Job by debug", Options{debugs: true, Stack: "prod", UnlockStale: true, JobName: launchersJob, JobUID: "uid", KeepHandover: true}, inPod},
 	}
 	for _, row := range []struct {
@@ -52,13 +52,16 @@ func TestProfiles(t *testing.T) {
 		{"....J..", func(p profile) bool { return p.pod.UID != "" }, "only a launcher marks its Job as the original"},
 		{"....J..", func(p profile) bool { return p.checksResume }, "only a launcher asks for a handover"},
 		{"...S...", func(p profile) bool { return p.takesTurns }, "no launcher keeps its pods apart, or finds the stale lock"},
-		{"...S...", func(p profile) bool { return p.keepsAsking }, "Kubernetes retries the Job before anybody has read a question"},
+		{"...S.C.", func(p profile) bool { return p.keepsAsking }, "Kubernetes or CAPTF retries the Job before anybody has read a question"},
 		{"...SJ.R", func(p profile) bool { return p.checkpoints == recorder.CheckpointsAlways }, "the others have not asked, and get them if a provider needs them"},
 		{"..FSJC.", func(p profile) bool { return p.relays }, "outside a pod, a runtime can outlive the runner"},
 		{"....J..", func(p profile) bool { return p.owner.Name != "" }, "an owner reference needs the Job's UID"},
 		{"....J..", func(p profile) bool { return p.copiesOutputs }, "a launcher reads the outputs, and has no key for the state"},
 		{"....JC.", func(p profile) bool { return p.alwaysHashes }, "released controllers wait for ever without a hash"},
 		{"....JC.", func(p profile) bool { return p.prefixP2 }, "they know no other prefix"},
+		{".....C.", func(p profile) bool { return p.marksNoChanges }, "CAPTF has any other hash approved"},
+		{".....C.", func(p profile) bool { return p.offersNextPlan }, "it repeats an approved apply, and never plans again by itself"},
+		{".....C.", func(p profile) bool { return p.namesDeletes }, "its older manager shows no plan of a blocked apply"},
 		{"LDFSJC.", func(p profile) bool { return p.terragrunt.Applies }, "what a guard lets a Job do, it lets the replay do"},
 		{"LDFSJC.", func(p profile) bool { return p.writesResult }, "a replay must not pass for a run"},
 		{"......R", func(p profile) bool { return p.keepsEdits }, "a person works in its root"},
@@ -76,5 +79,11 @@ func TestProfiles(t *testing.T) {
 				t.Errorf("%s: the answer is %t in the row %q", kind.name, got, row.reason)
 			}
 		}
+	}
+}
+
+func TestDestroyOfCAPTFDoesNotKeepAsking(t *testing.T) {
+	if profileOf(Options{Op: naming.Destroy, Dialect: result.CAPTF}, nil, 1).keepsAsking {
+		t.Error("the object's deletion would get stuck")
 	}
 }

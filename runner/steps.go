@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -102,8 +103,20 @@ func (s *setup) tidyUp(ctx context.Context, err error) {
 	op.CloseHandover(ctx)
 	s.standalone.BackUp(ctx, op, err == nil)
 	op.Waits.Close(ctx) // while it is still this run's turn
+	s.dropApprovals(ctx, err)
 	s.standalone.Leave(ctx)
 	_ = s.steps.AskVersion(ctx) // for the result, if no step has printed it
+}
+
+// dropApprovals comes last after a destroy that has ended with err. CAPTF deletes the object's other Secrets, but does not know these.
+func (s *setup) dropApprovals(ctx context.Context, err error) {
+	if err != nil || !s.profile.dropsApprovals || !s.place.InSecrets() {
+		return
+	}
+	labels, _ := s.place.Settings.Map("labels") // the backend has read them
+	if labels[naming.LabelManaged] == "true" && labels[naming.LabelOwnerKind] != "" {
+		s.operation.Resumption.Forget(ctx)
+	}
 }
 
 // writeResult writes the final result of a run that has ended with err, which may be nil.

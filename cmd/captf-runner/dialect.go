@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 
 	"github.com/captf/captf-runner/runner"
@@ -39,16 +40,19 @@ func (d *dialectFlag) Set(name string) error {
 	return nil
 }
 
-// translate returns the options that a command line in o.Dialect stands for.
-func translate(o runner.Options) runner.Options {
+// translate returns the options that a command line in o.Dialect stands for. defaultKey is the file of the key for plan hashes.
+func translate(o runner.Options, defaultKey string) runner.Options {
 	if o.Dialect != result.CAPTF {
 		return o
 	}
 	if o.ExpectPlan != "" {
 		o.GuardDeletes = false // to approve a plan is to approve its deletes
 	}
-	if o.PlanKeyFile == "" && !o.Local && (o.Op == naming.Plan || o.ExpectPlan != "") {
-		o.PlanKeyFile = captfPlanKey
+	// The newer manager can offer a blocked plan for approval only by its hash. The older one mounts no key for that apply.
+	_, errKey := os.Stat(defaultKey)
+	wantsHash := o.Op == naming.Plan || o.ExpectPlan != "" || (o.GuardDeletes && errKey == nil)
+	if o.PlanKeyFile == "" && !o.Local && wantsHash {
+		o.PlanKeyFile = defaultKey
 	}
 	return o
 }

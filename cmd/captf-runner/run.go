@@ -41,7 +41,7 @@ func runOperation(program string, args, environ []string, stdout, stderr io.Writ
 	}
 	o.Scope.Command = flags.Args()
 	implyDefaults(&o, flags, environ)
-	return execute(translate(o), signals, environ, stdout, stderr)
+	return execute(translate(o, captfPlanKey), signals, environ, stdout, stderr)
 }
 
 // listen catches the signals that ask a run to stop.

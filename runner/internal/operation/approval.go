@@ -17,6 +17,8 @@ type Approval struct {
 	ExpectPlan, InputsHash, AllowDeletesHash string
 	Await                                    time.Duration
 	KeepDiff                                 bool
+	// NamesDeletes is true if the person who reads a blocked apply's error sees nothing else, and can give no flags.
+	NamesDeletes bool
 
 	plansFirst bool // no option asks for a saved plan, but what an earlier run has left does
 }
@@ -51,13 +53,18 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 	if a.ExpectPlan != "" && a.InputsHash == "" {
 		hint = "it is the approved plan: leave out --guard-deletes"
 	}
-	f := &failure.Error{Kind: result.KindBlocked, Step: "plan",
-		Err: fmt.Errorf("the plan deletes %d and replaces %d resources, and deletes are guarded: nothing was changed; %s", s.Delete, s.Replace, hint)}
+	f := &failure.Error{Kind: result.KindBlocked, Step: "plan"}
+	var names []string
 	for _, c := range s.Resources {
 		if c.Action == plan.Delete || c.Action == plan.Replace {
 			f.Resources = append(f.Resources, result.ErrorResource{Address: c.Address, Summary: c.Action})
+			names = append(names, c.Address+" ("+c.Action+")")
 		}
 	}
+	if a.NamesDeletes {
+		hint = "these need an approval: " + strings.Join(names, ", ")
+	}
+	f.Err = fmt.Errorf("the plan deletes %d and replaces %d resources, and deletes are guarded: nothing was changed; %s", s.Delete, s.Replace, hint)
 	return f
 }
 

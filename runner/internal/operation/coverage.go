@@ -23,6 +23,10 @@ const (
 	nothingLeft                 // the apply of that hash has succeeded, and the plan has no changes
 )
 
+// noChanges is the hash by which CAPTF knows a plan without changes, and which it applies without an approval. It is the
+// SHA-256 of nothing.
+const noChanges = "p2:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
 // verdict is what the hashes say about a plan. It is zero if the run has no key.
 type verdict struct {
 	coverage coverage
@@ -53,6 +57,7 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	}
 	approved := o.Approval.ExpectPlan
 	switch {
+	case o.MarksNoChanges && approved == noChanges && saved.hasChanges: // a plan that only defers a read has that as its p2
 	case o.Resumption.Resumes(approved):
 		v.differences, err = o.Resumption.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
 		if err == nil && len(v.differences) == 0 {
@@ -67,12 +72,15 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.coverage = nothingLeft
 	}
 	v.hash = hash.P3
+	hasEnded := o.Resumption.WhyUsed(approved) != "" && !o.Resumption.Resumes(approved)
 	switch {
+	case o.MarksNoChanges && !saved.hasChanges && !o.needsPerson(v.differences):
+		v.hash = noChanges
 	case v.coverage != uncovered:
 		v.hash = approved
 	case o.replacesOthers(): // the same command would not come to this hash
 		v.hash = ""
-	case o.Resumption.WhyUsed(approved) != "" && !o.Resumption.Resumes(approved): // nobody should be urged to approve it again
+	case hasEnded && !o.OffersNextPlan: // nobody should be urged to approve it again
 		v.hash = ""
 	case o.PrefixP2:
 		v.hash = hash.AsP2()
@@ -80,6 +88,23 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.p2 = hash.P2
 	}
 	return v, err
+}
+
+// needsPerson reports whether a recovery or a question is open, which even a plan without changes must not pass unasked.
+func (o *Operation) needsPerson(differences []remainder.Difference) bool {
+	isAboutObject := len(remainder.CauseOf(differences).Objects) > 0
+	return isAboutObject || o.Recovery.Due() || len(o.Recovery.Unknown()) > 0 || o.Waits.HasQuestion()
+}
+
+// endStuckApproval ends the approval of a resumed apply that has stopped with err and can only go on with a new plan. Its retry
+// then reports that plan.
+func (o *Operation) endStuckApproval(ctx context.Context, err error) {
+	if !o.Waits.EndsApproval(err) {
+		return
+	}
+	if err := o.Resumption.End(ctx, "a stop that needs a new plan"); err != nil {
+		o.Steps.Console.Warn("the approval could not be ended, so its retry stops in the same way", "error", err)
+	}
 }
 
 // replacesOthers reports whether the plan was made with other values for -replace than the run was given.

@@ -66,7 +66,7 @@ func New(c Config) *Operation {
 	r := new(recovery.Recovery) // it and its waits call each other
 	waits := &wait.Waiter{
 		Dir: c.Dir, Steps: c.Steps, Runtime: c.Runtime, Recorder: recording, Resumption: resumption, GetObject: c.GetObject, Pull: r.Pull, Command: r.Command,
-		Op: c.Op, ExpectPlan: c.Approval.ExpectPlan, AwaitsApproval: c.Approval.Await > 0, KeepAsking: c.KeepAsking,
+		Op: c.Op, ExpectPlan: c.Approval.ExpectPlan, AwaitsApproval: c.Approval.Await > 0, KeepAsking: c.KeepAsking, OffersNextPlan: c.OffersNextPlan,
 	}
 	parts := recovery.Parts{
 		Dir: c.Dir, Root: c.Root, Backend: c.Backend, Steps: c.Steps, Runtime: c.Runtime, Locks: c.Locks,

@@ -95,6 +95,7 @@ func (o *Operation) Recover(ctx context.Context) error {
 	}
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
 	if err := o.Recovery.Recover(ctx, imports, o.run); err != nil {
+		o.endStuckApproval(ctx, err)
 		return err
 	}
 	o.Approval.plansFirst = o.mayReleaseHelmLock()

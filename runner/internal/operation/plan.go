@@ -46,7 +46,11 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 		doc.RestOf = o.Resumption.Summary()
 	}
 	if o.Op == naming.Plan && o.Recovery.Due() {
-		o.Steps.Console.Warn("this plan cannot be approved, because it lacks what a killed run has created: run the operation recover, and then plan again")
+		warning := "this plan cannot be approved, because it lacks what a killed run has created: run the operation recover, and then plan again"
+		if o.OffersNextPlan {
+			warning = "this plan lacks what a killed run has created, so its apply may ask for a second approval"
+		}
+		o.Steps.Console.Warn(warning)
 		if !o.AlwaysHash {
 			doc.Hash = ""
 			doc.P2 = ""
@@ -104,6 +108,9 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	case len(v.differences) > 0:
 		refusal.Cause, refusal.Err = o.whyNotTheRest(ctx, v.differences)
 		o.Waits.RecordUnsent(ctx, refusal.Cause)
+		if o.OffersNextPlan && awaitsAnswer(refusal.Cause) { // the new plan would be offered, or even applied, in place of the question
+			refusal.Kind, refusal.Reason, refusal.Step = result.KindStep, result.ReasonRecovery, step.Recover
+		}
 	default:
 		refusal.Err = o.whyRefused(ctx, r)
 	}

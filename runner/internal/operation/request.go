@@ -25,7 +25,11 @@ type Request struct {
 	PrefixP2 bool
 	// AlwaysHash gives even a plan that waits for a recovery its hash. Released launchers wait for ever
 	// without one, and newer ones go by [result.Recovery.Due].
-	AlwaysHash       bool
+	AlwaysHash bool
+	// MarksNoChanges gives the hash [noChanges] to a plan that nobody has to look at.
+	MarksNoChanges bool
+	// OffersNextPlan is true if an approved apply is repeated until it reports the hash of another plan.
+	OffersNextPlan   bool
 	RestoreResources int
 	PrintDiff        bool // the output is where a person reads the diff
 	Checkpoints      recorder.Checkpoints

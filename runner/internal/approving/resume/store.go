@@ -130,6 +130,21 @@ func (t *Tracker) dropPlan(ctx context.Context) {
 	_ = t.replacePlan(ctx, nil) // the next approved apply overwrites it
 }
 
+// Forget removes the record and the digests. A failure only warns.
+func (t *Tracker) Forget(ctx context.Context) {
+	if t.Record == nil {
+		return
+	}
+	errPlan := t.replacePlan(ctx, nil)
+	errRecord := t.update(ctx, func(r *approval.Ledger) error {
+		*r = approval.Ledger{}
+		return nil
+	})
+	if err := cmp.Or(errRecord, errPlan); err != nil {
+		t.Steps.Console.Warn("the approvals could not be deleted, so a new object of the same name would get them", "error", err)
+	}
+}
+
 // failure returns the failure of a run for an error of the stores, which may be nil.
 func (t *Tracker) failure(err error) error {
 	if err == nil {

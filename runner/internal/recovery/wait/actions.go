@@ -69,6 +69,9 @@ func (w *Waiter) failureOfSkipped(skipped []approval.Action) error {
 	}
 	f.Err = fmt.Errorf("no resource was changed, because an action of an earlier run was cut off or has failed, and the plan does not invoke it again: %s; %s",
 		console.Some(describe(skipped)), next)
+	if w.KeepAsking {
+		w.leadWithAnswer(f, addresses)
+	}
 	return f
 }
 

@@ -59,12 +59,15 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 	all := map[string]*openStep{}
 	for at, update := range w.Resumption.CutOff() {
 		s := &openStep{address: at, run: otherApply, Step: resume.Step{Action: plan.Update, Stage: update.Stage, Began: update.Began}}
-		if update.Wait == approval.GivenUp {
+		switch {
+		case update.Wait == approval.GivenUp:
 			s.run = warnedApply
+		case w.holdsUpRetry(at): // by the same rules as before
+			s.run = resumedApply
 		}
 		mayHoldUp := s.run == otherApply && update.Stage.WasCutOff()
 		mayEndDoubt := update.InDoubt() && update.Doubt != approval.Unchecked
-		if w.Op == naming.Apply && (mayHoldUp || mayEndDoubt) {
+		if w.Op == naming.Apply && (mayHoldUp || mayEndDoubt || s.run == resumedApply) {
 			s.isRetry = mayHoldUp && w.Resumption.IsRetryOf(update)
 			all[at] = s
 		}

@@ -1,11 +1,13 @@
 package wait
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
@@ -63,7 +65,7 @@ func (w *Waiter) keepsAskingAbout(at string) bool {
 func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) error {
 	var asked, givenUp []string
 	for _, at := range addresses {
-		if w.keepsAskingAbout(at) {
+		if w.keepsAskingAbout(at) || w.EndsApproval(err) {
 			asked = append(asked, at)
 		} else {
 			givenUp = append(givenUp, at)
@@ -80,7 +82,25 @@ func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) err
 			r.NoteHeldUp(at, w.ExpectPlan)
 		}
 	})
+	w.leadWithAnswer(err, asked)
 	return withAdvice(err, "a repeat does not get past that until it is settled: to go on without it, run `"+w.dismissal(asked)+"`, or approve another plan that has changes")
+}
+
+// maxAnswered is how many addresses leave room for a reason in a tail. The next retry asks about the others.
+const maxAnswered = 2
+
+// leadWithAnswer puts the command that answers err at the start of its tail. CAPTF shows nothing else, and a long tail loses its end.
+func (w *Waiter) leadWithAnswer(err error, addresses []string) {
+	f, failed := errors.AsType[*failure.Error](err)
+	if !failed || !w.OffersNextPlan {
+		return
+	}
+	var reasons []string
+	for _, r := range f.Resources {
+		reasons = append(reasons, r.Address+": "+r.Summary)
+	}
+	f.Tail = fmt.Sprintf("no resource was changed: check the following, and then answer with `%s`\n%s",
+		w.dismissal(addresses[:min(len(addresses), maxAnswered)]), cmp.Or(strings.Join(reasons, "\n"), f.Tail, f.Err.Error()))
 }
 
 // dismissal returns the command that takes these addresses off the record.

@@ -14,6 +14,7 @@ package wait
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -25,6 +26,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -46,6 +48,9 @@ type Waiter struct {
 	AwaitsApproval bool
 	// KeepAsking is true if somebody can answer. What has stopped a run then stops the next one too.
 	KeepAsking bool
+	// OffersNextPlan is true if an approved apply is repeated until it reports another plan, which may be applied unasked.
+	// What has stopped it therefore stops its retries too, even once the approval has ended.
+	OffersNextPlan bool
 	// Command returns the command with which a person answers.
 	Command func(flags ...string) string
 
@@ -58,9 +63,23 @@ func (w *Waiter) resumesApply() bool {
 	return w.Op == naming.Apply && w.Resumption.Resumes(w.ExpectPlan)
 }
 
-// willBeRefused reports whether the run's approval is used up.
-func (w *Waiter) willBeRefused() bool {
+// willBeRefused reports whether the run's approval is used up, and the run has nothing else to say.
+func (w *Waiter) willBeRefused() bool { return w.isUsedUp() && !w.OffersNextPlan }
+
+func (w *Waiter) isUsedUp() bool {
 	return !w.Resumption.Resumes(w.ExpectPlan) && w.Resumption.WhyUsed(w.ExpectPlan) != ""
+}
+
+// EndsApproval reports whether err stops a resumed apply that would be repeated for ever, unless its approval ends.
+func (w *Waiter) EndsApproval(err error) bool {
+	f, failed := errors.AsType[*failure.Error](err)
+	return w.OffersNextPlan && w.resumesApply() && failed && f.Cause.NeedsPlan
+}
+
+// holdsUpRetry reports whether the update at an address has held up the approval that this run repeats, and that has ended.
+func (w *Waiter) holdsUpRetry(at string) bool {
+	update := w.Resumption.CutOff()[at]
+	return w.OffersNextPlan && w.isUsedUp() && update.HoldsUp() && !update.IsAnsweredBy(w.ExpectPlan)
 }
 
 // ReadStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without

@@ -79,6 +79,13 @@ func (w *Waiter) Notes() (notes string) {
 	return notes
 }
 
+// HasQuestion reports whether a person has to check an update or an action on record.
+func (w *Waiter) HasQuestion() bool {
+	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
+	_, unsent := w.unfinishedUpdates()
+	return len(record.Updates(approval.Update.InDoubt)) > 0 || len(unsent) > 0 || len(w.Resumption.Actions()) > 0
+}
+
 // unfinishedUpdates returns the addresses of the updates that were cut off, and of those that may have saved more
 // than they have sent.
 func (w *Waiter) unfinishedUpdates() (cutOff, unsent []string) {

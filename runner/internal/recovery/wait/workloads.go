@@ -79,7 +79,7 @@ func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) erro
 	waiting := newPoll(all, time.Time{})
 	err = w.await(ctx, waiting, first, look)
 	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
-	if mayNeverBeReadable && w.resumesApply() {
+	if mayNeverBeReadable && w.resumesApply() && !w.OffersNextPlan {                // which would repeat it for ever
 		return withAdvice(err, "if that does not help, check the object, run the operation recover and approve a new plan")
 	}
 	if err != nil && !mayNeverBeReadable {
@@ -101,7 +101,7 @@ func (w *Waiter) reportUnread(workloads []*workload) error {
 			why = fmt.Errorf("%w: the provider needs the rights to get that %s, and to list customresourcedefinitions.apiextensions.k8s.io", why, load.wait.Kind)
 		}
 		w.Steps.Console.Warn(why.Error(), "error", load.status.Text)
-		if w.resumesApply() {
+		if w.resumesApply() || w.holdsUpRetry(load.Address) {
 			f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("no resource was changed, because %w; %s", why, next))
 			f.Resources = []result.ErrorResource{{Address: load.Address, Summary: why.Error()}}
 			f.Cause = cause.Stop{NeedsPlan: true, Objects: []cause.Object{{Kind: cause.Unconfirmed, Address: load.Address}}}

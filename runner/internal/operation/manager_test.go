@@ -1,0 +1,182 @@
+package operation
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// managed gives the runs the answers of CAPTF's profile.
+func (s *stack) managed() *stack {
+	s.keepAsking()
+	earlier := s.adjust
+	s.adjust = func(o *Operation) {
+		earlier(o)
+		o.AlwaysHash, o.PrefixP2, o.MarksNoChanges, o.OffersNextPlan = true, true, true, true
+		o.Waits.OffersNextPlan = true
+		o.Resumption.Once = false
+	}
+	return s
+}
+
+// wantQuestions checks that the apply and its retries ask about an address, and that an answer then leads to a new plan.
+func (s *stack) wantQuestions(at, why string) {
+	s.t.Helper()
+	for range 3 {
+		e := s.apply(result.ExitPerson).Error
+		if e.Kind != result.KindStep || !strings.Contains(e.Tail, "--dismiss "+at+"`") || !strings.Contains(e.Tail, why) || strings.Contains(e.Tail, "approve") {
+			s.t.Fatalf("the manager would not show the question, or advise what its users cannot do: %+v", e)
+		}
+	}
+	s.editRecord(func(r *approval.Ledger) { r.Dismiss(at) })
+	s.approveNextPlan()
+}
+
+// approveNextPlan takes the hash that the repeated apply has to report.
+func (s *stack) approveNextPlan() {
+	s.t.Helper()
+	out := s.apply(result.ExitPerson)
+	if out.Error.Kind != result.KindPlanChanged || out.Plan.Hash == s.hash || !strings.HasPrefix(out.Plan.Hash, "p2:") {
+		s.t.Fatalf("the manager would repeat %s for ever: %+v, %+v", s.hash, out.Error, out.Plan)
+	}
+	s.hash = out.Plan.Hash
+}
+
+func TestOnlyAPlanThatNeedsNobodyHasTheHashOfNoChanges(t *testing.T) {
+	onRecord := func(edit func(*approval.Ledger)) func(*stack) { return func(s *stack) { s.editRecord(edit) } }
+	inJournal := func(e journal.Entry) func(*stack) {
+		return func(s *stack) {
+			must(t, s.last.Recorder.Journal.Update(s.t.Context(), func(j *journal.Journal) error {
+				j.Runs = []journal.Run{{ID: "dead", Entries: []journal.Entry{e}}}
+				return nil
+			}))
+		}
+	}
+	for name, open := range map[string]func(*stack){
+		"a change":          func(s *stack) { s.Pending = []string{dependent} },
+		"a doubt":           onRecord(func(r *approval.Ledger) { r.NoteDoubt(dependent, approval.Unchecked) }),
+		"an action":         onRecord(func(r *approval.Ledger) { r.Actions = []approval.Action{{Action: migration}} }),
+		"a failed update":   onRecord(func(r *approval.Ledger) { r.CutOff = map[string]approval.Update{secret: {Stage: approval.Failed}} }),
+		"a due recovery":    inJournal(journal.Entry{Address: "aws_vpc.lost", Status: journal.Created, ID: "vpc-1"}),
+		"an unknown object": inJournal(journal.Entry{Address: "aws_vpc.lost", Status: journal.Unknown}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStack(t, "helm").managed()
+			if s.approve(); s.hash != noChanges {
+				t.Fatalf("a plan without changes has the hash %s", s.hash)
+			}
+			s.apply(0)
+			open(s)
+			if s.approve(); s.hash == noChanges || s.hash == "" {
+				t.Errorf("the hash is %q", s.hash)
+			}
+		})
+	}
+}
+
+func TestHashOfNoChangesApprovesNoPlanThatTheRuntimeCallsAChange(t *testing.T) {
+	s := newSmallStack(t).managed()
+	s.hash = noChanges
+	s.approveNextPlan()
+
+	s.hash, s.Before = noChanges, s.After // as with a deferred read, which no line of a p2 hash shows
+	s.approveNextPlan()
+	s.wantApplied()
+}
+
+func TestUnsentSecretIsNotPassedUnasked(t *testing.T) {
+	s := newStack(t, "aws", secret).managed()
+	s.approve()
+	s.fail(secret)
+	s.Arrive(secret) // in the state only
+	if s.approveNextPlan(); s.hash == noChanges {
+		t.Error("the manager would apply that, and nobody would learn of the secret")
+	}
+}
+
+func TestEndedApprovalReportsTheNextPlan(t *testing.T) {
+	for _, left := range [][]string{{dependent}, nil} {
+		s := newSmallStack(t).managed()
+		s.approve()
+		s.kill()
+		s.run(naming.Restore, 0)
+		s.Pending = left
+		if s.approveNextPlan(); (s.hash == noChanges) != (left == nil) {
+			t.Errorf("with %q left, the hash is %s", left, s.hash)
+		}
+		s.apply(0)
+		s.wantApplied(left...)
+	}
+}
+
+func TestManagersRetriesAskAboutAnUpdate(t *testing.T) {
+	// Any other apply would take the change of the dependency for a fix, and go on.
+	stopped := func(t *testing.T) *stack {
+		s := newStack(t, "aws", database, dependency, dependent).managed()
+		s.approve()
+		s.cutOff(database)
+		s.Arrive(database)
+		s.set(database, "status", "incompatible-parameters")
+		return s
+	}
+	inBubble(t, "until the answer", func(t *testing.T) {
+		s := stopped(t)
+		s.wantQuestions(database, "incompatible-parameters")
+		s.wantApplied()
+		s.apply(0)
+	})
+	inBubble(t, "until it is ready", func(t *testing.T) {
+		s := stopped(t)
+		s.apply(result.ExitPerson)
+		delete(s.Edits, database)
+		s.approveNextPlan()
+	})
+}
+
+func TestManagersRetriesAskAboutAnUnreadableRollout(t *testing.T) {
+	for _, answer := range []string{"forbidden", "unavailable"} {
+		inBubble(t, answer, func(t *testing.T) {
+			s := newStack(t, "kubernetes", deployment, dependent).managed()
+			s.approve()
+			s.cutOffRollout(answer)
+			s.managed().wantQuestions(deployment, "cannot be read")
+			s.apply(0)
+			s.wantApplied(dependent)
+		})
+	}
+}
+
+func TestManagersRetriesAskAboutAnAction(t *testing.T) {
+	s := newStack(t, "action", shop).managed()
+	s.approve()
+	s.evict(s.untilMigration()...)
+	s.Before = s.After
+	s.wantQuestions(migration, "was not seen to succeed")
+}
+
+func TestQuestionComesBeforeTheNextPlan(t *testing.T) {
+	s := newSmallStack(t).managed()
+	s.approve()
+	s.kill()
+	must(t, s.last.Recorder.Journal.Update(t.Context(), func(j *journal.Journal) error {
+		j.Runs = []journal.Run{{ID: "dead", Entries: []journal.Entry{{Address: "helm_release.shop", Status: journal.Unknown, Began: time.Now()}}}}
+		return nil
+	}))
+	if e := s.apply(result.ExitPerson, "may have left an object").Error; e.Kind != result.KindStep || e.Reason != result.ReasonRecovery {
+		t.Errorf("the manager would offer the new plan, or apply it: %+v", e)
+	}
+}
+
+func TestBlockedApplyNamesItsDeletes(t *testing.T) {
+	changes := []plan.Change{{Address: "a.new", Action: plan.Create}, {Address: "a.old", Action: plan.Delete}, {Address: "a.same", Action: plan.Replace}}
+	text := Approval{GuardDeletes: true, InputsHash: "h2:00", NamesDeletes: true}.check(plan.Summary{Delete: 1, Replace: 1, Resources: changes}, false).Error()
+	if !strings.HasSuffix(text, ": a.old (delete), a.same (replace)") || strings.Contains(text, "--") {
+		t.Error(text)
+	}
+}
