@@ -3,9 +3,11 @@ package runner
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -28,8 +30,20 @@ func Debug(ctx context.Context, o Options, host Host) (int, error) {
 	host.Environ = slices.DeleteFunc(slices.Clone(host.Environ), func(pair string) bool { return strings.HasPrefix(pair, "TF_LOG=") })
 	s := newSetup(ctx, o.forDebugging(), host, pod.Self())
 	defer s.close()
+	underDocker := s.getenv(runflag.EnvPrivate) != "" // in the pod of captf debug, that variable is among those left out
+	s.place.UnderDocker = underDocker
 	code, err := s.debug(ctx, o.Scope.Command, level)
+	if s.source != nil { // the working directory is this run's
+		sandbox.Sandbox{Dir: s.dir, Steps: s.steps}.Close()
+	}
+	advice := ""
+	if underDocker {
+		advice = sandbox.AdviceForDocker(err)
+	}
 	res, err := s.writeResult(err)
+	if advice != "" {
+		err = fmt.Errorf("%w\n%s", err, advice)
+	}
 	return cmp.Or(res.ExitCode(), code), err
 }
 
@@ -68,7 +82,6 @@ func (s *setup) debug(ctx context.Context, command []string, logLevel string) (c
 		s.steps.Runtime.Env.Vars = append(s.steps.Runtime.Env.Vars, "TF_LOG="+logLevel) // the last value of a name counts
 	}
 	box := sandbox.Sandbox{Dir: s.dir, Root: s.root, Steps: s.steps, Settings: s.place.Settings}
-	defer box.Close()
 	err := box.Open(ctx)
 	s.root.WarnOfHome(err)
 	if err != nil {

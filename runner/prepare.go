@@ -54,6 +54,9 @@ func (s *setup) readOptions() (err error) {
 	if err := o.checkOutputs(); err != nil {
 		return err
 	}
+	if o.DebugLog != "" && !o.DryRun { // a launch remembers the Secret with CAPTF_DEBUG_LOG
+		s.steps.Console.Warn("the debug log holds credentials: remove --debug-log or CAPTF_DEBUG_LOG when you have what you need", "file", o.DebugLog)
+	}
 	s.request = operation.Request{
 		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: s.profile.checkpoints, PrintDiff: s.host.Terminal,
 		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,

@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -28,7 +29,7 @@ such as sh or tofu console. With --op destroy, the plan is that of a destroy. Ed
 It takes no lock and writes no state, and the runtime refuses to apply. So the flags for locks, approvals,
 recovery, results and events have no effect. TF_LOG, --debug-log and --plan-json work.
 
-captf debug writes the script that starts this for a Job.
+captf debug writes the script, or prints the pod, in which this repeats a Job.
 `
 
 func debugRoot(args, environ []string, stdout, stderr io.Writer) (code int) {
@@ -71,9 +72,44 @@ func withPrivate(args, environ []string) (_, _ []string, _ error) {
 	if err := cmp.Or(err, json.Unmarshal(text, &private)); err != nil {
 		return args, environ, fmt.Errorf("%s: %w", runflag.EnvPrivate, err)
 	}
+	environ = slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
+		name, _, _ := strings.Cut(pair, "=")
+		_, isReplaced := private.Env[name]
+		return isReplaced || slices.Contains(private.Unset, name)
+	})
 	for name, value := range private.Env {
-		others := slices.DeleteFunc(slices.Clone(environ), func(pair string) bool { return strings.HasPrefix(pair, name+"=") })
-		environ = append(others, name+"="+value)
+		environ = append(environ, name+"="+value)
 	}
 	return slices.Concat(private.Flags, args), environ, nil
+}
+
+// wait is the process of the pod that captf debug --pod prints. A kubelet expands $(NAME) only in the arguments of
+// that process, so it leaves them for each debug that kubectl exec starts.
+func wait(flags, environ []string, stderr io.Writer) int {
+	signals := listen()
+	signal.Ignore(syscall.SIGCHLD) // as process 1, it would collect the zombies that a shell leaves
+	file, _ := lookup(environ, runflag.EnvPrivate)
+	if file == "" {
+		fmt.Fprintln(stderr, "captf-runner wait: this is only for the pod that captf debug --pod prints")
+		return result.ExitUsage
+	}
+	if err := leavePrivate(file, flags, environ); err != nil {
+		fmt.Fprintf(stderr, "captf-runner wait: %v\n", err)
+		return result.ExitFailed
+	}
+	<-signals
+	return result.ExitDone
+}
+
+// leavePrivate also links to the runner, because captf cannot know the entry point of an image.
+func leavePrivate(file string, flags, environ []string) error {
+	private := runflag.Private{Flags: flags}
+	for _, pair := range environ {
+		if name, _, _ := strings.Cut(pair, "="); runflag.IsLeftOut(name) || name == "TF_LOG" {
+			private.Unset = append(private.Unset, name)
+		}
+	}
+	text, _ := json.Marshal(private) // cannot fail for strings
+	self, err := os.Executable()
+	return cmp.Or(err, os.WriteFile(file, text, 0o600), os.Symlink(self, filepath.Join(filepath.Dir(file), runflag.WaitingLink)))
 }

@@ -31,6 +31,8 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 		return runOperation(program, args, environ, stdout, stderr)
 	case command == "debug":
 		return debugRoot(args, environ, stdout, stderr)
+	case command == "wait":
+		return wait(args, environ, stderr)
 	case command == "copy":
 		return copySelf(args, stdout, stderr)
 	case command == "version", command == "--version":
@@ -51,6 +53,7 @@ const usage = `usage: captf-runner COMMAND
   run --op OP [flags]  run one operation: apply, destroy, refresh, drift, plan, restore,
                        recover, exec or fetch
   debug [flags] [CMD]  plan, or run a command in the root, on a copy of the state
+  wait [flags]         keep the pod of captf debug --pod, and its flags for debug
   copy DEST            put this executable at DEST, mode 0755, atomically
   version [-o json]    version, commit and Go version
 

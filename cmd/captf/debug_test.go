@@ -52,6 +52,10 @@ func TestDebugTakesWhatThePodHad(t *testing.T) {
 	p.run(t, "debug", "job/own", "-v", "/nowhere:/data").want(t, 2, "no such file")
 	p.run(t, "debug", "job/own", "--", "sh").want(t, 2, "only flags")
 	p.run(t, "debug", "demo").want(t, 1, "job/NAME")
+	p.run(t, "debug", "job.batch/own", "--pod").want(t, 0, "kind: Pod", "exec -it debug-own -c main", "claim c,")
+	p.run(t, "debug", "job/own", "--pod", "-v", "/:/data").want(t, 2, "are for docker")
+	p.run(t, "debug", "job/own", "--keep", "main").want(t, 2, "--keep needs --pod")
+	p.run(t, "debug", "pod/own").want(t, 1, "not found")
 
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "own", Labels: job.Spec.Template.Labels}, Spec: job.Spec.Template.Spec}
 	identity := []corev1.VolumeProjection{{ServiceAccountToken: &corev1.ServiceAccountTokenProjection{Audience: "cloud", Path: "token"}}}
@@ -63,6 +67,9 @@ func TestDebugTakesWhatThePodHad(t *testing.T) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "main", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: string(left)}}}}
 	_, err = client.CoreV1().Pods(namespace).UpdateStatus(ctx, pod, metav1.UpdateOptions{})
 	check(err)
+	p.run(t, "debug", "pods/own").want(t, 0, "no quota")
+	p.run(t, "debug", "pod/own", "--pod").want(t, 2, "are for docker")
+	p.run(t, "debug", "job/own", "--pod").want(t, 0, "no quota", "ref="+commit, "claimName: c")
 	e := p.run(t, "debug", "job/own")
 	e.want(t, 0, "no quota")
 	read := func(name string) string {

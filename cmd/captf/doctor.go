@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/doctor"
@@ -179,12 +181,35 @@ func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen
 	if last := seen.InterruptedAlone(); last != nil {
 		seen.Stopped, seen.Unread = cl.factsOf(ctx, stack, *next.Alone(*last), seen.Runs)
 	}
+	seen.Gone = cl.gonePods(ctx, seen)
 	hasAskedForApprovals := st.stopped != nil && !st.stopped.Managed()
 	seen.Approvals, err = cl.readerOf(stack).Approvals(ctx)
 	if err != nil && !hasAskedForApprovals { // the next run would fail to read them too
 		seen.Unread = append(seen.Unread, err)
 	}
 	return nil
+}
+
+// gonePods returns [doctor.Observed.Gone] for the runs whose log a finding may name. A pod that cannot be read counts as there.
+func (cl *cluster) gonePods(ctx context.Context, seen *doctor.Observed) map[string]string {
+	runs := []*history.Run{seen.Summary.Last, seen.Summary.Cause}
+	if seen.Stopped != nil {
+		runs = append(runs, seen.Stopped.Latest())
+	}
+	gone := map[string]string{}
+	for _, r := range runs {
+		if r == nil || r.Succeeded() || r.Outcome == history.Running {
+			continue
+		}
+		name, itsPod := r.Job, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + r.Job}
+		if r.Plain != nil {
+			name, itsPod = r.Plain.Pod, metav1.ListOptions{FieldSelector: "metadata.name=" + r.Plain.Pod}
+		}
+		if pods, err := cl.client.CoreV1().Pods(cl.namespace).List(ctx, itsPod); err == nil && len(pods.Items) == 0 {
+			gone[name] = r.ID()
+		}
+	}
+	return gone
 }
 
 // doctorText prints one screen.

@@ -12,7 +12,7 @@ import (
 var examples = map[string][]string{
 	"":              {"launch plan prod -f envs/prod --image IMAGE", "launch apply prod -f envs/prod --image IMAGE", "status"},
 	"approve":       {"approve hello", "approve hello --hash HASH"},
-	"debug":         {"debug prod", "debug job/demo-apply -v .:/src"},
+	"debug":         {"debug prod", "debug job/demo-apply -v .:/src", "debug prod --pod --keep clone"},
 	"doctor":        {"doctor prod"},
 	"history":       {"history prod", "history prod -o wide"},
 	"image":         {"image check registry.example/modules/network:1.4"},

@@ -135,6 +135,9 @@ const ArchiveExt = ".tar.gz"
 // TopFolder is the name of the directory into which a Job puts an upload.
 const TopFolder = "root"
 
+// CalledPrefix and the name of a module's call are that of the directory, beside [TopFolder], with the module's copy.
+const CalledPrefix = ".called-"
+
 // InArchive returns the value of [Source] for a directory in an archive.
 func InArchive(archive, dir string) string { return archive + "//" + dir }
 

@@ -65,10 +65,10 @@ func (s Sandbox) Open(ctx context.Context) error {
 	return cmp.Or(s.Root.InspectModules(ctx), s.Root.MarkOutputs(), worktree.Called(s.Dir))
 }
 
-// Close removes the copy.
+// Close removes the copy, and leaves a root that a person can take back. It needs only Dir and Steps.
 func (s Sandbox) Close() {
-	if err := os.RemoveAll(s.folder()); err != nil {
-		s.Steps.Console.Warn("the copy of the state could not be removed", "error", err)
+	if err := cmp.Or(os.RemoveAll(s.folder()), removeOwnFiles(s.Dir)); err != nil {
+		s.Steps.Console.Warn("the copy of the state, or a file that points to it, could not be removed", "error", err)
 	}
 }
 

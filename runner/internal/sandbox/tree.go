@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
-	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/source"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -20,9 +17,10 @@ import (
 
 // note describes the tree that an earlier start has made.
 type note struct {
-	Source string // --root or --config
-	Root   string
-	Made   time.Time
+	Source    string // --root or --config
+	Root      string
+	Originals []string
+	Digest    string // of the originals
 }
 
 // Fill takes the place of [workdir.Dir.Reset] and [source.Source.Fill]. It keeps the tree of an earlier start, which a
@@ -34,7 +32,7 @@ func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 	text, _ := os.ReadFile(file)
 	_ = json.Unmarshal(text, &earlier) // without a note, no start has got as far as a tree
 	if hasTree, _ := workdir.Exists(earlier.Root); hasTree {
-		if earlier.Source == origin && !earlier.isOutdated(dir) {
+		if earlier.Source == origin && earlier.Digest == digestOf(earlier.Originals, dir) {
 			dir.Root = earlier.Root
 			if err := removeOwnFiles(dir); err != nil {
 				return source.Fetched{}, failure.Workdir(err)
@@ -51,12 +49,12 @@ func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 	if err := cmp.Or(os.RemoveAll(file), dir.Reset(from.Steps.Console.Logger)); err != nil {
 		return source.Fetched{}, err
 	}
-	made := time.Now()
 	fetched, err := from.Fill(ctx)
 	if err != nil {
 		return fetched, err
 	}
-	text, _ = json.Marshal(note{origin, dir.Root, made}) // cannot fail for these types
+	originals := originalsOf(origin, dir)
+	text, _ = json.Marshal(note{origin, dir.Root, originals, digestOf(originals, dir)}) // cannot fail for strings
 	return fetched, os.WriteFile(file, text, 0o600)
 }
 
@@ -74,32 +72,7 @@ func InTree(from *source.Source, mark string, args []string) (moved []string) {
 	return moved
 }
 
-// isOutdated reports whether a file that the tree was made from has changed since.
-func (n note) isOutdated(dir *workdir.Dir) (outdated bool) {
-	// A time in the future is that of a wrong clock, and would outdate the tree at every start.
-	check := func(path string) {
-		info, err := os.Stat(path)
-		outdated = outdated || err == nil && info.ModTime().After(n.Made) && info.ModTime().Before(time.Now())
-	}
-	top, _, _ := runflag.CutArchive(n.Source)
-	_ = filepath.WalkDir(top, func(path string, _ fs.DirEntry, _ error) error {
-		if dir.Is(path) || filepath.Base(path) == ".git" {
-			return fs.SkipDir
-		}
-		check(path)
-		return nil
-	})
-	// The tree repeats a folder's whole path, and so shows which modules beside that folder were copied.
-	_ = filepath.WalkDir(dir.Tree(), func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() {
-			check(strings.TrimPrefix(path, dir.Tree()))
-		}
-		return nil
-	})
-	return outdated
-}
-
-// removeOwnFiles removes what an earlier start has written for its own flags, even if it was killed.
+// removeOwnFiles removes what a start has written for its own flags. The next start does so for one that was killed.
 func removeOwnFiles(dir *workdir.Dir) error {
 	paths, err := workdir.List(dir.Root, "", "")
 	for _, path := range paths {

@@ -9,6 +9,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -69,6 +70,9 @@ func (s Observed) running(r launch.Run) Finding {
 }
 
 func (s Observed) logs(r launch.Run) string {
+	if id, isGone := s.Gone[r.Name]; isGone && !r.ByCAPTF { // no runner saves a log for CAPTF
+		return s.command("logs", shell.Quote(id))
+	}
 	return fmt.Sprintf("%s logs -n %s job/%s", s.Kubectl, s.Object.Namespace, r.Name)
 }
 

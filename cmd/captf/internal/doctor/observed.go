@@ -45,13 +45,14 @@ type Observed struct {
 	LeasesErr  error
 	Runs       []launch.Run // oldest first
 	RunsErr    error
-	History    history.History  // it also has the runs of standalone Jobs
-	Summary    history.Summary  // the same as for captf status
-	Stopping   map[string]bool  // by the name of a Job: its pod has been told to stop
-	Stopped    *next.Facts      // nil if there is no incident
-	Unread     []error          // says which of those facts could not be read
-	Approvals  *approval.Ledger // nil if it was not read
-	Copies     []backup.Set     // newest first
+	History    history.History   // it also has the runs of standalone Jobs
+	Summary    history.Summary   // the same as for captf status
+	Stopping   map[string]bool   // by the name of a Job: its pod has been told to stop
+	Gone       map[string]string // by the name of a plain run's pod, or of a Job, whose pod is known to be gone: the ID of the run
+	Stopped    *next.Facts       // nil if there is no incident
+	Unread     []error           // says which of those facts could not be read
+	Approvals  *approval.Ledger  // nil if it was not read
+	Copies     []backup.Set      // newest first
 	CopiesErr  error
 	Journal    journal.Journal
 	JournalErr error

@@ -62,5 +62,8 @@ func (s Observed) ofPlainRun() []Finding {
 }
 
 func (s Observed) podLog(pod string) string {
+	if id, isGone := s.Gone[pod]; isGone {
+		return s.command("logs", shell.Quote(id))
+	}
 	return fmt.Sprintf("%s logs -n %s %s", s.Kubectl, s.Object.Namespace, shell.Quote(pod))
 }

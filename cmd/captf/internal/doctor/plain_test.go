@@ -60,3 +60,16 @@ func TestOnlyAStandaloneStackIsRestoredByAPush(t *testing.T) {
 		}
 	}
 }
+
+func TestLogOfAPodThatIsGoneComesFromCaptf(t *testing.T) {
+	plain := history.Summarize([]history.Run{{UID: "plain", Op: naming.Plan, Outcome: "Failed", Plain: &history.Plain{Pod: "it"}}}, nil)
+	failed := []launch.Run{{Name: "it", Finished: true, Outcome: &launch.Outcome{Verdict: launch.Failed}}}
+	for _, seen := range []Observed{{Summary: plain}, {Runs: failed}} {
+		seen.Name, seen.Captf, seen.Kubectl, seen.Object.Namespace = "demo", "captf", "kubectl", "ns"
+		for want, gone := range map[string]map[string]string{"kubectl logs -n ns": nil, "captf logs demo -n ns 1234": {"it": "1234"}} {
+			if seen.Gone = gone; !strings.HasPrefix(seen.ofJobs()[0].Next, want) {
+				t.Errorf("the findings are %+v, want %s", seen.ofJobs(), want)
+			}
+		}
+	}
+}

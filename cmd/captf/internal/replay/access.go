@@ -22,6 +22,9 @@ func (r *Replay) gatherAccess(ctx context.Context, cluster *rest.Config) error {
 	if err := rest.LoadTLSFiles(cluster); err != nil {
 		return err
 	}
+	if cluster.Proxy != nil {
+		r.Missing = append(r.Missing, "the proxy-url of your kubeconfig: if it does not reach the API server without that, use --pod")
+	}
 	token, err := r.token(ctx, "")
 	if err != nil {
 		return err

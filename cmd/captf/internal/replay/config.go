@@ -2,6 +2,7 @@ package replay
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -28,7 +29,7 @@ func (r *Replay) findConfig(ctx context.Context) error {
 		return nil
 	}
 	volume := r.volume(r.runner.VolumeMounts[i].Name)
-	err := r.readVolume(ctx, *volume, func(string, []byte) {})
+	err := r.readVolume(ctx, *volume, r.noteModule)
 	switch {
 	case !absent.Is(err):
 		return err
@@ -37,11 +38,21 @@ func (r *Replay) findConfig(ctx context.Context) error {
 	}
 	lasting := inputsSecret(r.job.ObjectMeta)
 	volume.VolumeSource = corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: lasting}}
-	if err := r.readVolume(ctx, *volume, func(string, []byte) {}); err != nil {
+	if err := r.readVolume(ctx, *volume, r.noteModule); err != nil {
 		return fmt.Errorf("CAPTF has deleted its root, and that of the last apply cannot be read: %w", err)
 	}
-	r.Warnings = append(r.Warnings, "the root is that of the last apply, from the Secret "+lasting+", because CAPTF has deleted the Job's own")
+	r.Missing = append(r.Missing, "the Job's own root, which CAPTF has deleted: the root is that of the last apply, from the Secret "+lasting)
 	return nil
+}
+
+// noteModule looks for the call of a module in the image, as a launcher and CAPTF render it.
+func (r *Replay) noteModule(file string, content []byte) {
+	var root struct {
+		Module map[string]struct{ Source string }
+	}
+	if file == "main.tf.json" && json.Unmarshal(content, &root) == nil && path.IsAbs(root.Module[naming.ModuleCall].Source) {
+		r.module = path.Clean(root.Module[naming.ModuleCall].Source)
+	}
 }
 
 // inputsSecret returns the Secret in which CAPTF keeps the root of the last apply that it has started for a Job's object.

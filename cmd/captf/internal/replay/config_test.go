@@ -43,9 +43,9 @@ func TestFinishedJobOfCAPTFTakesTheRootOfTheLastApply(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		says := strings.Contains(strings.Join(r.Warnings, "\n"), "that of the last apply")
+		says := strings.Contains(strings.Join(r.Missing, "\n"), "that of the last apply")
 		if got := string(r.files["volumes/config/main.tf.json"]); got != want || says != (want == "last") {
-			t.Errorf("the root is %q, want %q; warnings: %q", got, want, r.Warnings)
+			t.Errorf("the root is %q, want %q; warnings: %q", got, want, r.Missing)
 		}
 		delete(api.secrets, "captf-run-job")
 	}

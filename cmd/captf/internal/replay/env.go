@@ -13,7 +13,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/captf/captf-runner/internal/options/gitsource"
 	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/original"
 )
@@ -23,7 +22,12 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 	env, fields := r.env, r.fields()
 	load := func(prefix string, s source) {
 		if err == nil {
-			err = r.read(ctx, s, func(name string, value []byte) { env[prefix+name] = string(value) })
+			err = r.read(ctx, s, func(name string, value []byte) {
+				env[prefix+name], r.public[prefix+name] = string(value), string(value)
+				if s.secret {
+					delete(r.public, prefix+name)
+				}
+			})
 		}
 	}
 	for _, from := range r.runner.EnvFrom {
@@ -47,7 +51,7 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 			load("", source{false, ref.Name, ref.Optional, []corev1.KeyToPath{{Key: ref.Key, Path: v.Name}}})
 		case from.FieldRef != nil:
 			env[v.Name], r.public[v.Name] = fields[from.FieldRef.FieldPath], fields[from.FieldRef.FieldPath]
-		default:
+		case !r.inPod:
 			r.Missing = append(r.Missing, "the variable "+v.Name)
 		}
 	}
@@ -61,12 +65,25 @@ func (r *Replay) fields() map[string]string {
 		"spec.serviceAccountName": r.pod.Spec.ServiceAccountName, "spec.nodeName": r.pod.Spec.NodeName,
 	}
 	for key, value := range r.pod.Labels {
-		fields["metadata.labels['"+key+"']"] = value
+		fields[labelField(key)] = value
 	}
 	for key, value := range r.pod.Annotations {
 		fields["metadata.annotations['"+key+"']"] = value
 	}
 	return fields
+}
+
+func labelField(key string) string { return "metadata.labels['" + key + "']" }
+
+// selectEnv returns the variables without those that belong to the Job's own run.
+func (r *Replay) selectEnv() map[string]string {
+	env := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(r.env)) {
+		if flag, _ := runflag.NameOfEnv(name); !runflag.IsLeftOut(name) || r.repeats(flag, name) {
+			env[name] = r.env[name]
+		}
+	}
+	return env
 }
 
 const privateFile = "/private.json"
@@ -76,12 +93,10 @@ const privateFile = "/private.json"
 func (r *Replay) addEnvFile() (rest map[string]string) {
 	rest = map[string]string{}
 	file := fmt.Appendf(nil, "%s=%s\n", runflag.EnvPrivate, accessPath+privateFile)
-	maps.Copy(r.env, r.service)
-	for _, name := range slices.Sorted(maps.Keys(r.env)) {
-		if flag, ok := runflag.NameOfEnv(name); ok && !gitsource.IsLogin(name) && !r.repeats(flag, name) {
-			continue
-		}
-		value := r.env[name]
+	env := r.selectEnv()
+	maps.Copy(env, r.service)
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		value := env[name]
 		if !fitsLine(name, value) {
 			rest[name] = value
 			var compact bytes.Buffer // for a runner without the command debug

@@ -11,19 +11,26 @@ import (
 )
 
 // joinValues returns each flag with its value as one word, so that no word of a Job can pass for a command.
-func joinValues(args []string) (flags []string) {
-	for _, arg := range args {
+func joinValues(args []string) []string {
+	flags, _ := joinSpelled(args, args)
+	return flags
+}
+
+// joinSpelled also joins another spelling of each argument in the same way.
+func joinSpelled(args, spelling []string) (flags, spelled []string) {
+	for i, arg := range args {
 		last := len(flags) - 1
 		switch {
 		case arg == "--": // the command of an exec follows
-			return flags
+			return flags, spelled
 		case strings.HasPrefix(arg, "-"):
-			flags = append(flags, "--"+strings.TrimLeft(arg, "-"))
+			flags, spelled = append(flags, "--"+strings.TrimLeft(arg, "-")), append(spelled, spelling[i])
 		case last >= 0 && !strings.Contains(flags[last], "="):
 			flags[last] += "=" + arg
+			spelled[last] += "=" + spelling[i]
 		}
 	}
-	return flags
+	return flags, spelled
 }
 
 func nameOf(flag string) string {
@@ -45,15 +52,20 @@ func lastValue(flags []string, f runflag.Flag) string {
 
 // readFlags expands the runner's arguments as a kubelet does.
 func (r *Replay) readFlags() {
-	var args, public []string
-	for _, arg := range r.runner.args {
-		args, public = append(args, expand(arg, r.env)), append(public, expand(arg, r.public))
-	}
-	args, public = joinValues(args), joinValues(public)
+	args, public := joinValues(r.expandedArgs(r.env)), joinValues(r.expandedArgs(r.public))
 	r.hasSecretFlag = slices.ContainsFunc(args, func(flag string) bool {
 		return runflag.All[nameOf(flag)].Role != runflag.Duty && !slices.Contains(public, flag)
 	})
-	r.flags = append(args, joinValues(r.options.Flags)...)
+	given := joinValues(r.options.Flags)
+	r.flags = append(args, given...)
+	r.hasSecretRoot = r.value(runflag.Source) != cmp.Or(lastValue(append(public, given...), runflag.Source), r.public[runflag.Source.Env()])
+}
+
+func (r *Replay) expandedArgs(env map[string]string) (args []string) {
+	for _, arg := range r.runner.args {
+		args = append(args, expand(arg, env))
+	}
+	return args
 }
 
 // value returns what an argument, or else the environment, gives a flag.
@@ -80,7 +92,7 @@ func (r *Replay) unset(f runflag.Flag) {
 // pinRoot sets the variable, because the root may have come from a Secret.
 func (r *Replay) pinRoot(root string) {
 	r.unset(runflag.Source)
-	r.env[runflag.Source.Env()] = root
+	r.env[runflag.Source.Env()], r.pinnedRoot = root, root
 }
 
 // repeats reports whether the replay gets a flag of the Job. spelling is the flag or its variable as the Job has it.
@@ -98,6 +110,27 @@ func (r *Replay) selectInputs() (inputs []string) {
 		if r.repeats(nameOf(flag), "--"+nameOf(flag)) {
 			inputs = append(inputs, flag)
 		}
+	}
+	return inputs
+}
+
+// unexpandedInputs returns the same flags for the spec of a pod, where each $(NAME) stays as the Job has it.
+func (r *Replay) unexpandedInputs() (inputs []string) {
+	flags, spelled := joinSpelled(r.expandedArgs(r.env), r.runner.args)
+	added := joinValues(r.options.Flags)
+	if r.pinnedRoot != "" {
+		added = append(added, runflag.Source.Arg(r.pinnedRoot)) // the last one counts
+	}
+	for _, flag := range added {
+		flags, spelled = append(flags, flag), append(spelled, strings.ReplaceAll(flag, "$", "$$"))
+	}
+	for i, flag := range flags {
+		if name, _, _ := strings.Cut(spelled[i], "="); r.repeats(nameOf(flag), name) {
+			inputs = append(inputs, spelled[i])
+		}
+	}
+	if r.destroys() {
+		inputs = append(inputs, runflag.Destroy.String())
 	}
 	return inputs
 }

@@ -20,18 +20,24 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// findPod prefers a pod to the Job's template, because it has what webhooks have added.
+// findPod prefers a pod to the Job's template, because it has what webhooks have added. A new pod gets that again.
 func (r *Replay) findPod(ctx context.Context) error {
-	r.pod = corev1.Pod{ObjectMeta: r.job.Spec.Template.ObjectMeta, Spec: *r.job.Spec.Template.Spec.DeepCopy()}
+	if r.options.Pod != nil {
+		r.pod = *r.options.Pod
+		return nil
+	}
 	pods, err := r.api.Pods(r.job.Namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(r.job.UID)})
 	if err != nil {
 		return err
 	}
-	if len(pods.Items) == 0 {
+	if len(pods.Items) > 0 {
+		r.pod = slices.MaxFunc(pods.Items, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	} else if !r.inPod {
 		r.Missing = append(r.Missing, "whatever webhooks add to a pod, because the Job has none")
-		return nil
 	}
-	r.pod = slices.MaxFunc(pods.Items, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	if len(pods.Items) == 0 || r.inPod {
+		r.pod.ObjectMeta, r.pod.Spec = r.job.Spec.Template.ObjectMeta, *r.job.Spec.Template.Spec.DeepCopy()
+	}
 	return nil
 }
 
@@ -51,9 +57,16 @@ func callsOf(command string, containers []corev1.Container) (calls []call) {
 			calls = append(calls, call{c, "", argv[1:]})
 		case i > 0 && isRunner(argv[i-1]):
 			calls = append(calls, call{c, argv[i-1], argv[i+1:]})
+		case i > 1 && argv[i-1] == "--" && isRunner(argv[i-2]): // as Tekton's entry point gets it
+			calls = append(calls, call{c, argv[i-2], argv[i+1:]})
 		}
 	}
 	return calls
+}
+
+// namesOp tells the runner from a sidecar that has a command run too.
+func (c call) namesOp() bool {
+	return lastValue(joinValues(c.args), runflag.Op) != "" || slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == runflag.Op.Env() })
 }
 
 func isRunner(program string) bool {
@@ -64,10 +77,7 @@ func isRunner(program string) bool {
 func (r *Replay) findRunner() error {
 	spec := r.pod.Spec
 	calls := callsOf("run", slices.Concat(spec.Containers, spec.InitContainers))
-	namesOp := func(c call) bool { // a sidecar may have a command run too
-		return lastValue(joinValues(c.args), runflag.Op) != "" || slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == runflag.Op.Env() })
-	}
-	switch i := slices.IndexFunc(calls, namesOp); {
+	switch i := slices.IndexFunc(calls, call.namesOp); {
 	case i >= 0:
 		r.runner = calls[i]
 	case len(calls) == 1 && len(calls[0].EnvFrom) > 0: // which may name the operation
@@ -98,7 +108,7 @@ func (r *Replay) gatherOutcome(ctx context.Context) error {
 	}
 	var last history.Run
 	for _, run := range past.Runs {
-		if run.Job == r.job.Name && !run.Started.Before(r.job.CreationTimestamp.Time) { // an earlier Job may have had its name
+		if run.Name() == r.job.Name && !run.Started.Before(r.job.CreationTimestamp.Time) { // an earlier Job may have had its name
 			last = run
 		}
 	}
@@ -117,7 +127,7 @@ func (r *Replay) gatherOutcome(ctx context.Context) error {
 	}
 	switch root := r.value(runflag.Source); {
 	case !gitsource.Is(root) || gitsource.Pinned(root):
-	case last.Commit == "":
+	case last.Commit == "", r.inPod && r.hasSecretRoot: // the manifest would show that root
 		r.Missing = append(r.Missing, "the commit that the Job had, so it fetches today's")
 	default:
 		r.pinRoot(gitsource.Pin(root, last.Commit))

@@ -1,4 +1,4 @@
-// Package replay turns a Job into a folder with its inputs, and a script that starts captf-runner debug on them in docker.
+// Package replay gives captf-runner debug the inputs of a Job: in a folder with a script for docker, or in a pod that waits.
 package replay
 
 import (
@@ -25,6 +25,7 @@ import (
 const (
 	Script     = "run"
 	envFile    = "job.env"
+	usersFile  = "passwd"
 	workDir    = "work"
 	volumesDir = "volumes"
 
@@ -43,6 +44,8 @@ type Options struct {
 	RunnerImage string
 	Folders     map[string]string // absolute paths on this machine, by their paths in the container
 	Flags       []string          // of the runner
+	Keep        []string          // the containers that a [Waiting] pod runs too
+	Pod         *corev1.Pod       // if there is no Job; what stands for that has only the pod's metadata
 }
 
 // AddFolder takes FOLDER:PATH.
@@ -61,12 +64,11 @@ func (o Options) AddFolder(text string) error {
 type Replay struct {
 	// Missing names what the pod had and the replay has not.
 	Missing []string
-	// Warnings has what else a person should know of it.
-	Warnings []string
 	// Failure is the error of the Job's run, if it is known to have one.
 	Failure string
 
 	options Options
+	inPod   bool // it is for [InPod]
 	api     typedv1.CoreV1Interface
 	job     *batchv1.Job
 	pod     corev1.Pod // the Job's last one, or one made from its template
@@ -74,11 +76,14 @@ type Replay struct {
 	copier  *call // nil if the runner is in the Job's own image
 
 	env     map[string]string
-	public  map[string]string // the variables whose values anyone can read in the Job
+	public  map[string]string // the variables whose values are from no Secret
 	service map[string]string // the variables by which a pod finds the API server, or nil if the replay has none
 	flags   []string          // all of the runner's, each as one word
 	// hasSecretFlag is true if an input among flags has the value of a variable that is not public.
 	hasSecretFlag bool
+	hasSecretRoot bool     // the same for --root
+	pinnedRoot    string   // at the commit that the Job had, if it is from git
+	module        string   // the absolute path of the module that a rendered root calls, or ""
 	inputs        []string // the flags in the script
 
 	files    map[string][]byte // by their path in the folder
@@ -87,29 +92,42 @@ type Replay struct {
 	mounts   map[string]mount  // by their path in the container
 }
 
-// Gather reads what a Job refers to. cluster says how this machine reaches the API server.
-func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Config, job *batchv1.Job, options Options) (*Replay, error) {
-	r := &Replay{
+func newReplay(api typedv1.CoreV1Interface, job *batchv1.Job, options Options) *Replay {
+	return &Replay{
 		options: options, api: api, job: job, env: map[string]string{}, public: map[string]string{},
-		files:   map[string][]byte{accessDir + "/plan-key": []byte(rand.Text() + rand.Text())},
+		files:   map[string][]byte{accessDir + "/plan-key": []byte(rand.Text() + rand.Text()), usersFile: nil},
 		folders: []string{workDir, runnerDir}, programs: map[string]bool{Script: true}, mounts: map[string]mount{},
 	}
+}
+
+// readJob finds the runner, and what it was told.
+func (r *Replay) readJob(ctx context.Context) error {
 	if err := r.findPod(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	if err := r.findRunner(); err != nil {
-		return nil, err
+		return err
 	}
 	if err := r.gatherEnv(ctx); err != nil {
-		return nil, fmt.Errorf("environment: %w", err)
+		return fmt.Errorf("environment: %w", err)
 	}
 	r.readFlags()
-	if err := cmp.Or(r.gatherOutcome(ctx), r.findConfig(ctx), r.gatherVolumes(ctx)); err != nil {
+	return cmp.Or(r.gatherOutcome(ctx), r.findConfig(ctx))
+}
+
+// Gather reads what a Job refers to. cluster says how this machine reaches the API server.
+func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Config, job *batchv1.Job, options Options) (*Replay, error) {
+	r := newReplay(api, job, options)
+	if err := r.readJob(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.gatherVolumes(ctx); err != nil {
 		return nil, err
 	}
 	if err := r.gatherAccess(ctx, rest.CopyConfig(cluster)); err != nil {
 		return nil, fmt.Errorf("access to the state: %w", err)
 	}
+	r.addMountPoints()
 	r.inputs = r.selectInputs()
 	private := runflag.Private{Env: r.addEnvFile()}
 	if r.hasSecretFlag { // they stay together, because their order counts

@@ -28,6 +28,13 @@ func (r *Replay) rootPath() string {
 	return r.pathOf(runflag.Source, r.pathOf(runflag.Config, naming.ConfigPath))
 }
 
+func (r *Replay) workPath() string { return r.pathOf(runflag.Workdir, naming.WorkPath) }
+
+// isCacheOrRescue reports whether a volume at this path is one that a plan does not need.
+func (r *Replay) isCacheOrRescue(at string) bool {
+	return at == r.pathOf(runflag.ProviderCache, "") || at == r.pathOf(runflag.RescueDir, "")
+}
+
 func within(file, folder string) bool { return strings.HasPrefix(file+"/", folder+"/") }
 
 // given returns the place on this machine of a path in one of [Options.Folders], or "".
@@ -41,8 +48,20 @@ func (r *Replay) given(file string) string {
 }
 
 // Root returns the folder in which a person edits the root, once the script in dir has run.
-func (r *Replay) Root(dir string) string {
-	tree, root := filepath.Join(dir, workDir, runflag.TopFolder), r.value(runflag.Source)
+func (r *Replay) Root(dir string) string { return r.rootIn(filepath.Join(dir, workDir)) }
+
+// Module returns the same for the module in the image that a rendered root calls, or "".
+func (r *Replay) Module(dir string) string { return r.moduleIn(filepath.Join(dir, workDir)) }
+
+func (r *Replay) moduleIn(work string) string {
+	if r.module == "" {
+		return ""
+	}
+	return cmp.Or(r.given(r.module), filepath.Join(work, runflag.CalledPrefix+naming.ModuleCall, r.module))
+}
+
+func (r *Replay) rootIn(work string) string {
+	tree, root := filepath.Join(work, runflag.TopFolder), r.value(runflag.Source)
 	if git, err := gitsource.Parse(root); err == nil {
 		return filepath.Join(tree, git.Dir)
 	}

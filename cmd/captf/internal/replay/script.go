@@ -14,16 +14,17 @@ import (
 )
 
 const (
-	dockerRun = `docker run --rm --user "$(id -u):$(id -g)"`
+	dockerRun = `${CAPTF_DOCKER:-docker} run --rm --user "$(id -u):$(id -g)" $CAPTF_DOCKER_OPTIONS`
 	nextLine  = " \\\n\t\t"
 )
 
 // scriptText takes the Job's name, the folder, the copy of the runner, docker's options, the runner's command, what to
-// do with a runner that lacks it, and the flags.
+// do with a runner that lacks it, the lines of [usersText], and the flags.
 const scriptText = `#!/bin/sh
 # usage: run [flags of captf-runner] [COMMAND...]
-# Prints the plan of job %s, or runs COMMAND in its root, on a fresh copy of the state.
-set -e
+# Prints the plan of %s, or runs COMMAND in its root, on a fresh copy of the state.
+# CAPTF_DOCKER names another program than docker, and CAPTF_DOCKER_OPTIONS adds options to its run.
+set -ef
 dir=%s
 tty=
 %s
@@ -34,12 +35,22 @@ runner() {
 }
 
 command='%s'
-(runner debug -h) </dev/null >/dev/null 2>&1 || if [ $? = 2 ]; then
+(runner debug -h) </dev/null >/dev/null || case $? in 2)
 %s
-fi
+	;;
+*) exit ;;
+esac
+%s
 if [ -t 0 ] && [ -t 1 ]; then tty=--tty; fi
 runner $command %s "$@"
 `
+
+// usersText takes the image and the home directory. The image's own users come first, and one without cat has no ssh either.
+const usersText = `# ssh refuses to run as a user without an entry.
+[ -s "$dir"/` + usersFile + ` ] || {
+	` + dockerRun + ` --network=none --entrypoint=cat -- %s /etc/passwd </dev/null 2>/dev/null || true
+	printf 'debug:x:%%s:%%s::%%s:/bin/sh\n' "$(id -u)" "$(id -g)" %s
+} >"$dir"/` + usersFile
 
 const refuseOld = `	echo "this runner has no command debug: give captf debug a newer one with --runner-image" >&2`
 
@@ -82,7 +93,7 @@ func (r *Replay) script(dir string) string {
 		flags = append(flags, shell.Quote(flag))
 	}
 	return fmt.Sprintf(scriptText, r.job.Name, shell.Quote(dir), copyLine, strings.Join(append(options, runner.start()), nextLine),
-		command, r.withOldRunner(), strings.Join(flags, nextLine))
+		command, r.withOldRunner(), fmt.Sprintf(usersText, shell.Quote(runner.Image), shell.Quote(r.workPath())), strings.Join(flags, nextLine))
 }
 
 // withOldRunner lets the Job of a launcher still plan, as it did before the runner had a command for that.
@@ -108,11 +119,13 @@ type mount struct {
 	readOnly bool
 }
 
+func (m mount) isGiven() bool { return filepath.IsAbs(m.from) }
+
 func (m mount) option(at string) string {
 	if m.readOnly {
 		at += ":ro"
 	}
-	if filepath.IsAbs(m.from) {
+	if m.isGiven() {
 		return shell.Join("-v", m.from+":"+at)
 	}
 	return `-v "$dir"/` + shell.Quote(m.from+":"+at)

@@ -5,17 +5,17 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"path"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/kube/absent"
-	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/text/shell"
-	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
 )
 
@@ -39,7 +39,7 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 	}
 	for _, p := range v.Projected.Sources {
 		switch {
-		case p.Secret != nil && slices.ContainsFunc(p.Secret.Items, isBackup): // a plan needs none, and it may be pruned
+		case isBackup(p):
 		case p.Secret != nil:
 			all = append(all, source{true, p.Secret.Name, p.Secret.Optional, p.Secret.Items})
 		case p.ConfigMap != nil:
@@ -52,8 +52,11 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 	return all, true
 }
 
-func isBackup(item corev1.KeyToPath) bool {
-	return item.Key == state.DataKey && path.Dir(item.Path) == "restore"
+// isBackup reports whether p is a chunk of the state to restore. A plan needs none, and it may be pruned.
+func isBackup(p corev1.VolumeProjection) bool {
+	return p.Secret != nil && slices.ContainsFunc(p.Secret.Items, func(item corev1.KeyToPath) bool {
+		return item.Key == state.DataKey && path.Dir(item.Path) == "restore"
+	})
 }
 
 // volume returns the one that a mount names. The API server has checked that it exists.
@@ -63,6 +66,7 @@ func (r *Replay) volume(name string) *corev1.Volume {
 
 // gatherVolumes gives the container its mounts, and a working directory that outlives it.
 func (r *Replay) gatherVolumes(ctx context.Context) error {
+	r.mounts["/etc/passwd"] = mount{usersFile, true} // unless the Job has its own
 	for _, m := range r.runner.VolumeMounts {
 		at := path.Clean(m.MountPath)
 		v := *r.volume(m.Name)
@@ -88,11 +92,41 @@ func (r *Replay) gatherVolumes(ctx context.Context) error {
 		}
 		r.mounts[at] = mount{path.Join(volumesDir, v.Name, m.SubPath), m.ReadOnly || v.EmptyDir == nil}
 	}
-	r.mounts[r.pathOf(runflag.Workdir, naming.WorkPath)] = mount{from: workDir}
+	r.mounts[r.workPath()] = mount{from: workDir}
 	for at, folder := range r.options.Folders {
 		r.mounts[at] = mount{from: folder}
 	}
 	return nil
+}
+
+// addMountPoints makes room for each mount that is inside another. Docker cannot do that in one that is read-only.
+func (r *Replay) addMountPoints() {
+	for _, at := range slices.Sorted(maps.Keys(r.mounts)) {
+		above := path.Dir(at)
+		for len(above) > 1 && r.mounts[above].from == "" {
+			above = path.Dir(above)
+		}
+		inner, outer := r.mounts[at], r.mounts[above]
+		point := path.Join(outer.from, strings.TrimPrefix(at, above))
+		switch _, exists := r.files[point]; {
+		case exists, outer.from == "", outer.isGiven() && inner.isGiven():
+		case outer.isGiven():
+			r.Missing = append(r.Missing, "your "+point+", which a volume of the Job hides: to plan with it, give "+shell.Join("-v", point+":"+at))
+		case r.isFile(inner):
+			r.files[point] = nil
+		default:
+			r.folders = append(r.folders, point)
+		}
+	}
+}
+
+func (r *Replay) isFile(m mount) bool {
+	if m.isGiven() {
+		info, err := os.Stat(m.from)
+		return err == nil && !info.IsDir()
+	}
+	_, isFile := r.files[m.from]
+	return isFile
 }
 
 // isFilledByOthers reports whether an init container that the script does not run may have written to a volume.
@@ -109,7 +143,7 @@ func (r *Replay) goWithout(name, at string) error {
 	switch root := r.rootPath(); {
 	case within(root, at) && r.given(root) == "":
 		return cmdline.Usagef("its root is in the volume %s, which cannot be copied: %s", name, wayOn)
-	case at != r.pathOf(runflag.ProviderCache, "") && at != r.pathOf(runflag.RescueDir, ""): // a plan needs neither
+	case !r.isCacheOrRescue(at):
 		r.Missing = append(r.Missing, "the volume "+name+": if the plan needs it, "+wayOn)
 	}
 	return nil

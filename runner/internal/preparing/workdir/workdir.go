@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/state/barestate"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
@@ -32,7 +33,7 @@ func (d *Dir) Tree() string { return At(d.Path).Root }
 // Called returns the directory that every run makes anew for the copy of a module that it calls.
 func (d *Dir) Called(call string) string { return filepath.Join(d.Path, calledPrefix+call) }
 
-const calledPrefix = ".called-"
+const calledPrefix = runflag.CalledPrefix
 
 // GitLogin returns the directory for the files that git logs in with. No run finds that of an earlier one.
 func (d *Dir) GitLogin() string { return filepath.Join(d.Path, ".git-login") }

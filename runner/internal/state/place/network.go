@@ -17,9 +17,9 @@ import (
 const networkWait = time.Minute
 
 // AwaitNetwork returns once a pod gets any answer from the API server. It comes before a root is fetched from git, and
-// again if only the root names the state.
+// again if only the root names the state. Under docker it asks once, because no sidecar is going to start.
 func (p *Place) AwaitNetwork(ctx context.Context) error {
-	if !p.run.InPod || p.run.DryRun {
+	if (!p.run.InPod && !p.UnderDocker) || p.run.DryRun {
 		return nil
 	}
 	cluster, err := kubernetes.Open(p.Settings, p.dir.Root)
@@ -34,6 +34,9 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 		unanswered, ok := errors.AsType[*url.Error](err)
 		if !ok {
 			return nil
+		}
+		if p.UnderDocker {
+			return failure.New(failure.Request("", unanswered.Err).Reason, "", fmt.Errorf("the container does not reach the API server: %w", unanswered.Err))
 		}
 		f := failure.Request("", fmt.Errorf("the pod does not reach the API server: %w", unanswered.Err))
 		if f.Reason != result.ReasonBackend || time.Now().After(end) {

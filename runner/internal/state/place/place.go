@@ -38,6 +38,8 @@ type Place struct {
 	// Cluster has the run's Secrets, with the state or beside a root's own backend. It is nil without access to any.
 	Cluster *kubernetes.Backend
 	Stack   *backend.Stack // nil without --stack
+	// UnderDocker is true if the script of captf debug has started the run, which then only looks like a pod.
+	UnderDocker bool
 
 	run       Run
 	from      backend.Sources
