@@ -2,13 +2,18 @@ package kubernetes
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/internal/state/tfstate"
@@ -121,5 +126,27 @@ func TestMarkOnABackupOutlastsAConflict(t *testing.T) {
 	must(t, c.Copies().MarkEmpty(t.Context(), copies.Set{Name: c.Objects[key].Name}))
 	if got := c.Objects[key]; got.Annotations[naming.AnnotationEmpty] != "true" || got.Data == nil {
 		t.Errorf("the backup is %+v", got)
+	}
+}
+
+func TestRescueDoesNotGuessWhatASecretOfItsNameHas(t *testing.T) {
+	c := newCluster(t)
+	must(t, errorOf(c.Rescue(t.Context(), stateOf(2, "l", "first"))))
+	c.Fail("GET secrets/"+naming.RescueSecret(c.suffix, 2, 0), http.StatusForbidden)
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if where, err := c.Rescue(ctx, stateOf(2, "l", "second")); err == nil {
+		t.Errorf("the second state is said to be in %s", where)
+	}
+}
+
+func TestCopiesDoNotPassForTheState(t *testing.T) {
+	c := newCluster(t)
+	withState(c)
+	must(t, errors.Join(errorOf(c.TakeCopy(t.Context())), errorOf(c.Rescue(t.Context(), stateOf(2, "l"))), c.createJournal()))
+	for key, secret := range c.Objects {
+		if secret.Labels[naming.LabelOwnerName] != "prod" || metav1.HasLabel(secret.ObjectMeta, naming.LabelState) != (key == c.chunkKey(0)) {
+			t.Errorf("%s has the labels %v", key, secret.Labels)
+		}
 	}
 }

@@ -12,7 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/test/fakeapi"
+	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
@@ -195,5 +197,37 @@ func TestSnapshotIsNeverAWrongState(t *testing.T) {
 		if slices.ContainsFunc(c.Requests, func(request string) bool { return !strings.HasPrefix(request, "GET") }) {
 			t.Errorf("%s: it has written: %q", name, c.Requests)
 		}
+	}
+}
+
+func TestSnapshotOfAStateWithoutAStack(t *testing.T) {
+	c := newCluster(t)
+	want := stateOf(1, "l")
+	withUnlabelledState(c, want)
+	var err error
+	c.Backend, err = Open(&backend.Settings{Values: map[string]string{"host": c.URL, "namespace": "ns", "secret_suffix": c.suffix}}, "")
+	must(t, err)
+	if got, err := c.Snapshot(t.Context()); !bytes.Equal(got, want.Bytes) {
+		t.Errorf("%s, %v", got, err)
+	}
+}
+
+func TestSnapshotThatCannotBeCheckedIsAnError(t *testing.T) {
+	c := newCluster(t)
+	withState(c)
+	for _, request := range []string{"GET secrets/" + history.SecretName(c.suffix), "GET secrets"} {
+		c.Fail(request, http.StatusInternalServerError)
+		if got, err := c.Snapshot(t.Context()); err == nil {
+			t.Errorf("without %s: %s", request, got)
+		}
+	}
+}
+
+func TestRuntimeReleasesTheLockIfItCan(t *testing.T) {
+	c := newCluster(t)
+	c.lockAs("dead")
+	unlock, err := c.Release(t.Context(), "dead", func() (lock.Unlock, error) { return lock.Unlock{Outcome: lock.HeldByOther}, nil })
+	if unlock.Outcome != lock.HeldByOther || len(c.Requests) > 0 {
+		t.Errorf("%+v, %v, after %q", unlock, err, c.Requests)
 	}
 }

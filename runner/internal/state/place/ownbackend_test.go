@@ -1,0 +1,104 @@
+package place
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/test/fakeapi"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+const lockKey = "leases/lock-tfstate-default-s"
+
+func TestOwnBackendDoesNotTakeThePlaceOfAStateInSecrets(t *testing.T) {
+	r := ownRun(t, fakeapi.New(t), naming.Apply)
+	r.putState("tfstate-default-s", stateText(resource))
+	wantRefusal(t, r.init(), "has its state in Secrets")
+	if r.Has(lockKey) || r.hasRun("init") {
+		t.Error("the refusal has come after the lock or init")
+	}
+
+	r = ownRun(t, fakeapi.New(t), naming.Apply)
+	r.At(1, "POST leases", func() { r.putState("tfstate-default-s", stateText(resource)) })
+	wantRefusal(t, r.init(), "has its state in Secrets")
+
+	wantRefusal(t, ownRun(t, fakeapi.New(t), naming.Restore).prepare(), "a restore is for a state in Secrets")
+}
+
+func TestRunOnItsOwnBackendHoldsTheLease(t *testing.T) {
+	server := fakeapi.New(t)
+	first, second := ownRun(t, server, naming.Apply), ownRun(t, server, naming.Apply)
+	must(t, first.init())
+	if err := second.init(); failure.ReasonOf(err) != result.ReasonLocked || second.hasRun("init") {
+		t.Errorf("beside the first run: %v", err)
+	}
+	first.Leave(t.Context())
+	must(t, second.Init(t.Context(), second.op))
+}
+
+func TestStackThatCannotBeTiedIsNotRun(t *testing.T) {
+	for _, request := range []string{"GET " + stateKey, "POST secrets"} {
+		r := ownRun(t, fakeapi.New(t), naming.Apply)
+		r.Fail(request, http.StatusForbidden)
+		if err := r.init(); failure.ReasonOf(err) != result.ReasonRBAC {
+			t.Errorf("without %s: %v", request, err)
+		}
+	}
+}
+
+func TestWhatTiesAStackToItsState(t *testing.T) {
+	type step struct {
+		op                naming.Op
+		resources, target string
+		failing           string // a command of the runtime
+	}
+	apply := step{op: naming.Apply}
+	for name, row := range map[string]struct {
+		steps []step
+		tied  bool
+	}{
+		"an apply":                     {[]step{apply}, true},
+		"a plan":                       {[]step{{op: naming.Plan}}, false},
+		"a command that only reads":    {[]step{{op: naming.Exec}}, false},
+		"checks that find nothing":     {[]step{{op: naming.Drift}, {op: naming.Refresh}}, false},
+		"a check that finds resources": {[]step{{op: naming.Drift, resources: resource}}, true},
+		"a whole destroy":              {[]step{apply, {op: naming.Destroy}}, false},
+		"a targeted destroy":           {[]step{apply, {op: naming.Destroy, target: "a.b"}}, true},
+		"a failed destroy":             {[]step{apply, {op: naming.Destroy, failing: "destroy"}}, true},
+	} {
+		server := fakeapi.New(t)
+		for _, s := range row.steps {
+			r := ownRun(t, server, s.op)
+			r.cases = "state) echo '" + stateText(s.resources) + "' ;; " + cmp.Or(s.failing, "none") + ") exit 1 ;;"
+			must(t, r.init())
+			r.steps.Args.Targets = strings.Fields(s.target)
+			if s.op == naming.Apply || s.op == naming.Destroy {
+				if err := r.Run(t.Context(), r.op, false); (err != nil) != (s.failing != "") {
+					t.Errorf("%s: %v", name, err)
+				}
+			}
+			r.Leave(t.Context())
+		}
+		other := ownRun(t, server, naming.Plan)
+		other.from.Workspace = "other"
+		if err := other.init(); row.tied {
+			wantRefusal(t, err, "name another state")
+		} else if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestStacksOnOneBackendHaveTheirOwnIDs(t *testing.T) {
+	first, second := ownRun(t, fakeapi.New(t), naming.Apply), ownRun(t, fakeapi.New(t), naming.Apply)
+	second.run.BackendConfig[0] = "secret_suffix=other"
+	must(t, errors.Join(first.prepare(), second.prepare()))
+	if first.ID() == second.ID() {
+		t.Errorf("both are %s, so the approval of one would hold for the other", first.ID())
+	}
+}
