@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/stored/ownoutputs"
 	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
@@ -90,6 +91,37 @@ func TestWhatTiesAStackToItsState(t *testing.T) {
 			wantRefusal(t, err, "name another state")
 		} else if err != nil {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestCheckThatCannotReadTheStateIsNotRun(t *testing.T) {
+	r := ownRun(t, fakeapi.New(t), naming.Drift)
+	r.cases = "state) exit 1 ;;"
+	if err := r.init(); err == nil || r.Has(stateKey) {
+		t.Errorf("tied: %t: %v", r.Has(stateKey), err)
+	}
+}
+
+func TestDestroyDoesNotFreeAStackThatWasTiedAnew(t *testing.T) {
+	r := ownRun(t, fakeapi.New(t), naming.Destroy)
+	must(t, r.init())
+	r.Objects[stateKey].Annotations[naming.AnnotationLocation] = "elsewhere"
+	must(t, r.Run(t.Context(), r.op, false))
+	if got := r.Objects[stateKey].Annotations[naming.AnnotationLocation]; got != "elsewhere" {
+		t.Errorf("it is tied to %q", got)
+	}
+}
+
+func TestOutputsOfAnEncryptedStateAreCopiedOnlyOnRequest(t *testing.T) {
+	for _, asked := range []bool{true, false} {
+		r := newRun(t)
+		r.run.Op, r.cases = naming.Refresh, "state) echo '"+stateText("")+"' ;;"
+		r.putState("tfstate-default-s", encrypted)
+		must(t, r.init())
+		must(t, r.Run(t.Context(), r.op, asked))
+		if r.Has("secrets/"+ownoutputs.SecretName("s")) != asked {
+			t.Errorf("asked: %t\n%s", asked, r.log)
 		}
 	}
 }

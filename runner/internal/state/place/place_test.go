@@ -1,6 +1,7 @@
 package place
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,7 @@ import (
 	"github.com/captf/captf-runner/internal/test/fakeapi"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/runner/internal/backend"
+	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -43,13 +45,15 @@ type run struct {
 	log   *strings.Builder
 	op    *operation.Operation // set by prepare
 	block string               // the root
+	stale string               // the ID of a dead run's lock
 	cases string               // of the script
 }
 
 const (
-	s3Block  = "terraform {\n backend \"s3\" {}\n}\n"
-	resource = `{"mode": "managed", "type": "a", "name": "b", "instances": [{"attributes": {"id": "1"}}]}`
-	stateKey = "secrets/tfstate-default-s"
+	s3Block   = "terraform {\n backend \"s3\" {}\n}\n"
+	resource  = `{"mode": "managed", "type": "a", "name": "b", "instances": [{"attributes": {"id": "1"}}]}`
+	encrypted = `{"serial": 1, "lineage": "l", "encrypted_data": "AAAA", "encryption_version": "v0"}`
+	stateKey  = "secrets/tfstate-default-s"
 )
 
 func newRun(t *testing.T) *run { return runOn(t, fakeapi.New(t)) }
@@ -122,7 +126,7 @@ func (r *run) prepare() error {
 	}
 	r.steps.Runtime, err = root.Runtime(r.Settings.KindForEnv(), r.Settings.Env)
 	must(r.t, err)
-	locks, _ := r.Track("")
+	locks, _ := r.Track(r.stale)
 	r.op = operation.New(operation.Config{Request: operation.Request{Op: r.run.Op}, Dir: dir, Root: root, Backend: r.Backend, Steps: r.steps, Locks: locks})
 	return r.CheckWorkspaceInSecrets(ctx)
 }
@@ -218,6 +222,57 @@ func TestOnlyAStateInSecretsIsTheRunnersBackend(t *testing.T) {
 	}
 }
 
+func TestOwnBackendIsNotRunWithoutItsSecrets(t *testing.T) {
+	for _, isOwn := range []bool{true, false} {
+		r := newRun(t)
+		r.write("kubeconfig", "{")
+		if isOwn {
+			r.block, r.from.OwnBackend = s3Block, true
+		}
+		if err := r.prepare(); errors.Is(err, kubernetes.ErrNoAccess) != isOwn || r.Cluster != nil {
+			t.Errorf("own: %t: %v", isOwn, err)
+		}
+	}
+}
+
+func TestRunnerReadsTheLockOfAnHTTPBackend(t *testing.T) {
+	r := newRun(t)
+	r.from.Kind, r.run.BackendConfig = "http", []string{"address=" + r.URL}
+	if err := r.prepare(); err != nil || r.Backend == (backend.Opaque{}) || r.Cluster != nil {
+		t.Errorf("the backend is %T: %v", r.Backend, err)
+	}
+}
+
+func TestOnlyTheStaleLockIsReleased(t *testing.T) {
+	for _, isOwn := range []bool{true, false} {
+		for stale, released := range map[string]bool{"dead": true, "other": false} {
+			r := newRun(t)
+			if isOwn {
+				r = ownRun(t, r.Server, naming.Apply)
+			}
+			r.Put("leases", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "lock-tfstate-default-s"}, Spec: []byte(`{"holderIdentity": "dead"}`)})
+			r.stale = stale
+			if err := r.init(); err == nil {
+				must(t, r.ForceUnlock(t.Context(), r.op))
+			}
+			if strings.Contains(string(r.Objects[lockKey].Spec), "dead") == released {
+				t.Errorf("own: %t, with the ID %s: the lock is %s", isOwn, stale, r.Objects[lockKey].Spec)
+			}
+		}
+	}
+}
+
+func TestRequestBeforeTheConnectionIsNotSkipped(t *testing.T) {
+	r := newRun(t)
+	must(t, r.ReadFlags(workdir.At(r.top)))
+	r.run.InitRetries = 1
+	tries, refusal := 0, failure.New(result.ReasonCopy, "", errors.New("a copy"))
+	err := r.AskEarly(t.Context(), "asking", func(context.Context, *kubernetes.Backend) error { tries++; return refusal })
+	if failure.ReasonOf(err) != result.ReasonCopy || tries != 1 {
+		t.Errorf("after %d tries: %v", tries, err)
+	}
+}
+
 func TestBackendsCredentialsAreMasked(t *testing.T) {
 	r := newRun(t)
 	r.run.BackendConfig = append(r.run.BackendConfig, "token=the-backends-token")
@@ -241,7 +296,7 @@ func TestStateCountsAsPlainTextOnlyOnEvidence(t *testing.T) {
 	}{
 		"plain": {func(r *run) { r.putState("tfstate-default-s", stateText("")) }, true},
 		"encrypted": {func(r *run) {
-			r.putState("tfstate-default-s", `{"serial": 1, "lineage": "l", "encrypted_data": "AAAA", "encryption_version": "v0"}`)
+			r.putState("tfstate-default-s", encrypted)
 		}, false},
 		"unread":              {func(r *run) { r.Fail("GET "+stateKey, http.StatusForbidden) }, false},
 		"own":                 {own, true},
@@ -272,6 +327,7 @@ func TestOnlyAStateInSecretsWithCheckpointsIsRelayed(t *testing.T) {
 			r = ownRun(t, r.Server, naming.Apply)
 		}
 		r.putState("tfstate-default-s", stateText(""))
+		r.cases = "version) echo Terraform v1.15.5 ;;"
 		must(t, r.prepare())
 		filetest.Put(t, r.dir.Configured(), `{"backend": {"type": "kubernetes"}}`)
 		r.op.Checkpoints = row.when

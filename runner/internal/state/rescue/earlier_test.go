@@ -89,6 +89,7 @@ func TestChangesAreUnsavedUnlessTheirStateOutlivesThePod(t *testing.T) {
 	}
 }
 
+// A runtime pushes a state without one over any other.
 func TestStateIsPushedWithALineage(t *testing.T) {
 	for name, push := range map[string]func(rescuing){
 		"its own":          func(r rescuing) { r.Save(t.Context(), failedSave(backend.ErrUnanswered)) },
