@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // FindHome returns the home of a module in an environment for a run that starts in start. It has one state from
@@ -78,8 +79,10 @@ func (h Home) WarnIfNew(start, module string, applies bool, log *slog.Logger) {
 	}
 	if len(others) > 0 {
 		log.Warn("this run starts from an empty state, and --state chooses one of the module's others", "state", cmp.Or(h.Env, home.Default), "others", others)
-	} else if applies {
+	} else if applies && module == naming.ModulePath { // somebody runs the image of a Job
 		log.Info("this apply starts with an empty state: for the state of a Job, use captf debug")
+	} else if applies {
+		log.Info("this apply starts with an empty state")
 	}
 }
 
