@@ -68,6 +68,7 @@ type WorkspaceSpec struct {
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,5}[hms]){1,3}$`
 	DriftEvery metav1.Duration `json:"driftEvery,omitzero"`
 	// The time between refreshes, which update the state and the outputs. None by default.
+	// A refresh also passes changes that were made by hand on to the readers of outputsSecret, so give those review: Deletes.
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]{1,5}[hms]){1,3}$`
 	RefreshEvery metav1.Duration `json:"refreshEvery,omitzero"`

@@ -29,6 +29,7 @@ type Schedule struct {
 	Paused bool
 	// DriftEvery and RefreshEvery are the times between drift checks and between refreshes; 0 means
 	// never. Each object adds up to a tenth, so that objects created together spread out.
+	// Unlike a check, a refresh passes changes that were made by hand on to the readers of the outputs.
 	DriftEvery, RefreshEvery time.Duration
 	// FetchEvery is the time between two looks at the branch or tag of a root from git; 0 means never.
 	// A new commit makes an apply due, unless it touches only other roots.

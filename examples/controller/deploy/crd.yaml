@@ -148,8 +148,9 @@ spec:
                   type: string
                 type: array
               refreshEvery:
-                description: The time between refreshes, which update the state and
-                  the outputs. None by default.
+                description: |-
+                  The time between refreshes, which update the state and the outputs. None by default.
+                  A refresh also passes changes that were made by hand on to the readers of outputsSecret, so give those review: Deletes.
                 pattern: ^([0-9]{1,5}[hms]){1,3}$
                 type: string
               remediate:
