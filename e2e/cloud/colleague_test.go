@@ -155,7 +155,7 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	imitate("after", time.Now())
 
 	o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, "--on-unknown=stop", "--debug-log", s.Files+"/log")...)
-	taken := []string{ // docs/guarantees.md names these exceptions
+	taken := []string{ // docs/guarantees.md and docs/reference/exceptions.md name these
 		`helm_release.a["new-during-same"]`, `helm_release.a["old-during-same"]`, `kubernetes_secret_v1.generated["new-during-same"]`,
 		`kubernetes_secret_v1.fixed["new-during-same"]`, `kubernetes_secret_v1.fixed["new-after-same"]`,
 	}
