@@ -38,6 +38,9 @@ type Run struct {
 	Lock    string `json:"lock,omitempty"`
 	// Busy is true if further changes were being batched, so a Planned entry may be out of date.
 	Busy bool `json:"busy,omitempty"`
+	// SavesEach is true while the runtime saves its state after every resource, and so before a dependent begins. An
+	// older runner drops it, and a recovery then only asks about more objects.
+	SavesEach bool `json:"savesEach,omitempty"`
 	// Rescue is where the run has put a state that its backend did not take.
 	Rescue string `json:"rescue,omitempty"`
 	// Copy is the state before the run, if its runtime may tear a state by writing several Secrets.
@@ -77,7 +80,7 @@ type Entry struct {
 	Address string `json:"address"`
 	Status  Status `json:"status"`
 	ID      string `json:"id,omitempty"` // as the provider reported it
-	// ImportID is given by a person. It may yield an object with any ID.
+	// ImportID is given by a person, or by a run with --adopt-by-name. It may yield an object with any ID.
 	ImportID string `json:"importID,omitempty"`
 	// Unseen is true for an Unknown entry that was only Planned. Most of those never began.
 	Unseen bool `json:"unseen,omitempty"`

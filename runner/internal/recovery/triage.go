@@ -85,7 +85,7 @@ func abandoned(found []finding) []finding {
 }
 
 // settled returns what is left of a dead run once the state is known to be intact. changes is true if
-// this run goes on to change resources.
+// this run goes on to change resources. It loses [journal.Run.SavesEach], because others write the state from now on.
 func settled(run journal.Run, found []finding, changes bool) journal.Run {
 	left := journal.Run{ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock, Inputs: run.Inputs}
 	for _, f := range found {

@@ -42,6 +42,22 @@ func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
 	}
 }
 
+// neverSaved returns, by run, the addresses of the creates that no dependent has got past, because the runtime would
+// have saved them first. A state that was mended has lost such saves. It may also have a replacement under the old ID.
+func neverSaved(j journal.Journal, state tfstate.File) map[string]map[string]bool {
+	all := map[string]map[string]bool{}
+	for _, run := range j.Runs {
+		if !run.SavesEach || run.Torn {
+			continue
+		}
+		all[run.ID] = map[string]bool{}
+		for _, e := range run.Entries {
+			all[run.ID][e.Address] = e.Status != journal.Created && !e.Replaces && !state.Has(e.Address, "")
+		}
+	}
+	return all
+}
+
 func (w *worklist) hasFittingReceipt(a *attempt) bool {
 	return slices.ContainsFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.fits(a) })
 }
@@ -56,7 +72,7 @@ func (w *worklist) waitedInVain(a *attempt, instances map[string][]string) bool 
 	exists := func(resource string) bool { return len(awaited(resource)) > 0 }
 	mayHaveEnded := func(at string) bool {
 		other := w.byAddress[at]
-		return other == nil || other.run != a.run || !other.neverEnded
+		return !w.neverSaved[a.run][at] && (other == nil || other.run != a.run || !other.neverEnded)
 	}
 	return slices.ContainsFunc(w.graph.DependenciesThrough(a.address, exists), func(resource string) bool {
 		return exists(resource) && !slices.ContainsFunc(awaited(resource), mayHaveEnded)

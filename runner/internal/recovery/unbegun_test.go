@@ -57,3 +57,33 @@ func TestWhatCannotHaveBegunIsDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestDependentOfAnUnsavedCreateHasNotBegun(t *testing.T) {
+	const parent, dropped, named = "pg_role.a", "do not exist.*pg_grant.b", "pg_grant.b .not seen to begin.: it may exist"
+	// No search can answer for the dependent. The parent has a receipt, so the recovery imports it.
+	dependent := func(s *stack, of string) *block {
+		s.killed.SavesEach = true
+		s.configure = func(r *Recovery) { r.StopOnUnknown = true }
+		b := s.unseen(s.started("pg_grant.b", "2"))
+		b.needs = of
+		return b
+	}
+	inFlight := func(s *stack) *block { b := s.accepted("aws_vm.a", "1"); dependent(s, b.Address); return b }
+	scenarios{
+		"in flight": {goesOn, "a=1", dropped, func(s *stack) { inFlight(s) }},
+		"a password": {goesOn, "", dropped, func(s *stack) {
+			dependent(s, s.unseen(s.started("random_password.a", "none")).Address)
+		}},
+		"without the mark":        {asks, "a=1", named, func(s *stack) { inFlight(s); s.killed.SavesEach = false }},
+		"the state was mended":    {asks, "a=1", named, func(s *stack) { inFlight(s); s.killed.Torn = true }},
+		"the journal has its end": {asks, "a=1", named, func(s *stack) { s.created(parent, "1"); dependent(s, parent) }},
+		"it was saved":            {asks, "a=1", named, func(s *stack) { s.started(parent, "1"); s.save(parent, "1", ""); dependent(s, parent) }},
+		"a replacement":           {asks, "a=1", named, func(s *stack) { b := inFlight(s); b.Replaces, b.DeletesFirst = true, true }},
+	}.check(t)
+}
+
+func TestSettledRunNoLongerSaysThatItSavesEach(t *testing.T) {
+	if settled(journal.Run{SavesEach: true}, nil, false).SavesEach {
+		t.Error("the mark is kept, although others may now remove objects from the state")
+	}
+}

@@ -26,6 +26,7 @@ type worklist struct {
 	made          map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
 	named         map[namedImport]bool         // the answers that the journal had at the start
 	saved         map[string]bool              // the resources of which the state had an instance at the start
+	neverSaved    map[string]map[string]bool   // from the journal as it was at the start
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -35,6 +36,7 @@ type worklist struct {
 // digest of today's root and variables as a given run would have recorded it, to tell whether they have changed.
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
 	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}, named: namedImports(j)}
+	w.neverSaved = neverSaved(j, state)
 	w.saved = map[string]bool{}
 	for at := range state.Instances {
 		w.saved[address.WithoutKeys(at)] = true

@@ -21,6 +21,8 @@ type Relay interface {
 	Begin(context.Context) (end func(*runtime.Output) error)
 	// Busy reports whether the runtime waits for an answer, which it is sure to get.
 	Busy() bool
+	// WatchSaves calls see when a save of the next command arrives, and again with its result. see must not block.
+	WatchSaves(see func(waiting bool, err error))
 	// Failures returns the errors that the last command has got for its requests, or nil.
 	Failures() error
 	// CheckUnchanged returns nil if the stored state is as the last command has left it, and nobody else has its lock.

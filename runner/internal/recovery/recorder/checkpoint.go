@@ -191,6 +191,9 @@ func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.
 	check := sync.OnceFunc(func() { checking.Go(func() { r.checkSaved(running, c, before) }) })
 	first := sync.OnceValue(time.Now)
 	c.Env = append(slices.Clip(c.Env), persistEvery(interval))
+	isInEffect := slices.Contains(r.Steps.Runtime.WithDefaults(c.Env...).Env.Vars, persistEvery(0)) // a user's own setting wins
+	r.savesEach.Store(isInEffect && peekErr == nil)                                                 // otherwise nobody would notice that it is ignored
+	defer r.savesEach.Store(false)
 	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
 		created := e.Completes() && e.Hook.Action == plan.Create
 		if peekErr == nil && created && time.Since(first()) >= interval {
@@ -205,6 +208,7 @@ func (r *Recorder) checkSaved(ctx context.Context, c step.Command, before tfstat
 		return
 	}
 	if now, err := r.Backend.Peek(ctx); err == nil && now == before {
+		r.savesEach.Store(false)
 		r.withoutCheckpoints(result.CheckpointIgnored, fmt.Sprintf("the runtime has not saved its state %s after it created a resource", saveTime), true)
 	}
 }

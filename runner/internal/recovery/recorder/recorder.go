@@ -7,6 +7,7 @@ package recorder
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
@@ -29,6 +30,8 @@ type Recorder struct {
 
 	ids    map[string]string // of the objects that this run has refreshed, by address
 	warned bool
+
+	savesEach atomic.Bool // [journal.Run.SavesEach] for the step that is running
 }
 
 // WarnNoJournal says once that the journal cannot be kept.

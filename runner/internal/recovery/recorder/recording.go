@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -33,7 +34,8 @@ const (
 	maxEarlyWrites       = 30
 	earlyWritesPerSecond = 2
 	// A receipt cuts the pause short too, because its object has no proof until it is stored. Each write has the whole
-	// journal, so one with more entries than smallJournal gets fewer such writes, in proportion.
+	// journal, so one with more entries than smallJournal gets fewer such writes, in proportion. Where there are
+	// no receipts, the end of a create is its only proof, and gets as many writes.
 	receiptWritesPerSecond = 20
 	smallJournal           = 300
 	// retryTime is the pause after a write has failed.
@@ -54,15 +56,18 @@ type recording struct {
 
 	startWrites   *rate.Limiter // counts writes
 	receiptWrites *rate.Limiter // counts their entries
+	endWrites     *rate.Limiter // likewise
 
 	mu sync.Mutex // guards the rest
 	createTracker
+	activity    activity
 	run         journal.Run // without its entries
 	calls       []string    // the call of each receipt in run, in the same order
 	storedCalls []string    // those that the last successful write had
 	wake        chan struct{}
 	begun       chan struct{} // has a value if a create has started that no write has taken up
 	accepted    chan struct{} // likewise for a receipt
+	ended       chan struct{} // and for the end of a create that gets no receipt
 }
 
 func newRecording(r *Recorder) *recording {
@@ -71,11 +76,14 @@ func newRecording(r *Recorder) *recording {
 		Recorder:      r,
 		startWrites:   rate.NewLimiter(earlyWritesPerSecond, maxEarlyWrites),
 		receiptWrites: rate.NewLimiter(entriesPerSecond, entriesPerSecond),
+		endWrites:     rate.NewLimiter(entriesPerSecond, entriesPerSecond),
+		activity:      activity{underWay: map[string]bool{}},
 		createTracker: createTracker{index: map[string]int{}, ids: r.ids},
 		run:           journal.Run{ID: tfstate.NewUUID(), Started: time.Now().UTC()},
 		wake:          make(chan struct{}, 1),
 		begun:         make(chan struct{}, 1),
 		accepted:      make(chan struct{}, 1),
+		ended:         make(chan struct{}, 1),
 	}
 }
 
@@ -106,6 +114,10 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 	}
 	for _, planned := range c.Planned {
 		r.plan(planned.Address, planned.Action)
+	}
+	r.activity.hasPlan = c.Planned != nil
+	if c.Relay != nil {
+		c.Relay.WatchSaves(r.seeSave)
 	}
 	r.writeSoon()
 	requests, abandon := context.WithCancel(context.WithoutCancel(ctx))
@@ -151,30 +163,60 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 			})
 		}
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	isChange := e.ChangesResource() || e.Provisions()
 	switch {
 	case e.EndsPlan(): // record the planned creates now, in case a kill prevents a later write
-		r.note(func() {
-			for _, c := range sofar.Planned {
-				r.plan(c.Resource.Addr, c.Action)
-			}
-		})
+		for _, c := range sofar.Planned {
+			r.plan(c.Resource.Addr, c.Action)
+		}
+		r.writeSoon()
 	case step.ActionTaints(e):
-		r.note(func() { r.keepTaint(e.Invocation.Resource) })
+		r.keepTaint(e.Invocation.Resource)
+		r.writeSoon()
 	case isChange && (len(r.index) > 0 || e.Hook.Action == plan.Create):
-		r.note(func() {
-			r.change(e, r.Steps.CutOff(e))
-			r.run.Busy = true
-			if startsRealCreate(e) {
-				signal(r.begun)
-			}
-		})
+		r.change(e, r.Steps.CutOff(e))
+		r.run.Busy = true
+		if e.Starts() && isRealCreate(e) {
+			signal(r.begun)
+		}
+		if e.Completes() && isRealCreate(e) && !r.getsReceipt(e.Hook.Resource.Addr) {
+			signal(r.ended)
+		}
+		r.writeSoon()
+	}
+	if r.activity.see(e) {
+		r.expectCreate()
 	}
 }
 
-// startsRealCreate reports whether a kill may from now on leave an object that the state lacks.
-func startsRealCreate(e runtime.Event) bool {
-	return e.Starts() && e.Hook.Action == plan.Create && !journal.Entry{Address: e.Hook.Resource.Addr}.StateOnly()
+// seeSave is for [step.Relay.WatchSaves].
+func (r *recording) seeSave(waiting bool, err error) {
+	if err != nil {
+		r.savesEach.Store(false)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.activity.saving = waiting
+	r.expectCreate()
+}
+
+// expectCreate keeps the journal busy for another rest, if a create may follow what has just happened.
+func (r *recording) expectCreate() {
+	if r.hasCreatesToBegin() {
+		r.run.Busy = true
+		r.writeSoon()
+	}
+}
+
+func (r *recording) hasCreatesToBegin() bool {
+	return r.activity.applying && slices.ContainsFunc(r.entries, func(e journal.Entry) bool { return !e.Begun() })
+}
+
+// isRealCreate reports whether a kill during a change may leave an object that the state lacks.
+func isRealCreate(e runtime.Event) bool {
+	return e.Hook.Action == plan.Create && !journal.Entry{Address: e.Hook.Resource.Addr}.StateOnly()
 }
 
 func (r *recording) note(change func()) {
@@ -203,22 +245,28 @@ func drain(c <-chan struct{}) {
 // keepWriting writes until running ends. It pauses only while the journal says that it is busy.
 func (r *recording) keepWriting(running, requests context.Context) {
 	var pulse <-chan time.Time
+	var stored journal.Run // zero if the next write is due whatever it has
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
 			return
 		case <-r.wake:
 		case <-pulse:
+			stored = journal.Run{}
 		}
 		run, calls := r.takeChanges()
-		pulse = nil
-		if slices.ContainsFunc(run.Entries, needsPulse) {
-			pulse = time.After(pulseTime)
-		}
-		if err := r.write(requests, run); err != nil {
-			timeout.Sleep(running, retryTime)
-			r.writeSoon()
-			continue
+		if !run.Busy || !reflect.DeepEqual(run, stored) {
+			pulse = nil
+			if slices.ContainsFunc(run.Entries, needsPulse) {
+				pulse = time.After(pulseTime)
+			}
+			if err := r.write(requests, run); err != nil {
+				stored = journal.Run{} // the write may have arrived
+				timeout.Sleep(running, retryTime)
+				r.writeSoon()
+				continue
+			}
+			stored = run
 		}
 		r.noteStored(calls)
 		if run.Busy {
@@ -232,19 +280,23 @@ func needsPulse(e journal.Entry) bool {
 	return e.Status == journal.Started && !e.Failed && time.Since(e.Began) < pulseSpan && provider.CreatesAtOnce(address.Type(e.Address))
 }
 
-// takeChanges returns the run for the next write, and the calls of its receipts. The run is busy if anything has happened since the last one.
+// takeChanges returns the run for the next write, and the calls of its receipts. The run is busy if anything has happened since the last one,
+// or if a create may be about to begin.
 func (r *recording) takeChanges() (journal.Run, []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	run := r.run
 	run.Entries = slices.Clone(r.entries)
+	run.Busy = run.Busy || (r.activity.isBetweenChanges() && r.hasCreatesToBegin())
+	run.SavesEach = r.savesEach.Load()
 	r.run.Busy = false
 	drain(r.begun) // this write has that news, so it must not end the next rest
 	drain(r.accepted)
+	drain(r.ended)
 	return run, slices.Clone(r.calls)
 }
 
-// rest waits for [batchTime], or until a create starts or gets its receipt. A dependent starts just after the end of another
+// rest waits for [batchTime], or until a create starts or gets its proof. A dependent starts just after the end of another
 // create, and its object could exist before the rest is over.
 func (r *recording) rest(running context.Context, entries int) {
 	over := time.After(batchTime)
@@ -260,6 +312,10 @@ func (r *recording) rest(running context.Context, entries int) {
 			}
 		case <-r.accepted:
 			if r.receiptWrites.AllowN(time.Now(), max(entries, smallJournal)) {
+				return
+			}
+		case <-r.ended:
+			if r.endWrites.AllowN(time.Now(), max(entries, smallJournal)) {
 				return
 			}
 		}

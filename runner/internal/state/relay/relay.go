@@ -51,6 +51,8 @@ type Relay struct {
 	requests context.Context // nil unless a command runs
 	reached  bool            // a runtime has made a request
 	failures error           // of the last command
+
+	watchSave func(waiting bool, err error) // nil unless somebody watches the present or the next command
 }
 
 // Listen starts a relay for the runtime that works in dir. Call [Relay.Close] when the run ends.
@@ -89,7 +91,7 @@ func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
 		context.AfterFunc(waiting, abandon)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.requests = nil
+		r.requests, r.watchSave = nil, nil
 		r.faults.explain(out)
 		return r.dir.PutBackConfigured()
 	}
@@ -97,6 +99,13 @@ func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
 
 // Busy implements [step.Relay].
 func (r *Relay) Busy() bool { return r.busy.Load() }
+
+// WatchSaves implements [step.Relay].
+func (r *Relay) WatchSaves(see func(waiting bool, err error)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.watchSave = see
+}
 
 // Failures implements [step.Relay].
 func (r *Relay) Failures() error {
@@ -149,7 +158,12 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	r.reached = true
 	r.busy.Store(true)
 	defer r.busy.Store(false)
-	if err := r.serve(r.requests, w, request); err != nil {
+	var err error
+	if request.Method == http.MethodPost && r.watchSave != nil {
+		r.watchSave(true, nil)
+		defer func() { r.watchSave(false, err) }()
+	}
+	if err = r.serve(r.requests, w, request); err != nil {
 		r.failures = errors.Join(r.failures, err)
 		status := r.faults.add(err)
 		r.steps.Console.Warn("a request for the state has failed", "status", status, "error", err)
