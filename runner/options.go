@@ -58,6 +58,7 @@ type Options struct {
 	// outside the state. Checkpoint or Stack makes it do so for every root, and NoCheckpoint for none.
 	Checkpoint, NoCheckpoint bool
 	StopOnUnknown            bool // --on-unknown stop: change nothing while an object of a killed run may exist outside the state
+	AdoptByName              bool // an apply without an approval takes any object with the planned name for that of a killed create
 	KeepAsking               bool // a cut-off update or action stops each run until a person answers; UnlockStale implies it
 	NoReceipts               bool // --receipts=false: an apply does not read the providers' debug log
 	// SearchDelay is how long a recovery waits before it searches, since a cloud may not show a new object at
@@ -169,6 +170,9 @@ func (o Options) validateTimes() error {
 
 // isReviewed reports whether the run applies only a plan that a person has approved.
 func (o Options) isReviewed() bool { return o.ExpectPlan != "" || o.AwaitApproval > 0 }
+
+// adoptsByName reports whether AdoptByName has an effect. One manifest may serve all operations, so it is no error otherwise.
+func (o Options) adoptsByName() bool { return o.AdoptByName && o.Op == naming.Apply && !o.isReviewed() }
 
 func (o Options) validateApprovals() error {
 	needsApproval := o.ExpectPlan != "" || o.AwaitApproval != 0

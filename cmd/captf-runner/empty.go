@@ -17,7 +17,7 @@ import (
 // harmless has the flags without which a run is no less careful. Manifests leave some of them empty, and
 // every released launcher passes an empty --allow-deletes-hash.
 var harmless = []runflag.Flag{
-	runflag.AllowDeletesHash, runflag.AttachPlanJSON, runflag.BackedUp, runflag.Backend, runflag.Bin, runflag.Checkpoint,
+	runflag.AdoptByName, runflag.AllowDeletesHash, runflag.AttachPlanJSON, runflag.BackedUp, runflag.Backend, runflag.Bin, runflag.Checkpoint,
 	runflag.CLIConfig, runflag.Config, runflag.Deadline, runflag.DebugLog, runflag.Destroy, runflag.Dialect,
 	runflag.EventObject, runflag.ForceUnlock, runflag.Image, runflag.InitRetries, runflag.InputsHash, runflag.JobName,
 	runflag.JobUID, runflag.KeepDiff, runflag.KeepHandover, runflag.KeepLog, runflag.Local, runflag.LockTimeout, runflag.Module, runflag.Op, runflag.OutputsFile, runflag.OwnBackend,

@@ -25,7 +25,7 @@ var flagGroups = []struct{ title, names string }{
 	{"What to run", "op root module bin workdir target replace refresh parallelism dry-run"},
 	{"Variables and providers", "var var-file pass-env hide-var cli-config providers provider-cache provider-version"},
 	{"The state and its lock", "stack own-backend backend backend-config workspace local state unlock-stale force-unlock backed-up"},
-	{"After a kill", "on-unknown keep-asking checkpoint receipts search-delay rescue-dir"},
+	{"After a kill", "on-unknown adopt-by-name keep-asking checkpoint receipts search-delay rescue-dir"},
 	{"Time limits", "lock-timeout deadline stop-timeout init-retries"},
 	{"Plans and approvals", "expect-plan plan-key-file approve-once destroy guard-deletes fail-on-drift"},
 	{"What a run leaves", "result outputs-file plan-json keep-diff keep-log debug-log"},

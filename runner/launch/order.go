@@ -221,6 +221,9 @@ func (o Order) args() ([]string, error) {
 	if t.StopOnUnknown && (d.Op == naming.Apply || d.Op == naming.Destroy || d.Op == naming.Recover) {
 		add(runflag.OnUnknown, naming.OnUnknownStop)
 	}
+	if t.AdoptByName && d.Op == naming.Apply && !o.needsApproval() {
+		args = append(args, runflag.AdoptByName.String())
+	}
 	if s := d.Scope; s != nil {
 		add(runflag.Target, s.Targets...)
 		add(runflag.Replace, s.Replace...)
@@ -268,10 +271,11 @@ func (o Order) opArgs() []string {
 }
 
 // needsPlanKey reports whether the run computes or compares a plan hash.
-func (o Order) needsPlanKey() bool {
+func (o Order) needsPlanKey() bool { return o.Desired.Op == naming.Plan || o.needsApproval() }
+
+func (o Order) needsApproval() bool {
 	a := o.Desired.Approval
-	needsApproval := o.approvable() && (a.ExpectPlan != "" || a.Await > 0)
-	return o.Desired.Op == naming.Plan || needsApproval
+	return o.approvable() && (a.ExpectPlan != "" || a.Await > 0)
 }
 
 func (o Order) approvable() bool {

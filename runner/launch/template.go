@@ -114,6 +114,10 @@ type Template struct {
 	// StopOnUnknown is the runner's --on-unknown stop: an apply or destroy changes nothing while an object
 	// that a killed run was creating may exist, and cannot be searched for.
 	StopOnUnknown bool
+	// AdoptByName is the runner's --adopt-by-name, which says that nobody else makes objects with the names in this
+	// root. After a kill, an apply without an approval then takes any object with the planned name, even an old one,
+	// and overwrites its values and passwords. No other Job gets the flag.
+	AdoptByName bool `json:",omitempty"` // an older captf does not follow up a Job whose Template has a field that it lacks
 	// OwnBackend lets a root that declares another backend than kubernetes keep its state there. It is
 	// implied once a Job has done so.
 	OwnBackend bool

@@ -49,6 +49,7 @@ var (
 	Workdir       = define("workdir", Input)
 	Workspace     = define("workspace", Input)
 
+	AdoptByName      = define("adopt-by-name", Duty)
 	AllowDeletesHash = define("allow-deletes-hash", Duty)
 	ApproveOnce      = define("approve-once", Duty)
 	AttachPlanJSON   = define("attach-plan-json", Duty)

@@ -72,7 +72,10 @@ func New(c Config) *Operation {
 		Dir: c.Dir, Root: c.Root, Backend: c.Backend, Steps: c.Steps, Runtime: c.Runtime, Locks: c.Locks,
 		Saver: saver, Recorder: recording, Resumption: resumption, Waits: waits,
 	}
-	*r = recovery.Recovery{Parts: parts, Op: c.Op, Destroys: c.Destroys(), StopOnUnknown: c.StopOnUnknown, SearchDelay: c.SearchDelay, Cluster: c.Cluster}
+	*r = recovery.Recovery{
+		Parts: parts, Op: c.Op, Destroys: c.Destroys(), Cluster: c.Cluster,
+		StopOnUnknown: c.StopOnUnknown, AdoptByName: c.AdoptByName, SearchDelay: c.SearchDelay,
+	}
 	o := &Operation{
 		Request: c.Request, Parts: parts, Recovery: r,
 		Reviews: c.Reviews, Handover: c.Handover, Cluster: c.Cluster, Providers: c.Providers, Custodian: c.Custodian,

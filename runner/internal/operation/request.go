@@ -38,6 +38,7 @@ type Request struct {
 	Backup           Backup // before Exec edits the state; nil if the caller has one
 
 	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
+	AdoptByName                                        bool
 	SearchDelay                                        time.Duration
 }
 

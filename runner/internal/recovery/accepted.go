@@ -33,7 +33,7 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 		if len(change.Replacing) > 0 {
 			in.replaced[a.address] = change.Replacing[0]
 		}
-		if a.inFlight() {
+		if a.inFlight() && !a.byName {
 			a.made[a.address] = made.id
 		}
 		isNews := made.id != a.entry.ID || made.undeletable != "" || made.lostSecret != ""
@@ -49,6 +49,9 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	made := a.outcome.object
 	made.id = change.Before.ID()
 	made.found = a.searched() || a.inFlight()
+	if a.byName && made.id != "" { // without an ID it cannot count as made, and no later run could find it in the state
+		made.adoptedAs = a.offer.ImportID
+	}
 	made.provisioning = a.entry.Provisioning || (a.cutOff() && change.Provisioned)
 	if made.provisioning || a.cutOff() {
 		defect := a.defect(change, status)

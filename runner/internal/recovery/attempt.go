@@ -28,6 +28,10 @@ type attempt struct {
 
 	neverEnded bool // the create is known not to have succeeded while its run lived
 
+	mayAdoptByName bool // [Recovery.AdoptByName]
+	byName         bool // its last offer was judged by that rule
+	hasRivals      bool // the search has found further objects, which only lack some of the planned values
+
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
 	create    *object.Change    // from a plan without its import; nil until one has shown it
 	previewed bool              // such a plan was made, whether it has shown the create or not
@@ -113,6 +117,7 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 			partial = append(partial, found) // it may be half made
 		}
 	}
+	a.hasRivals = len(whole)+len(partial) > 1
 	answer.Candidates = whole
 	if len(whole) == 0 {
 		answer.Candidates = partial
@@ -172,9 +177,13 @@ type verdict struct {
 	missing bool   // there is no such object
 	foreign bool   // the object is known not to be the one
 	later   bool   // another plan may judge it otherwise
+	byName  bool   // only its name speaks for it
 }
 
-const notImported = "an import does not yield it"
+const (
+	notImported = "an import does not yield it"
+	noProof     = "nothing proves that the killed run made it"
+)
 
 // unimported is the verdict on an import that has failed. missing is true if there is no such object.
 func (a *attempt) unimported(missing bool) verdict {
@@ -184,6 +193,7 @@ func (a *attempt) unimported(missing bool) verdict {
 // conclude moves an attempt on after the verdict on its offer.
 func (a *attempt) conclude(v verdict) {
 	a.importFailed = v.failed
+	a.byName = v.byName
 	switch {
 	case v.why == "":
 		a.become(outcome{kind: imported})
@@ -233,6 +243,8 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 		return verdict{why: p.doubt}
 	case a.receipt != nil:
 		return verdict{why: "the import yields another object than the cloud has accepted"}
+	case a.inFlight() && a.restsOnName(o):
+		return verdict{why: a.whyNotByName(change), byName: true}
 	case a.inFlight():
 		why := a.whyUnproven(change)
 		if why != "" && provider.CutOff(a.kind(), o) {
@@ -273,13 +285,18 @@ func (a *attempt) whyUnproven(imported object.Change) string {
 	case a.kind() == provider.HelmType:
 		return a.whyUnprovenRelease(o)
 	case len(parents) == 0:
-		return "nothing proves that the killed run made it"
+		return noProof
 	case provider.IsTypedKubernetes(a.kind()):
 		return a.whyUnprovenInNamespace(imported)
 	case !singledOut:
 		return "no name or tag shows that it is the same object"
 	}
-	return a.untimely(cmp.Or(o.Created(), a.offer.Attributes.Created()))
+	return a.untimely(a.created(o))
+}
+
+// created returns when the imported object was made, or zero if neither the import nor the search says so.
+func (a *attempt) created(o object.Attributes) time.Time {
+	return cmp.Or(o.Created(), a.offer.Attributes.Created())
 }
 
 // untimely says why an object of this age is not that of the create, or nothing if it may be.

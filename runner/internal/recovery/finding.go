@@ -116,6 +116,7 @@ func (f finding) encode() journal.Entry {
 	e.Searched = e.Search && f.is(unknown) && !f.outcome.deferred
 
 	e.ID = cmp.Or(object.id, e.ID)
+	e.ImportID = cmp.Or(e.ImportID, object.adoptedAs)
 	e.Began = cmp.Or(e.Began, object.cutOffAt)
 	e.Provisioning = e.Provisioning || object.provisioning
 	e.LostSecret = cmp.Or(object.lostSecret, e.LostSecret)

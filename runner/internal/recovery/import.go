@@ -70,6 +70,9 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 	}
 	in := r.worklist.accept(passed(), p)
 	r.warnOfStaleSecrets(in, p)
+	if err := r.announceAdopted(ctx, in); err != nil {
+		return err
+	}
 	return r.pushImports(ctx, state, in, p.moves, run)
 }
 

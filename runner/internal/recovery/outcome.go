@@ -47,6 +47,7 @@ const (
 // provenObject describes the object of a create.
 type provenObject struct {
 	id, importID string
+	adoptedAs    string    // the import ID of an object for which only its name speaks
 	found        bool      // the journal had no ID that led to it
 	cutOffAt     time.Time // when its create began, if that was not seen to end
 	provisioning bool      // its provisioners have not ended

@@ -66,6 +66,8 @@ type Recovery struct {
 	Parts
 	// StopOnUnknown keeps a run from changing resources while an object may exist outside the state.
 	StopOnUnknown bool
+	// AdoptByName lets the planned name stand in for a new parent (byname.go). It is only for an apply without an approval.
+	AdoptByName bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
 	SearchDelay time.Duration
 	// Op is the operation of the run.

@@ -37,6 +37,8 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 		case secret == "":
 		case a.entry.WithoutSecret:
 			r.Steps.Console.Warn("this resource is imported without its secret, so any later apply passes on null in place of that attribute", "resource", a.address, "attribute", secret)
+		case a.byName: // the other question would advise deleting an object that may be in use
+			a.askToChoose("only its name fits, and an import cannot read its "+secret, a.offer)
 		case r.Destroys:
 			a.become(outcome{kind: imported, object: provenObject{lostSecret: secret}})
 		default:

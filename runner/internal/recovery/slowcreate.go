@@ -97,9 +97,13 @@ func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first im
 	for _, a := range passed {
 		now := last.changes[a.address]
 		isAnother := now.Before.ID() != "" && !object.Same(a.kind(), first.changes[a.address].Before, now.Before)
+		whyReplaced := a.whyReplaced(now, last.statuses[a.address], r.Steps.Args.Replace)
 		switch {
 		case err != nil || !now.Imports || (a.cutOff() && isAnother):
 			a.become(outcome{kind: offered}) // the next round judges it again
+			r.Waits.ForgetWorkload(a.address)
+		case whyReplaced != "":
+			a.askToChoose(whyReplaced, a.offer)
 			r.Waits.ForgetWorkload(a.address)
 		case a.cutOff() && r.Op != naming.Destroy && a.endangersPredecessor(now, last.statuses[a.address]):
 			a.askToChoose(unconfirmedSuccessor+" and accept it, or delete it and reject it", a.offer)

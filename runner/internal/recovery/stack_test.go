@@ -45,6 +45,7 @@ type block struct {
 	provisioned          bool
 	broken               bool   // each plan fails for it
 	replacedFor          string // an argument
+	triggered            bool   // replace_triggered_by replaces the object that a plan imports
 	hasSecret            bool   // a create generates the attribute "secret"
 	secretIsUsed         bool
 }

@@ -104,7 +104,7 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 		id, occupied := stored.Current(b.Address)
 		imported := b.cloud[imports[b.Address]]
 		change := fmt.Sprintf(`"actions": ["create"], "after": %s, "after_unknown": {"secret": %t, "metadata.0.uid": %t}`,
-			jsonOf(b.arguments), b.hasSecret, b.arguments["metadata.0.namespace"] != "")
+			jsonOf(b.arguments), b.hasSecret, b.arguments["metadata.0.namespace"]+b.arguments["metadata.0.name"] != "")
 		switch {
 		case !shown[b.needs]:
 			continue
@@ -119,6 +119,9 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 			after := maps.Clone(imported)
 			maps.Copy(after, b.arguments)
 			change = fmt.Sprintf(`"actions": ["no-op"], "importing": {}, "before": %s, "after": %s`, jsonOf(imported), jsonOf(after))
+			if b.triggered {
+				change = strings.Replace(change, `"no-op"`, `"delete", "create"`, 1)
+			}
 			state = s.withObject(state, b.Address, "", imported)
 		case imports[b.Address] != "":
 			out.Errors = append(out.Errors, runtime.Diagnostic{Summary: "Cannot import non-existent remote object", Detail: strconv.Quote(b.Address)})

@@ -28,6 +28,9 @@ func (c Change) Name() string {
 	return ""
 }
 
+// HasName reports whether an object has the planned name. Tags do not count.
+func (c Change) HasName(o Attributes) bool { return slices.ContainsFunc(c.Match(o).Agrees, c.isName) }
+
 var locating = lazyregexp.New(`^(\w+_(id|arn|name)|\w*cidr\w*|availability_zone)$`)
 
 // identifies reports whether an argument tells one object from another. The others may differ in an

@@ -91,6 +91,7 @@ type Options struct {
 	guardDeletes  bool
 	checkpoint    bool
 	stopOnUnknown bool
+	adoptByName   bool
 	diff          bool
 	receipts      bool
 	keepRoot      bool // after a success, for captf debug
@@ -161,7 +162,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 		f.DurationVar(&o.answerTimeout, "answer-timeout", defaultAnswerTimeout, "how long the Job waits for your answer, in addition to --deadline; no answer means no")
 	}
 	if o.changes() || o.op == naming.Recover {
-		f.Func("on-unknown", "what to do if the object of a killed create cannot be searched for; the `choice` is continue (default) or stop", func(text string) (err error) {
+		f.Func("on-unknown", "what to do if the object of a killed create cannot be searched for; the `choice` is continue (default), which can make a token or a key twice, or stop", func(text string) (err error) {
 			o.stopOnUnknown, err = naming.ParseOnUnknown(text)
 			return err
 		})
@@ -169,6 +170,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	switch o.op {
 	case naming.Apply:
 		f.BoolVar(&o.guardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
+		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes any object with the planned name, even an old one, and overwrites its values and passwords")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
 		f.BoolVar(&o.diff, "diff", true, "plan first, and print and keep the diff; false saves time if no approval needs a plan")
 		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created")
@@ -277,7 +279,7 @@ func (o *Options) template() (launch.Template, error) {
 		ServiceAccount: o.serviceAccount, Runtime: o.runtime, LockTimeout: &o.lockTimeout, Deadline: o.deadline, Spot: o.spot,
 		Env:     o.runnerEnv(),
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, NoReceipts: !o.receipts, KeepRoot: o.keepRoot,
-		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, Root: o.root, Module: o.module,
+		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, AdoptByName: o.adoptByName, Root: o.root, Module: o.module,
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = launch.TransientCLIConfig
