@@ -30,13 +30,15 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
+const trialsPerSeed = 24
+
 // jobRates kills the Job of deploy/examples/apply.yaml. It runs one trial at a time, because load flatters the rate.
 func jobRates(t *testing.T) {
 	for _, row := range []struct {
 		name, root  string
 		day, trials int
 		share       float64 // that has to finish
-	}{{"bootstrap", "bootstrap", 1, 24, 0.75}, {"installs", "charts", 1, 10, 0.9}, {"upgrades", "charts", 2, 6, 0.8}} {
+	}{{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 0.75}, {"installs", "charts", 1, 10, 0.9}, {"upgrades", "charts", 2, 6, 0.8}} {
 		t.Run(row.name, func(t *testing.T) {
 			var board scoreboard
 			want := map[string]undisturbed{}
@@ -47,7 +49,7 @@ func jobRates(t *testing.T) {
 			}
 			for i := range row.trials {
 				t.Run(fmt.Sprintf("%02d", i), func(t *testing.T) {
-					random, runtime := rand.New(rand.NewPCG(88, uint64(i))), runtimes[i%2]
+					random, runtime := rand.New(rand.NewPCG(uint64(88+i/trialsPerSeed), uint64(i%trialsPerSeed))), runtimes[i%2]
 					s := newJobSite(t, runtime, row.root, row.day)
 					for !s.kill(t, time.Duration(random.Float64()*float64(want[runtime].took))) {
 						s = newJobSite(t, runtime, row.root, row.day)
@@ -70,6 +72,7 @@ type jobSite struct {
 	client     kubernetes.Interface
 	namespaces []string // that the root may use
 	day        int
+	flags      []string // after those of the example
 	job        *batchv1.Job
 	pod        *corev1.Pod // the last one
 }
@@ -146,6 +149,7 @@ func (s *jobSite) startPod(t *testing.T) *harness.Live {
 		[]string{"--map-root-user", "--mount-proc", "--uts", "--pid", "--fork", "sh", "-c", asPod, account, s.pod.Name, s.Binary},
 		s.pod.Spec.Containers[0].Args,
 		[]string{"--root", s.Config, "--bin", s.Runtime.Path, "--providers", s.Mirror, "--workdir", s.Dir + "/" + s.pod.Name, "--result", s.Dir + "/result.json"},
+		s.flags,
 	)...)
 	cmd.Dir = s.Dir
 	cmd.Env = slices.Concat(s.Env, []string{
@@ -179,13 +183,17 @@ func changesHaveEnded(stdout string) bool {
 }
 
 func (s *jobSite) measure(t *testing.T) undisturbed {
-	l := s.startPod(t)
+	return undisturbed{took: timeChanges(t, s.startPod(t)), objects: s.objects(t)}
+}
+
+// timeChanges returns the time from the start of an apply's first change to the end of its last, once it has succeeded.
+func timeChanges(t *testing.T, l *harness.Live) time.Duration {
 	awaitOutput(t, l, changeBegins.MatchString)
 	began := time.Now()
 	awaitOutput(t, l, changesHaveEnded)
 	took := time.Since(began)
 	wantExitCode(t, l, 0)
-	return undisturbed{took: took, objects: s.objects(t)}
+	return took
 }
 
 // kill ends a pod at a moment after its first change. It returns false if the last change had ended by then.

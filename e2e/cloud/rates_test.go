@@ -56,6 +56,7 @@ type rates struct {
 // TestTortureRates evicts and kills applies, each at a random moment, and repeats the command.
 func TestTortureRates(t *testing.T) {
 	t.Run("job", jobRates)
+	t.Run("services", serviceRates)
 	t.Run("quick", quickRates)
 	t.Run("live", liveRates)
 }
