@@ -26,6 +26,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/root"
 	"github.com/captf/captf-runner/runner/runtime"
 	"github.com/captf/captf-runner/runner/state"
 )
@@ -55,8 +56,8 @@ type guarded struct {
 	printed *strings.Builder
 }
 
-func newGuarded(t *testing.T, root string, settings *backend.Settings) guarded {
-	g := guarded{t: t, top: filetest.Tree(t, map[string]string{"src/main.tf": root, "real": realState}), printed: &strings.Builder{}}
+func newGuarded(t *testing.T, module string, settings *backend.Settings) guarded {
+	g := guarded{t: t, top: filetest.Tree(t, map[string]string{"src/main.tf": module, "real": realState}), printed: &strings.Builder{}}
 	con, stop := console.New(g.printed, false, slog.DiscardHandler), runtime.NewStop(time.Minute)
 	g.Steps = &step.Runner{Console: con, Stop: stop, Report: report.New(result.Result{}, con, stop), Budget: &timeout.LockBudget{OnUse: func(time.Duration) {}}}
 	g.Dir, g.Settings = workdir.At(filepath.Join(g.top, "work")), settings
@@ -167,6 +168,14 @@ func TestOtherStateIsPushedOnlyIntoTheCopy(t *testing.T) {
 	}
 }
 
+func TestMissingStateIsNotPushed(t *testing.T) {
+	g := onS3(t)
+	g.put("real", "")
+	if err := g.Open(t.Context()); err != nil || g.hasRun("state push") {
+		t.Errorf("%v, after:\n%s", err, g.text(g.top, "commands"))
+	}
+}
+
 func TestSandboxDoesNotOpenOnAStateInDoubt(t *testing.T) {
 	for name, row := range map[string]struct {
 		change func(guarded)
@@ -218,7 +227,10 @@ func TestEditsAreNeitherLostNorIgnored(t *testing.T) {
 	} {
 		g := onS3(t)
 		filetest.Put(t, filepath.Join(g.Dir.Root, "main.tf"), "# edited")
-		left := []string{filepath.Join(g.Dir.Root, overrideName), g.Dir.Selected(), filepath.Join(g.Dir.GitLogin(), "key")}
+		left := []string{
+			filepath.Join(g.Dir.Root, overrideName), g.Dir.Selected(), filepath.Join(g.Dir.GitLogin(), "key"),
+			filepath.Join(g.Dir.Root, root.OverrideName), filepath.Join(g.Dir.Root, "captf_outputs_override.tf.json"),
+		}
 		for _, path := range left {
 			filetest.Put(t, path, "of a killed start")
 		}
@@ -235,5 +247,14 @@ func TestEditsAreNeitherLostNorIgnored(t *testing.T) {
 		if got := g.text(g.Dir.Root, "main.tf"); got != "# new" || !isKept {
 			t.Errorf("%s: the root has %q, and the edit is kept: %t", name, got, isKept)
 		}
+	}
+}
+
+func TestEditedCopyOfAVariableFileCounts(t *testing.T) {
+	g := onS3(t)
+	from, outside := &source.Source{Root: filepath.Join(g.top, "src"), Dir: g.Dir}, filepath.Join(g.top, "real")
+	got := InTree(from, "@", []string{"@" + from.Root + "/main.tf", "@" + from.Root + "/missing", "@" + outside, "main.tf"})
+	if want := []string{"@" + g.Dir.Root + "/main.tf", "@" + from.Root + "/missing", "@" + outside, "main.tf"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -139,3 +139,17 @@ func TestSavedPlanWithLargeValuesIsSavedAtIntervals(t *testing.T) {
 	})
 	must(t, err)
 }
+
+// They could pass for proof of an object that a later run finds.
+func TestProofsGoWithTheLastCreateInDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startStep(t)
+		s.create("apply_start", "aws_vpc.a")
+		s.accept("vpc-1")
+		s.recording.see(t.Context(), runtime.Event{Type: "apply_complete", Hook: &runtime.Hook{Resource: runtime.Resource{Addr: "aws_vpc.a"}, Action: plan.Create, IDValue: "vpc-1"}}, &runtime.Output{})
+		s.end(step.Outcome{Output: &runtime.Output{Concluded: true}}, Ending{State: result.State{Saved: result.SavedLost}})
+		if run, _ := s.stored(t); len(run.Entries) != 1 || run.Busy || len(run.Made)+len(run.Receipts) > 0 {
+			t.Errorf("the journal has %+v", run)
+		}
+	})
+}
