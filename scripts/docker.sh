@@ -12,6 +12,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 dir=${CAPTF_DOCKER_DIR:-$root/.tools/docker}
 group=captf-e2e-docker
 node=/run/netns/captf-e2e
+socket=/tmp/$group.sock # for the group docker: a test that is not root may not get into the checkout
 
 say() { printf 'docker: %s\n' "$*" >&2; }
 
@@ -28,7 +29,7 @@ up() {
 	[ ! -e "$dir/pid" ] || down
 	mkdir -p "$dir"
 	cat >"$dir/daemon.json" <<-J
-		{"data-root": "$dir/data", "exec-root": "$dir/exec", "pidfile": "$dir/docker.pid", "hosts": ["unix://$dir/docker.sock"],
+		{"data-root": "$dir/data", "exec-root": "$dir/exec", "pidfile": "$dir/docker.pid", "hosts": ["unix://$socket"],
 		 "bridge": "none", "iptables": false, "ip6tables": false, "ip-forward": false, "storage-driver": "overlay2",
 		 "oom-score-adjust": 0, "cgroup-parent": "/$group", "features": {"buildkit": true}}
 	J
@@ -38,12 +39,12 @@ up() {
 	echo $! >"$dir/pid"
 	disown
 	end=$((SECONDS + 600)) # it starts beside other tests
-	until DOCKER_HOST=unix://$dir/docker.sock /usr/bin/docker version >/dev/null 2>&1; do
+	until DOCKER_HOST=unix://$socket /usr/bin/docker version >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] && [ -d "/proc/$(cat "$dir/pid")" ] || { tail -n 20 "$dir/log" >&2; say "dockerd does not start"; exit 1; }
 		sleep 0.1
 	done
 	say "dockerd is ready"
-	echo "unix://$dir/docker.sock"
+	echo "unix://$socket"
 }
 
 down() {
@@ -54,13 +55,14 @@ down() {
 			kill -9 "$pid"
 			for _ in $(seq 100); do [ -d "/proc/$pid" ] || break; sleep 0.1; done
 		fi
+		rm -f "$socket"
 	fi
 	for _ in $(seq 50); do
 		find /sys/fs/cgroup -depth -type d -path "*/$group*" -exec rmdir {} + 2>/dev/null || true
 		compgen -G "/sys/fs/cgroup/*/$group" >/dev/null || break
 		sleep 0.1
 	done
-	rm -rf "$dir"/{data,exec,docker.sock,docker.pid,daemon.json,pid}
+	rm -rf "$dir"/{data,exec,docker.pid,daemon.json,pid}
 	say "down"
 }
 

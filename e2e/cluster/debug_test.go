@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
@@ -31,33 +31,52 @@ resource "terraform_data" "done" { input = "made" }
 output "wrong" { value = "${tonumber(terraform_data.done.output)} ${var.flag} ${length(var.env)}" }
 `
 
-// debugging is what captf debug has printed.
-type debugging struct{ script, said string }
+// debugging is what captf debug has printed for a person.
+type debugging struct {
+	person
+	script, said string
+}
 
 // debug runs captf debug, which must end with this exit code.
 func (s *subject) debug(t *testing.T, code int, args ...string) debugging {
 	t.Helper()
-	var said strings.Builder
-	temp := t.TempDir()
-	cmd := exec.Command(tools.Build(t, "./cmd/captf"), append([]string{"debug", "-n", s.object.Namespace}, args...)...)
-	cmd.Env, cmd.Stderr = []string{"KUBECONFIG=" + kubeconfig(t), "TMPDIR=" + temp}, &said
+	p, said := s.person(t), strings.Builder{}
+	cmd := p.runs(t, exec.Command(p.home+"/bin/captf", append([]string{"debug", "-n", s.object.Namespace}, args...)...))
+	cmd.Stderr = &said
 	out, err := cmd.Output()
 	if cmd.ProcessState.ExitCode() != code {
 		t.Fatalf("captf debug %q: %v\n%s", args, err, &said)
 	}
-	if open := withDocker(t, "find", temp, "-mindepth", "1", "-perm", "/077"); open != "" {
-		t.Errorf("not private:\n%s", open)
+	d := debugging{p, strings.TrimSpace(string(out)), said.String()}
+	if filepath.IsAbs(d.script) {
+		d.types(t, `! find "$(dirname RUN)" -perm /077 | grep .`, 0)
 	}
-	return debugging{strings.TrimSpace(string(out)), said.String()}
+	return d
 }
 
-// types gives a line to a shell, with RUN for the script, and checks its exit code and output.
+// person returns the one who debugs the subject.
+func (s *subject) person(t *testing.T) person {
+	if s.user == (person{}) {
+		s.user = newPerson(t)
+	}
+	return s.user
+}
+
+// types gives a line to the person's shell, with RUN for the script, and checks its exit code and output.
 func (d debugging) types(t *testing.T, line string, code int, texts ...string) {
 	t.Helper()
-	out := exitsWithDocker(t, code, "env", "PATH=/usr/bin:/bin", "sh", "-c", strings.ReplaceAll(line, "RUN", d.script))
-	for _, text := range texts {
-		wantSaid(t, result.Plain(out), text)
+	cmd := d.runs(t, exec.Command("sh", "-c", strings.ReplaceAll(line, "RUN", d.script)))
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != code {
+		t.Fatalf("%s: %v, want exit %d\n%s", line, err, code, out)
 	}
+	wantSaid(t, result.Plain(string(out)), texts...)
+}
+
+// edits changes a file with sed.
+func (d debugging) edits(t *testing.T, file, command string) {
+	t.Helper()
+	d.types(t, shell.Join("sed", "-i", command, file), 0)
 }
 
 // root returns the folder that captf debug has named for edits.
@@ -71,7 +90,7 @@ func (d debugging) mends(t *testing.T, given string) {
 	wantSaid(t, d.said, "Invalid function argument")
 	wantSaid(t, d.said, "CAPTF_DEBUG_LOG=/dev/stderr")
 	d.types(t, "RUN", 1, "Invalid function argument")
-	withDocker(t, "sed", "-i", "s/tonumber/upper/", filepath.Join(d.root(), "main.tf"))
+	d.edits(t, filepath.Join(d.root(), "main.tf"), "s/tonumber/upper/")
 	d.types(t, "RUN --op=apply", 0, "MADE "+given)
 	d.types(t, "echo terraform_data.done.output | RUN tofu console", 0, `"made"`)
 }
@@ -98,7 +117,9 @@ func dockerDebug(t *testing.T, runtime string) {
 	defer s.wantUnchanged(t)()
 	d := s.debug(t, 0, "demo")
 	d.mends(t, "it's `so` 8")
-	d.types(t, "echo 'terraform apply -auto-approve' | RUN sh", 1, "this is a copy")
+	// Without an entry for its user, ssh does not even print its settings.
+	d.types(t, "echo 'ssh -G localhost; terraform apply -auto-approve' | RUN sh", 1, "user debug", "this is a copy")
+	d.types(t, `test "$(ls -A `+d.root()+`)" = main.tf`, 0)
 }
 
 func withCloud(flag string) func(*batchv1.JobSpec) {
@@ -135,7 +156,7 @@ func dockerDebugBackendFlags(t *testing.T) {
 	defer s.wantUnchanged(t)()
 	d = s.debug(t, 0, "job/destroy")
 	d.types(t, "RUN", 1, "cannot be destroyed")
-	withDocker(t, "sed", "-i", "/prevent_destroy/d", filepath.Join(d.root(), "main.tf"))
+	d.edits(t, filepath.Join(d.root(), "main.tf"), "/prevent_destroy/d")
 	d.types(t, "RUN", 0, "2 to destroy")
 	d.types(t, "echo terraform_data.done.output | RUN tofu console", 0, `"made"`)
 }
@@ -150,7 +171,7 @@ func dockerDebugLaunch(t *testing.T) {
 	d.types(t, "RUN sh", 2, "name a program that the image has")
 	check()
 
-	withDocker(t, "cp", filepath.Join(d.root(), "main.tf"), l.root)
+	l.root = d.root()
 	l.must(t, 0, "plan", "--var", "flag=kept", "--keep-root")
 	l.debug(t, 0, "demo").types(t, "RUN", 0, "kept 0")
 	l.must(t, 0, "plan")
@@ -173,16 +194,17 @@ func dockerDebugController(t *testing.T) {
 	}
 	defer s.wantUnchanged(t)()
 	wantSaid(t, s.debug(t, 0, "demo").said, "-v FOLDER:"+dataDir)
+	withDocker(t, "chmod", "-R", "a+rX", filepath.Dir(s.data))
 	d := s.debug(t, 0, "demo", "-v", s.data+":"+dataDir)
 	d.types(t, "RUN --var balloon=many", 1, "Invalid operand")
-	withDocker(t, "sed", "-i", "s/var.balloon/0/g", filepath.Join(d.root(), "main.tf"))
+	d.edits(t, filepath.Join(d.root(), "main.tf"), "s/var.balloon/0/g")
 	d.types(t, "RUN --var balloon=many", 0, "1 to add")
 	d.types(t, "echo probe_file.first.path | RUN tofu console", 0, dataDir+"/first")
 
 	// An edit of the image's module is kept too.
-	filetest.Put(t, filepath.Join(d.root(), "call.tf"), "module \"this\" {\n source = \"/captf/module\"\n dir = \"/tmp\"\n}")
+	d.put(t, filepath.Join(d.root(), "call.tf"), "module \"this\" {\n source = \"/captf/module\"\n dir = \"/tmp\"\n}")
 	d.types(t, "RUN", 0, `"hello"`)
-	withDocker(t, "sed", "-i", "s/hello/edited/", filepath.Join(d.root(), "../.called-this/captf/module/main.tf"))
+	d.edits(t, filepath.Join(d.root(), "../.called-this/captf/module/main.tf"), "s/hello/edited/")
 	d.types(t, "RUN tofu init -upgrade && RUN", 0, `"edited"`)
 }
 
@@ -242,7 +264,63 @@ func dockerDebugOldRunner(t *testing.T) {
 }
 
 func dockerDebugGuide(t *testing.T) {
-	followPages(t, `export DOCKER_HOST=`+os.Getenv("CAPTF_DOCKER_HOST")+`
-ln -s /usr/bin/docker "$PROJECT/deploy" .
-kubectl config set-context --current --namespace `+newSubject(t, "").object.Namespace, "debug.md")
+	p := newPerson(t)
+	followPagesIn(t, p.home, func(shell *exec.Cmd) { p.runs(t, shell) }, `kubectl config set-context --current --namespace `+newSubject(t, "").object.Namespace, "debug.md")
+}
+
+// dockerDebugNested has a module in a ConfigMap of its own, and then takes the root from a checkout.
+func dockerDebugNested(t *testing.T) {
+	const root, module = `module "net" { source = "./modules/net" }`, `resource "terraform_data" "net" {}`
+	s := newSubject(t, "opentofu")
+	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+root)
+	s.kubectl(t, "create", "configmap", "net", "--from-literal=main.tf="+module)
+	s.applyExample(t, "nested", func(job *batchv1.JobSpec) {
+		job.Suspend = new(true)
+		pod, net := &job.Template.Spec, corev1.LocalObjectReference{Name: "net"}
+		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "net", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: net}}})
+		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "net", MountPath: "/src/modules/net"})
+	})
+	s.debug(t, 0, "job/nested").types(t, `RUN && rm -r "$(dirname RUN)"`, 0, "module.net.terraform_data.net")
+
+	s.applyExample(t, "checkout", func(job *batchv1.JobSpec) { job.Suspend = new(true) })
+	p := s.person(t)
+	p.put(t, "checkout/env/main.tf", `variable "v" {}`+"\n"+strings.Replace(root, "./", "../", 1))
+	p.put(t, "checkout/modules/net/main.tf", module)
+	d := s.debug(t, 0, "job/checkout", "-v", "checkout:/src", "--", "--root=/src/env", "--var=v=1")
+	d.types(t, "find checkout >before; RUN && find checkout | diff before -", 0, "1 to add")
+	p.put(t, "checkout/modules/net/more.tf", `resource "terraform_data" "more" {}`)
+	d.types(t, "RUN", 0, "2 to add")
+}
+
+// dockerDebugAccess follows the advice for a token that no longer counts, and for an API server that is out of reach.
+func dockerDebugAccess(t *testing.T) {
+	s := newSubject(t, "opentofu")
+	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+faultyRoot)
+	job := s.applyExample(t, "demo-apply")
+	s.fails(t, job, 1, "main.tf")
+	pod := "pod/" + s.pod(t, job)
+	old := s.debug(t, 0, pod)
+	old.mends(t, " 0")
+	s.kubectl(t, "delete", "serviceaccount", "captf-runner")
+	s.kubectl(t, "apply", "-f", deploy(t, "rbac.yaml"))
+	old.types(t, "for try in $(seq 30); do RUN || exit 0; sleep 1; done; exit 1", 0, "run captf debug again", "cp -a OLD_FOLDER/work NEW_FOLDER")
+	d := s.debug(t, 0, pod)
+	d.types(t, shell.Join("cp", "-a", filepath.Dir(old.script)+"/work", filepath.Dir(d.script))+" && RUN", 0, "MADE")
+
+	d.edits(t, filepath.Dir(d.script)+"/job.env", "s/^KUBERNETES_SERVICE_PORT=.*/KUBERNETES_SERVICE_PORT=1/")
+	d.types(t, "RUN 2>said; echo $?; ! grep waiting said && cat said", 0, "3\n", "does not reach the API server", "captf debug --pod")
+
+	s.kubectl(t, "delete", pod)
+	d.types(t, "captf doctor demo -n "+s.object.Namespace+` | grep -o 'captf logs .*' | sh`, 0, "Invalid function argument")
+}
+
+// dockerDebugModule edits the module of an image, in the folder that captf debug names.
+func dockerDebugModule(t *testing.T) {
+	l := newLauncher(t, "opentofu")
+	l.root = ""
+	l.must(t, 0, "plan", "--var", "dir=/captf/work", "--keep-root")
+	d := l.debug(t, 0, "demo")
+	d.types(t, "RUN", 0, `"hello"`)
+	d.edits(t, regexp.MustCompile(`the module that it calls in (.*)`).FindStringSubmatch(d.said)[1]+"/main.tf", "s/hello/edited/")
+	d.types(t, "RUN && ls -A "+d.root(), 0, `"edited"`)
 }

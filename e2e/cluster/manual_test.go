@@ -137,7 +137,24 @@ func containerOfJobPage(t *testing.T, after string, container *corev1.Container)
 // followPages runs the console blocks of pages in one shell, after the commands in before. Each command
 // must succeed and print the lines that its page shows, where … stands for any text.
 func followPages(t *testing.T, before string, pages ...string) (printed string) {
-	dir, script := t.TempDir(), `cp "$ADMIN" "$KUBECONFIG"`+"\n"+before+"\n"
+	dir := t.TempDir()
+	for name, path := range map[string]string{"captf": tools.Build(t, "./cmd/captf"), "kubectl": tools.Bin(t, "kubectl"), "tofu": tools.Bin(t, "tofu")} {
+		if err := os.Symlink(path, filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	prepare := func(shell *exec.Cmd) {
+		shell.Env = []string{
+			"PATH=" + dir + ":" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "PROJECT=" + tools.Root(t), "CHECKPOINT_DISABLE=1",
+			"ADMIN=" + kubeconfig(t), "KUBECONFIG=" + filepath.Join(dir, "kubeconfig"),
+		}
+	}
+	return followPagesIn(t, dir, prepare, `cp "$ADMIN" "$KUBECONFIG"`+"\n"+before, pages...)
+}
+
+// followPagesIn does that in a shell to which prepare gives its programs, and dir as its home.
+func followPagesIn(t *testing.T, dir string, prepare func(shell *exec.Cmd), before string, pages ...string) (printed string) {
+	script := before + "\n"
 	var steps []pageCommand
 	for _, page := range pages {
 		text, err := os.ReadFile(filepath.Join(tools.Root(t), "docs", page))
@@ -150,18 +167,11 @@ func followPages(t *testing.T, before string, pages ...string) (printed string) 
 	for i, step := range steps {
 		script += fmt.Sprintf("{ %s} >\"$HOME/%d\" 2>&1\n", step.command, i)
 	}
-	for name, path := range map[string]string{"captf": tools.Build(t, "./cmd/captf"), "kubectl": tools.Bin(t, "kubectl"), "tofu": tools.Bin(t, "tofu")} {
-		if err := os.Symlink(path, filepath.Join(dir, name)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*limit)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-ec", script)
-	shell.Dir, shell.WaitDelay, shell.Env = dir, time.Second, []string{
-		"PATH=" + dir + ":" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "PROJECT=" + tools.Root(t), "CHECKPOINT_DISABLE=1",
-		"ADMIN=" + kubeconfig(t), "KUBECONFIG=" + filepath.Join(dir, "kubeconfig"),
-	}
+	shell.Dir, shell.WaitDelay = dir, time.Second
+	prepare(shell)
 	if out, err := shell.CombinedOutput(); err != nil {
 		t.Errorf("the shell ends with %v: %s", err, out)
 	}

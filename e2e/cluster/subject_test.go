@@ -32,6 +32,7 @@ type subject struct {
 	data    string // the folder, on this machine
 	pods    *podLog
 	attempt int
+	user    person // made by the first captf debug
 }
 
 // dataDir is the path of that folder in the pods.
