@@ -172,6 +172,7 @@ func dockerDebugLaunch(t *testing.T) {
 	check()
 
 	l.root = d.root()
+	d.types(t, "rm "+l.root+"/var-*", 0) // as the guide says
 	l.must(t, 0, "plan", "--var", "flag=kept", "--keep-root")
 	l.debug(t, 0, "demo").types(t, "RUN", 0, "kept 0")
 	l.must(t, 0, "plan")

@@ -46,10 +46,10 @@ runner $command %s "$@"
 `
 
 // usersText takes the image and the home directory. The image's own users come first, and one without cat has no ssh either.
-const usersText = `# ssh refuses to run as a user without an entry.
+const usersText = `# ssh refuses to run as a user without an entry. For rootless docker, you are 0.
 [ -s "$dir"/` + usersFile + ` ] || {
 	` + dockerRun + ` --network=none --entrypoint=cat -- %s /etc/passwd </dev/null 2>/dev/null || true
-	printf 'debug:x:%%s:%%s::%%s:/bin/sh\n' "$(id -u)" "$(id -g)" %s
+	printf 'debug:x:%%s::%%s:/bin/sh\n' "$(id -u):$(id -g)" %[2]s 0:0 %[2]s
 } >"$dir"/` + usersFile
 
 const refuseOld = `	echo "this runner has no command debug: give captf debug a newer one with --runner-image" >&2`

@@ -89,7 +89,8 @@ esac`)
 	if out, code := run("0"); !strings.HasPrefix(out, "pulling\nrun --rm --user "+user+" --user=0:0 * ") || !strings.Contains(out, "/passwd:/etc/passwd:ro") || code != 0 {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	if users, err := os.ReadFile(filepath.Join(dir, usersFile)); string(users) != "root:x:0:0::/root:/bin/sh\ndebug:x:"+user+"::/captf/work:/bin/sh\n" {
+	want := "root:x:0:0::/root:/bin/sh\ndebug:x:" + user + "::/captf/work:/bin/sh\ndebug:x:0:0::/captf/work:/bin/sh\n"
+	if users, err := os.ReadFile(filepath.Join(dir, usersFile)); string(users) != want {
 		t.Errorf("the users are %q: %v", users, err)
 	}
 }
