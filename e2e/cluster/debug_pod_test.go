@@ -15,7 +15,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/captf/captf-runner/internal/text/shell"
-	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
 )
 
@@ -104,7 +103,7 @@ func dockerDebugService(t *testing.T) {
 	service := s.withService(t)
 	s.fails(t, s.applyExample(t, "demo-apply", service), 1, "main.tf")
 	check := s.wantUnchanged(t)
-	s.debug(t, 0, "demo").types(t, "CAPTF_DOCKER_OPTIONS=--dns=127.0.0.1 RUN", 1, "captf debug --pod")
+	s.debug(t, 0, "demo").types(t, "CAPTF_DOCKER_OPTIONS=--dns=127.0.0.1 RUN", 3, "captf debug --pod")
 
 	w := s.debugInPod(t, "demo")
 	w.types(t, w.plan, 1, `cannot convert "served" to number`)
@@ -140,7 +139,7 @@ func TestDebugPodHoldsUpNoRun(t *testing.T) {
 	t.Run("controller", func(t *testing.T) {
 		t.Parallel()
 		s := newSubject(t, "opentofu")
-		if e := s.launch(t, naming.Apply, `{"balloon": "many"}`, func(*launch.Template) {}).end(t, s); e.exit != 1 {
+		if e := s.launch(t, naming.Apply, `{"balloon": "many"}`, nil).end(t, s); e.exit != 1 {
 			t.Fatalf("the first Job ended so: %s", e)
 		}
 		check := s.wantUnchanged(t)
