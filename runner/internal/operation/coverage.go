@@ -74,7 +74,7 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	v.hash = hash.P3
 	hasEnded := o.Resumption.WhyUsed(approved) != "" && !o.Resumption.Resumes(approved)
 	switch {
-	case o.MarksNoChanges && !saved.hasChanges && !o.needsPerson(v.differences):
+	case o.MarksNoChanges && !saved.hasChanges && !o.needsPerson():
 		v.hash = noChanges
 	case v.coverage != uncovered:
 		v.hash = approved
@@ -91,9 +91,8 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 }
 
 // needsPerson reports whether a recovery or a question is open, which even a plan without changes must not pass unasked.
-func (o *Operation) needsPerson(differences []remainder.Difference) bool {
-	isAboutObject := len(remainder.CauseOf(differences).Objects) > 0
-	return isAboutObject || o.Recovery.Due() || len(o.Recovery.Unknown()) > 0 || o.Waits.HasQuestion()
+func (o *Operation) needsPerson() bool {
+	return o.Recovery.Due() || len(o.Recovery.Unknown()) > 0 || o.Waits.HasQuestion()
 }
 
 // endStuckApproval ends the approval of a resumed apply that has stopped with err and can only go on with a new plan. Its retry

@@ -116,11 +116,11 @@ func TestEndedApprovalReportsTheNextPlan(t *testing.T) {
 }
 
 func TestManagersRetriesAskAboutAnUpdate(t *testing.T) {
-	// Any other apply would take the change of the dependency for a fix, and go on.
+	// An update that has failed by itself holds up no other apply than a resumed one.
 	stopped := func(t *testing.T) *stack {
-		s := newStack(t, "aws", database, dependency, dependent).managed()
+		s := newStack(t, "aws", database, dependent).managed()
 		s.approve()
-		s.cutOff(database)
+		s.fail(database)
 		s.Arrive(database)
 		s.set(database, "status", "incompatible-parameters")
 		return s
