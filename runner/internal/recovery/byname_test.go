@@ -52,6 +52,11 @@ func TestAdoptionByName(t *testing.T) {
 		"an unreadable argument": {asks, "", replaced + "an import cannot read its seed", func(s *stack) { s.namesake(at).replacedFor = "seed" }},
 		"replace_triggered_by":   {asks, "", replaced + "of replace_triggered_by", func(s *stack) { s.namesake(at).triggered = true }},
 		"a predecessor":          {asks, "a=old", "the old object is kept too", func(s *stack) { s.replacing(s.namesake(at)) }},
+		"a dependency that is made again": {asks, "gate=1", noProof, func(s *stack) {
+			s.started("terraform_data.gate", "1").Provisioning = true
+			s.save("terraform_data.gate", "1", "")
+			s.unseen(s.namesake(at)).needs = "terraform_data.gate"
+		}},
 		"--replace": {asks, "", replaced + "of .*--replace", func(s *stack) {
 			s.namesake(at)
 			s.configure = func(r *Recovery) { adoptByName(r); r.Steps.Args.Replace = []string{at} }
