@@ -30,7 +30,7 @@ func (s *setup) newConsole(o Options, host Host) *console.Console {
 // somebody else's stack keeps none.
 func (s *setup) keepLog() {
 	o := &s.options
-	if s.tail == nil || s.keepsLog || s.place.Cluster == nil || !s.canKeep() || s.standalone.IsOthers() {
+	if s.tail == nil || s.keepsLog || s.place.Cluster == nil || !s.canKeep() || s.standalone.IsOthers {
 		return
 	}
 	s.keepsLog = true

@@ -25,13 +25,14 @@ type Server struct {
 	Before func(request string) int
 	// Refusal is the message of such a failure, if not that of its status.
 	Refusal string
+	// LoseAnswer is a kind of request. The next one is carried out, and answered with a timeout.
+	LoseAnswer string
 
 	Objects  map[string]Object // by resource and name, such as pods/a
 	Requests []string
 
 	mu      sync.Mutex
 	version int
-	losing  string // the next request of this kind gets no answer
 }
 
 // Object is a pod, a Lease or a Secret.
@@ -79,9 +80,6 @@ func (s *Server) Fail(request string, status int) {
 	s.Before = func(got string) int { return map[string]int{request: status}[got] }
 }
 
-// LoseAnswer carries out the next request of this kind, and answers it with a timeout.
-func (s *Server) LoseAnswer(request string) { s.losing = request }
-
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,13 +92,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		body, code = s.answer(r, key)
 		message = ""
 	}
-	if request == s.losing {
-		s.losing, code = "", http.StatusGatewayTimeout
+	if request == s.LoseAnswer {
+		s.LoseAnswer, code = "", http.StatusGatewayTimeout
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if code != 0 {
-		status := metav1.Status{Status: metav1.StatusFailure, Code: int32(code), Message: cmp.Or(message, http.StatusText(code))}
-		status.Kind, status.APIVersion = "Status", "v1"
+		status := metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusFailure, Code: int32(code), Message: cmp.Or(message, http.StatusText(code))}
 		if code == http.StatusConflict && r.Method == http.MethodPost {
 			status.Reason = metav1.StatusReasonAlreadyExists
 		}

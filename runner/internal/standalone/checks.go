@@ -47,7 +47,7 @@ func (j *Job) checkStack(ctx context.Context) error {
 	refusal, warnings := preflight.Check(j.asChecked(), facts)
 	j.belongs = refusal == nil || refusal.Rule == preflight.LostState || refusal.Rule == preflight.SharedObjects
 	if refusal != nil {
-		j.isOthers = refusal.Rule == preflight.ControllersState || refusal.Rule == preflight.LaunchersState
+		j.IsOthers = refusal.Rule == preflight.ControllersState || refusal.Rule == preflight.LaunchersState
 		return j.refusedBy(*refusal)
 	}
 	for _, w := range warnings {
@@ -63,9 +63,6 @@ func (j *Job) checkStack(ctx context.Context) error {
 		return j.place.Cluster.Claim(ctx, j.place.Stack.Object)
 	})
 }
-
-// IsOthers reports whether the checks before the run have refused it, because the stack is somebody else's.
-func (j *Job) IsOthers() bool { return j.isOthers }
 
 // Custodian returns what checks a run with --stack again. A launcher does not wait for this run's turn, so it may have come meanwhile.
 func (j *Job) Custodian() operation.Custodian {

@@ -67,8 +67,8 @@ func TestRefusedRunChangesNothing(t *testing.T) {
 		s.Requests = nil
 		err := j.Enter(t.Context())
 		j.BackUp(t.Context(), op, false)
-		if err == nil || failure.ReasonOf(err) != row.reason || j.IsOthers() != row.isOthers {
-			t.Errorf("%s: somebody else's: %t: %v", name, j.IsOthers(), err)
+		if err == nil || failure.ReasonOf(err) != row.reason || j.IsOthers != row.isOthers {
+			t.Errorf("%s: somebody else's: %t: %v", name, j.IsOthers, err)
 		}
 		if slices.ContainsFunc(s.Requests, func(request string) bool { return !strings.HasPrefix(request, "GET") }) {
 			t.Errorf("%s: it has written: %q", name, s.Requests)

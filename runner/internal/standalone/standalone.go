@@ -34,7 +34,8 @@ type Run struct {
 
 // Job looks after one run. Without --stack and --unlock-stale, it does nothing.
 type Job struct {
-	ID string // of the run, in the stack's history
+	ID       string // of the run, in the stack's history
+	IsOthers bool   // the checks before the run have refused it, because a launcher or a controller looks after the stack
 
 	run   Run
 	place *place.Place
@@ -46,7 +47,6 @@ type Job struct {
 	entry  *history.Run // nil if the run does not know its pod
 	// belongs is true unless the checks before the run have failed, or have found that the stack is another's. Such a run is not recorded.
 	checked, belongs bool
-	isOthers         bool // those checks have found that a launcher or a controller looks after the stack
 	// touched is true unless the state's lock is known to be as the run found it at its turn.
 	touched bool
 	// lockVersion is what it found, or empty if it could not read the lock.

@@ -23,7 +23,7 @@ import (
 func TestRescuedStateNeverReplacesAnother(t *testing.T) {
 	c := newCluster(t)
 	states := []tfstate.File{stateOf(2, "l", "first"), stateOf(2, "l", "second")}
-	c.LoseAnswer("POST secrets")
+	c.LoseAnswer = "POST secrets"
 	var places []string
 	for _, file := range states {
 		where, err := c.Rescue(t.Context(), file)

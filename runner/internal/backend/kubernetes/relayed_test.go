@@ -76,7 +76,7 @@ func TestSaveDoesNotGuessWhoHasWritten(t *testing.T) {
 func TestWriteWithoutAnAnswerIsRemembered(t *testing.T) {
 	for _, next := range []string{"first", "second"} {
 		c, r := relayed(t)
-		c.LoseAnswer("PUT " + c.chunkKey(0))
+		c.LoseAnswer = "PUT " + c.chunkKey(0)
 		if r.Save(t.Context(), []byte("first")) == nil {
 			t.Fatal("the save has had an answer")
 		}
@@ -90,7 +90,7 @@ func TestWriteWithoutAnAnswerIsRemembered(t *testing.T) {
 
 func TestWriteIsForgottenAfterTheNextSuccess(t *testing.T) {
 	c, r := relayed(t)
-	c.LoseAnswer("PUT " + c.chunkKey(0))
+	c.LoseAnswer = "PUT " + c.chunkKey(0)
 	_ = r.Save(t.Context(), []byte("first"))
 	must(t, r.Save(t.Context(), []byte("second")))
 	c.lockAs("")

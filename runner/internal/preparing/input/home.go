@@ -49,11 +49,8 @@ func (r *Root) WarnOfHome(initErr error) {
 // warnOfNamedPaths warns of the paths below ~ that only the real home has, if the root, its variables or a known module names them.
 func (r *Root) warnOfNamedPaths() {
 	var named reach.Home
-	named.AddModule(r.dir.Root)
-	for call, dir := range r.tree {
-		if call != "" {
-			named.AddModule(dir)
-		}
+	for _, dir := range slices.AppendSeq([]string{r.dir.Root}, maps.Values(r.tree)) {
+		named.AddModule(dir)
 	}
 	for name := range r.Module.Variables {
 		for _, value := range r.values.Leaves(name) {

@@ -90,10 +90,8 @@ func (h *Home) addJSON(src []byte) {
 
 func (h *Home) addNode(node hclsyntax.Node) hcl.Diagnostics {
 	switch e := node.(type) {
-	case *hclsyntax.LiteralValueExpr:
-		h.addText(literal(e))
-	case *hclsyntax.TemplateExpr:
-		h.addText(literal(e))
+	case *hclsyntax.LiteralValueExpr, *hclsyntax.TemplateExpr:
+		h.addText(literal(e.(hclsyntax.Expression)))
 	case *hclsyntax.FunctionCallExpr:
 		if e.Name != "fileset" || len(e.Args) != 2 {
 			break
