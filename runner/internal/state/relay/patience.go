@@ -28,6 +28,9 @@ const (
 	// have a dozen saves to go before it leaves its state to the rescue.
 	stopParts    = 5
 	lastTryParts = 40
+	// After a success the server may be healthy again, so a request gets a fifth of what remains. That ends once failing
+	// requests have taken this many fifths in all, since a server that comes and goes must not use up the rescue's time.
+	mostFailingParts = 2
 )
 
 // patience repeats requests, because a failed save halts all that depends on its resource. The requests of a run share
@@ -46,7 +49,14 @@ func (p *patience) repeat(ctx context.Context, request func(context.Context) err
 	leftAfterStop := budget/stopParts - p.spentAfterStop
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer p.stop.AfterFunc(func() { time.AfterFunc(max(leftAfterStop, budget/lastTryParts), cancel) })()
+	var afterSuccess time.Duration
+	if p.failingSince.IsZero() {
+		afterSuccess = mostFailingParts*budget/stopParts - p.spentAfterStop
+	}
+	defer p.stop.AfterFunc(func() {
+		share := min(time.Until(p.stop.Deadline())/stopParts, afterSuccess)
+		time.AfterFunc(max(leftAfterStop, share, budget/lastTryParts), cancel)
+	})()
 
 	hasFailed := false
 	_ = backoff.Retry(func() error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/backend"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
 	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -93,6 +94,42 @@ func TestFirstFailureLateInAStopIsRepeated(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		if err := p.repeat(t.Context(), failsOnce(errReset)); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// afterOutage is SIGTERM, an outage that takes its whole fifth, and then a success.
+func afterOutage(t *testing.T, p *patience) {
+	p.stop.Request(errors.New("terminated"))
+	if p.repeat(t.Context(), silent) == nil || p.repeat(t.Context(), failsOnce(nil)) != nil {
+		t.Fatal("want a failure and a success")
+	}
+}
+
+func TestHealthyServerGetsItsTimeAfterAnOutage(t *testing.T) {
+	withPatience(t, func(t *testing.T, p *patience) {
+		afterOutage(t, p)
+		for range 12 {
+			err := p.repeat(t.Context(), func(ctx context.Context) error {
+				timeout.Sleep(ctx, 1500*time.Millisecond)
+				return ctx.Err()
+			})
+			if err != nil {
+				t.Fatalf("with %s left: %v", time.Until(p.stop.Deadline()), err)
+			}
+		}
+	})
+}
+
+func TestServerThatComesAndGoesLeavesTimeForTheRescue(t *testing.T) {
+	withPatience(t, func(t *testing.T, p *patience) {
+		afterOutage(t, p)
+		for range 6 {
+			_ = p.repeat(t.Context(), silent)
+			_ = p.repeat(t.Context(), failsOnce(nil))
+		}
+		if left := time.Until(p.stop.Deadline()); left < p.stop.Budget()/2 {
+			t.Errorf("only %s are left", left)
 		}
 	})
 }
