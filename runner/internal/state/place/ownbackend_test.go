@@ -4,12 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/captf/captf-runner/internal/stored/ownoutputs"
 	"github.com/captf/captf-runner/internal/test/fakeapi"
+	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -132,5 +137,31 @@ func TestStacksOnOneBackendHaveTheirOwnIDs(t *testing.T) {
 	must(t, errors.Join(first.prepare(), second.prepare()))
 	if first.ID() == second.ID() {
 		t.Errorf("both are %s, so the approval of one would hold for the other", first.ID())
+	}
+}
+
+func TestDestroyDoesNotFreeAStackWithACreateInDoubt(t *testing.T) {
+	r := ownRun(t, fakeapi.New(t), naming.Destroy)
+	r.cases = "state) echo '" + stateText("") + "' ;;"
+	must(t, r.init())
+	killed := journal.Run{ID: "killed", Entries: []journal.Entry{{Address: "a.b", Status: journal.Unknown}}}
+	r.write("journal", string(journal.Encode(journal.Journal{Runs: []journal.Run{killed}})))
+	r.op.UseRecords(operation.Records{Journal: journal.File(filepath.Join(r.top, "journal"))})
+	must(t, r.op.Recover(t.Context()))
+	must(t, r.Run(t.Context(), r.op, false))
+	if r.Objects[stateKey].Annotations[naming.AnnotationLocation] == "" {
+		t.Error("the stack is free, although a.b may exist")
+	}
+}
+
+// The ID that is handed down is that of the Lease, and proves nothing about the backend's own lock.
+func TestStaleIDIsNotUsedOnTheOwnBackendsLock(t *testing.T) {
+	r := ownRun(t, fakeapi.New(t), naming.Apply)
+	r.stale = "dead"
+	r.Put("leases", fakeapi.Object{ObjectMeta: metav1.ObjectMeta{Name: "lock-tfstate-default-s"}, Spec: []byte(`{"holderIdentity": "dead"}`)})
+	must(t, r.init())
+	must(t, r.ForceUnlock(t.Context(), r.op))
+	if r.op.Locks.HasStale() {
+		t.Error("the backend's lock counts as stale, although nothing shows that a dead host holds it")
 	}
 }

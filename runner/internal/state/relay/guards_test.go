@@ -137,3 +137,18 @@ func TestOnlyARecordOfAKnownFormIsRedirected(t *testing.T) {
 		_ = end(&runtime.Output{})
 	}
 }
+
+// A save that is cancelled could still arrive, and would then overwrite what the rescue has pushed.
+func TestSaveOutlastsTheContextOfItsCommand(t *testing.T) {
+	c := begin(t)
+	if err := c.end(&runtime.Output{}); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c.state.beforeSave = func() error { cancel(); return nil }
+	defer c.Begin(ctx)(&runtime.Output{})
+	if status, _ := c.send(http.MethodPost, "state"); status != http.StatusOK || c.Failures() != nil {
+		t.Errorf("the save is answered with %d: %v", status, c.Failures())
+	}
+}

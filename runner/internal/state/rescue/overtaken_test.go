@@ -38,14 +38,19 @@ func newRescuing(t *testing.T, refusal string) rescuing {
 	t.Setenv("HOME", t.TempDir())
 	r.Destinations = []Destination{Folder(r.folder)}
 	r.steps.Hints.Whereabouts = func(_ result.Saved, where string) string { return where }
-	script := `case "$*" in *-force*) exit 1 ;; *pull*) cat "$0" ;; *push*) [ -z '` + refusal + `' ] || { echo 'Error: ` + refusal + `' >&2; exit 1; }; cat >"$0" ;; esac`
-	var err error
-	if r.steps.Runtime, err = runtime.New([]string{"sh", "-c", script, r.file}, r.dir.Path, runtime.Environ{}, r.steps.Stop); err != nil {
-		t.Fatal(err)
-	}
+	r.refusePushes(refusal)
 	filetest.Put(t, r.file, theirs)
 	filetest.Put(t, r.dir.Errored(), ours)
 	return r
+}
+
+// refusePushes makes later pushes fail with this message, or succeed if that is empty.
+func (r rescuing) refusePushes(refusal string) {
+	script := `case "$*" in *-force*) exit 1 ;; *pull*) cat "$0" ;; *push*) [ -z '` + refusal + `' ] || { echo 'Error: ` + refusal + `' >&2; exit 1; }; cat >"$0" ;; esac`
+	var err error
+	if r.steps.Runtime, err = runtime.New([]string{"sh", "-c", script, r.file}, r.dir.Path, runtime.Environ{}, r.steps.Stop); err != nil {
+		r.t.Fatal(err)
+	}
 }
 
 func read(path string) string {
