@@ -27,8 +27,12 @@ type waitingPod struct {
 // debugInPod creates the pod, and waits for it as captf debug says.
 func (s *subject) debugInPod(t *testing.T, args ...string) waitingPod {
 	t.Helper()
+	files := func() string { return withDocker(t, "find", s.person(t).home) }
+	before := files()
 	d := s.debug(t, 0, append([]string{"--pod"}, args...)...)
-	d.types(t, "! ls -d captf-debug-*", 0)
+	if after := files(); after != before {
+		t.Errorf("it has written on this machine:\n%s", after)
+	}
 	kubectlIn(t, d.script, "create", "-f", "-")
 	lines := regexp.MustCompile(`(?m)^  kubectl .*`).FindAllString(d.said, -1)
 	if len(lines) != 4 {
