@@ -9,16 +9,12 @@ const tailBite = 64
 // Each removes a little from a copy made by normal, never writes to a list that the original
 // shares, and reports whether there was anything to remove. The unsaved resources go last.
 func (d Dialect) bites() []func(*Result) bool {
-	if d == CAPTF { // its older manager shows only the tail of a blocked apply
-		return []func(*Result) bool{
-			halveRecovered, dropProvidersOfFailure, dropCauseOfRecovery, halvePlanResources, dropChanges, halveErrorResources, cutTail,
-			halveDriftResources, dropSpareStep, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved,
-		}
+	first, dropStep := []func(*Result) bool{halveRecovered}, dropMiddleSteps
+	if d == CAPTF { // its older manager shows only the tail of a blocked apply, so the plan's list goes before that
+		first, dropStep = append(first, dropProvidersOfFailure, halvePlanResources), dropSpareStep
 	}
-	return []func(*Result) bool{
-		halveRecovered, dropChanges, dropProvidersOfFailure, dropCauseOfRecovery, halveErrorResources, cutTail,
-		halvePlanResources, halveDriftResources, dropMiddleSteps, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved,
-	}
+	return append(first, dropChanges, dropProvidersOfFailure, dropCauseOfRecovery, halveErrorResources, cutTail,
+		halvePlanResources, halveDriftResources, dropStep, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved)
 }
 
 func halveRecovered(r *Result) bool { return r.Recovery != nil && halve(&r.Recovery.Resources) }

@@ -72,7 +72,6 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.coverage = nothingLeft
 	}
 	v.hash = hash.P3
-	hasEnded := o.Resumption.WhyUsed(approved) != "" && !o.Resumption.Resumes(approved)
 	switch {
 	case o.MarksNoChanges && !saved.hasChanges && !o.needsPerson():
 		v.hash = noChanges
@@ -80,7 +79,7 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.hash = approved
 	case o.replacesOthers(): // the same command would not come to this hash
 		v.hash = ""
-	case hasEnded && !o.OffersNextPlan: // nobody should be urged to approve it again
+	case o.Resumption.IsUsedUp(approved) && !o.OffersNextPlan: // nobody should be urged to approve it again
 		v.hash = ""
 	case o.PrefixP2:
 		v.hash = hash.AsP2()
@@ -101,7 +100,7 @@ func (o *Operation) endStuckApproval(ctx context.Context, err error) {
 	if !o.Waits.EndsApproval(err) {
 		return
 	}
-	if err := o.Resumption.End(ctx, "a stop that needs a new plan"); err != nil {
+	if err := o.Resumption.End(ctx, "a question about an interrupted change"); err != nil {
 		o.Steps.Console.Warn("the approval could not be ended, so its retry stops in the same way", "error", err)
 	}
 }

@@ -1,10 +1,13 @@
 package operation
 
 import (
+	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -20,6 +23,7 @@ func (s *stack) managed() *stack {
 		earlier(o)
 		o.AlwaysHash, o.PrefixP2, o.MarksNoChanges, o.OffersNextPlan = true, true, true, true
 		o.Waits.OffersNextPlan = true
+		o.Recovery.StopOnCutOff = o.Approval.ExpectPlan != ""
 		o.Resumption.Once = false
 	}
 	return s
@@ -51,12 +55,7 @@ func (s *stack) approveNextPlan() {
 func TestOnlyAPlanThatNeedsNobodyHasTheHashOfNoChanges(t *testing.T) {
 	onRecord := func(edit func(*approval.Ledger)) func(*stack) { return func(s *stack) { s.editRecord(edit) } }
 	inJournal := func(e journal.Entry) func(*stack) {
-		return func(s *stack) {
-			must(t, s.last.Recorder.Journal.Update(s.t.Context(), func(j *journal.Journal) error {
-				j.Runs = []journal.Run{{ID: "dead", Entries: []journal.Entry{e}}}
-				return nil
-			}))
-		}
+		return func(s *stack) { s.leave(journal.Run{ID: "dead", Entries: []journal.Entry{e}}) }
 	}
 	for name, open := range map[string]func(*stack){
 		"a change":          func(s *stack) { s.Pending = []string{dependent} },
@@ -161,15 +160,65 @@ func TestManagersRetriesAskAboutAnAction(t *testing.T) {
 }
 
 func TestQuestionComesBeforeTheNextPlan(t *testing.T) {
-	s := newSmallStack(t).managed()
+	for name, tt := range map[string]struct {
+		create journal.Entry
+		kind   result.Kind
+	}{
+		"it was cut off":           {journal.Entry{}, result.KindStep},
+		"it has failed":            {journal.Entry{Failed: true}, result.KindPlanChanged},
+		"it was not seen to begin": {journal.Entry{Unseen: true}, result.KindPlanChanged},
+	} {
+		s := newSmallStack(t).managed()
+		s.approve()
+		s.kill()
+		s.editRecord(func(r *approval.Ledger) { r.End("a question") })
+		tt.create.Address, tt.create.Status = "aws_vpc.lost", journal.Unknown
+		s.leave(journal.Run{ID: "dead", Entries: []journal.Entry{tt.create}})
+		if e := s.apply(result.ExitPerson).Error; e.Kind != tt.kind {
+			t.Errorf("%s: %+v, want the kind %s", name, e, tt.kind)
+		}
+	}
+}
+
+func TestAnswerEndsTheManagersWaitForAStuckCloud(t *testing.T) {
+	inBubble(t, "busy", func(t *testing.T) {
+		s := newStack(t, "aws", database, dependent).managed()
+		s.approve()
+		s.cutOff(database)
+		s.Arrive(database)
+		s.set(database, "status", "modifying")
+		s.BeforeCommand = func(string) { time.Sleep(10 * time.Minute) }
+		for range 2 {
+			if e := s.apply(result.ExitRetry).Error; !strings.Contains(e.Tail, "--dismiss "+database) {
+				t.Errorf("the person is shown no way on: %+v", e)
+			}
+		}
+		s.editRecord(func(r *approval.Ledger) { r.Dismiss(database) })
+		s.approveNextPlan()
+	})
+}
+
+func TestManagersRetriesAskAboutAFailedJob(t *testing.T) {
+	s := newStack(t, "kubernetes", dependent).managed()
 	s.approve()
 	s.kill()
-	must(t, s.last.Recorder.Journal.Update(t.Context(), func(j *journal.Journal) error {
-		j.Runs = []journal.Run{{ID: "dead", Entries: []journal.Entry{{Address: "helm_release.shop", Status: journal.Unknown, Began: time.Now()}}}}
-		return nil
-	}))
-	if e := s.apply(result.ExitPerson, "may have left an object").Error; e.Kind != result.KindStep || e.Reason != result.ReasonRecovery {
-		t.Errorf("the manager would offer the new plan, or apply it: %+v", e)
+	s.editRecord(func(r *approval.Ledger) {
+		r.End("a question")
+		r.NoteRanOnce(deployment)
+	})
+	state, err := tfstate.Edit(s.State)
+	must(t, err)
+	state.Taint(map[string]bool{deployment: true})
+	s.State = state.After(tfstate.File{}).Bytes
+	s.apply(result.ExitPerson, "--dismiss "+deployment)
+}
+
+func TestManagerShowsTheAdviceForALockedRelease(t *testing.T) {
+	s := newHelmStack(t)
+	s.managed()
+	s.refusals = map[string]int{"GET secrets": http.StatusForbidden}
+	if e := s.apply(result.ExitPerson).Error; e.Kind != result.KindStep || !strings.Contains(e.Tail, "a Helm release is locked") {
+		t.Errorf("the manager would offer a plan that Helm refuses: %+v", e)
 	}
 }
 
@@ -178,5 +227,15 @@ func TestBlockedApplyNamesItsDeletes(t *testing.T) {
 	text := Approval{GuardDeletes: true, InputsHash: "h2:00", NamesDeletes: true}.check(plan.Summary{Delete: 1, Replace: 1, Resources: changes}, false).Error()
 	if !strings.HasSuffix(text, ": a.old (delete), a.same (replace)") || strings.Contains(text, "--") {
 		t.Error(text)
+	}
+}
+
+func TestPartsLearnOfTheManager(t *testing.T) {
+	for hash, stops := range map[string]bool{noChanges: true, "": false} {
+		steps := newSmallStack(t).wire(naming.Apply, io.Discard).Steps
+		o := New(Config{Request: Request{OffersNextPlan: true, Approval: Approval{ExpectPlan: hash}}, Steps: steps})
+		if !o.Waits.OffersNextPlan || o.Recovery.StopOnCutOff != stops {
+			t.Errorf("with the hash %q, the waits have %t and the recovery %t", hash, o.Waits.OffersNextPlan, o.Recovery.StopOnCutOff)
+		}
 	}
 }

@@ -76,6 +76,8 @@ func New(c Config) *Operation {
 		Parts: parts, Op: c.Op, Destroys: c.Destroys(), Cluster: c.Cluster,
 		StopOnUnknown: c.StopOnUnknown, AdoptByName: c.AdoptByName, SearchDelay: c.SearchDelay,
 	}
+	// Otherwise the next plan would be offered, or even applied, in place of the question.
+	r.StopOnCutOff = c.OffersNextPlan && c.Approval.ExpectPlan != ""
 	o := &Operation{
 		Request: c.Request, Parts: parts, Recovery: r,
 		Reviews: c.Reviews, Handover: c.Handover, Cluster: c.Cluster, Providers: c.Providers, Custodian: c.Custodian,

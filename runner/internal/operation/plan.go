@@ -108,7 +108,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	case len(v.differences) > 0:
 		refusal.Cause, refusal.Err = o.whyNotTheRest(ctx, v.differences)
 		o.Waits.RecordUnsent(ctx, refusal.Cause)
-		if o.OffersNextPlan && awaitsAnswer(refusal.Cause) { // the new plan would be offered, or even applied, in place of the question
+		if o.OffersNextPlan && len(o.helmLocks) > 0 { // no new plan can be applied either, and only this kind shows the advice
 			refusal.Kind, refusal.Reason, refusal.Step = result.KindStep, result.ReasonRecovery, step.Recover
 		}
 	default:

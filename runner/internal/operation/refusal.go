@@ -50,11 +50,6 @@ func isOfKind(kind cause.Kind) func(cause.Object) bool {
 	return func(o cause.Object) bool { return o.Kind == kind }
 }
 
-// awaitsAnswer reports whether a person has to deal with an object before any plan should be applied.
-func awaitsAnswer(stop cause.Stop) bool {
-	return slices.ContainsFunc(stop.Objects, isOfKind(cause.Question)) || slices.ContainsFunc(stop.Objects, isOfKind(cause.HelmPending))
-}
-
 // whyRefused returns the error for any other plan that the hash of --expect-plan does not approve.
 func (o *Operation) whyRefused(ctx context.Context, now review.Review) error {
 	used := o.Resumption.WhyUsed(o.Approval.ExpectPlan)

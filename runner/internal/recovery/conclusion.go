@@ -26,8 +26,7 @@ func (w *worklist) conclude() {
 // named its provider.
 func (w *worklist) askAboutUnsearched() {
 	for _, a := range w.attempts {
-		wasCutOff := !a.unseen && !a.entry.Failed
-		if a.is(unknown) && a.answer.NoProviderKey && wasCutOff {
+		if a.is(unknown) && a.answer.NoProviderKey && a.wasSeenCutOff() {
 			a.askToChoose("the run cannot look for it, because its provider has for_each, and the state does not say which instance it uses")
 		}
 	}

@@ -113,6 +113,8 @@ func (r *Recovery) whyStuck(f finding) string {
 	switch {
 	case r.cannotImport(f):
 		why = "its provider cannot import this type"
+	case !f.is(asked) && !r.StopOnUnknown && r.StopOnCutOff:
+		why = "its create was cut off, and may have left an object"
 	case !f.is(asked):
 		why = "it may exist, and --on-unknown is stop"
 	case f.outcome.askedOnce:

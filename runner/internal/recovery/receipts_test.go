@@ -79,7 +79,7 @@ func recoverByReceipts(resources []resource, receipts []attributes, stored []obj
 		}
 	}
 	for _, f := range concluded(&d, found) {
-		if len(stuck([]finding{f}, false)) > 0 {
+		if len(new(Recovery).stuck([]finding{f})) > 0 {
 			got[f.address] = "stop"
 		}
 		owners = append(owners, got[f.address])
@@ -173,7 +173,7 @@ func TestEveryRetryStopsForAnObjectThatTheLogHides(t *testing.T) {
 		d := newWorklist(j, found, tfstate.File{}, func(string) string { return "" })
 		d.spend([]object.Stored{{Address: "aws_key.a"}})
 		found = concluded(&d, found)
-		if len(stuck(found, false)) != 1 {
+		if len(new(Recovery).stuck(found)) != 1 {
 			t.Fatalf("try %d goes on", try+1)
 		}
 		run = settled(d.withoutSpent(run), found, false)

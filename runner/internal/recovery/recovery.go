@@ -66,6 +66,8 @@ type Recovery struct {
 	Parts
 	// StopOnUnknown keeps a run from changing resources while an object may exist outside the state.
 	StopOnUnknown bool
+	// StopOnCutOff does that only for a create that was cut off.
+	StopOnCutOff bool
 	// AdoptByName lets the planned name stand in for a new parent (byname.go). It is only for an apply without an approval.
 	AdoptByName bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
@@ -122,7 +124,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			r.report(found, changes, nil)
 			return err
 		}
-		questions := stuck(found, r.StopOnUnknown)
+		questions := r.stuck(found)
 		r.report(found, changes, questions)
 		return r.blocked(questions)
 	}
@@ -160,7 +162,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	found := findings(j)
 	r.leftToDestroy = addresses(found, func(f finding) bool { return f.destroyOnly() || f.awaitsTaint() })
 	found = r.inTheWay(found)
-	stuck := stuck(found, r.StopOnUnknown)
+	stuck := r.stuck(found)
 	changesNow := changes && len(stuck) == 0
 	mayStop := changes && !r.worklist.onlyRemakesSettings(r.Steps.Args.Targets)
 	var questions []finding

@@ -71,7 +71,7 @@ func TestAFailedPlanCostsNoReceipt(t *testing.T) {
 	w.spend([]object.Stored{{Address: at, Attributes: attributes{"id": "1"}}})
 	found := concluded(&w, triage(j, state))
 	j.Runs[0] = settled(w.withoutSpent(run), found, false)
-	if len(stuck(found, false)) != 1 || !triage(j, state)[0].awaitsUntaint() {
+	if len(new(Recovery).stuck(found)) != 1 || !triage(j, state)[0].awaitsUntaint() {
 		t.Errorf("want that the run stops, and the next one looks again: %s", journal.Encode(j))
 	}
 }

@@ -68,9 +68,14 @@ func addresses[F interface{ at() string }](found []F, match func(F) bool) map[st
 func (f finding) at() string { return f.address }
 
 // stuck returns the findings that stop a run.
-func stuck(found []finding, stopOnUnknown bool) []finding {
-	return slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return !f.stopsRun(stopOnUnknown) })
+func (r *Recovery) stuck(found []finding) []finding {
+	return slices.DeleteFunc(slices.Clone(found), func(f finding) bool {
+		return !f.stopsRun(r.StopOnUnknown || (r.StopOnCutOff && f.wasSeenCutOff()))
+	})
 }
+
+// wasSeenCutOff reports whether the create was seen to begin, and not to fail.
+func (f finding) wasSeenCutOff() bool { return !f.unseen && !f.entry.Failed }
 
 // abandoned returns the findings as they are once a person has given the recovery up. No run searches for their
 // objects any more, and an object that was waiting for its import becomes unknown.

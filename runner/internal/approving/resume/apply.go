@@ -26,6 +26,9 @@ func (t *Tracker) Unused(h planhash.Hash) planhash.Hash { return h.Unused(&t.rec
 // Resumes reports whether this run repeats the command of an unfinished apply.
 func (t *Tracker) Resumes(hash string) bool { return t.record.Last.Unfinished() && t.repeats(hash) }
 
+// IsUsedUp reports whether a hash has been used, and does not cover the rest of its plan either.
+func (t *Tracker) IsUsedUp(hash string) bool { return t.record.IsUsed(hash) && !t.Resumes(hash) }
+
 // HasSucceeded reports whether this run repeats the command of the last approved apply, and that has succeeded.
 func (t *Tracker) HasSucceeded(hash string) bool {
 	return t.repeats(hash) && t.record.Last.Succeeded && t.hasSameRoot()

@@ -89,9 +89,9 @@ func (r *Root) onlyRealHome(holds func(path string) bool, name string) bool {
 	return in(r.Environ) && !in(r.runtime.Env.Vars)
 }
 
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
+func exists(pattern string) bool {
+	matches, _ := filepath.Glob(pattern) // a malformed one has none
+	return len(matches) > 0
 }
 
 // hasFiles counts a link as a file, since a mounted Secret consists of links.

@@ -20,7 +20,7 @@ import (
 
 // Home has the paths below ~ that are written out in modules. Each starts with ~/. Those that are computed are missing.
 type Home struct {
-	Paths  []string // in any string
+	Paths  []string // in any string, and the patterns of a fileset of ~ itself
 	Listed []string // the folders whose files a fileset lists
 }
 
@@ -102,6 +102,8 @@ func (h *Home) addNode(node hclsyntax.Node) hcl.Diagnostics {
 		}
 		if base := literal(e.Args[0]); base != "" && isBelowHome(base+"/"+path.Dir(pattern)) {
 			h.Listed = append(h.Listed, path.Join(base, path.Dir(pattern)))
+		} else if path.Clean(base) == "~" {
+			h.AddPath("~/" + literal(e.Args[1]))
 		}
 	}
 	return nil

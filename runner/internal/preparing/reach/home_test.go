@@ -48,6 +48,7 @@ func TestPathsBelowHome(t *testing.T) {
 		`locals { a = file("${pathexpand("~")}/a") }`:                          "~/a",
 		"terraform {\n backend \"s3\" { a = \"~/a\" }\n}":                      "~/a",
 		"terraform {\n backend \"kubernetes\" { config_path = \"~/kube\" }\n}": "",
+		`locals { a = fileset(pathexpand("~"), "*.crt") }`:                     "~/*.crt",
 		`variable "a" { description = "such as ~/a" }`:                         "",
 		`locals { a = "~> 1.0" } # ~/a`:                                        "",
 	} {

@@ -28,7 +28,7 @@ func (w *Waiter) answersAbout(at string) string {
 		return "check what it has done: the apply of a new plan runs it again, unless you first run " + untaint
 	}
 	again := "approve a new plan"
-	if w.ExpectPlan == "" {
+	if w.ExpectPlan == "" || w.OffersNextPlan {
 		again += ", or run `" + w.dismissal([]string{at}) + "`"
 	}
 	return "check what it has done: to have it run again, " + again + "; to keep it, run " + untaint
@@ -39,7 +39,7 @@ func (w *Waiter) answersAbout(at string) string {
 func (w *Waiter) stopForRanOnce(ctx context.Context) error {
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
 	failed := record.Updates(func(u approval.Update) bool { return u.RanOnce })
-	isApproved := w.ExpectPlan != "" || w.AwaitsApproval
+	isApproved := (w.ExpectPlan != "" && !w.offersNewPlan()) || w.AwaitsApproval
 	if len(failed) == 0 || w.Op != naming.Apply || !w.KeepAsking || isApproved {
 		return nil
 	}

@@ -64,22 +64,24 @@ func (w *Waiter) resumesApply() bool {
 }
 
 // willBeRefused reports whether the run's approval is used up, and the run has nothing else to say.
-func (w *Waiter) willBeRefused() bool { return w.isUsedUp() && !w.OffersNextPlan }
-
-func (w *Waiter) isUsedUp() bool {
-	return !w.Resumption.Resumes(w.ExpectPlan) && w.Resumption.WhyUsed(w.ExpectPlan) != ""
+func (w *Waiter) willBeRefused() bool {
+	return !w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan)
 }
+
+// offersNewPlan reports whether the run's approval is used up, and the run is to report the next plan.
+func (w *Waiter) offersNewPlan() bool { return w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan) }
 
 // EndsApproval reports whether err stops a resumed apply that would be repeated for ever, unless its approval ends.
 func (w *Waiter) EndsApproval(err error) bool {
 	f, failed := errors.AsType[*failure.Error](err)
-	return w.OffersNextPlan && w.resumesApply() && failed && f.Cause.NeedsPlan
+	ignoresAnswers := failed && (f.Cause.NeedsPlan || errors.Is(err, errWaitedTooLong))
+	return w.OffersNextPlan && w.resumesApply() && ignoresAnswers
 }
 
 // holdsUpRetry reports whether the update at an address has held up the approval that this run repeats, and that has ended.
 func (w *Waiter) holdsUpRetry(at string) bool {
 	update := w.Resumption.CutOff()[at]
-	return w.OffersNextPlan && w.isUsedUp() && update.HoldsUp() && !update.IsAnsweredBy(w.ExpectPlan)
+	return w.offersNewPlan() && update.HoldsUp() && !update.IsAnsweredBy(w.ExpectPlan)
 }
 
 // ReadStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
