@@ -82,6 +82,8 @@ type Entry struct {
 	ID      string `json:"id,omitempty"` // as the provider reported it
 	// ImportID is given by a person, or by a run with --adopt-by-name. It may yield an object with any ID.
 	ImportID string `json:"importID,omitempty"`
+	// ByName is true if such a run has given it. An older program drops that, and the ID then counts as a person's.
+	ByName bool `json:"byName,omitempty"`
 	// Unseen is true for an Unknown entry that was only Planned. Most of those never began.
 	Unseen bool `json:"unseen,omitempty"`
 	// Provisioning is true while its provisioners run. Terraform may save it as complete meanwhile. It is also true once
@@ -215,7 +217,7 @@ func (j *Journal) SetImportID(address, id string) bool {
 			e := &r.Entries[i]
 			e.Status, e.ImportID, e.Unseen, e.Search = Created, id, false, false
 			e.WithoutSecret = e.LostSecret != ""
-			e.DestroyOnly = false
+			e.DestroyOnly, e.ByName = false, false
 			return true
 		}
 	}

@@ -61,7 +61,7 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	}
 	if a.cutOff() {
 		made.cutOffAt = a.earliest()
-		made.unfinished = !made.tainted
+		made.unfinished = !made.tainted && !a.byName // the warning of those advises --replace
 	}
 	return made
 }

@@ -29,7 +29,7 @@ type attempt struct {
 	neverEnded bool // the create is known not to have succeeded while its run lived
 
 	mayAdoptByName bool // [Recovery.AdoptByName]
-	byName         bool // its last offer was judged by that rule
+	byName         bool // its last offer was judged by that rule, in this run or an earlier one
 	hasRivals      bool // the search has found further objects, which only lack some of the planned values
 
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
@@ -193,7 +193,7 @@ func (a *attempt) unimported(missing bool) verdict {
 // conclude moves an attempt on after the verdict on its offer.
 func (a *attempt) conclude(v verdict) {
 	a.importFailed = v.failed
-	a.byName = v.byName
+	a.byName = v.byName || a.entry.ByName
 	switch {
 	case v.why == "":
 		a.become(outcome{kind: imported})

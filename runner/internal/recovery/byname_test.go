@@ -61,6 +61,12 @@ func TestAdoptionByName(t *testing.T) {
 			s.namesake(at)
 			s.configure = func(r *Recovery) { adoptByName(r); r.Steps.Args.Replace = []string{at} }
 		}},
+		"--replace of a dependency": {asks, "gate=1", noProof, func(s *stack) {
+			s.started("terraform_data.gate", "1")
+			s.save("terraform_data.gate", "1", "")
+			s.namesake(at).needs = "terraform_data.gate"
+			s.configure = func(r *Recovery) { adoptByName(r); r.Steps.Args.Replace = []string{"terraform_data.gate"} }
+		}},
 
 		"in a cluster":               {goesOn, "a=old/a", "id=old/a", func(s *stack) { configMap(s) }},
 		"in a cluster, other values": {asks, "", "planned size", func(s *stack) { configMap(s).object["size"] = "2" }},
@@ -116,6 +122,24 @@ func TestAdoptedNamespaceIsNotNew(t *testing.T) {
 		}
 		s.fault = func(string) error { return nil }
 		s.want(asks, "n=new", "kubernetes_job.a: "+noProof)
+	})
+}
+
+func TestKilledRecoveryLetsNoAdoptedObjectBeReplaced(t *testing.T) {
+	withStack(t, "", func(s *stack) {
+		role := s.namesake("pg_role.a")
+		s.kill()
+		s.fault = func(request string) error { return map[string]error{step.StatePush: errors.New("killed")}[request] }
+		s.play(s.op)
+		s.fault = func(string) error { return nil }
+		role.provisioned = true
+		s.want(asks, "", "only its name fits")
+
+		j, err := journal.Decode(s.stored.data)
+		s.must(err)
+		j.SetImportID("pg_role.a", "x")
+		s.stored.data = journal.Encode(j)
+		s.want(goesOn, "a=x tainted", "")
 	})
 }
 

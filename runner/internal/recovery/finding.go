@@ -116,7 +116,9 @@ func (f finding) encode() journal.Entry {
 	e.Searched = e.Search && f.is(unknown) && !f.outcome.deferred
 
 	e.ID = cmp.Or(object.id, e.ID)
-	e.ImportID = cmp.Or(e.ImportID, object.adoptedAs)
+	if e.ImportID == "" && object.adoptedAs != "" {
+		e.ImportID, e.ByName = object.adoptedAs, true
+	}
 	e.Began = cmp.Or(e.Began, object.cutOffAt)
 	e.Provisioning = e.Provisioning || object.provisioning
 	e.LostSecret = cmp.Or(object.lostSecret, e.LostSecret)

@@ -54,10 +54,13 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	if err != nil {
 		return err
 	}
+	for _, at := range r.Steps.Args.Replace {
+		w.remade[address.WithoutKeys(at)] = true
+	}
 	for _, a := range w.attempts {
 		finder.Types[a.kind()] = true
 		a.parents = w.graph.Dependencies(a.address)
-		a.mayAdoptByName = r.AdoptByName && !w.dependsOn(a.address, w.halfDone) // no plan shows yet whether that replaces it
+		a.mayAdoptByName = r.AdoptByName && !w.dependsOn(a.address, w.remade) // no plan shows yet whether that replaces it
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
 			finder.Types[builtIn.Parent] = true // so that the parents are read from the state
 		}

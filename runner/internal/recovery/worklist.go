@@ -27,7 +27,7 @@ type worklist struct {
 	named         map[namedImport]bool         // the answers that the journal had at the start
 	saved         map[string]bool              // the resources of which the state had an instance at the start
 	neverSaved    map[string]map[string]bool   // from the journal as it was at the start
-	halfDone      map[string]bool              // the resources that [Recovery.forgetHalfDone] is going to remove from the state
+	remade        map[string]bool              // the resources that the apply makes again, for --replace or after [Recovery.forgetHalfDone]
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -38,7 +38,7 @@ type worklist struct {
 func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs func(run string) string) worklist {
 	w := worklist{byAddress: map[string]*attempt{}, lost: map[string][]finding{}, made: map[string]map[string]string{}, named: namedImports(j)}
 	w.neverSaved = neverSaved(j, state)
-	w.saved, w.halfDone = map[string]bool{}, map[string]bool{}
+	w.saved, w.remade = map[string]bool{}, map[string]bool{}
 	for at := range state.Instances {
 		w.saved[address.WithoutKeys(at)] = true
 	}
@@ -50,7 +50,7 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 				continue
 			}
 			if f.awaitsRemoval() {
-				w.halfDone[address.WithoutKeys(f.address)] = true
+				w.remade[address.WithoutKeys(f.address)] = true
 			}
 			if f.awaitsUntaint() {
 				id, _ := state.Current(f.address)

@@ -84,6 +84,7 @@ func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool)
 			// The copy for mending a torn state stays under the old suffix. The pushed state is whole.
 			run.Copy = journal.Copy{}
 			run.Torn = false
+			run.SavesEach = false // a mended state may lack what was saved
 			merged.Put(run)
 		}
 	}
