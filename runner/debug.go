@@ -30,14 +30,13 @@ func Debug(ctx context.Context, o Options, host Host) (int, error) {
 	host.Environ = slices.DeleteFunc(slices.Clone(host.Environ), func(pair string) bool { return strings.HasPrefix(pair, "TF_LOG=") })
 	s := newSetup(ctx, o.forDebugging(), host, pod.Self())
 	defer s.close()
-	underDocker := s.getenv(runflag.EnvPrivate) != "" // in the pod of captf debug, that variable is among those left out
-	s.place.UnderDocker = underDocker
+	s.place.UnderDocker = s.getenv(runflag.EnvPrivate) != "" // the pod of captf debug has it too, but removes it before a run
 	code, err := s.debug(ctx, o.Scope.Command, level)
 	if s.source != nil { // the working directory is this run's
 		sandbox.Sandbox{Dir: s.dir, Steps: s.steps}.Close()
 	}
 	advice := ""
-	if underDocker {
+	if s.place.UnderDocker {
 		advice = sandbox.AdviceForDocker(err)
 	}
 	res, err := s.writeResult(err)

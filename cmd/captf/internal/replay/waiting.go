@@ -75,7 +75,8 @@ func (w *Waiting) chooseContainers() error {
 		if i < 0 {
 			return cmdline.Usagef("--keep: it has no container %q", name)
 		}
-		if name == w.runner.Name || slices.ContainsFunc(callsOf("run", all[i:i+1]), call.namesOp) {
+		mayOperate := func(c call) bool { return c.namesOp() || (isRunner(c.program) && len(c.EnvFrom) > 0) }
+		if name == w.runner.Name || slices.ContainsFunc(callsOf("run", all[i:i+1]), mayOperate) {
 			return cmdline.Usagef("--keep: the container %s would run an operation on the real state", name)
 		}
 	}

@@ -150,6 +150,7 @@ func TestWaitingPodIsRefused(t *testing.T) {
 		"name that with --keep":                 {},
 		`no container "clon"`:                   {keep: []string{"clon"}},
 		"first would run an operation":          {keep: []string{"clone", "first"}},
+		"notify would run an operation":         {from: "{name: notify}", to: "{name: notify, command: [/captf-runner, run], envFrom: [{}]}", keep: []string{"notify"}},
 		"main would run an operation":           {keep: []string{"clone", "main"}},
 		"which the pod must not write to":       {from: "--root=/src", to: "--root=/captf/work/src"},
 		`volume node: secrets "gone" not found`: {from: "hostPath: {path: /var}", to: "secret: {secretName: gone}", keep: []string{"clone"}},

@@ -37,7 +37,7 @@ func (w *Waiting) chooseVolumes(ctx context.Context) error {
 	for _, v := range spec.Volumes {
 		if claim := v.PersistentVolumeClaim; claim != nil {
 			claim.ReadOnly = true
-			w.Missing = append(w.Missing, "the right to write to the claim "+claim.ClaimName+", which may hold up the next Job all the same until the pod is deleted")
+			w.Missing = append(w.Missing, "write access to the claim "+claim.ClaimName+", which may hold up the next Job until you delete this pod")
 		}
 		if v.Projected != nil {
 			v.Projected.Sources = slices.DeleteFunc(v.Projected.Sources, isBackup)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/captf/captf-runner/internal/options/planjson"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
@@ -31,7 +32,7 @@ func (d *Dir) checkOwned() error {
 
 // deletable returns what the directory has of the paths that [Dir.Reset] or a later step deletes.
 func (d *Dir) deletable() (found []string, err error) {
-	paths, err := List(d.Path, calledPrefix, "")
+	paths, err := List(d.Path, runflag.CalledPrefix, "")
 	if err != nil {
 		return nil, err
 	}

@@ -31,9 +31,7 @@ func At(path string) *Dir { return &Dir{Path: path, Root: filepath.Join(path, "r
 func (d *Dir) Tree() string { return At(d.Path).Root }
 
 // Called returns the directory that every run makes anew for the copy of a module that it calls.
-func (d *Dir) Called(call string) string { return filepath.Join(d.Path, calledPrefix+call) }
-
-const calledPrefix = runflag.CalledPrefix
+func (d *Dir) Called(call string) string { return filepath.Join(d.Path, runflag.CalledPrefix+call) }
 
 // GitLogin returns the directory for the files that git logs in with. No run finds that of an earlier one.
 func (d *Dir) GitLogin() string { return filepath.Join(d.Path, ".git-login") }
@@ -88,7 +86,7 @@ func (d *Dir) Reset(log *slog.Logger) error {
 	if err := d.KeepErrored(log); err != nil {
 		return err
 	}
-	called, err := List(d.Path, calledPrefix, "")
+	called, err := List(d.Path, runflag.CalledPrefix, "")
 	for _, dir := range append(called, d.Tree(), d.GitLogin()) {
 		err = cmp.Or(err, os.RemoveAll(dir))
 	}
@@ -112,7 +110,7 @@ func (d *Dir) SetAside() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	called, err := List(d.Path, calledPrefix, "")
+	called, err := List(d.Path, runflag.CalledPrefix, "")
 	for _, dir := range append(called, d.Tree()) {
 		err = cmp.Or(err, os.Rename(dir, filepath.Join(aside, filepath.Base(dir))))
 	}
