@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/result"
@@ -57,5 +60,44 @@ func TestCreateBehindASlowSaveIsAdoptedByItsName(t *testing.T) {
 		wantRecovery(t, o, result.Recovery{Found: 1})
 		harness.CheckText(t, o.Stderr, []string{"only because it has the planned name", "id=" + s.kube.Object.Namespace + "/b-0"})
 		s.wantConverged(t, 2)
+	})
+}
+
+func TestManifestIsAdoptedByItsName(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		s := newSite(t, runtime, heldManifest)
+		s.allowStatus(t)
+		var answerIsLost atomic.Bool
+		s.intercept(t, func(w http.ResponseWriter, r *http.Request, server http.Handler) {
+			creates := r.Method == http.MethodPatch && !r.URL.Query().Has("dryRun") && !answerIsLost.Load()
+			if !creates {
+				server.ServeHTTP(w, r)
+				return
+			}
+			server.ServeHTTP(httptest.NewRecorder(), r)
+			answerIsLost.Store(true)
+			<-r.Context().Done()
+		})
+		l := s.Start(t, "apply")
+		l.AwaitLong(t, "the journal rests in the create", func() bool {
+			return answerIsLost.Load() && harness.RestsAt(s.kube.Journal(t), "kubernetes_manifest.held")
+		})
+		l.KillPod(t)
+		uid := func() types.UID {
+			held, err := s.kube.Server.Clientset().CoreV1().ConfigMaps(s.kube.Object.Namespace).Get(t.Context(), "held", metav1.GetOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return held.UID
+		}
+		made := uid()
+
+		s.Must(t, result.ExitPerson, "apply", s.nextJob(t)...)
+		o := s.Must(t, 0, "apply", "--adopt-by-name")
+		harness.CheckText(t, o.Stderr, []string{"only because it has the planned name"})
+		harness.WantChanges(t, s.Must(t, 0, "apply"), result.Changes{})
+		if uid() != made {
+			t.Errorf("the object was replaced\n%s", o)
+		}
 	})
 }

@@ -29,7 +29,9 @@ func (c Change) Name() string {
 }
 
 // HasName reports whether an object has the planned name. Tags do not count.
-func (c Change) HasName(o Attributes) bool { return slices.ContainsFunc(c.Match(o).Agrees, c.isName) }
+func (c Change) HasName(o Attributes) bool {
+	return slices.ContainsFunc(c.Match(o).Agrees, c.isName) || provider.HasManifestName(c.Type, c.After, o)
+}
 
 var locating = lazyregexp.New(`^(\w+_(id|arn|name)|\w*cidr\w*|availability_zone)$`)
 

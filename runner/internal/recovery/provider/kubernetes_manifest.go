@@ -12,6 +12,12 @@ const (
 // ImportsWithoutID reports whether the objects of a type have no ID, and import by their arguments.
 func ImportsWithoutID(kind string) bool { return kind == manifestType }
 
+// HasManifestName reports whether an imported manifest has the planned name. An import reads only its attribute object.
+func HasManifestName(kind string, planned, imported Attributes) bool {
+	name := planned["manifest.metadata.name"]
+	return kind == manifestType && name != "" && imported["object.metadata.name"] == name
+}
+
 func manifestIsMissing(planned Attributes, message string) bool {
 	isAboutKind := strings.HasPrefix(message, "Failed to get resource ") && strings.Contains(message, " kind:"+planned["manifest.kind"]+" ")
 	return isAboutKind && strings.HasSuffix(message, ` "`+planned["manifest.metadata.name"]+`" not found`)
