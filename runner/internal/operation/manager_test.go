@@ -130,6 +130,12 @@ func TestManagersRetriesAskAboutAnUpdate(t *testing.T) {
 		s.wantApplied()
 		s.apply(0)
 	})
+	inBubble(t, "also if no status can end the doubt", func(t *testing.T) {
+		s := stopped(t)
+		s.apply(result.ExitPerson)
+		s.editRecord(func(r *approval.Ledger) { r.NoteDoubt(database, approval.Unchecked) })
+		s.wantQuestions(database, "incompatible-parameters")
+	})
 	inBubble(t, "until it is ready", func(t *testing.T) {
 		s := stopped(t)
 		s.apply(result.ExitPerson)

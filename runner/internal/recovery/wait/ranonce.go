@@ -39,7 +39,7 @@ func (w *Waiter) answersAbout(at string) string {
 func (w *Waiter) stopForRanOnce(ctx context.Context) error {
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
 	failed := record.Updates(func(u approval.Update) bool { return u.RanOnce })
-	isApproved := (w.ExpectPlan != "" && !w.offersNewPlan()) || w.AwaitsApproval
+	isApproved := (w.ExpectPlan != "" && !w.willPlanAnew()) || w.AwaitsApproval
 	if len(failed) == 0 || w.Op != naming.Apply || !w.KeepAsking || isApproved {
 		return nil
 	}

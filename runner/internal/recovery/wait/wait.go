@@ -68,8 +68,8 @@ func (w *Waiter) willBeRefused() bool {
 	return !w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan)
 }
 
-// offersNewPlan reports whether the run's approval is used up, and the run is to report the next plan.
-func (w *Waiter) offersNewPlan() bool { return w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan) }
+// willPlanAnew reports whether the run's approval is used up, and the run is to report the next plan.
+func (w *Waiter) willPlanAnew() bool { return w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan) }
 
 // EndsApproval reports whether err stops a resumed apply that would be repeated for ever, unless its approval ends.
 func (w *Waiter) EndsApproval(err error) bool {
@@ -81,7 +81,7 @@ func (w *Waiter) EndsApproval(err error) bool {
 // holdsUpRetry reports whether the update at an address has held up the approval that this run repeats, and that has ended.
 func (w *Waiter) holdsUpRetry(at string) bool {
 	update := w.Resumption.CutOff()[at]
-	return w.offersNewPlan() && update.HoldsUp() && !update.IsAnsweredBy(w.ExpectPlan)
+	return w.willPlanAnew() && update.HoldsUp() && !update.IsAnsweredBy(w.ExpectPlan)
 }
 
 // ReadStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
