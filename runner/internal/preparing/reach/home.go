@@ -48,7 +48,7 @@ func (h *Home) AddModule(dir string) {
 // AddPath adds a path if it is below ~.
 func (h *Home) AddPath(name string) {
 	if isBelowHome(name) {
-		h.Paths = append(h.Paths, name)
+		h.Paths = append(h.Paths, path.Clean(name))
 	}
 }
 

@@ -44,7 +44,7 @@ func TestPathsBelowHome(t *testing.T) {
 	for text, want := range map[string]string{
 		`provider "aws" { shared_config_files = ["~/.aws/config"] }`:           "~/.aws/config",
 		`locals { a = "cat ~/.vault-token | login" }`:                          "~/.vault-token",
-		`locals { a = file("~/certs/${var.a}") }`:                              "~/certs/",
+		`locals { a = file("~/certs/${var.a}") }`:                              "~/certs",
 		`locals { a = file("${pathexpand("~")}/a") }`:                          "~/a",
 		"terraform {\n backend \"s3\" { a = \"~/a\" }\n}":                      "~/a",
 		"terraform {\n backend \"kubernetes\" { config_path = \"~/kube\" }\n}": "",

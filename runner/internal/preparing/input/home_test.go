@@ -1,0 +1,40 @@
+package input
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+func TestFilesetThatOnlyTheRealHomeFillsIsRefused(t *testing.T) {
+	home := filetest.Tree(t, map[string]string{"certs/ann.crt": "", "nested/team/ann.crt": "", "both/ann.crt": ""})
+	runtimeHome := filetest.Tree(t, map[string]string{"both/bob.crt": ""})
+	for _, folder := range []string{"empty", "mounted"} {
+		if err := os.Mkdir(filepath.Join(home, folder), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink("../certs/ann.crt", filepath.Join(home, "mounted/ann.crt")); err != nil {
+		t.Fatal(err)
+	}
+	check := func(folder, runtimeHome string) error {
+		r := &Root{
+			Sources:      Sources{Environ: []string{"HOME=" + home}},
+			runtime:      &runtime.Runtime{Env: runtime.Environ{Vars: []string{"HOME=" + runtimeHome}}},
+			listedInHome: []string{folder},
+		}
+		return r.CheckHome()
+	}
+	for folder, refuses := range map[string]bool{"~/certs": true, "~/nested": true, "~/mounted": true, "~/both": false, "~/empty": false, "~/missing": false} {
+		if err := check(folder, runtimeHome); (err != nil) != refuses || (refuses && !strings.Contains(err.Error(), folder)) {
+			t.Errorf("%s: the error is %v, want one: %t", folder, err, refuses)
+		}
+		if err := check(folder, home); err != nil {
+			t.Errorf("%s is refused although HOME is passed: %v", folder, err)
+		}
+	}
+}
