@@ -205,6 +205,22 @@ func TestDoctorAdvisesNoRestoreForAnOvertakenStandaloneJob(t *testing.T) {
 	}
 }
 
+func TestDoctorNamesALogThatStillExists(t *testing.T) {
+	t.Parallel()
+	c := statetest.New(t, kubetest.Shared(t))
+	c.Put(t, statetest.Gzip([]byte(document(7))))
+	failed := &result.Result{Error: &result.Error{Step: "apply", Kind: result.KindStep, Tail: "Invalid function argument"}}
+	run := history.NewPlain("12345678", naming.Apply, history.Plain{Pod: "it"}, time.Now()).Ended(failed, time.Now())
+	histories := store.Store{Secrets: kubetest.Shared(t).Clientset().CoreV1().Secrets(c.Object.Namespace)}
+	check(t, histories.Change(t.Context(), c.Object, func(h history.History) history.History { return h.With(run) }))
+
+	p := operator(t, c)
+	putPod(t, c, "another", nil, terminated(1, failed))
+	p.run(t, "doctor", "tm/worker-0").want(t, 1, "captf logs tm/worker-0")
+	putPod(t, c, "it", nil, terminated(1, failed))
+	p.run(t, "doctor", "tm/worker-0").want(t, 1, "kubectl logs -n "+c.Object.Namespace+" it")
+}
+
 // terminated returns the status of a runner's pod that ended with a result.
 func terminated(code int32, r *result.Result) corev1.PodStatus {
 	return corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
