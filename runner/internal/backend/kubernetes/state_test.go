@@ -57,6 +57,20 @@ func TestInspectJudgesTheState(t *testing.T) {
 	}
 }
 
+func TestStateThatCannotBeReadIsNotCalledUnwritten(t *testing.T) {
+	for status, fails := range map[int]bool{http.StatusForbidden: false, http.StatusInternalServerError: true} { // the runtime reports a missing right
+		c := newCluster(t)
+		withState(c)
+		c.Before = func(string) int { return status }
+		if found, err := c.Inspect(t.Context(), isDead); found.Unwritten || (err != nil) != fails {
+			t.Errorf("after %d, the inspection has %+v, %v", status, found, err)
+		}
+		if _, err := c.IsSeenInUse(t.Context()); (err != nil) != fails {
+			t.Errorf("after %d, the look for resources has ended with %v", status, err)
+		}
+	}
+}
+
 func TestStateThatMayBeBeingWrittenIsNotJudged(t *testing.T) {
 	for _, prepare := range []func(cluster){withTornState, withSplitState} {
 		c := newCluster(t)

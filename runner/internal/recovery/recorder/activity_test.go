@@ -35,6 +35,7 @@ func TestJournalStaysBusyWhileACreateIsAboutToBegin(t *testing.T) {
 	}
 	save := func(waiting bool) steps { return func(_ *apply, r *watchedRelay) { r.see(waiting, nil) } }
 	applies, slowCreate := change("", "", "planned_change"), change(plan.Create, first, "apply_start")
+	slowRead := change("read", "data.vault_policy.d", "apply_start")
 	for name, tt := range map[string]struct {
 		steps []steps
 		busy  bool
@@ -45,8 +46,9 @@ func TestJournalStaysBusyWhileACreateIsAboutToBegin(t *testing.T) {
 		"after a failure":             {[]steps{change(plan.Create, first, "apply_start", "apply_errored")}, true},
 		"a slow create":               {[]steps{slowCreate}, false},
 		"a slow update":               {[]steps{change(plan.Update, "vault_mount.c", "apply_start")}, false},
-		"a slow read":                 {[]steps{applies, change("read", "data.vault_policy.d", "apply_start")}, false},
+		"a slow read":                 {[]steps{applies, slowRead}, false},
 		"after a read":                {[]steps{applies, change("read", "data.vault_policy.d", "apply_start", "apply_complete")}, true},
+		"after a slow read":           {[]steps{applies, slowRead, change("read", "data.vault_policy.d", "apply_complete")}, true},
 		"a slow action":               {[]steps{applies, change("action.a.b", "", "action_start")}, false},
 		"after an action":             {[]steps{applies, change("action.a.b", "", "action_start", "action_complete")}, true},
 		"a save beside a slow create": {[]steps{slowCreate, save(true)}, true},

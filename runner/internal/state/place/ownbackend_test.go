@@ -15,6 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -163,5 +164,20 @@ func TestStaleIDIsNotUsedOnTheOwnBackendsLock(t *testing.T) {
 	must(t, r.ForceUnlock(t.Context(), r.op))
 	if r.op.Locks.HasStale() {
 		t.Error("the backend's lock counts as stale, although nothing shows that a dead host holds it")
+	}
+}
+
+func TestOwnBackendsLockIsReleasedOnlyIfTheDeadPodHoldsIt(t *testing.T) {
+	for host, released := range map[string]bool{"dead-pod": true, "laptop": false} {
+		r := ownRun(t, fakeapi.New(t), naming.Apply)
+		r.stale = "dead"
+		r.cases = `state) printf 'Error: Error acquiring the state lock\n\nLock Info:\n  ID: real\n  Who: root@` + host + `\n' >&2; exit 1 ;;`
+		lease := metav1.ObjectMeta{Name: "lock-tfstate-default-s", Annotations: map[string]string{lock.InfoAnnotation: `{"ID": "dead", "Who": "captf-runner@dead-pod"}`}}
+		r.Put("leases", fakeapi.Object{ObjectMeta: lease, Spec: []byte(`{"holderIdentity": "dead"}`)})
+		must(t, r.init())
+		must(t, r.ForceUnlock(t.Context(), r.op))
+		if r.hasRun("force-unlock") != released {
+			t.Errorf("%s holds the lock, want it released: %t\n%s", host, released, r.log)
+		}
 	}
 }
