@@ -31,6 +31,9 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 		asking, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
 		_, err := cluster.Holder(asking)
 		cancel()
+		if err != nil && p.steps.Stop.Cause() != nil { // a request that is cut off says nothing about the network
+			break
+		}
 		unanswered, ok := errors.AsType[*url.Error](err)
 		if !ok {
 			return nil
@@ -46,9 +49,10 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 			p.steps.Console.Info("waiting for the pod's network", "limit", networkWait, "error", unanswered.Err)
 		}
 		if !timeout.Pause(ctx, p.steps.Stop, time.Second) {
-			return failure.Interrupted(p.steps.Stop, "", "waiting for the pod's network")
+			break
 		}
 	}
+	return failure.Interrupted(p.steps.Stop, "", "waiting for the pod's network")
 }
 
 // Ask makes requests to the cluster, and repeats them as often as init after an error that may pass. doing names

@@ -67,3 +67,17 @@ func TestStopEndsTheWaitForTheNetwork(t *testing.T) {
 		t.Errorf("the wait ends with %v", err)
 	}
 }
+
+func TestRequestThatAStopHasPreventedIsNoAnswer(t *testing.T) {
+	r := newRun(t)
+	r.run.InPod = true
+	must(t, r.ReadFlags(workdir.At(r.top)))
+	stopped, cancel := r.steps.Stop.Context(t.Context())
+	defer cancel()
+	r.steps.Stop.Request(errors.New("evicted"))
+	<-stopped.Done() // so that no request is sent
+	err := r.AwaitNetwork(stopped)
+	if f, failed := errors.AsType[*failure.Error](err); !failed || f.Kind != result.KindInterrupted {
+		t.Errorf("the wait ends with %v", err)
+	}
+}
