@@ -41,7 +41,7 @@ func (s *setup) readOptions() (err error) {
 	if err != nil {
 		return err
 	}
-	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ)...)
+	s.steps.Console.Secrets.Add(input.Secrets(s.host.Environ, s.profile.masksAsCAPTF)...)
 	if err := o.checkOverlap(); err != nil {
 		return err
 	}
@@ -101,6 +101,7 @@ func (s *setup) prepareRoot(ctx context.Context, fill func() (origin string, err
 	s.root, err = input.Read(ctx, input.Sources{
 		Bin: o.Bin, Environ: s.host.Environ, PassEnv: o.PassEnv, VarFiles: o.VarFiles, Vars: o.Vars, HideVars: o.HideVars,
 		CLIConfig: o.CLIConfig, Origin: origin, DebugLog: o.DebugLog, DryRun: o.DryRun, NoRuntime: s.steps.Hints.Runtime,
+		MasksAsCAPTF: s.profile.masksAsCAPTF,
 	}, s.dir, s.steps.Console, s.steps.Stop)
 	return err
 }

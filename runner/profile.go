@@ -38,6 +38,7 @@ type profile struct {
 	checksMounted bool         // the workspace and the last init of the root's own folder count
 	checksHome    bool         // a fileset that misses the files of the real home is an error, and not a warning
 	checksResume  bool         // it looks at what an earlier pod of its Job was cut off in
+	masksAsCAPTF  bool         // it hides long variables of the environment, but neither plain outputs nor a script's short lines
 	terragrunt    input.TerragruntUse
 
 	writesResult, keepsEdits bool
@@ -68,6 +69,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 		inPod:         getenv("KUBERNETES_SERVICE_HOST") != "",
 		checksMounted: changes && !isUnalterable,
 		checksHome:    o.Op == naming.Apply && !o.isReviewed() && !isCAPTF,
+		masksAsCAPTF:  isCAPTF,
 		terragrunt: input.TerragruntUse{
 			Applies:       o.Op == naming.Apply || (o.Op == naming.Plan && !o.Scope.Destroy),
 			Stored:        isInJobsSecret || isArchive,

@@ -59,6 +59,7 @@ func TestProfiles(t *testing.T) {
 		{"....J..", func(p profile) bool { return p.copiesOutputs }, "a launcher reads the outputs, and has no key for the state"},
 		{"....JC.", func(p profile) bool { return p.alwaysHashes }, "released controllers wait for ever without a hash"},
 		{"....JC.", func(p profile) bool { return p.prefixP2 }, "they know no other prefix"},
+		{".....C.", func(p profile) bool { return p.masksAsCAPTF }, "elsewhere, sensitive = true may be a secret's only mark"},
 		{".....C.", func(p profile) bool { return p.marksNoChanges }, "CAPTF has any other hash approved"},
 		{".....C.", func(p profile) bool { return p.offersNextPlan }, "it repeats an approved apply, and never plans again by itself"},
 		{".....C.", func(p profile) bool { return p.namesDeletes }, "its older manager shows no plan of a blocked apply"},

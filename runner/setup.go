@@ -85,6 +85,7 @@ func newSetup(ctx context.Context, o Options, host Host, process pod.Process) *s
 	s.host = host
 	s.frame = jobFrame{s}
 	s.steps = &step.Runner{Console: con, Report: rep, Stop: host.Stop, Budget: &timeout.LockBudget{Total: o.LockTimeout, OnUse: rep.Waited}}
+	s.steps.MasksAsCAPTF = s.profile.masksAsCAPTF
 	from := backend.Sources{Kind: o.Backend, OwnBackend: o.OwnBackend, Workspace: o.Workspace, Environ: host.Environ, PodNamespace: process.Namespace()}
 	if s.profile.starter == locally {
 		from = backend.Sources{Kind: "http"}

@@ -92,3 +92,54 @@ output "o" { value = local.m[var.k] }
 		has(t, p.Must(t, 1, "apply").Result.Error.Tail, "main.tf:3: Invalid index")
 	})
 }
+
+// The root has the shape of CAPTF's: it calls one module, and marks every output as sensitive.
+func TestWhatCAPTFsUsersRead(t *testing.T) {
+	const files = `
+-- main.tf.json --
+{"variable": {"bootstrap_data": {"sensitive": true}, "zones": {}},
+ "module": {"role": {"source": "DIR/m", "bootstrap_data": "${var.bootstrap_data}", "zones": "${var.zones}"}},
+ "output": {"zones": {"value": "${module.role.zones}", "sensitive": true}, "word": {"value": "${module.role.word}", "sensitive": true}}}
+-- ../m/main.tf --
+variable "bootstrap_data" { sensitive = true }
+variable "zones" {}
+resource "terraform_data" "subnet" { for_each = toset(var.zones) }
+resource "terraform_data" "machine" {
+  count            = 2
+  triggers_replace = "${base64decode(var.bootstrap_data)}\ntication"
+  lifecycle {
+    postcondition {
+      condition     = self.id == "" || length(var.zones) > 0
+      error_message = "authentication with hunter2-word at https://ann:hunter2@host failed"
+    }
+  }
+}
+output "zones" { value = var.zones }
+output "word" {
+  value     = "hunter2-word"
+  sensitive = true
+}
+`
+	on(t, all, files, func(t *testing.T, p project) {
+		give := func(zones, version string) {
+			data := base64.StdEncoding.EncodeToString([]byte("if true\nthen\nkubeadm join hunter2-line " + version))
+			p.Write(t, "terraform.tfvars.json", fmt.Sprintf(`{"bootstrap_data": %q, "zones": %s}`, data, zones))
+		}
+		p.Env = append(p.Env, "GOVC_URL=https://ann:hunter2@host")
+		give(`["zone-a"]`, "old")
+		p.Must(t, 0, "apply", "--dialect=captf")
+
+		give(`["zone-b"]`, "old")
+		blocked, _ := p.Command(t.Context(), "apply", "--dialect=captf", "--guard-deletes").CombinedOutput() // Must knows only our own exit codes
+		has(t, string(blocked), `these need an approval: module.role.terraform_data.subnet["zone-a"] (delete)`)
+		has(t, fmt.Sprint(p.Must(t, 4, "apply", "--guard-deletes").Result.Error.Resources), `subnet["(sensitive)"]`)
+
+		give(`[]`, "new")
+		o := p.Must(t, 1, "apply", "--dialect=captf", "--guard-deletes", "--inputs-hash=a", "--allow-deletes-hash=a")
+		has(t, o.Result.Error.Tail, "terraform_data.machine: Resource postcondition failed: authentication with (sensitive) at (sensitive) failed")
+		if got := fmt.Sprint(o.Result.Error.Resources); got != "[{module.role.terraform_data.machine Resource postcondition failed}]" {
+			t.Errorf("the failed resources are %s", got)
+		}
+		lacks(t, o.String(), "hunter2")
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	tfjson "github.com/hashicorp/terraform-json"
 
@@ -20,6 +21,19 @@ func Sensitive(p *tfjson.Plan) []string {
 	if p == nil {
 		return nil
 	}
+	return sensitive(p, outputParts{members: plainMembers(p.Config)})
+}
+
+// SensitiveOfWrapper is [Sensitive] for a root that marks every output as sensitive, as CAPTF's does. The mark then
+// says nothing about an output that only passes on a plain output of a called module.
+func SensitiveOfWrapper(p *tfjson.Plan) []string {
+	if p == nil {
+		return nil
+	}
+	return sensitive(p, outputParts{members: plainMembers(p.Config), whole: passedOn(p.Config)})
+}
+
+func sensitive(p *tfjson.Plan, parts outputParts) []string {
 	found := make(secrets)
 	for _, rc := range slices.Concat(p.ResourceChanges, p.ResourceDrift) {
 		found.addResource(rc)
@@ -29,7 +43,6 @@ func Sensitive(p *tfjson.Plan) []string {
 			found.addResource(d.ResourceChange)
 		}
 	}
-	parts := plainParts(p.Config)
 	for name, c := range p.OutputChanges {
 		if c != nil {
 			found.add(c.Before, parts.narrow(name, c.Before, c.BeforeSensitive))
@@ -49,39 +62,76 @@ func Sensitive(p *tfjson.Plan) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// outputParts has, by the name of an output, the members of it that are known to be no secret.
-type outputParts map[string][]string
+// outputParts has what is known to be no secret in a root's sensitive outputs.
+type outputParts struct {
+	whole   []string            // names of outputs
+	members map[string][]string // by the name of an output
+}
 
-// plainParts returns those of naming.ModuleOutput, if that holds the whole called module. It is
-// sensitive only because whoever rendered the root could not know which of the module's outputs are.
-func plainParts(c *tfjson.Config) outputParts {
+// passedOn returns the outputs that refer to one plain output of a called module, and to nothing else.
+func passedOn(c *tfjson.Config) (names []string) {
 	if c == nil || c.RootModule == nil {
 		return nil
 	}
-	output, call := c.RootModule.Outputs[naming.ModuleOutput], c.RootModule.ModuleCalls[naming.ModuleCall]
-	if output == nil || output.Expression == nil || output.Expression.ExpressionData == nil || call == nil || call.Module == nil ||
-		call.CountExpression != nil || call.ForEachExpression != nil || !slices.Equal(output.Expression.References, []string{"module." + naming.ModuleCall}) {
+	for name, output := range c.RootModule.Outputs {
+		references := referencesOf(output) // a plan lists module.a.b, and then module.a
+		if len(references) != 2 {
+			continue
+		}
+		callName, isCall := strings.CutPrefix(references[1], "module.")
+		member, isMember := strings.CutPrefix(references[0], references[1]+".")
+		if isCall && isMember && slices.Contains(plainOutputs(c.RootModule.ModuleCalls[callName]), member) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// plainMembers returns those of naming.ModuleOutput, if that holds the whole called module. It is
+// sensitive only because whoever rendered the root could not know which of the module's outputs are.
+func plainMembers(c *tfjson.Config) map[string][]string {
+	if c == nil || c.RootModule == nil {
 		return nil
 	}
-	var plain []string
+	if !slices.Equal(referencesOf(c.RootModule.Outputs[naming.ModuleOutput]), []string{"module." + naming.ModuleCall}) {
+		return nil
+	}
+	return map[string][]string{naming.ModuleOutput: plainOutputs(c.RootModule.ModuleCalls[naming.ModuleCall])}
+}
+
+func referencesOf(output *tfjson.ConfigOutput) []string {
+	if output == nil || output.Expression == nil || output.Expression.ExpressionData == nil {
+		return nil
+	}
+	return output.Expression.References
+}
+
+// plainOutputs returns the outputs that a called module does not declare sensitive, if it has one instance.
+func plainOutputs(call *tfjson.ModuleCall) (plain []string) {
+	if call == nil || call.Module == nil || call.CountExpression != nil || call.ForEachExpression != nil {
+		return nil
+	}
 	for name, declared := range call.Module.Outputs {
 		if declared != nil && !declared.Sensitive {
 			plain = append(plain, name)
 		}
 	}
-	return outputParts{naming.ModuleOutput: plain}
+	return plain
 }
 
 // narrow returns the mask for the value of an output that a plan marks with whole. A member that the module
 // no longer declares may have been a secret.
 func (parts outputParts) narrow(name string, value, whole any) any {
+	if slices.Contains(parts.whole, name) {
+		return false
+	}
 	members, isObject := value.(map[string]any)
 	if !isObject || whole != true {
 		return whole
 	}
 	mask := map[string]any{}
 	for member := range members {
-		mask[member] = !slices.Contains(parts[name], member)
+		mask[member] = !slices.Contains(parts.members[name], member)
 	}
 	return mask
 }

@@ -84,3 +84,28 @@ func TestSensitiveOfAPlanWithHoles(t *testing.T) {
 		}
 	}
 }
+
+func TestWrapperHidesOnlyWhatMayBeMoreThanAPlainOutput(t *testing.T) {
+	const calls = `{"role":{"module":{"outputs":{"zone":{},"key":{"sensitive":true}}}},
+		"many":{"count_expression":{"constant_value":1},"module":{"outputs":{"zone":{}}}}}`
+	for references, isHidden := range map[string]bool{
+		`"module.role.zone","module.role"`:               false,
+		`"module.role.key","module.role"`:                true,
+		`"module.role.gone","module.role"`:               true,
+		`"module.role.zone","module.role","var.key"`:     true,
+		`"module.role.zone","module.role","module.role"`: true,
+		`"module.many.zone","module.many"`:               true,
+		`"module.role"`:                                  true,
+		`"role.zone","role"`:                             true,
+	} {
+		p := planOf(t, `"output_changes":{"o":{"actions":["update"],"before":["old"],"after":"new","before_sensitive":true,"after_sensitive":true}},
+			"prior_state":{"format_version":"1.0","values":{"outputs":{"o":{"sensitive":true,"value":["old"]}}}},
+			"configuration":{"root_module":{"outputs":{"o":{"sensitive":true,"expression":{"references":[`+references+`]}}},"module_calls":`+calls+`}}`)
+		if got := SensitiveOfWrapper(p); (len(got) > 0) != isHidden {
+			t.Errorf("%s: %q is hidden", references, got)
+		}
+		if got := Sensitive(p); len(got) != 2 {
+			t.Errorf("%s: any other root hides only %q", references, got)
+		}
+	}
+}

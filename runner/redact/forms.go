@@ -18,7 +18,8 @@ import (
 var base64s = []*base64.Encoding{base64.StdEncoding, base64.URLEncoding, base64.RawStdEncoding, base64.RawURLEncoding}
 
 // forms returns the forms in which the value v may appear in text. It may contain duplicates.
-func forms(v string) []string {
+// A line of v counts on its own if it has at least minLine bytes.
+func forms(v string, minLine int) []string {
 	if !worthHiding(v) {
 		return nil
 	}
@@ -32,7 +33,7 @@ func forms(v string) []string {
 	}
 	for line := range strings.Lines(v) {
 		// Trimmed, because lines are often printed with another indentation.
-		if line = strings.TrimSpace(line); worthHiding(line) {
+		if line = strings.TrimSpace(line); len(line) >= minLine && worthHiding(line) {
 			all = append(all, escaped(line)...)
 			all = append(all, escaped(cty.NormalizeString(line))...)
 			all = append(all, escaped(result.Plain(line))...)

@@ -52,12 +52,21 @@ func New() *Redactor { return &Redactor{} }
 // Both are also replaced as they appear in quotes in JSON, HCL and Go, and in URLs, and whole
 // values in base64. So is the text that a value in base64 stands for, and what [FromSettings] finds
 // in either. Add ignores values that are too short or too common, see the package comment.
-func (r *Redactor) Add(values ...string) {
+func (r *Redactor) Add(values ...string) { r.add(values, 0) }
+
+// minScriptLine is the length in bytes from which a line of a script is replaced on its own.
+const minScriptLine = 16
+
+// AddScripts is [Redactor.Add] for values that may be scripts. Their lines are replaced on their own only
+// from 16 bytes on, because shorter ones such as "then" occur in any text.
+func (r *Redactor) AddScripts(values ...string) { r.add(values, minScriptLine) }
+
+func (r *Redactor) add(values []string, minLine int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, v := range values {
 		for _, part := range unpacked(v) {
-			for _, form := range forms(part) {
+			for _, form := range forms(part, minLine) {
 				r.known.add(form)
 			}
 		}

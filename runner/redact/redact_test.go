@@ -108,3 +108,12 @@ func BenchmarkString(b *testing.B) {
 		})
 	}
 }
+
+func TestScriptKeepsOnlyItsShortLines(t *testing.T) {
+	r := New()
+	r.AddScripts("then\n 0123456789abcde \nfedcba9876543210\ntoken: wxyz\n", "word\n")
+	got := r.String("then 0123456789abcde fedcba9876543210 wxyz word")
+	if want := "then 0123456789abcde (sensitive) (sensitive) (sensitive)"; got != want {
+		t.Errorf("got %q", got)
+	}
+}

@@ -259,8 +259,8 @@ func diagnosticText(d *tfjson.Diagnostic) string {
 	fmt.Fprintf(&b, "%s: %s", label, d.Summary)
 	if d.Range != nil {
 		fmt.Fprintf(&b, "\n  on %s line %d", d.Range.Filename, d.Range.Start.Line)
-		if d.Address != "" {
-			fmt.Fprintf(&b, ", with %s", d.Address)
+		if about := cmp.Or(d.Address, blockOfCondition(d)); about != "" {
+			fmt.Fprintf(&b, ", with %s", about)
 		}
 	} else if d.Address != "" {
 		fmt.Fprintf(&b, "\n  with %s", d.Address)

@@ -23,11 +23,17 @@ type Diagnostic struct {
 	Address string // address of the resource that it is about, if any
 	File    string // of the configuration, if the error has a place in it
 	Line    int
+	// Block is the resource whose precondition or postcondition has failed, without its module and its key. The runtimes
+	// give such an error no Address.
+	Block string
 }
 
 // Text returns the diagnostic as a sentence or two, after its place.
 func (d Diagnostic) Text() string {
 	text := d.Summary
+	if d.Block != "" {
+		text = d.Block + ": " + text
+	}
 	if d.File != "" {
 		text = fmt.Sprintf("%s:%d: %s", d.File, d.Line, text)
 	}
@@ -220,11 +226,29 @@ func (o *Output) diagnostic(d *tfjson.Diagnostic) {
 		o.omit(d)
 		return
 	}
-	found := Diagnostic{Summary: d.Summary, Detail: d.Detail, Address: d.Address}
+	found := Diagnostic{Summary: d.Summary, Detail: d.Detail, Address: d.Address, Block: blockOfCondition(d)}
 	if d.Range != nil {
 		found.File, found.Line = d.Range.Filename, d.Range.Start.Line
 	}
 	o.Errors = append(o.Errors, found)
+}
+
+var (
+	failedCondition = lazyregexp.New(`^Resource (pre|post)condition failed$`)
+	// resourceBlock matches the context of an error: resource "a" "b", or for a file in JSON resource.a.b.lifecycle.
+	resourceBlock = lazyregexp.New(`^(?:resource|(data|ephemeral))[ ."]+([^ ."\[]+)[ ."]+([^ ."\[]+)`)
+)
+
+// blockOfCondition returns [Diagnostic.Block].
+func blockOfCondition(d *tfjson.Diagnostic) string {
+	if d.Address != "" || d.Snippet == nil || d.Snippet.Context == nil || !failedCondition().MatchString(d.Summary) {
+		return ""
+	}
+	m := resourceBlock().FindStringSubmatch(*d.Snippet.Context)
+	if m == nil {
+		return ""
+	}
+	return strings.TrimPrefix(strings.Join(m[1:], "."), ".")
 }
 
 func (o *Output) omit(d *tfjson.Diagnostic) {

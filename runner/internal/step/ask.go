@@ -36,7 +36,7 @@ func (r *Runner) ShowPlanIn(ctx context.Context, file, document string) (shown *
 		r.Report.Step(Show, exit, 1)
 		switch shown = read; {
 		case shown != nil:
-			r.Console.Secrets.Add(plan.Sensitive(shown)...)
+			r.hideSensitive(shown)
 			if !r.versioned && shown.TerraformVersion != "" {
 				r.Report.Version(shown.TerraformVersion)
 				r.versioned = true
@@ -48,6 +48,14 @@ func (r *Runner) ShowPlanIn(ctx context.Context, file, document string) (shown *
 		return r.Failed(Show, exit, output)
 	})
 	return shown, err
+}
+
+func (r *Runner) hideSensitive(shown *tfjson.Plan) {
+	if r.MasksAsCAPTF {
+		r.Console.Secrets.AddScripts(plan.SensitiveOfWrapper(shown)...) // a machine's user data is among them
+	} else {
+		r.Console.Secrets.Add(plan.Sensitive(shown)...)
+	}
 }
 
 // AskVersion records the version of the runtime, unless a command has printed it.

@@ -54,7 +54,7 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	class := classOf(o, stopped)
 	hint := r.adviceOn(class, o)
 	f := failure.New(result.Reason(class), o.Name, fmt.Errorf("exit %d (%s): %s%s", o.Exit.Code, class, hint, r.causeText(class, out)))
-	f.Tail, f.Resources = r.tail(class, out), failedResources(out)
+	f.Tail, f.Resources = r.tail(class, out), append(failedResources(out), r.failedConditions(out)...)
 	messageHasNoWayOut := out.RefusedOwnRefresh() || hasOtherSchema(out) || hasEmptyIdentity(out) || r.providerDied(class, out)
 	if messageHasNoWayOut {
 		f.Tail = hint + "\n" + f.Tail

@@ -91,6 +91,8 @@ type Runner struct {
 	QuietInit bool
 	// NoOwnLockFile is true if the root came without a lock file, so that one in its copy is the runner's.
 	NoOwnLockFile bool
+	// MasksAsCAPTF is true for a root that CAPTF has rendered.
+	MasksAsCAPTF bool
 
 	started      bool // some command could be started
 	versioned    bool // the version of the runtime is recorded

@@ -22,7 +22,7 @@ type Sources struct {
 	Bin, Environ, PassEnv, VarFiles, Vars []string
 	HideVars                              []string
 	CLIConfig, DebugLog                   string
-	DryRun                                bool
+	DryRun, MasksAsCAPTF                  bool
 	Origin                                string // the directory that a root was copied from, unless a controller has rendered it
 	NoRuntime                             string // the hint if Bin is not executable
 }

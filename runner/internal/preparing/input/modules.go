@@ -61,7 +61,7 @@ func (r *Root) InspectModules(ctx context.Context) error {
 	if err != nil {
 		return failure.Module(err)
 	}
-	r.console.Secrets.Add(secrets...)
+	r.hide(secrets)
 	r.noteMaskedByName(secrets)
 	r.warnOfNamedPaths()
 	r.values = root.Inputs{}

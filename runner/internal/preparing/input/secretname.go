@@ -82,11 +82,15 @@ func isPublicAddress(name string, values []string) bool {
 
 // Secrets returns the secrets in an environment. Those of the runner's own variables are known by
 // the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret. The values
-// of the root's variables are judged as those in a file are.
-func Secrets(environ []string) []string {
-	return redact.FromEnv(slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
+// of the root's variables are judged as those in a file are. With asCAPTF, a long value counts under almost any name.
+func Secrets(environ []string, asCAPTF bool) []string {
+	environ = slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
 		return strings.HasPrefix(pair, "CAPTF_") || strings.HasPrefix(pair, "TF_VAR_") || serviceLink().MatchString(pair)
-	}))
+	})
+	if asCAPTF {
+		return append(redact.FromEnv(environ), longValues(environ)...)
+	}
+	return redact.FromEnv(environ)
 }
 
 func hasNoun(nouns []string, word string) bool {

@@ -40,7 +40,7 @@ func (r *Root) collectVariables(environ []string) error {
 	for _, file := range r.fromEnvironment(environ) {
 		_ = r.add(file)
 	}
-	r.console.Secrets.Add(r.secrets()...)
+	r.hide(r.secrets())
 	for i, name := range overridingNames(own, given) {
 		path := filepath.Join(r.dir.Root, name)
 		r.Private = append(r.Private, path)
@@ -75,7 +75,7 @@ func (r *Root) add(file root.VarFile) error {
 	if err != nil { // its values are not known, and the error may quote them
 		hides = r.sensitive
 	}
-	r.console.Secrets.Add(redact.FromVariables(file.Content, hides)...)
+	r.hide(redact.FromVariables(file.Content, hides))
 	return err
 }
 
