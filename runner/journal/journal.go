@@ -51,6 +51,11 @@ type Run struct {
 	// Inputs is a hash of ID and of the root's files and variables. If those have changed, a plan no
 	// longer shows what the run was creating.
 	Inputs string `json:"inputs,omitempty"`
+	// Files is the same for the files that the root reads by a literal path, if there are any.
+	Files string `json:"files,omitempty"`
+	// Triggers has digests of objects as the state had them before the run, by address, if an entry is Triggered. It has the
+	// objects whose change has ended, and the StateOnly ones whose change is planned. One that the state lacked has "".
+	Triggers map[string]string `json:"triggers,omitempty"`
 	// Made has the IDs of objects that the run has created and that have left Entries, by address. It is
 	// kept while an entry is to be searched for: an object inside one of these is new.
 	Made map[string]string `json:"made,omitempty"`
@@ -94,6 +99,10 @@ type Entry struct {
 	OldID    string `json:"oldID,omitempty"`
 	// DeletesFirst is true if the old object is gone by the time that the new one is begun.
 	DeletesFirst bool `json:"deletesFirst,omitempty"`
+	// Triggered is true if replace_triggered_by has asked for the replacement. Owed is true once a recovery has seen
+	// that no plan would show it again.
+	Triggered bool `json:"triggered,omitempty"`
+	Owed      bool `json:"owed,omitempty"`
 	// Began is when a creation that has not ended was begun. Failed is true if it had an error.
 	Began  time.Time `json:"began,omitzero"`
 	Failed bool      `json:"failed,omitempty"`
@@ -175,7 +184,7 @@ func (r Run) Empty() bool { return r.Rescue == "" && r.Copy == Copy{} && len(r.E
 // Pending reports whether the next run has work to do, and not just Unknown entries to name.
 func (j Journal) Pending() bool {
 	return slices.ContainsFunc(j.Runs, func(r Run) bool {
-		return r.Rescue != "" || r.Copy != Copy{} || slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Status != Unknown || e.Search })
+		return r.Rescue != "" || r.Copy != Copy{} || slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Status != Unknown || e.Search || e.Triggered })
 	})
 }
 

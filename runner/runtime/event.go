@@ -53,6 +53,7 @@ type Change struct {
 	Resource Resource `json:"resource"`
 	Action   string   `json:"action"`
 	Previous Resource `json:"previous_resource,omitzero"`
+	Reason   string   `json:"reason,omitempty"` // such as replace_triggered_by
 }
 
 // Moves reports whether the object had another address before.

@@ -142,6 +142,9 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			if o.losesOnlyDiff(err) {
 				return o.applyWithoutDiff(ctx, err)
 			}
+			if o.offersNoPlan(err) {
+				return o.planWithoutApproval(ctx)
+			}
 		case c.Name == step.Apply:
 			done[c.Name], err = o.apply(ctx, c)
 			if first := o.findMisreported(done[c.Name]); first != nil && o.misreported == nil {

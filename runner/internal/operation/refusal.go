@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,8 @@ const approveAnew = "review the new plan and approve it"
 const buildFirst = "If a module builds a package, such as a Lambda function's, build it before the launch instead: " +
 	`see "What a hash covers" in docs/plans.md`
 
+var errNotTheRest = errors.New("the plan is not what an earlier run has left of the approved one, so nothing more was changed")
+
 // whyNotTheRest returns the cause and the error for a plan that is not what an earlier run has left of the approved one.
 func (o *Operation) whyNotTheRest(ctx context.Context, differences []remainder.Difference) (cause.Stop, error) {
 	texts := remainder.Texts(differences)
@@ -33,8 +36,7 @@ func (o *Operation) whyNotTheRest(ctx context.Context, differences []remainder.D
 	}
 	stop := remainder.CauseOf(differences)
 	if len(o.helmLocks) == 0 {
-		return stop, fmt.Errorf("the plan is not what an earlier run has left of the approved one, so nothing more was changed: %s; %s",
-			firstOf(texts), o.nextAfterRefusedRest(stop, differences))
+		return stop, fmt.Errorf("%w: %s; %s", errNotTheRest, firstOf(texts), o.nextAfterRefusedRest(stop, differences))
 	}
 	// No plan can be applied while a release is locked, so all of those come first.
 	advice, locks := o.helmAdvice(ctx, o.helmLocks)

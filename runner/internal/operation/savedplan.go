@@ -53,6 +53,7 @@ func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p save
 		}
 	}
 	p.summary = plan.Summarise(p.hashed())
+	o.seeTriggered(p.hashed())
 	o.invocations = plannedActions(p.hashed())
 	if len(o.PlanJSON) > 0 {
 		p.jsonDigest, err = o.keepJSON(ctx, file)

@@ -34,6 +34,7 @@ type attempt struct {
 
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
 	create    *object.Change    // from a plan without its import; nil until one has shown it
+	origin    object.Change     // like create, but perhaps with unknown arguments; zero until an import needs it
 	previewed bool              // such a plan was made, whether it has shown the create or not
 	receipt   *receipt          // from which the offer comes, or nil
 	tried     map[string]bool   // the import IDs from receipts that were not its object

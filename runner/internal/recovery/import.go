@@ -42,6 +42,10 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		p, err = r.awaitUnreadable(ctx, offers, p, look)
 	}
 	if err == nil {
+		err = r.learnOrigins(ctx, state, offers, p, run)
+	}
+	if err == nil {
+		r.mend(offers, p)
 		r.readInstalls(ctx, offers, p)
 		failed = r.worklist.judge(offers, p, stored)
 		err = r.importPassed(ctx, state, offers, p, run)
@@ -60,6 +64,7 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 	}
 	p, err := r.awaitImports(ctx, passed(), p, run)
 	if err == nil {
+		r.guardUpdates(passed(), p)
 		err = r.withholdSecretless(ctx, passed(), p, run)
 	}
 	if err != nil || len(passed()) == 0 {

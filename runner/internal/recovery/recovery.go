@@ -4,7 +4,8 @@
 //  2. Once the lock is free, each entry is compared with the state. What the state lacks is a finding (finding.go).
 //  3. A finding that may have an object gets an import attempt on the worklist (worklist.go).
 //  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
-//  5. One plan imports all the offers. That plan is never applied (import.go).
+//  5. One plan imports all the offers. That plan is never applied (import.go). Each import gets the values that its
+//     create would have saved (mend.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
 //  7. Once it is ready (slowcreate.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
@@ -13,7 +14,8 @@
 // Each step moves a finding from one outcome to the next (outcome.go). docs/architecture.md has a diagram of those.
 //
 // An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
-// One that a checkpoint has saved before its provisioners had ended gets a taint (provisioner.go).
+// One that a checkpoint has saved before its provisioners had ended gets a taint (provisioner.go). So does the old object of a
+// replacement that a trigger has asked for (triggered.go).
 //
 // The cloud may also still be working on an update or a delete that was cut off. Package wait deals with that.
 package recovery
@@ -87,6 +89,8 @@ type Recovery struct {
 	findings []finding // as last reported
 	due      bool      // [result.Recovery.Due]
 
+	triggered []*triggered // the replacements that the dead runs have not made
+
 	leftToDestroy map[string]bool // the addresses whose entries the journal keeps until a destroy has taken their objects
 
 	withoutImport []string // the types of which a provider has said that it cannot import them
@@ -140,7 +144,8 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	if err != nil {
 		return err
 	}
-	if changes {
+	r.triggered = unfinishedTriggered(j, state)
+	if changes && !r.leavesAllToApproval(j) {
 		found := triage(j, state)
 		r.worklist = newWorklist(j, found, state, r.Root.Digest)
 		sought := addresses(r.worklist.attempts, func(*attempt) bool { return true })
@@ -157,12 +162,18 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			r.Steps.Report.NoRecovery() // there may be nothing left to report
 		}
 	}
+	var aboutTriggers []finding
+	if changes {
+		if aboutTriggers, err = r.renewTriggered(ctx); err != nil {
+			return err
+		}
+	}
 	state = r.worklist.withoutReplaced(state)
 	findings := func(j journal.Journal) []finding { return r.worklist.withOutcomes(triage(j, state)) }
 	found := findings(j)
 	r.leftToDestroy = addresses(found, func(f finding) bool { return f.destroyOnly() || f.awaitsTaint() })
 	found = r.inTheWay(found)
-	stuck := r.stuck(found)
+	stuck := append(r.stuck(found), aboutTriggers...)
 	changesNow := changes && len(stuck) == 0
 	mayStop := changes && !r.worklist.onlyRemakesSettings(r.Steps.Args.Targets)
 	var questions []finding
@@ -312,7 +323,7 @@ func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []
 		found := findings(*j)
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
-				j.Runs[i] = settled(r.worklist.withoutSpent(run), found, changes)
+				j.Runs[i] = withTriggered(settled(r.worklist.withoutSpent(run), found, changes), run, r.triggered)
 			}
 		}
 	})

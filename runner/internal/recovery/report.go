@@ -23,7 +23,7 @@ var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.Fat
 func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][]string {
 	doc := r.done
 	names := map[result.Fate][]string{}
-	r.due = !changes && slices.ContainsFunc(found, finding.due)
+	r.due = !changes && (slices.ContainsFunc(found, finding.due) || r.lacksTriggered())
 	doc.Due = r.due
 	for _, f := range begunFirst(found) {
 		fate, made := f.fate(), f.outcome.object
@@ -42,7 +42,7 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 	doc.NotBegun = len(names[result.FateNotBegun])
 	doc.Found = len(names[result.FateFound])
 	doc.Imported = len(names[result.FateImported])
-	if len(found) > 0 || doc.Mended || doc.Pushed {
+	if len(found) > 0 || doc.Due || doc.Mended || doc.Pushed {
 		r.Steps.Report.Recovery(doc)
 	}
 	return names

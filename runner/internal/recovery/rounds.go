@@ -34,6 +34,10 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 	if err != nil || len(r.worklist.attempts) == 0 {
 		return err
 	}
+	r.worklist.sameFiles = map[string]bool{}
+	for _, run := range j.Runs {
+		r.worklist.sameFiles[run.ID] = r.hasSameFiles(run)
+	}
 	if err := r.importAll(ctx, state, run); err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"regexp"
 	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
@@ -63,12 +62,12 @@ func (r *Recovery) inTheWay(found []finding) []finding {
 
 // forgetDestroyed ends the questions about those objects once a destroy has taken them.
 func (r *Recovery) forgetDestroyed(ctx context.Context) {
-	if r.Op != naming.Destroy || len(r.leftToDestroy) == 0 {
+	if r.Op != naming.Destroy || len(r.leftToDestroy)+len(r.triggered) == 0 {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run sees that they are gone
 		j.Dismiss(func(e journal.Entry) bool {
-			return e.DestroyOnly || (e.Provisioning && e.Status == journal.Started && r.leftToDestroy[e.Address])
+			return e.DestroyOnly || (e.Triggered && e.Status == journal.Planned) || (e.Provisioning && e.Status == journal.Started && r.leftToDestroy[e.Address])
 		})
 	})
 }
@@ -78,7 +77,7 @@ func (r *Recovery) forgetDestroyed(ctx context.Context) {
 // if the null value changes no output, or if it makes a resource fail.
 func (r *Recovery) mayLoseSecret(change object.Change) bool {
 	return slices.ContainsFunc(change.EmptySecrets(), func(name string) bool {
-		return change.Uses(name) || r.Root.Mentions(regexp.MustCompile(`[."]`+regexp.QuoteMeta(name)+`\b`))
+		return change.Uses(name) || r.mentions(name)
 	})
 }
 

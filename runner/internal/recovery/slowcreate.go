@@ -83,7 +83,11 @@ func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p imp
 // awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
 // is taken back: a cloud may delete the object of a create that fails.
 func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
-	again := func() (importPlan, error) { return r.planImports(ctx, passed, run) }
+	again := func() (importPlan, error) {
+		p, err := r.planImports(ctx, passed, run)
+		r.mend(passed, p)
+		return p, err
+	}
 	began := map[string]time.Time{}
 	for _, a := range passed {
 		if a.cutOff() && !first.changes[a.address].Alters("spec") { // the new values may be the fix for a stuck workload

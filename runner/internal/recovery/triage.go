@@ -92,14 +92,14 @@ func abandoned(found []finding) []finding {
 // settled returns what is left of a dead run once the state is known to be intact. changes is true if
 // this run goes on to change resources. It loses [journal.Run.SavesEach], because others write the state from now on.
 func settled(run journal.Run, found []finding, changes bool) journal.Run {
-	left := journal.Run{ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock, Inputs: run.Inputs}
+	left := journal.Run{ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock, Inputs: run.Inputs, Files: run.Files}
 	for _, f := range found {
 		if f.run == run.ID && f.staysInJournal(changes) {
 			left.Entries = append(left.Entries, f.encode())
 		}
 	}
 	if changes { // the values that a later plan shows may follow from what this run makes or replaces
-		left.Inputs = ""
+		left.Inputs, left.Files = "", ""
 	}
 	if slices.ContainsFunc(left.Entries, left.Searchable) {
 		left.Made = recorder.MadeBy(run)

@@ -28,6 +28,8 @@ type worklist struct {
 	saved         map[string]bool              // the resources of which the state had an instance at the start
 	neverSaved    map[string]map[string]bool   // from the journal as it was at the start
 	remade        map[string]bool              // the resources that the apply makes again, for --replace or after [Recovery.forgetHalfDone]
+	sameFiles     map[string]bool              // the runs whose root has read the same files by a literal path as today's
+	sameData      map[string]bool              // the data sources that say what the state had; nil until a plan has shown that
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -170,8 +172,8 @@ func (w *worklist) hasWork() bool {
 }
 
 // judge checks the object that a plan has imported for each offer, and moves the attempt on. It returns the resources
-// for which an offer was refused. An offer that depends on such a resource waits for the next plan, because
-// the runtime has either skipped it or planned it with the values of the wrong object.
+// for which an offer was refused, or spared a replacement. An offer that depends on such a resource waits for the next
+// plan, because the runtime has either skipped it or planned it with the values of another object.
 func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored) (failed map[string]bool) {
 	verdicts := map[*attempt]verdict{}
 	var passed []object.Stored
@@ -210,7 +212,7 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 		if v.why == "" && rival != "" {
 			verdicts[a] = verdict{why: "the same object also fits " + rival}
 		}
-		if verdicts[a].why != "" {
+		if verdicts[a].why != "" || p.changes[a.address].IsSpared() {
 			failed[address.WithoutKeys(a.address)] = true
 		}
 	}

@@ -116,8 +116,7 @@ func (r *Root) ConfigDigest(salt string) string {
 
 // hashFiles adds those files of the root and its modules whose names count.
 func (r *Root) hashFiles(hash io.Writer, counts func(name string) bool, sum func(path string) []byte) {
-	dirs := root.Tree{"": r.dir.Root}
-	maps.Copy(dirs, r.tree)
+	dirs := r.moduleDirs()
 	for _, call := range slices.Sorted(maps.Keys(dirs)) {
 		paths, _ := workdir.List(dirs[call], "", "")
 		for _, path := range paths {

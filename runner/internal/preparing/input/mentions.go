@@ -19,12 +19,13 @@ func (r *Root) Mentions(pattern *regexp.Regexp) bool {
 }
 
 func mentions(dir string, pattern *regexp.Regexp) bool {
-	paths, _ := workdir.List(dir, "", "")
-	return slices.ContainsFunc(paths, func(path string) bool {
-		if !root.IsConfig(filepath.Base(path)) {
-			return false
-		}
+	return slices.ContainsFunc(configFiles(dir), func(path string) bool {
 		text, _ := os.ReadFile(path) // init has read it
 		return pattern.Match(text)
 	})
+}
+
+func configFiles(dir string) []string {
+	paths, _ := workdir.List(dir, "", "")
+	return slices.DeleteFunc(paths, func(path string) bool { return !root.IsConfig(filepath.Base(path)) })
 }

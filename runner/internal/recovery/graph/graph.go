@@ -118,5 +118,8 @@ func (g Graph) walk(kind map[string]bool, queue []string, passable func(resource
 
 // Lacks reports whether the graph was read, and does not have the resource at this address.
 func (g Graph) Lacks(at string) bool {
-	return len(g.edges) > 0 && !g.resources[address.WithoutKeys(at)]
+	return g.IsRead() && !g.resources[address.WithoutKeys(at)]
 }
+
+// IsRead reports whether the runtime has shown the graph.
+func (g Graph) IsRead() bool { return len(g.edges) > 0 }

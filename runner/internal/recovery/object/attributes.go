@@ -101,6 +101,22 @@ func (a Attributes) remove(path string) {
 	maps.DeleteFunc(a, func(inner, _ string) bool { return within(inner, path) })
 }
 
+// isSet reports whether an argument has a value other than a zero.
+func (a Attributes) isSet(name string) bool {
+	return a.hasAny(name) && a[name] != "0" && a[name] != "false"
+}
+
+// below returns the values at a path, by the rest of their paths.
+func (a Attributes) below(outer string) Attributes {
+	values := Attributes{}
+	for path, value := range a {
+		if within(path, outer) {
+			values[strings.TrimPrefix(path, outer)] = value
+		}
+	}
+	return values
+}
+
 // within reports whether path is outer, or a part of it.
 func within(path, outer string) bool { return path == outer || strings.HasPrefix(path, outer+".") }
 

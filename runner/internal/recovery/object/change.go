@@ -25,13 +25,16 @@ type Change struct {
 	Configured    map[string]bool // the arguments that the root sets
 	Provisioned   bool            // the resource has provisioners
 	Provider      Provider
-	// Settings has the arguments of an imported object that steer the provider, as the root sets them.
+	// Settings has the values that the state gets in place of those that an import has read, by path.
 	Settings map[string]json.RawMessage
 
 	neverReturned map[string]json.RawMessage // the planned values of [provider.NeverReturned], by path
 	sensitive     []string                   // the paths of sensitive values, even if those are null or unknown
 	used          []string                   // the attributes that the plan's changes refer to; "" stands for all
 	expressions   map[string]json.RawMessage // of the arguments that the root sets
+	raw           json.RawMessage            // the change as the plan has it
+	settled       []string                   // the paths at which [Change.Mend] has left nothing to change
+	spared        bool                       // one of those would have forced a replacement
 }
 
 // Provider is the configuration of a provider.
@@ -104,6 +107,7 @@ func (r resourceChange) read() (Change, error) {
 	err := json.Unmarshal(r.Change, &doc)
 	c := Change{Address: r.Address, Type: r.Type, Actions: doc.Actions, Before: doc.Before, After: doc.After, Imports: doc.Importing != nil}
 	c.Provider.Source = r.Source // all that is known of a resource that the root no longer has
+	c.raw = r.Change
 	if c.Imports {
 		c.Settings = c.settings(r.Change)
 		c.neverReturned = plannedValues(r.Change, slices.Concat(provider.NeverReturned(c.Type), provider.Shortened(c.Type, c.Before, c.After)))

@@ -141,6 +141,11 @@ func (c Change) isKnown(path string) bool {
 	return !slices.ContainsFunc(c.Unknown, func(unknown string) bool { return within(path, unknown) })
 }
 
+// hasUnknown reports whether the value at a path, or a part of it, is only known after the apply.
+func (c Change) hasUnknown(path string) bool {
+	return !c.isKnown(path) || slices.ContainsFunc(c.Unknown, func(unknown string) bool { return within(unknown, path) })
+}
+
 // Arguments returns the planned values of what the root sets. The plan of an import fills in the others
 // from the object.
 func (c Change) Arguments() Attributes {

@@ -98,6 +98,14 @@ func LaterStepOf(kind string, planned Attributes) (LaterStep, bool) {
 	return step, listed && (step.option == "" || hasOption(planned, step.option))
 }
 
+// StopsFor returns the arguments for whose update the provider may stop a machine.
+func StopsFor(kind string) []string {
+	if step := laterSteps[kind]; step.option == "" {
+		return step.restartsFor
+	}
+	return nil
+}
+
 // hasOption reports whether the argument at a path, or one in the block at that path, has a value other than a zero.
 func hasOption(o Attributes, option string) bool {
 	for path, value := range o {

@@ -31,6 +31,8 @@ type Recorder struct {
 	ids    map[string]string // of the objects that this run has refreshed, by address
 	warned bool
 
+	triggered map[string]bool // has a key for each address of [Recorder.ExpectTriggered], and isOwed as its value
+
 	savesEach atomic.Bool // [journal.Run.SavesEach] for the step that is running
 }
 

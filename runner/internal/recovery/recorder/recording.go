@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 	"sync"
@@ -53,6 +54,8 @@ type recording struct {
 	locked  bool            // the step has shown that it holds the lock
 	copies  backend.Secrets // nil unless a copy of the state was begun
 	written bool            // the journal may have this run
+
+	fingerprints map[string]string // of the state before the step; nil unless a trigger may need them
 
 	startWrites   *rate.Limiter // counts writes
 	receiptWrites *rate.Limiter // counts their entries
@@ -111,10 +114,10 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 	if c.Name == step.Apply {
 		r.run.Lineage = r.lineage(ctx)
 		r.run.Inputs = r.Root.Digest(r.run.ID)
+		r.run.Files = r.Root.FilesDigest(r.run.ID)
+		r.readTriggers(ctx, c)
 	}
-	for _, planned := range c.Planned {
-		r.plan(planned.Address, planned.Action)
-	}
+	r.planAll(c.Planned)
 	r.activity.hasPlan = c.Planned != nil
 	if c.Relay != nil {
 		c.Relay.WatchSaves(r.seeSave)
@@ -165,12 +168,11 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.seeTrigger(e)
 	isChange := e.ChangesResource() || e.Provisions()
 	switch {
 	case e.EndsPlan(): // record the planned creates now, in case a kill prevents a later write
-		for _, c := range sofar.Planned {
-			r.plan(c.Resource.Addr, c.Action)
-		}
+		r.planAnnounced(sofar.Planned)
 		r.writeSoon()
 	case step.ActionTaints(e):
 		r.keepTaint(e.Invocation.Resource)
@@ -287,6 +289,7 @@ func (r *recording) takeChanges() (journal.Run, []string) {
 	defer r.mu.Unlock()
 	run := r.run
 	run.Entries = slices.Clone(r.entries)
+	run.Triggers = maps.Clone(run.Triggers)
 	run.Busy = run.Busy || (r.activity.isBetweenChanges() && r.hasCreatesToBegin())
 	run.SavesEach = r.savesEach.Load()
 	r.run.Busy = false
@@ -330,7 +333,7 @@ func (r *recording) write(ctx context.Context, run journal.Run) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout.Request)
 	defer cancel()
 	run.LastWrite = time.Now().UTC()
-	err := r.Journal.Update(ctx, func(j *journal.Journal) error { j.Put(run); return nil })
+	err := r.Journal.Update(ctx, func(j *journal.Journal) error { r.takeOver(j); j.Put(run); return nil })
 	where := ""
 	if err != nil {
 		r.WarnNoJournal(err)
@@ -350,7 +353,10 @@ func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 	run.Torn = ending.Torn
 	if o.Output != nil {
 		run.Made = MadeBy(journal.Run{Entries: r.entries})
-		run.Entries = leftOver(r.entries, o, stored)
+		run.Entries = leftOver(r.entries, o, stored, r.Steps.Stop.Cause() != nil)
+	}
+	if !slices.ContainsFunc(run.Entries, isTriggered) {
+		run.Triggers = nil
 	}
 	if !slices.ContainsFunc(run.Entries, run.Searchable) {
 		run.Made = nil

@@ -99,8 +99,9 @@ func MadeBy(run journal.Run) map[string]string {
 }
 
 // leftOver returns the entries that a step leaves to the next run. stored is true if the backend has
-// the last state that the runtime wrote.
-func leftOver(entries []journal.Entry, o step.Outcome, stored bool) []journal.Entry {
+// the last state that the runtime wrote, and stopped if the run was told to stop.
+func leftOver(entries []journal.Entry, o step.Outcome, stored, stopped bool) []journal.Entry {
+	wasInterrupted := len(o.Output.Changes) > 0 && (stopped || !o.Concluded() || o.LostProvider())
 	unsaved := map[string]bool{}
 	for _, c := range o.Unsaved() {
 		unsaved[c.Address] = unsaved[c.Address] || c.Action == plan.Create
@@ -110,6 +111,9 @@ func leftOver(entries []journal.Entry, o step.Outcome, stored bool) []journal.En
 		lostWithState := e.Status == journal.Created && !stored
 		mayExist := e.Stopped && !e.StateOnly() // a cancellation is not the cloud's answer
 		if !unsaved[e.Address] && !lostWithState && !mayExist {
+			if e.Triggered && (wasInterrupted || e.Owed) && !e.Begun() {
+				left = append(left, e)
+			}
 			continue
 		}
 		if o.Concluded() {

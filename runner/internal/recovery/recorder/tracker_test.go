@@ -41,7 +41,7 @@ func TestReplacementForgetsItsOldObjectOnlyOnceTheStateHas(t *testing.T) {
 		out := unanswered(e.Address)
 		out.Exit.Killed = tt.killed
 		out.Output.Changes = append(out.Output.Changes, runtime.Started{Address: e.Address, Action: plan.Delete})
-		if left := leftOver([]journal.Entry{e}, out, !tt.lost); len(left) != 1 || left[0].Replaces == tt.forgets || (left[0].OldID == "") != tt.forgets {
+		if left := leftOver([]journal.Entry{e}, out, !tt.lost, true); len(left) != 1 || left[0].Replaces == tt.forgets || (left[0].OldID == "") != tt.forgets {
 			t.Errorf("%s: %+v", name, left)
 		}
 	}

@@ -1,0 +1,38 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	tfjson "github.com/hashicorp/terraform-json"
+)
+
+// seeTriggered tells the journal which replacements of a saved plan a trigger has asked for.
+func (o *Operation) seeTriggered(p *tfjson.Plan) {
+	for _, rc := range p.ResourceChanges {
+		if rc != nil && rc.ActionReason == tfjson.ActionReasonReplaceByTriggers {
+			o.Recorder.ExpectTriggered(rc.Address, false)
+		}
+	}
+}
+
+// offersNoPlan reports whether err refuses the rest of an approved plan without the hash of a next one, although the
+// run is repeated until it has such a hash.
+func (o *Operation) offersNoPlan(err error) bool {
+	return errors.Is(err, errNotTheRest) && o.OffersNextPlan && o.replacesOthers()
+}
+
+// planWithoutApproval starts again once the approval has ended. The recovery then taints what the approval was going to
+// replace, so the plan needs no -replace, and has a hash.
+func (o *Operation) planWithoutApproval(ctx context.Context) error {
+	if err := o.Resumption.End(ctx, "a change to the rest of its plan"); err != nil {
+		return err
+	}
+	o.Steps.Console.Warn("that approval was to replace these, so check that the next plan does", "resources", strings.Join(o.Steps.Args.Replace, ", "))
+	o.Steps.Args.Replace = o.givenReplace
+	if err := o.Recovery.Recover(ctx, true, o.run); err != nil {
+		return err
+	}
+	return o.Run(ctx)
+}

@@ -1,0 +1,82 @@
+package input
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+)
+
+// Lifecycle is what the root says about the replacement of a resource.
+type Lifecycle struct {
+	// Triggers has the resources in its replace_triggered_by, as addresses without keys.
+	Triggers []string
+	// MayDeprovision is true if it has a destroy-time provisioner, or if a file of its module is too large to tell.
+	MayDeprovision bool
+}
+
+var (
+	resourceBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "resource", LabelNames: []string{"type", "name"}}}}
+	metaBlocks     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "lifecycle"}, {Type: "provisioner", LabelNames: []string{"type"}}}}
+	metaArguments  = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "replace_triggered_by"}, {Name: "when"}}}
+)
+
+// Lifecycle reads the blocks of the resource at an address. It follows init.
+func (r *Root) Lifecycle(at string) (l Lifecycle) {
+	var calls []string
+	names, module := strings.Split(address.WithoutKeys(at), "."), ""
+	for ; len(names) > 2; names = names[2:] {
+		calls, module = append(calls, names[1]), module+"module."+names[1]+"."
+	}
+	for _, file := range configFiles(r.moduleDirs()[strings.Join(calls, ".")]) {
+		src, err := hclfile.Read(file)
+		if err != nil {
+			l.MayDeprovision = true
+			continue
+		}
+		body, _ := hclfile.Parse(src, file) // the runtime reports an error
+		content, _, _ := body.PartialContent(resourceBlocks)
+		for _, resource := range content.Blocks {
+			if slices.Equal(resource.Labels, names) {
+				l.add(module, resource.Body)
+			}
+		}
+	}
+	return l
+}
+
+func (l *Lifecycle) add(module string, resource hcl.Body) {
+	content, _, _ := resource.PartialContent(metaBlocks)
+	for _, block := range content.Blocks {
+		inner, _, _ := block.Body.PartialContent(metaArguments)
+		if when := inner.Attributes["when"]; when != nil && hcl.ExprAsKeyword(when.Expr) != "create" {
+			l.MayDeprovision = true
+		}
+		if list := inner.Attributes["replace_triggered_by"]; list != nil {
+			items, _ := hcl.ExprList(list.Expr)
+			for _, item := range items {
+				l.Triggers = append(l.Triggers, module+resourceIn(item))
+			}
+		}
+	}
+}
+
+// resourceIn returns the type and the name with which a reference starts.
+func resourceIn(reference hcl.Expression) string {
+	if text, diags := reference.Value(nil); !diags.HasErrors() && text.Type() == cty.String { // JSON has it as a string
+		return resourceStart().FindString(text.AsString())
+	}
+	for _, traversal := range reference.Variables() {
+		if name, isAttribute := traversal[min(1, len(traversal)-1)].(hcl.TraverseAttr); isAttribute {
+			return traversal.RootName() + "." + name.Name
+		}
+	}
+	return ""
+}
+
+var resourceStart = lazyregexp.New(`[\w-]+\.[\w-]+`)

@@ -1,0 +1,113 @@
+package recovery
+
+import (
+	"context"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+var ignoreChanges = lazyregexp.New(`\bignore_changes\b`)
+
+// learnOrigins finds out what [Recovery.mend] needs for the imports of the saved plan. That takes at most one more plan,
+// unless a later round needs a create which that one has not shown.
+func (r *Recovery) learnOrigins(ctx context.Context, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
+	w := &r.worklist
+	if w.sameData == nil && p.changes != nil { // only once, because a push saves what the data sources say now
+		_, refreshed, _ := runtime.PlannedStates(r.Dir.Plan()) // an encrypted plan proves nothing
+		w.sameData = sameData(state.Bytes, refreshed)
+	}
+	mayIgnore := r.Root.Mentions(ignoreChanges())
+	needsCreate := func(a *attempt) bool {
+		change := p.changes[a.address]
+		return change.Imports && a.origin.Address == "" && (mayIgnore || len(change.Replacing) > 0)
+	}
+	if !slices.ContainsFunc(offers, needsCreate) {
+		return nil
+	}
+	wanted := slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool { return a.inState() })
+	creates, err := r.planCreates(ctx, wanted, run)
+	for _, a := range wanted {
+		if create := creates.changes[a.address]; create.Actions.Create() {
+			a.origin = create
+		}
+	}
+	return err
+}
+
+// sameData returns the data sources, without keys, that have the same values in two states.
+func sameData(saved, now []byte) map[string]bool {
+	read := func(state []byte) map[string]map[string]object.Attributes {
+		instances := map[string]map[string]object.Attributes{}
+		all, _ := object.ReadState(state, isData) // a state that is missing has none
+		for _, s := range all {
+			source := address.WithoutKeys(s.Address)
+			if instances[source] == nil {
+				instances[source] = map[string]object.Attributes{}
+			}
+			instances[source][s.Address] = s.Attributes
+		}
+		return instances
+	}
+	same, before := map[string]bool{}, read(saved)
+	for source, instances := range read(now) {
+		same[source] = maps.EqualFunc(before[source], instances, maps.Equal[object.Attributes, object.Attributes])
+	}
+	return same
+}
+
+func isData(at string) bool { return strings.HasPrefix(address.InModule(at), "data.") }
+
+// hadPlannedValues reports whether the killed run has made an imported object, and with the values that a plan shows now.
+func (w *worklist) hadPlannedValues(a *attempt, o object.Attributes) bool {
+	hasReceipt := slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.run == a.run && !r.spent && r.names(a.kind(), o) })
+	isOurs := a.entry.ImportID == "" && (hasReceipt || !a.cutOff())
+	mayDiffer := func(parent string) bool {
+		return (isData(parent) && !w.sameData[parent]) || strings.HasPrefix(address.InModule(parent), "ephemeral.")
+	}
+	return isOurs && a.sameInputs && w.sameFiles[a.run] && w.graph.IsRead() && !slices.ContainsFunc(a.parents, mayDiffer)
+}
+
+// mend makes the objects that a plan has imported what their creates would have saved.
+func (r *Recovery) mend(offers []*attempt, p importPlan) {
+	from := object.Origin{GeneratesSecrets: r.Root.Mentions(writeonly.Generator()), IsMentioned: r.mentions}
+	for _, a := range offers {
+		if change := p.changes[a.address]; change.Imports {
+			from.Create, from.Proven = a.origin, r.worklist.hadPlannedValues(a, change.Before)
+			change.Mend(from)
+			p.changes[a.address] = change
+		}
+	}
+}
+
+// mentions reports whether the root's text may refer to an attribute of this name.
+func (r *Recovery) mentions(attribute string) bool {
+	return r.Root.Mentions(regexp.MustCompile(`[."]` + regexp.QuoteMeta(attribute) + `\b`))
+}
+
+// guardUpdates is for the differences that mending has left. With unchanged inputs, the undisturbed apply would not have
+// updated an object that it had just made.
+func (r *Recovery) guardUpdates(passed []*attempt, p importPlan) {
+	for _, a := range passed {
+		change := p.changes[a.address]
+		isAccepted := a.entry.ImportID != ""
+		if r.Destroys || isAccepted || !a.sameInputs || a.describe(change, p.statuses[a.address]).tainted {
+			continue
+		}
+		if name := change.StopsFor(); name != "" {
+			a.askToChoose("an apply would stop this machine to change its "+name+", and --import accepts that stop", a.offer)
+		} else if paths := change.Emptied(); len(paths) > 0 {
+			r.Steps.Console.Warn("an apply empties these arguments of a recovered resource, because the root does not set them",
+				"resource", a.address, "arguments", strings.Join(paths, ", "))
+		}
+	}
+}

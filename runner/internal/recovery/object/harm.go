@@ -1,0 +1,46 @@
+package object
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// StopsFor returns an argument for whose update an apply would stop a mended machine, or "".
+func (c Change) StopsFor() string {
+	for _, name := range provider.StopsFor(c.Type) {
+		isMadeAnew := c.Actions.Update() && c.Configured[name] && !c.isKnown(name)
+		mayBeUpdated := c.Actions.Update() || c.IsSpared()
+		if mayBeUpdated && (c.Alters(name) || isMadeAnew) && !c.isSettled(name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// Emptied returns the paths of the values that the update of a mended object would empty.
+func (c Change) Emptied() []string {
+	if !c.Actions.Update() {
+		return nil
+	}
+	return slices.DeleteFunc(c.emptied(), c.isSettled)
+}
+
+// emptied returns the outermost paths at which the import has a value, and the plan has none.
+func (c Change) emptied() (paths []string) {
+	for path := range c.Before {
+		if c.After[path] != "" || !c.Before.isSet(path) || !c.isKnown(path) {
+			continue
+		}
+		steps := strings.Split(path, ".")
+		for i := range steps {
+			if outer := strings.Join(steps[:i+1], "."); !c.After.hasAny(outer) && !c.hasUnknown(outer) {
+				paths = append(paths, outer)
+				break
+			}
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}

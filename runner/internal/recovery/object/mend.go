@@ -1,0 +1,187 @@
+package object
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// Origin is what is known about the create of an imported object.
+type Origin struct {
+	// Create is from a plan without the import. It is zero if no plan has shown it.
+	Create Change
+	// Proven is true if the object was made with the values that the plans show now.
+	Proven bool
+	// GeneratesSecrets is true if the root has an ephemeral resource that makes a new secret in every run.
+	GeneratesSecrets bool
+	// IsMentioned reports whether the text of the root names an attribute.
+	IsMentioned func(attribute string) bool
+}
+
+// Mend adds to [Change.Settings] what the create would have saved. An import reads an object without the root, and an
+// apply would "finish" the difference, even by stopping or replacing the object. Before stays as it was read, because
+// that shows which object this is.
+func (c *Change) Mend(from Origin) {
+	for _, name := range slices.Sorted(maps.Keys(c.Configured)) {
+		c.respell(name, from)
+		c.moveEqual(name)
+	}
+	if from.Proven && from.Create.Address != "" {
+		c.takeIgnored(from.Create)
+		c.takeUnread(from)
+	}
+}
+
+// IsSpared reports whether the plan replaces an imported object, and no apply does once the object is mended.
+func (c Change) IsSpared() bool { return c.spared && len(c.Replacing) == 0 }
+
+// settle notes that no apply changes the values at these paths.
+func (c *Change) settle(paths ...string) {
+	c.settled = append(c.settled, paths...)
+	left := slices.DeleteFunc(slices.Clone(c.Replacing), c.isSettled)
+	c.spared = c.spared || len(left) < len(c.Replacing)
+	c.Replacing = left
+}
+
+func (c Change) isSettled(path string) bool {
+	return slices.ContainsFunc(c.settled, func(outer string) bool { return within(path, outer) })
+}
+
+func (c Change) planned(path string) json.RawMessage {
+	return plannedValues(c.raw, []string{path})[path]
+}
+
+var (
+	// otherForm matches the end of an argument that stands for another argument's value in another form.
+	otherForm = lazyregexp.New(`_base64$|_wo_(version|revision)$`)
+	sha1Hash  = lazyregexp.New(`^[0-9a-f]{40}$`)
+	null      = json.RawMessage("null")
+)
+
+// twinOf returns the attribute into which the import has put the value of an argument that it has left empty, or "".
+func (c Change) twinOf(name string) string {
+	stem := otherForm().ReplaceAllString(name, "")
+	if stem == name || c.Before.isSet(name) {
+		return ""
+	}
+	for _, twin := range []string{stem, strings.TrimPrefix(stem, "binary_")} {
+		if c.Before.hasAny(twin) {
+			return twin
+		}
+	}
+	return ""
+}
+
+// respell moves a value from its twin to the argument that the root uses for it.
+func (c *Change) respell(name string, from Origin) {
+	wanted := *c
+	mayBeIgnored := !c.After.isSet(name) && c.isKnown(name)
+	if mayBeIgnored {
+		wanted = from.Create
+	}
+	twin := c.twinOf(name)
+	// An unknown argument may also be one that the root passes null, beside the twin that it does set.
+	usesForm := wanted.After.isSet(name) || (!wanted.isKnown(name) && wanted.isKnown(twin) && !wanted.After.hasAny(twin))
+	if twin == "" || !usesForm {
+		return
+	}
+	c.Settings[twin] = null
+	isProven := from.Proven && wanted.isKnown(name)
+	if strings.HasSuffix(name, "_base64") {
+		c.takeEncoded(name, twin, wanted, isProven)
+		return
+	}
+	c.settle(twin)
+	// Other providers drop the value in the update that sets its version. This one reads it back unless the state has a version.
+	if provider.CreatesAtOnce(c.Type) {
+		version, _ := strconv.Atoi(wanted.After[name])
+		if !isProven || from.GeneratesSecrets {
+			version++ // so the apply sends the value again
+		}
+		c.Settings[name] = json.RawMessage(strconv.Itoa(version))
+	}
+}
+
+// takeEncoded gives a value to X_base64. Without proof that is a stand-in, which hides nothing: a refresh replaces it
+// with the cloud's value, or else the apply sends the root's.
+func (c *Change) takeEncoded(name, twin string, wanted Change, isProven bool) {
+	c.Settings[name] = json.RawMessage(strconv.Quote(base64.StdEncoding.EncodeToString([]byte(c.Before[twin]))))
+	if isProven {
+		c.Settings[name] = wanted.planned(name)
+	}
+	text, _ := base64.StdEncoding.DecodeString(c.After[name])
+	isComparable := len(text) > 0 && utf8.Valid(text) && !sha1Hash().MatchString(c.Before[twin]) // older providers read only a hash
+	differs := isComparable && string(text) != c.Before[twin]
+	if c.isKnown(name) && !differs {
+		c.settle(name, twin)
+	}
+}
+
+// moveEqual is [Change.respell] for names that do not tell. The update would empty a value that the import has read,
+// and set the same value for an argument that it has left empty, as with the volume_tags of a machine.
+func (c *Change) moveEqual(name string) {
+	_, notNumber := strconv.ParseFloat(c.After[name], 64)
+	mayBeChance := notNumber == nil || c.After[name] == "true"
+	if c.Before.hasAny(name) || !c.After.isSet(name) || mayBeChance || c.hasUnknown(name) {
+		return
+	}
+	for _, path := range c.emptied() {
+		if maps.Equal(c.Before.below(path), c.After.below(name)) {
+			c.Settings[path], c.Settings[name] = null, c.planned(name)
+			c.settle(path, name)
+		}
+	}
+}
+
+// takeIgnored gives the create's value to the arguments that no apply would correct. It leaves out blocks and nested
+// values, which a state may encode otherwise than a plan, and a collection that the import has read.
+func (c *Change) takeIgnored(create Change) {
+	for name := range c.Configured {
+		read, wanted := c.Before.below(name), create.After.below(name)
+		isKept := !c.hasUnknown(name) && maps.Equal(c.After.below(name), read)
+		_, isScalar := wanted[""]
+		isFlat := !slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(path string) bool { return strings.Count(path, ".") > 1 })
+		canBeStored := isScalar || (len(wanted) > 0 && len(read) == 0 && isFlat && !create.hasUnknown(name))
+		if isKept && canBeStored && !maps.Equal(wanted, read) && c.Settings[name] == nil {
+			c.Settings[name] = create.planned(name)
+		}
+	}
+}
+
+// takeUnread gives their planned values to the arguments that force a replacement only because no import reads them.
+func (c *Change) takeUnread(from Origin) {
+	isNeeded := func(path string) bool {
+		isWriteOnly := strings.Contains(path, "_wo_") // its value is in no plan, and so has no proof
+		return c.Before.hasAny(path) || !c.After.hasAny(path) || c.hasUnknown(path) || isWriteOnly
+	}
+	if slices.ContainsFunc(c.Replacing, isNeeded) || c.losesOutput(from) {
+		return
+	}
+	for _, path := range c.Replacing {
+		c.Settings[path] = c.planned(path)
+	}
+	c.settle(c.Replacing...)
+}
+
+var secretName = lazyregexp.New(`password|secret|token|encrypted|key`)
+
+// losesOutput reports whether the root uses an attribute that only a create returns. An import leaves such an attribute
+// null, or empties it if it is a secret. Any other empty value has been read, such as a public address that a machine lacks.
+func (c Change) losesOutput(from Origin) bool {
+	return slices.ContainsFunc(from.Create.Unknown, func(path string) bool {
+		name := argument(path)
+		if c.Before.hasAny(name) || c.Configured[name] || !from.Create.Uses(name) {
+			return false
+		}
+		read := member(member(c.raw, "before"), name)
+		isUnread := read == nil || string(read) == string(null)
+		return secretName().MatchString(name) || (isUnread && from.IsMentioned(name)) // a reference with an index counts as a use of all
+	})
+}

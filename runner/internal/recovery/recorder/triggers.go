@@ -1,0 +1,116 @@
+package recorder
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/plan"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// No plan shows a replacement by replace_triggered_by once the change of its trigger is saved. So the journal marks such
+// a replacement, and keeps what tells the next run whether that change was saved.
+
+var triggerList = lazyregexp.New(`\breplace_triggered_by\b`)
+
+// ExpectTriggered says that a trigger has asked for the replacement at an address. isOwed is true if it has asked an
+// earlier run, and the replacement is due whatever becomes of the trigger.
+func (r *Recorder) ExpectTriggered(at string, isOwed bool) {
+	if r.triggered == nil {
+		r.triggered = map[string]bool{}
+	}
+	r.triggered[at] = r.triggered[at] || isOwed
+}
+
+// Fingerprints returns the values for [journal.Run.Triggers] of all objects in a state.
+func Fingerprints(run string, state []byte) (map[string]string, error) {
+	stored, err := object.ReadState(state, func(string) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]string{}
+	for _, s := range stored { // a deposed object counts too
+		all[s.Address] = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%s %s %q", run, all[s.Address], s.Attributes)))
+	}
+	return all, nil
+}
+
+// readTriggers takes the fingerprints before an apply that may have a triggered replacement. Without them, only a
+// retry with the same inputs makes up for that replacement.
+func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
+	if len(r.triggered) == 0 && (c.Planned != nil || !r.Root.Mentions(triggerList())) {
+		return
+	}
+	ctx, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
+	defer cancel()
+	state, _, _ := r.Steps.Runtime.PullState(ctx)
+	r.fingerprints, _ = Fingerprints(r.run.ID, state)
+}
+
+// planAnnounced notes the plan of a command that makes its own.
+func (r *recording) planAnnounced(announced []runtime.Change) {
+	var changes []plan.Change
+	for _, c := range announced {
+		changes = append(changes, plan.Change{Address: c.Resource.Addr, Action: c.Action})
+		if c.Reason == "replace_triggered_by" {
+			r.ExpectTriggered(c.Resource.Addr, false)
+		}
+	}
+	r.planAll(changes)
+}
+
+func (r *recording) planAll(changes []plan.Change) {
+	for _, c := range changes {
+		r.plan(c.Address, c.Action)
+		if isOwed, isTriggered := r.triggered[c.Address]; isTriggered && c.Action == plan.Replace {
+			e := r.entry(c.Address)
+			e.Triggered, e.Owed = true, isOwed
+		}
+	}
+	if r.fingerprints == nil || !slices.ContainsFunc(r.entries, isTriggered) {
+		return
+	}
+	r.run.Triggers = map[string]string{}
+	for _, c := range changes {
+		if (journal.Entry{Address: c.Address}).StateOnly() {
+			r.run.Triggers[c.Address] = r.fingerprints[c.Address]
+		}
+	}
+}
+
+// seeTrigger adds any other object once its change has ended. Before that, a refresh alone may save other values.
+func (r *recording) seeTrigger(e runtime.Event) {
+	if r.run.Triggers != nil && e.Completes() {
+		r.run.Triggers[e.Hook.Resource.Addr] = r.fingerprints[e.Hook.Resource.Addr]
+		r.writeSoon()
+	}
+}
+
+func isTriggered(e journal.Entry) bool { return e.Triggered }
+
+// takeOver removes the marks of earlier runs from the objects that a run replaces, so that each is replaced only once.
+func (r *recording) takeOver(j *journal.Journal) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i, earlier := range j.Runs {
+		var left []journal.Entry
+		for _, e := range earlier.Entries {
+			_, isPlanned := r.index[e.Address]
+			isTaken := e.Triggered && isPlanned && earlier.ID != r.run.ID
+			if isTaken {
+				e.Triggered, e.Owed = false, false
+			}
+			if !isTaken || e.Status != journal.Planned {
+				left = append(left, e)
+			}
+		}
+		j.Runs[i].Entries = left
+	}
+}
