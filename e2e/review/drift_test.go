@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
@@ -18,6 +19,9 @@ func wantDrift(t *testing.T, o harness.Outcome, steps string, want ...result.Cha
 	t.Helper()
 	if d := o.Result.Drift; d.Detected != (len(want) > 0) || !slices.Equal(d.Resources, want) || o.Steps() != steps {
 		t.Errorf("want %v after %s\n%s", want, steps, o)
+	}
+	if strings.Contains(o.Stdout, "Apply complete!") || strings.Contains(o.Stdout, "Plan: ") {
+		t.Errorf("the log has a summary of the runtime\n%s", o)
 	}
 }
 

@@ -7,9 +7,11 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -17,6 +19,7 @@ import (
 func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) error {
 	planning.Excused = func(out *runtime.Output) bool { return out.Protected() != nil }
 	refresh.Excused = func(out *runtime.Output) bool { return out.NothingToRefresh() || out.RefusedOwnRefresh() }
+	planning.NoSummary, refresh.NoSummary = true, true // they differ, and the refresh calls itself an apply
 	planned, err := o.run(ctx, planning)
 	if err != nil {
 		return err
@@ -73,6 +76,17 @@ func (o *Operation) keepDrift(ctx context.Context, planned step.Outcome, d resul
 	r.Drift = true
 	r.Diff = withLosses(o.diff(ctx, planned), r.Changes)
 	return o.publish(ctx, r)
+}
+
+// planSummary matches the line with which the runtime ends the resources of a diff. Values are indented, so none matches.
+var planSummary = lazyregexp.New(`(?m)^Plan: \d+ to .*\n*`)
+
+// printedDiff returns a review for the log, in which a drift check has only its own summary.
+func printedDiff(r review.Review) string {
+	if r.Drift {
+		r.Diff = planSummary().ReplaceAllString(r.Diff, "")
+	}
+	return r.Text(false)
 }
 
 // announcedDrift returns the drift by the events of a plan, and whether the runtime counts the same.

@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/review"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -96,5 +97,14 @@ func TestReplacementOfAProtectedResourceIsDrift(t *testing.T) {
 	}
 	if d := s.run(naming.Drift, 0, "the state keeps its old values").Drift; d.Replace != 1 {
 		t.Errorf("the drift is %+v", d)
+	}
+}
+
+func TestDiffOfADriftCheckIsPrintedWithoutASummary(t *testing.T) {
+	const before, summary, after = "  # a.b will be created\n      + text = \"Plan: 2 to go\"\n\n", "Plan: 1 to add, 0 to change, 0 to destroy.\n\n", "Changes to Outputs:"
+	for drift, want := range map[bool]string{true: before + after, false: before + summary + after} {
+		if got := printedDiff(review.Review{Drift: drift, Diff: before + summary + after}); got != review.Text(want, false) {
+			t.Errorf("drift %t: it prints\n%s", drift, got)
+		}
 	}
 }

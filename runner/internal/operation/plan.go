@@ -157,7 +157,7 @@ func withLosses(diff string, changes []review.Change) string {
 // publish shows and stores a review. A log gets no values.
 func (o *Operation) publish(ctx context.Context, r review.Review) (name string) {
 	if o.PrintDiff {
-		o.Steps.Console.PrintDiff(r.Text(false))
+		o.Steps.Console.PrintDiff(printedDiff(r))
 	} else if o.Op == naming.Plan {
 		for _, c := range r.Changes {
 			o.Steps.Console.Print(c.Address + ": Plan to " + c.Action)

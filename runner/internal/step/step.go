@@ -61,6 +61,9 @@ type Command struct {
 	// Relay, if not nil, takes the place of the runtime's own backend.
 	Relay Relay
 
+	// NoSummary leaves out the lines in which the runtime counts changes, such as "Apply complete!".
+	NoSummary bool
+
 	// MaxPlanned is [runtime.Runtime.MaxPlanned].
 	MaxPlanned int
 
@@ -241,7 +244,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	out = &sink{
 		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
-		quiet: c.Quiet, changes: c.Changes, watch: c.Watch, actions: c.Actions,
+		quiet: c.Quiet, noSummary: c.NoSummary, changes: c.Changes, watch: c.Watch, actions: c.Actions,
 	}
 	out.endingPause = func(sofar *runtime.Output, kill func(string) bool) { r.endPause(c, sofar, kill) }
 	if c.Changes {

@@ -153,3 +153,16 @@ func TestListHoldsUpNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestSummariesCanBeLeftOut(t *testing.T) {
+	for _, noSummary := range []bool{false, true} {
+		var printed strings.Builder
+		out, end := newRunner(&printed).watch(t.Context(), Command{NoSummary: noSummary}, Observer{}, func(error) {})
+		out.Event(runtime.Event{Type: "resource_drift", Message: "a.b: Drift detected"}, &runtime.Output{})
+		out.Event(runtime.Event{Type: "change_summary", Message: "Apply complete!", Changes: &runtime.Counts{Operation: "apply"}}, &runtime.Output{})
+		end()
+		if got := printed.String(); !strings.Contains(got, "Drift detected") || strings.Contains(got, "Apply complete!") == noSummary {
+			t.Errorf("NoSummary %t: it prints %q", noSummary, got)
+		}
+	}
+}
