@@ -83,6 +83,19 @@ func TestDebugLosesNoEdit(t *testing.T) {
 	shell(7, "third edit", "cat new.tf; exit 7")
 }
 
+// CAPTF's root calls the image's module so.
+func TestDebugEditsAModuleAboveTheWorkingDirectory(t *testing.T) {
+	t.Parallel()
+	f := harness.New(t, tools.AnyRuntime(t), harness.NewOpaque)
+	module := filepath.Join(f.Dir, "module")
+	filetest.Put(t, module+"/main.tf", `resource "terraform_data" "a" { input = [path.module, path.cwd, "original"] }`)
+	f.Write(t, "main.tf", "variable \"files\" {}\nmodule \"role\" { source = \"../../module\" }")
+	f.Must(t, 0, "apply", "--module", module)
+	wantDebug(t, f, 0, "No changes", "--module", module)
+	wantDebug(t, f, 0, "", "--module", module, "sed", "-i", "s/original/edited/", filepath.Join(f.Dir, "work/.called-role", module, "main.tf"))
+	wantDebug(t, f, 0, `"edited"`, "--module", module)
+}
+
 func TestDebugCopiesAnEncryptedWorkspace(t *testing.T) {
 	t.Parallel()
 	f := harness.New(t, tools.Default(t, "tofu").Runtime, nil)

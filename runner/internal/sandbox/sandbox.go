@@ -44,6 +44,9 @@ func (s Sandbox) Open(ctx context.Context) error {
 	if err := cmp.Or(os.RemoveAll(s.folder()), os.MkdirAll(filepath.Dir(s.stateFile()), 0o700)); err != nil {
 		return failure.Workdir(err)
 	}
+	if _, err := os.Readlink(s.Dir.Root); err == nil { // path.cwd, which a state may hold, stays that of the Job
+		s.Steps.Runtime.Env.Vars = append(s.Steps.Runtime.Env.Vars, "PWD="+s.Dir.Root)
+	}
 	var err error
 	switch module := s.Root.Module; {
 	case module.Backend == nil && len(module.Broken) > 0: // init explains a syntax error

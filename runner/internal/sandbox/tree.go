@@ -54,6 +54,12 @@ func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 		return fetched, err
 	}
 	originals := originalsOf(origin, dir)
+	if call := callFromBelow(from); call != "" {
+		if err := moveToCopy(from.Module, dir.Called(call), dir.Root); err != nil {
+			return fetched, err
+		}
+		originals = append(originals, from.Module)
+	}
 	text, _ = json.Marshal(note{origin, dir.Root, originals, digestOf(originals, dir)}) // cannot fail for strings
 	return fetched, os.WriteFile(file, text, 0o600)
 }

@@ -1,0 +1,41 @@
+package sandbox
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+
+	"github.com/captf/captf-runner/runner/internal/preparing/source"
+	"github.com/captf/captf-runner/runner/internal/preparing/worktree"
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/root"
+)
+
+// callFromBelow returns the name under which a rendered root calls the image's module as ../../module, as CAPTF's does, or "".
+func callFromBelow(from *source.Source) string {
+	if from.Root != "" {
+		return ""
+	}
+	outline, _ := root.ReadOutline(from.Dir.Root) // init explains an error
+	for call, at := range outline.Calls {
+		if filepath.Dir(at) == "../.." && filepath.Join(from.Dir.Root, at) == from.Module {
+			return call
+		}
+	}
+	return ""
+}
+
+// moveToCopy copies the module into tree, moves the root to where the same relative path leads to that copy, and leaves a link
+// in its place. So the module can be edited, and path.module, which a state may hold, stays the same.
+func moveToCopy(module, tree, rootDir string) error {
+	copied, err := worktree.Copy(module, tree)
+	if err != nil || copied.Dir() != filepath.Join(tree, module) { // the module is a link, and the way to it leaves the tree
+		return err
+	}
+	moved := filepath.Join(filepath.Dir(copied.Dir()), ".captf-work", "root")
+	link, _ := filepath.Rel(filepath.Dir(rootDir), moved) // it has to work outside of docker's container too
+	if err := cmp.Or(os.Mkdir(filepath.Dir(moved), 0o700), os.Rename(rootDir, moved), os.Symlink(link, rootDir)); err != nil {
+		return failure.Workdir(err)
+	}
+	return nil
+}
