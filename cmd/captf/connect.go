@@ -23,6 +23,8 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/kube/viaproxy"
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/state/copies/clientgo"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/state/backup"
 	"github.com/captf/captf-runner/runner/state/chunks"
@@ -107,6 +109,11 @@ func (c *cluster) chunks() chunks.API {
 
 func (c *cluster) copies() backup.Store {
 	return backup.Store{Secrets: c.Secrets}
+}
+
+// storedCopies is for the commands that need no more than the suffix of a state.
+func (c *cluster) storedCopies() copies.Store {
+	return copies.Store{Secrets: clientgo.Secrets{Client: c.Secrets}}
 }
 
 // withAdvice adds what to do to errors of the cluster, if anything helps.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -10,15 +11,16 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/state/copies/clientgo"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // copyView is how a backup or a rescue set is printed.
 type copyView struct {
 	Name     string        `json:"name"`
-	Origin   backup.Origin `json:"origin"`
+	Origin   copies.Origin `json:"origin"`
 	Serial   uint64        `json:"serial"`
 	Lineage  string        `json:"lineage"`
 	Time     time.Time     `json:"time"`
@@ -28,7 +30,7 @@ type copyView struct {
 	Digest   string        `json:"digest"`
 }
 
-func viewCopies(sets []backup.Set, only func(backup.Set) bool) []copyView {
+func viewCopies(sets []copies.Set, only func(copies.Set) bool) []copyView {
 	views := []copyView{}
 	for _, s := range sets {
 		if only == nil || only(s) {
@@ -38,30 +40,33 @@ func viewCopies(sets []backup.Set, only func(backup.Set) bool) []copyView {
 	return views
 }
 
-func viewCopy(s backup.Set) copyView {
+func viewCopy(s copies.Set) copyView {
 	return copyView{
 		Name: s.Name, Origin: s.Origin, Serial: s.Serial, Lineage: s.Lineage, Time: s.Time, Complete: s.Complete(),
 		Secrets: len(s.Secrets()), Size: s.Size, Digest: "sha256:" + s.Digest,
 	}
 }
 
-func isRescue(s backup.Set) bool { return s.Origin == backup.Rescue }
+func isRescue(s copies.Set) bool { return s.Origin == copies.Rescue }
 
 func (a *app) newRescueCommand() *cobra.Command {
 	return a.newCopiesCommand("rescue", "List rescue sets: states that runs could not save in their backend", isRescue)
 }
 
 // newCopiesCommand lists the copies that only selects, or all if it is nil.
-func (a *app) newCopiesCommand(name, short string, only func(backup.Set) bool) *cobra.Command {
+func (a *app) newCopiesCommand(name, short string, only func(copies.Set) bool) *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
 		Use: name + " STACK", Short: short, Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
 			cl, o, err := a.object(c.Context(), which, args)
+			if bare, isBare := errors.AsType[bareState](err); isBare && only != nil {
+				return a.listBareRescues(c.Context(), bare, out)
+			}
 			if err != nil {
 				return err
 			}
-			sets, err := cl.copies().List(c.Context(), o)
+			sets, err := cl.storedCopies().List(c.Context(), o)
 			if err == nil && len(sets) == 0 {
 				err = cl.inventory().Exists(c.Context())
 			}
@@ -75,6 +80,22 @@ func (a *app) newCopiesCommand(name, short string, only func(backup.Set) bool) *
 	which.flags(c)
 	out.listFlags(c)
 	return c
+}
+
+func (a *app) listBareRescues(ctx context.Context, b bareState, out *output) error {
+	sets, err := b.cl.storedCopies().ListBySuffix(ctx, b.suffix)
+	if err != nil {
+		return err
+	}
+	views := viewCopies(sets, isRescue)
+	if err := a.print(out, views, func() error { return a.copyTable(out, views, noCopy["rescue"]) }); err != nil {
+		return err
+	}
+	lines, err := b.afterRescue(ctx, sets)
+	for _, line := range lines {
+		fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
+	}
+	return err
 }
 
 var noCopy = map[string]string{"backups": "No backups or rescue sets.", "rescue": "No rescue sets."}
@@ -117,7 +138,7 @@ func (a *app) newBackupCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			set, made, err := cl.copies().Take(c.Context(), from)
+			set, made, err := cl.storedCopies().Take(c.Context(), clientgo.State(from))
 			if errors.Is(err, state.NotFound) {
 				err = cmp.Or(cl.copies().CheckMissing(c.Context(), o), err) // the state may be lost
 			}
@@ -132,7 +153,7 @@ func (a *app) newBackupCommand() *cobra.Command {
 	return c
 }
 
-func (a *app) backupText(set backup.Set, made bool) error {
+func (a *app) backupText(set copies.Set, made bool) error {
 	text := "backed up as %s (serial %d)"
 	if !made {
 		text = "already backed up as %s (serial %d)"

@@ -112,7 +112,10 @@ func (a *app) debugInPod(ctx context.Context, cl *cluster, job *batchv1.Job, opt
 		return err
 	}
 	a.explainReplay(w.Replay, job.Name, "pod", fmt.Sprintf(podGuide, w.Pod.Name, cl.kubectl+" -n "+cl.namespace, w.Pod.Spec.Containers[0].Name,
-		replay.WaitingRunner, table.Printable(shell.Quote(w.Folder()+"/main.tf"))))
+		replay.WaitingRunner, table.Printable(shell.Quote(w.Folder()))))
+	for _, warning := range w.Warnings {
+		fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(warning))
+	}
 	_, err = a.streams.Out.Write(manifest)
 	return err
 }
@@ -142,10 +145,12 @@ After the first of them, edit the root in %[4]s
 
 const podGuide = `Once it is created, pod %[1]s has the Job's credentials, and waits for two hours.
 Open a shell in the root, on a fresh copy of the state. Without sh, that prints the plan:
-  %[2]s wait --for=condition=ready --timeout=5m pod/%[1]s
+  %[2]s wait --for=condition=ContainersReady --timeout=5m pod/%[1]s
   %[2]s exec -it %[1]s -c %[3]s -- %[4]s debug sh
-After that, copy an edit in:
-  %[2]s exec -i %[1]s -c %[3]s -- tee %[5]s <main.tf >/dev/null
+After that, list the files of the root and its modules, copy one of them out, and copy your edit back in:
+  %[2]s exec %[1]s -c %[3]s -- find %[5]s -name '..*' -prune -o \( -name '*.tf' -o -name '*.tf.json' -o -name '*.tofu' \) -print
+  %[2]s exec %[1]s -c %[3]s -- cat LISTED_FILE >YOUR_FILE
+  %[2]s exec -i %[1]s -c %[3]s -- tee LISTED_FILE <YOUR_FILE >/dev/null
 Delete it afterwards, with its edits:
   %[2]s delete pod %[1]s
 If the pod ends at once, because its runner has no command wait, name a newer one with --runner-image.

@@ -134,7 +134,7 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 		seen.Twin, seen.StateErr = cl.inventory().TwinWarning(ctx, o)
 	}
 	if seen.StateErr == nil {
-		seen.Forgotten, seen.StateErr = cl.inventory().ForgottenWarning(ctx, o)
+		seen.Forgotten, seen.ForgottenAt, seen.StateErr = cl.inventory().ForgottenWarning(ctx, o)
 	}
 	seen.NamespaceErr = cl.inventory().Exists(ctx)
 	seen.Conditions, seen.ConditionsErr = cl.conditions(ctx, o)

@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/abandon"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/runner/explain"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 func (a *app) newStateExplainCommand() *cobra.Command {
@@ -69,20 +70,29 @@ func named(name string, err error) error {
 }
 
 func (a *app) newStateDiffCommand() *cobra.Command {
-	flags, out := &sourceFlags{}, &output{}
+	first, out := &objectFlags{}, &output{}
+	sources := func(args []string) []string {
+		if first.suffix == "" {
+			return args
+		}
+		return append([]string{naming.StateSecret(first.suffix, 0)}, args...)
+	}
 	c := &cobra.Command{
 		Use: "diff SOURCE SOURCE", Short: "Compare two states, without sensitive values",
 		Long: `Compare two states: the resources that were added, removed, moved and changed, attributes and outputs, serial and
-lineage. Values that are sensitive in either state are not shown. For SOURCE, see state explain.`,
-		Args: twoSources, ValidArgsFunction: a.completeSource(2),
+lineage. Values that are sensitive in either state are not shown. For SOURCE, see state explain. --suffix stands for
+the first SOURCE, and the name of a state's Secret can stand for STACK, as in tfstate-default-SUFFIX@COPY.`,
+		Args: func(c *cobra.Command, args []string) error { return twoSources(c, sources(args)) }, ValidArgsFunction: a.completeSource(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			d, err := abandon.OnCancel(c.Context(), func() (*explain.Difference, error) { return a.diff(c, flags, args[0], args[1]) })
+			args = sources(args)
+			d, err := abandon.OnCancel(c.Context(), func() (*explain.Difference, error) { return a.diff(c, &sourceFlags{}, args[0], args[1]) })
 			if err != nil {
 				return err
 			}
 			return a.print(out, d, func() error { return d.WriteText(a.streams.Out) })
 		},
 	}
+	first.suffixFlag(c)
 	out.flags(c)
 	return c
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,7 +13,6 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/forget"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
-	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/state"
@@ -106,7 +106,9 @@ func describeForgetting(name string, p forget.Present) []string {
 	sum, err := p.State.Read(false)
 	switch {
 	case err == nil:
-		lines = append(lines, fmt.Sprintf("The state of %s has %d %s, serial %d and lineage %s.", name, sum.Resources, plural.Of("resource", sum.Resources), sum.Serial, sum.Lineage))
+		doc, _ := p.State.Source(false).Open() // it has just been read
+		plain, _ := io.ReadAll(doc)
+		lines = append(lines, fmt.Sprintf("The state of %s has %s, serial %d and lineage %s.", name, countResources(sum.Resources, plain), sum.Serial, sum.Lineage))
 	case errors.Is(err, state.Encrypted):
 		lines = append(lines, fmt.Sprintf("The state of %s is encrypted, and has serial %d and lineage %s.", name, sum.Serial, sum.Lineage))
 	case errors.Is(err, state.Elsewhere):

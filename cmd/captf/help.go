@@ -21,7 +21,7 @@ var examples = map[string][]string{
 	"lease show":    {"lease show", "lease show prod"},
 	"lock":          {"lock show prod", "lock release prod"},
 	"lock release":  {"lock release prod", "lock release prod --foreign --id ID"},
-	"lock show":     {"lock show prod"},
+	"lock show":     {"lock show prod", "lock show --suffix SUFFIX"},
 	"logs":          {"logs prod", "logs prod -f", "logs prod RUN"},
 	"output":        {"output prod", "output prod vpc_id --raw"},
 	"plan":          {"launch plan prod -f envs/prod", "plan show prod"},

@@ -21,6 +21,10 @@ type runView struct {
 	history.Run
 }
 
+// reasonOnlyLog marks the run of a standalone Job that is not on record, as after a refusal because of its stack. Only
+// captf logs shows it.
+const reasonOnlyLog = "not-recorded"
+
 // viewRun returns nil for nil.
 func viewRun(r *history.Run) *runView {
 	if r == nil {
@@ -39,6 +43,7 @@ func (a *app) newHistoryCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			views = slices.DeleteFunc(views, func(v runView) bool { return v.Reason == reasonOnlyLog })
 			return a.print(out, views, func() error { return a.historyTable(out, views) })
 		},
 	}
@@ -59,7 +64,7 @@ func (a *app) runs(ctx context.Context, which *objectFlags, args []string) (*clu
 	}
 	stack, err := cl.inventory().FindStack(ctx, target)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, cl.orBare(ctx, target.Suffix, err)
 	}
 	h, err := store.Store{Secrets: cl.Secrets}.Read(ctx, stack.Suffix)
 	if err != nil {
@@ -71,7 +76,11 @@ func (a *app) runs(ctx context.Context, which *objectFlags, args []string) (*clu
 	}
 	h = h.With(stack.Jobs...)
 	for _, log := range logs {
-		h = h.With(history.FromLog(log.ObjectMeta))
+		run := history.FromLog(log.ObjectMeta)
+		if _, isLaunched := naming.ParseJob(stack.Object, run.Job); !isLaunched {
+			run.Reason = reasonOnlyLog
+		}
+		h = h.With(run)
 	}
 	judged, err := cl.judgeUnrecorded(ctx, stack)
 	if err != nil {

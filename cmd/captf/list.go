@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
@@ -13,7 +14,6 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/lease"
 	"github.com/captf/captf-runner/runner/lock"
-	"github.com/captf/captf-runner/runner/naming"
 )
 
 // listView is one object in a list.
@@ -39,7 +39,15 @@ func (a *app) newStateListCommand() *cobra.Command {
 		Long: `List the states of a namespace, with their locks and running Jobs. The states themselves are only read with -o wide.`,
 		Args: exactArgs(0, "no argument"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, _ []string) error {
-			views, err := listIn(c.Context(), a, all, func(cl *cluster) ([]listView, error) { return cl.list(c.Context(), out.wide()) })
+			views, err := listIn(c.Context(), a, all, func(cl *cluster) ([]listView, error) {
+				views, err := cl.list(c.Context(), out.wide())
+				if err != nil {
+					return nil, err
+				}
+				return views, a.noteBareStates(c.Context(), cl, func(namespace, suffix string) bool {
+					return slices.ContainsFunc(views, func(v listView) bool { return v.Namespace == namespace && v.Suffix == suffix })
+				})
+			})
 			if err != nil {
 				return err
 			}
@@ -160,7 +168,7 @@ func (a *app) listTable(out *output, views []listView, all bool) error {
 		rows = append(rows, v.row(a.now(), all, out.wide()))
 	}
 	heading, rows = out.withoutEmptyColumn("CLUSTER", heading, rows)
-	return a.list(out, heading, rows, "No states: nothing here has the label "+naming.LabelManaged+"=true.")
+	return a.list(out, heading, rows, "No state here belongs to a stack.")
 }
 
 func (v listView) row(now time.Time, all, wide bool) []string {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -40,13 +41,32 @@ type lockView struct {
 	name string
 }
 
-func (cl *cluster) viewLock(o naming.Object, f lock.Finding) lockView {
-	v := lockView{
-		Object: inventory.Name(o), Namespace: o.Namespace, Lease: naming.LockLease(naming.Suffix(o)), Verdict: f.Verdict,
-		ID: f.Lock.ID(), Who: f.Lock.Info.Who, Operation: f.Lock.Info.Operation, Version: f.Lock.Info.Version, Info: f.Lock.Info.Info,
-		PodPhase: string(f.Pod), name: cl.name(o),
+// findLock connects to the cluster, and judges the lock of a command.
+func (a *app) findLock(ctx context.Context, which *objectFlags, args []string) (*cluster, lock.Finding, lockView, error) {
+	cl, o, err := a.object(ctx, which, args)
+	if bare, isBare := errors.AsType[bareState](err); isBare {
+		found, v, err := bare.lock(ctx)
+		return cl, found, v, err
 	}
-	if f.Pod != "" {
+	if err != nil {
+		return nil, lock.Finding{}, lockView{}, err
+	}
+	found, err := cl.checkLock(ctx, o)
+	if err != nil {
+		return nil, found, lockView{}, err
+	}
+	v := cl.viewLock(cl.name(o), naming.Suffix(o), found)
+	v.Object = inventory.Name(o)
+	return cl, found, v, cl.known(ctx, o, found)
+}
+
+func (cl *cluster) viewLock(name, suffix string, f lock.Finding) lockView {
+	v := lockView{
+		Namespace: cl.namespace, Lease: naming.LockLease(suffix), Verdict: f.Verdict,
+		ID: f.Lock.ID(), Who: f.Lock.Info.Who, Operation: f.Lock.Info.Operation, Version: f.Lock.Info.Version, Info: f.Lock.Info.Info,
+		PodPhase: string(f.Pod), name: name,
+	}
+	if f.Pod != "" && f.Verdict != lock.Foreign {
 		v.Pod = f.Lock.Info.Host()
 	}
 	if created := f.Lock.Info.Created; !created.IsZero() {
@@ -114,18 +134,10 @@ func (a *app) newLockShowCommand() *cobra.Command {
 		Use: "show STACK", Short: "Show who holds the lock on a state, and whether that holder is dead",
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
-			cl, o, err := a.object(c.Context(), which, args)
+			_, _, v, err := a.findLock(c.Context(), which, args)
 			if err != nil {
 				return err
 			}
-			found, err := cl.checkLock(c.Context(), o)
-			if err != nil {
-				return err
-			}
-			if err := cl.known(c.Context(), o, found); err != nil {
-				return err
-			}
-			v := cl.viewLock(o, found)
 			return a.print(out, v, func() error { return a.fields(v.rows(a.now())) })
 		},
 	}

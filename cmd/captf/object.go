@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -55,7 +54,7 @@ func (f *objectFlags) target(args []string) (inventory.Target, error) {
 	return inventory.ParseTarget(args[0])
 }
 
-// object connects to the cluster and finds the object of a command.
+// object connects to the cluster and finds the object of a command. The error may be a [bareState].
 func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*cluster, naming.Object, error) {
 	t, err := f.target(args)
 	if err != nil {
@@ -74,11 +73,8 @@ func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*clust
 	} else {
 		o, err = cl.inventory().Find(ctx, t)
 	}
-	if t.Suffix != "" && errors.As(err, new(inventory.NoMatch)) {
-		err = cmp.Or(cl.ownerless(ctx, t.Suffix), err)
-	}
 	o.Cluster = f.cluster
-	return cl, o, err
+	return cl, o, cl.orBare(ctx, t.Suffix, err)
 }
 
 // storedState is like object, but also accepts the suffix of a state that was restored from another namespace. It
@@ -121,19 +117,6 @@ func (a *app) objectInCluster(ctx context.Context, f *objectFlags, args []string
 	}
 	o, err = cl.withCluster(ctx, o)
 	return cl, o, err
-}
-
-// ownerless explains why a suffix has no owner if its state comes from a Job that was not created
-// by a launch, without our labels. If there is no such state, it returns nil.
-func (cl *cluster) ownerless(ctx context.Context, suffix string) error {
-	_, errSecret := cl.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
-	_, errLease := cl.Leases.Get(ctx, naming.LockLease(suffix), metav1.GetOptions{})
-	if errSecret != nil && errLease != nil {
-		return nil
-	}
-	return fmt.Errorf("the state with suffix %s has no labels that name its owner, so its Jobs are unknown: "+
-		"%s get lease -n %s %s -o yaml shows who holds its lock, and %s get secret -n %s %s -o 'jsonpath={.data.tfstate}' | base64 -d | gunzip prints it, for %s state explain -",
-		suffix, cl.kubectl, cl.namespace, naming.LockLease(suffix), cl.kubectl, cl.namespace, naming.StateSecret(suffix, 0), cl.captf)
 }
 
 // withCluster finds the object's cluster if no flag sets it. If nothing names one, it stays empty.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/cmd/captf/internal/push"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
@@ -94,7 +96,7 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 			fmt.Fprintln(a.streams.ErrOut, table.Printable(line))
 		}
 	}
-	_, err = fmt.Fprintln(a.streams.Out, table.Printable(pushed(cl.name(o), file, done.Written)))
+	_, err = fmt.Fprintln(a.streams.Out, table.Printable(pushed(cl.name(o), file, plain, done.Written)))
 	return err
 }
 
@@ -115,8 +117,19 @@ func (cl *cluster) describeTwin(twin push.Twin) []string {
 	return lines
 }
 
-func pushed(object string, f push.File, written bool) string {
-	what, content := "now has", fmt.Sprintf("%d %s", f.Resources, plural.Of("resource", f.Resources))
+// countResources adds the instances of a state, if count or for_each makes them another number.
+func countResources(resources int, plain []byte) string {
+	text := fmt.Sprintf("%d %s", resources, plural.Of("resource", resources))
+	objects, err := tfstate.Objects(plain)
+	instances := len(slices.DeleteFunc(objects, func(o tfstate.Object) bool { return o.Data || o.Deposed != "" }))
+	if err != nil || instances == resources {
+		return text
+	}
+	return fmt.Sprintf("%s with %d %s", text, instances, plural.Of("instance", instances))
+}
+
+func pushed(object string, f push.File, plain []byte, written bool) string {
+	what, content := "now has", countResources(f.Resources, plain)
 	if !written {
 		what = "already has"
 	}

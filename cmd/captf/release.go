@@ -27,13 +27,7 @@ func (a *app) newLockReleaseCommand() *cobra.Command {
 gone or has ended, is released at once. Any other lock is released only with --foreign and its ID: make sure that its
 holder is dead first. If somebody else takes the lock in the meantime, it is left alone.`,
 		Args: which.args, ValidArgsFunction: a.completeObject,
-		RunE: func(c *cobra.Command, args []string) error {
-			cl, o, err := a.object(c.Context(), which, args)
-			if err != nil {
-				return err
-			}
-			return a.release(c.Context(), cl, o, may, out)
-		},
+		RunE: func(c *cobra.Command, args []string) error { return a.release(c.Context(), which, args, may, out) },
 	}
 	which.flags(c)
 	out.flags(c)
@@ -48,18 +42,14 @@ type releaseView struct {
 	Lock    lockView     `json:"lock"` // before the release
 }
 
-func (a *app) release(ctx context.Context, cl *cluster, o naming.Object, may permission, out *output) error {
+func (a *app) release(ctx context.Context, which *objectFlags, args []string, may permission, out *output) error {
 	if may.foreign && may.id == "" {
 		return cmdline.Usagef("--foreign needs --id, the lock's ID as lock show prints it")
 	}
-	found, err := cl.checkLock(ctx, o)
+	cl, found, v, err := a.findLock(ctx, which, args)
 	if err != nil {
 		return err
 	}
-	if err := cl.known(ctx, o, found); err != nil {
-		return err
-	}
-	v := cl.viewLock(o, found)
 	if err := allowed(found, may); err != nil {
 		_ = table.Write(a.streams.ErrOut, nil, v.rows(a.now())) // the error is printed next
 		return fmt.Errorf("release the lock of %s: %w", v.name, err)

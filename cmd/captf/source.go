@@ -16,9 +16,9 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/cli/inventory"
 	"github.com/captf/captf-runner/internal/files/textfile"
+	"github.com/captf/captf-runner/internal/state/copies"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/backup"
 	"github.com/captf/captf-runner/runner/statesrv/client"
 )
 
@@ -114,6 +114,9 @@ func (a *app) openObject(ctx context.Context, flags *sourceFlags, args []string)
 		args = []string{object}
 	}
 	cl, o, suffix, err := a.storedState(ctx, &which, args)
+	if bare, isBare := errors.AsType[bareState](err); isBare {
+		return bare.open(ctx, name)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +136,7 @@ func (a *app) openObject(ctx context.Context, flags *sourceFlags, args []string)
 // source returns the state of an object, or a copy of it.
 func (cl *cluster) source(ctx context.Context, o naming.Object, copyName string) (state.Source, error) {
 	if copyName != "" {
-		return cl.copySource(ctx, o, copyName)
+		return cl.copySource(ctx, cl.name(o), naming.Suffix(o), copyName)
 	}
 	set, err := cl.chunks().Gather(ctx, o)
 	if err != nil {
@@ -168,16 +171,16 @@ func (cl *cluster) withDoctor(o naming.Object, err error) error {
 	return fmt.Errorf("%w; %s doctor %s -n %s says what to do", err, cl.captf, cl.name(o), o.Namespace)
 }
 
-func (cl *cluster) copySource(ctx context.Context, o naming.Object, name string) (state.Source, error) {
-	all, err := cl.copies().List(ctx, o)
+func (cl *cluster) copySource(ctx context.Context, owner, suffix, name string) (state.Source, error) {
+	all, err := cl.storedCopies().ListBySuffix(ctx, suffix)
 	if err != nil {
 		return state.Source{}, err
 	}
 	set, err := pick(all, name)
 	if err != nil {
-		return state.Source{}, fmt.Errorf("%s: %w", cl.name(o), err)
+		return state.Source{}, fmt.Errorf("%s: %w", owner, err)
 	}
-	content, err := cl.copies().Load(ctx, o, set)
+	content, err := cl.storedCopies().LoadBySuffix(ctx, suffix, set)
 	if err != nil {
 		return state.Source{}, err
 	}
@@ -185,8 +188,8 @@ func (cl *cluster) copySource(ctx context.Context, o naming.Object, name string)
 }
 
 // pick finds a copy by its serial or name.
-func pick(all []backup.Set, name string) (backup.Set, error) {
-	var found []backup.Set
+func pick(all []copies.Set, name string) (copies.Set, error) {
+	var found []copies.Set
 	var names []string
 	for _, s := range all {
 		if s.Name == name || strconv.FormatUint(s.Serial, 10) == name {
@@ -196,9 +199,9 @@ func pick(all []backup.Set, name string) (backup.Set, error) {
 	}
 	switch len(found) {
 	case 0:
-		return backup.Set{}, fmt.Errorf("it has no backup or rescue set %s: state backups lists them", name)
+		return copies.Set{}, fmt.Errorf("it has no backup or rescue set %s: state backups and state rescue list them", name)
 	case 1:
 		return found[0], nil
 	}
-	return backup.Set{}, cmdline.Usagef("serial %s is ambiguous: write one of %s after the @", name, strings.Join(names, ", "))
+	return copies.Set{}, cmdline.Usagef("serial %s is ambiguous: write one of %s after the @", name, strings.Join(names, ", "))
 }

@@ -90,12 +90,16 @@ func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error
 	}
 	v.Next, v.seen.Cure = cl.nextForState(ctx, set, v.seen.Err)
 	v.seen.Next = v.Next
-	condition := state.Readable(v.seen.Err)
-	v.Readable, v.Reason, v.Message = condition.Status, condition.Reason, condition.Message
-	if read.Summary != nil {
-		v.Summary = viewSummary(read.Summary, read.Encrypted)
-	}
+	v.setReading(read.Summary, read.Encrypted, v.seen.Err)
 	return v, nil
+}
+
+func (v *stateView) setReading(sum *state.Summary, encrypted bool, err error) {
+	condition := state.Readable(err)
+	v.Readable, v.Reason, v.Message = condition.Status, condition.Reason, condition.Message
+	if sum != nil {
+		v.Summary = viewSummary(sum, encrypted)
+	}
 }
 
 // checkLabels returns an error if Jobs would not find the state by its labels. If the labels name
@@ -201,15 +205,7 @@ func (a *app) newStateShowCommand() *cobra.Command {
 exist, and 0 if OpenTofu encrypted it.`,
 		Args: which.args, ValidArgsFunction: a.completeObject,
 		RunE: func(c *cobra.Command, args []string) error {
-			cl, o, err := a.object(c.Context(), which, args)
-			if err != nil {
-				return err
-			}
-			o, unknown := cl.withCluster(c.Context(), o)
-			if unknown != nil && !errors.Is(unknown, inventory.ErrClusters) {
-				return unknown
-			}
-			v, err := cl.readState(c.Context(), o, unknown)
+			v, err := a.showState(c.Context(), which, args)
 			if err != nil {
 				return err
 			}
@@ -222,6 +218,21 @@ exist, and 0 if OpenTofu encrypted it.`,
 	which.flags(c)
 	out.flags(c)
 	return c
+}
+
+func (a *app) showState(ctx context.Context, which *objectFlags, args []string) (stateView, error) {
+	cl, o, err := a.object(ctx, which, args)
+	if bare, isBare := errors.AsType[bareState](err); isBare {
+		return bare.view(ctx)
+	}
+	if err != nil {
+		return stateView{}, err
+	}
+	o, unknown := cl.withCluster(ctx, o)
+	if unknown != nil && !errors.Is(unknown, inventory.ErrClusters) {
+		return stateView{}, unknown
+	}
+	return cl.readState(ctx, o, unknown)
 }
 
 func (v stateView) rows() [][]string {

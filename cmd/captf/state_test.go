@@ -21,7 +21,6 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/explain"
 	"github.com/captf/captf-runner/runner/naming"
-	"github.com/captf/captf-runner/runner/state/backup"
 )
 
 // module has a resource, a secret and two outputs.
@@ -112,7 +111,7 @@ func testCopies(t *testing.T, c *statetest.Cluster, p program, old string, seria
 	}
 	var copies []copyView
 	p.run(t, "state", "backups", name, "-o", "json").decode(t, &copies)
-	if len(copies) != 1 || copies[0].Serial != serial || !copies[0].Complete || copies[0].Origin != backup.Backup {
+	if len(copies) != 1 || copies[0].Serial != serial || !copies[0].Complete || copies[0].Origin != "backup" {
 		t.Errorf("backups: %+v, want one of serial %d", copies, serial)
 	}
 	p.run(t, "state", "backups", name).want(t, 0, "NAME", naming.BackupSecret(c.Suffix, serial, 0), "yes")

@@ -18,3 +18,17 @@ func TestExplainFromAStateServer(t *testing.T) {
 	program{}.run(t, "state", "explain", address).want(t, 1, "credentials are needed", "STATESRV_USERNAME")
 	program{}.run(t, "state", "explain", server.URL+"/nothing").want(t, 2, "/states/")
 }
+
+func TestInstancesAreCounted(t *testing.T) {
+	for instances, want := range map[string]string{
+		`{}`:                                 "1 resource",
+		`{}, {"deposed": "a"}`:               "1 resource",
+		`{"index_key": 0}, {"index_key": 1}`: "1 resource with 2 instances",
+	} {
+		plain := `{"version": 4, "serial": 1, "lineage": "l", "resources": [{"mode": "data", "type": "a", "name": "b", "instances": [{}]},
+			{"mode": "managed", "type": "a", "name": "b", "instances": [` + instances + `]}]}`
+		if got := countResources(1, []byte(plain)); got != want {
+			t.Errorf("%s: %q, want %q", instances, got, want)
+		}
+	}
+}

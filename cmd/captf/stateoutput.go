@@ -15,6 +15,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/cmd/captf/internal/hclvalue"
 	"github.com/captf/captf-runner/internal/cli/cmdline"
@@ -105,29 +106,29 @@ func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []stri
 		defer doc.Close()
 		sum, err = state.ReadJSON(doc)
 	}
-	if errors.Is(err, state.Encrypted) || errors.Is(err, state.Elsewhere) {
-		return nil, fmt.Errorf("%w; only the runtime can read its outputs, and no Job has copied the current ones: launch drift does that, unless its runner is older", err)
-	}
 	if err != nil {
 		return nil, err
 	}
 	return sum.Outputs, nil
 }
 
-// copiedOutputs returns the outputs that a Job has copied from a state that only the runtime reads, or else the error none.
+// copiedOutputs returns the outputs that a Job has copied from a state that only the runtime reads, or else an error that wraps none.
 // A sensitive one has no value there, so it is left out wherever its value would be printed.
 func (a *app) copiedOutputs(ctx context.Context, f *outputFlags, object, name []string, none error) (map[string]state.Output, error) {
 	cl, o, err := a.object(ctx, &f.objectFlags, object)
+	suffix, copier := naming.Suffix(o), "launch drift"
+	if bare, isBare := errors.AsType[bareState](err); isBare {
+		suffix, copier = bare.suffix, "a drift check with --job-uid"
+	} else if err != nil {
+		return nil, err
+	}
+	base, err := cl.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
 	if err != nil {
 		return nil, err
 	}
-	set, err := cl.chunks().Gather(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	outputs, err := cl.inventory().CopiedOutputs(ctx, set)
+	outputs, err := cl.inventory().CopiedOutputs(ctx, suffix, base.Data)
 	if outputs == nil {
-		return nil, cmp.Or(err, none)
+		return nil, cmp.Or(err, fmt.Errorf("%w; only the runtime can read its outputs, and no Job has copied the current ones: %s does that, unless its runner is older", none, copier))
 	}
 	place := "the root's own backend"
 	advice := "run the runtime's output command in the root"

@@ -61,7 +61,13 @@ func (a *app) newStatusCommand() *cobra.Command {
 				if len(args) == 1 {
 					return cl.statusOfOne(c.Context(), args[0])
 				}
-				return cl.status(c.Context())
+				views, err := cl.status(c.Context())
+				if err != nil {
+					return nil, err
+				}
+				return views, a.noteBareStates(c.Context(), cl, func(namespace, suffix string) bool {
+					return slices.ContainsFunc(views, func(v statusView) bool { return v.Namespace == namespace && v.Suffix == suffix })
+				})
 			})
 			if err != nil {
 				return err
@@ -210,7 +216,7 @@ func (a *app) statusTable(out *output, views []statusView, all bool) error {
 			fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(v.Problem))
 		}
 	}
-	return a.list(out, heading, rows, "No stacks: nothing here has a state, a history or a Job.")
+	return a.list(out, heading, rows, "No stacks: none has a state, a history or a Job here.")
 }
 
 func (v statusView) row(name string, now time.Time) []string {

@@ -136,8 +136,16 @@ func TestStatusWithoutAHistory(t *testing.T) {
 	put(metav1.ObjectMeta{Name: naming.PlanSecret(asking.Name), Labels: map[string]string{naming.LabelPlan: c.Suffix}})
 	admin(t).run(t, "status", "-A").matches(t, c.Object.Namespace+` tm/worker-0 apply Running \S+ - - answer`)
 
-	put(history.LogMeta(c.Suffix, history.Run{UID: "deleted", Job: "j", Op: naming.Plan}))
-	p.run(t, "history", "worker-0").matches(t, `deleted .* plan - - - Unknown \(job-deleted\)`)
+	deleted, err := naming.JobName(c.Object, naming.Plan, 3, "h2:x", "")
+	check(t, err)
+	put(history.LogMeta(c.Suffix, history.Run{UID: "deleted", Job: deleted, Op: naming.Plan}))
+	put(history.LogMeta(c.Suffix, history.Run{UID: "refused", Op: naming.Apply})) // of a standalone Job
+	listed := p.run(t, "history", "worker-0")
+	listed.matches(t, `deleted .* plan - - - Unknown \(job-deleted\)`)
+	if strings.Contains(listed.out, "refused") {
+		t.Errorf("a run that was refused is listed:\n%s", listed.out)
+	}
+	p.run(t, "logs", "worker-0", "refused").want(t, 0, "Unknown (not-recorded)")
 	damaged, _, err := history.History{}.Encode(c.Object)
 	check(t, err)
 	damaged.Annotations = nil

@@ -32,8 +32,7 @@ func TestNameAloneMayBeAmbiguous(t *testing.T) {
 	if _, err := server.Clientset().CoordinationV1().Leases(c.Object.Namespace).Create(t.Context(), lease, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	p.run(t, "lock", "show", "--suffix", "demo").want(t, 1, "no labels that name its owner", "kubectl get lease -n "+c.Object.Namespace+" lock-tfstate-default-demo",
-		"kubectl get secret -n "+c.Object.Namespace+" tfstate-default-demo -o 'jsonpath={.data.tfstate}' | base64 -d | gunzip prints it")
+	p.run(t, "lock", "show", "--suffix", "demo").want(t, 0, "nobody holds it")
 	pool := *c
 	pool.Object.Kind = naming.MachinePool
 	pool.Suffix = naming.Suffix(pool.Object)

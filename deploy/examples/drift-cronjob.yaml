@@ -9,6 +9,7 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
+      activeDeadlineSeconds: 3600 # or a pod that cannot start would hold up every later check, and fail no Job
       backoffLimit: 4
       podReplacementPolicy: Failed # the next pod starts only when the last one has ended
       podFailurePolicy: # the first rule that fits decides; a killed pod and exit code 3 fit none, and are retried

@@ -21,7 +21,7 @@ import (
 // waitingPod has the lines that captf debug --pod has printed.
 type waitingPod struct {
 	debugging
-	name, shell, plan, copyIn, remove string
+	name, shell, plan, list, copyOut, copyIn, remove string
 }
 
 // debugInPod creates the pod, and waits for it as captf debug says.
@@ -35,12 +35,20 @@ func (s *subject) debugInPod(t *testing.T, args ...string) waitingPod {
 	}
 	kubectlIn(t, d.script, "create", "-f", "-")
 	lines := regexp.MustCompile(`(?m)^  kubectl .*`).FindAllString(d.said, -1)
-	if len(lines) != 4 {
-		t.Fatalf("want the lines that wait, enter, copy and delete:\n%s", d.said)
+	if len(lines) != 6 {
+		t.Fatalf("want the lines that wait, enter, list, copy and delete:\n%s", d.said)
 	}
 	d.types(t, lines[0], 0)
 	_, name, _ := strings.Cut(lines[0], "pod/")
-	return waitingPod{d, name, lines[1], strings.TrimSuffix(strings.Replace(lines[1], " -it ", " -i ", 1), " sh"), lines[2], lines[3]}
+	return waitingPod{d, name, lines[1], strings.TrimSuffix(strings.Replace(lines[1], " -it ", " -i ", 1), " sh"), lines[2], lines[3], lines[4], lines[5]}
+}
+
+// edits changes the listed file that matches a pattern with sed, by the printed lines. It returns the person's copy.
+func (w waitingPod) edits(t *testing.T, pattern, command string) string {
+	t.Helper()
+	filled := strings.NewReplacer("LISTED_FILE", `"$file"`, "YOUR_FILE", "edited.tf")
+	w.types(t, fmt.Sprintf("file=$(%s | grep %s) && %s && sed -i %s edited.tf && %s", w.list, shell.Quote(pattern), filled.Replace(w.copyOut), shell.Quote(command), filled.Replace(w.copyIn)), 0)
+	return w.home + "/edited.tf"
 }
 
 // wantSilentLog also checks that the pod has lived until now.
@@ -111,15 +119,13 @@ func dockerDebugService(t *testing.T) {
 
 	w := s.debugInPod(t, "demo")
 	w.types(t, w.plan, 1, `cannot convert "served" to number`)
-	mended := strings.Replace(serviceRoot, "tonumber", "upper", 1)
-	w.put(t, "main.tf", mended)
-	w.types(t, w.copyIn, 0)
+	mended := w.edits(t, "main.tf", "s/tonumber/upper/")
 	w.types(t, w.plan, 0, `"SERVED"`)
 	w.types(t, "echo 'echo terraform_data.done.output | tofu console; tofu apply -auto-approve' | "+w.shell, 1, `"served"`, "this is a copy")
 	check()
 
 	s.kubectl(t, "delete", "configmap", "demo-root")
-	s.kubectl(t, "create", "configmap", "demo-root", "--from-literal=main.tf="+mended)
+	s.kubectl(t, "create", "configmap", "demo-root", "--from-file=main.tf="+mended)
 	s.succeeds(t, s.applyExample(t, "mended", service))
 	s.wantSilentLog(t, w)
 	w.types(t, w.remove, 0, "deleted")
@@ -134,7 +140,7 @@ func TestDebugPodHoldsUpNoRun(t *testing.T) {
 		l.must(t, 0, "plan", "--var", "dir=/captf/work", "--keep-root")
 		w := l.debugInPod(t, "demo")
 		w.types(t, w.plan, 0, "1 to add")
-		wantSaid(t, w.copyIn, "/captf/work/.called-this/captf/module/main.tf")
+		w.types(t, w.plan+" tofu fmt -check /captf/work/.called-this/captf/module", 0) // this image has no find
 		l.must(t, 0, "apply", "--var", "dir=/captf/work")
 		l.captfSays(t, "doctor demo", "Succeeded")
 		w.types(t, "echo module.this | "+w.plan+" terraform console", 0, "/captf/work")
@@ -169,6 +175,45 @@ func TestDebugPodHoldsUpNoRun(t *testing.T) {
 		wantSaid(t, w.said, "the root is that of the last apply")
 		w.types(t, w.plan, 1, "Invalid function argument")
 	})
+}
+
+// roleRoot is a root as CAPTF renders it.
+const roleRoot = `--from-literal=main.tf.json={"module": {"role": {"source": "../../module", "dir": "/captf/work"}}}`
+
+func TestDebugPodEditsTheModuleOfCAPTF(t *testing.T) {
+	t.Parallel()
+	s := newSubject(t, "opentofu")
+	kubectlIn(t, captfObjects, "-n", s.object.Namespace, "apply", "-f", "-")
+	s.kubectl(t, "create", "secret", "generic", "root", roleRoot)
+	// The images with a module have no find, so the stock image gets one that is just as read-only.
+	s.kubectl(t, "create", "configmap", "module", "--from-literal=main.tf=variable \"dir\" {}\nresource \"terraform_data\" \"a\" { input = \"hello\" }")
+	job := s.captfJob(t, naming.Plan, nil)
+	job.Spec.Suspend = new(true)
+	pod, module := &job.Spec.Template.Spec, corev1.LocalObjectReference{Name: "module"}
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "module", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: module}}})
+	pod.Containers[0].Image = "localhost/captf-opentofu:dev"
+	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "module", MountPath: "/captf/module"})
+	w := s.debugInPod(t, "job/"+s.start(t, job).Name)
+	wantSaid(t, w.said, "NetworkPolicy")
+	w.types(t, w.plan, 0, `"hello"`)
+	w.edits(t, "module/main.tf", "s/hello/edited/")
+	w.types(t, w.plan, 0, `"edited"`)
+}
+
+func TestDebugPodServesNoRequests(t *testing.T) {
+	t.Parallel()
+	s := newSubject(t, "opentofu")
+	s.kubectl(t, "apply", "-f", deploy(t, "examples", "root.yaml"))
+	s.kubectl(t, "create", "service", "clusterip", "shop", "--tcp=80") // it selects app=shop
+	s.applyExample(t, "hook", func(job *batchv1.JobSpec) {
+		job.Suspend = new(true)
+		job.Template.Labels = map[string]string{"app": "shop"}
+	})
+	w := s.debugInPod(t, "job/hook")
+	w.types(t, w.plan, 0, "1 to add")
+	if ready := s.kubectl(t, "get", "endpointslices", "-o", "jsonpath={.items[*].endpoints[*].conditions.ready}"); ready != "false" {
+		t.Errorf("the endpoints of the Service are ready: %q", ready)
+	}
 }
 
 func TestDebugPodRunsOnlyTheContainersThatAreKept(t *testing.T) {

@@ -320,7 +320,18 @@ func dockerDebugModule(t *testing.T) {
 	l := newLauncher(t, "opentofu")
 	l.root = ""
 	l.must(t, 0, "plan", "--var", "dir=/captf/work", "--keep-root")
-	d := l.debug(t, 0, "demo")
+	l.debug(t, 0, "demo").editsModule(t)
+}
+
+func dockerDebugModuleOfCAPTF(t *testing.T) {
+	s := newSubject(t, "opentofu")
+	kubectlIn(t, captfObjects, "-n", s.object.Namespace, "apply", "-f", "-")
+	s.kubectl(t, "create", "secret", "generic", "root", roleRoot)
+	s.runAsCAPTF(t, naming.Plan, 0)
+	s.debug(t, 0, "tc/demo").editsModule(t)
+}
+
+func (d debugging) editsModule(t *testing.T) {
 	d.types(t, "RUN", 0, `"hello"`)
 	d.edits(t, regexp.MustCompile(`the module that it calls in (.*)`).FindStringSubmatch(d.said)[1]+"/main.tf", "s/hello/edited/")
 	d.types(t, "RUN && ls -A "+d.root(), 0, `"edited"`)

@@ -81,6 +81,7 @@ func TestDocker(t *testing.T) {
 	t.Run("debug nested volumes and a checkout", dockerDebugNested)
 	t.Run("debug without access", dockerDebugAccess)
 	t.Run("debug a module", dockerDebugModule)
+	t.Run("debug the module of CAPTF", dockerDebugModuleOfCAPTF)
 	t.Run("debug with a Service", dockerDebugService)
 	t.Run("debug by the guide", dockerDebugGuide)
 	build("localhost/statesrv:dev", "-f", "deploy/statesrv/Dockerfile", ".")

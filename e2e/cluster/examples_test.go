@@ -42,6 +42,22 @@ func TestExamples(t *testing.T) {
 	s.kubectl(t, "patch", "configmap", "demo-root", "--type=merge", `--patch={"data": {"more.tf": "resource terraform_data more {}"}}`)
 	s.kubectl(t, "create", "job", "drifted", "--from=cronjob/demo-drift")
 	s.wantFailedByPolicy(t, "drifted", result.ExitDrift, 1)
+	if log := s.kubectl(t, "logs", "job/drifted"); !strings.Contains(log, "drift demo: drift: ") || strings.Contains(log, "Plan: ") || strings.Contains(log, "Apply complete!") {
+		t.Errorf("want only the summary of the check:\n%s", log)
+	}
+	s.captfSays(t, "doctor demo", "note job     drifted found drift")
+}
+
+func TestCheckThatCannotStartFailsItsJob(t *testing.T) {
+	t.Parallel()
+	s := newSubject(t, "opentofu") // it lacks the ConfigMap with the root
+	cron := &batchv1.CronJob{}
+	readExample(t, "drift-cronjob", cron)
+	*cron.Spec.JobTemplate.Spec.ActiveDeadlineSeconds = 5
+	s.apply(t, cron)
+	if e := s.end(t, s.nightly(t)); e.condition != batchv1.JobReasonDeadlineExceeded {
+		t.Errorf("the check ended so: %s", e)
+	}
 }
 
 func TestExampleRunsAsAnyUserAndPassesVariables(t *testing.T) {
@@ -89,10 +105,11 @@ func TestExamplesAreOne(t *testing.T) {
 	readExample(t, "drift-cronjob", &nightly)
 	want := exampleJob(t, "apply")
 	setFlag(want, "--op=drift")
+	want.Spec.ActiveDeadlineSeconds = new(int64(3600))
 	args := want.Spec.Template.Spec.Containers[0].Args
 	args[slices.Index(args, "--on-unknown=stop")] = "--fail-on-drift"
 	if diff := cmp.Diff(want.Spec, nightly.Spec.JobTemplate.Spec); diff != "" {
-		t.Errorf("the Jobs differ in more than their operation (-apply.yaml +drift-cronjob.yaml):\n%s", diff)
+		t.Errorf("the Jobs differ in more than their operation and the deadline (-apply.yaml +drift-cronjob.yaml):\n%s", diff)
 	}
 }
 

@@ -228,7 +228,7 @@ func killRunner(t *testing.T, pod string) {
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, proc := range processes {
 		command, _ := os.ReadFile(proc + "/cmdline")
-		if !bytes.HasPrefix(command, []byte("/captf-runner\x00")) {
+		if program, _, _ := bytes.Cut(command, []byte{0}); !bytes.HasSuffix(program, []byte("/captf-runner")) {
 			continue
 		}
 		host, _ := os.ReadFile(proc + "/root/etc/hostname")

@@ -82,7 +82,7 @@ func parenthesis(words ...string) string {
 }
 
 func (d *Document) moveAdvice() []Advice {
-	all := []Advice{{Move, "take a backup, then move, then plan: the plan must have no changes. A moved block in the configuration is safer"}}
+	all := []Advice{{Move, "keep a copy of the state, then move, then plan: the plan must have no changes. A moved block in the configuration is safer"}}
 	if keyed := d.instances(func(i Instance) bool { return strings.HasSuffix(i.Address, `"]`) }); len(keyed) > 0 {
 		all = append(all, Advice{Move, "put addresses with a key into single quotes, or the shell removes their quotes: " + some(keyed)})
 	}

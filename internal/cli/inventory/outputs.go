@@ -8,23 +8,17 @@ import (
 
 	"github.com/captf/captf-runner/internal/kube/absent"
 	"github.com/captf/captf-runner/internal/stored/ownoutputs"
-	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/state"
-	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
 // CopiedOutputs returns the outputs that a Job has copied from a state that is encrypted, or in its root's own
-// backend. It returns nil if there is no copy, or only one of an earlier state.
-func (n Namespace) CopiedOutputs(ctx context.Context, set *chunks.Set) (map[string]state.Output, error) {
-	if len(set.Found) == 0 {
-		return nil, nil
-	}
-	stateData := set.Found[0].Data
+// backend. stateData is that of its first Secret. It returns nil if there is no copy, or only one of an earlier state.
+func (n Namespace) CopiedOutputs(ctx context.Context, suffix string, stateData map[string][]byte) (map[string]state.Output, error) {
 	outputs, found := ownoutputs.Decode(stateData)
 	if found {
 		return outputs, nil
 	}
-	name := ownoutputs.SecretName(naming.Suffix(set.Object))
+	name := ownoutputs.SecretName(suffix)
 	secret, err := n.Client.CoreV1().Secrets(n.Name).Get(ctx, name, metav1.GetOptions{})
 	if absent.Is(err) {
 		return nil, nil

@@ -3,6 +3,7 @@ package inventory
 import (
 	"context"
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -35,9 +36,9 @@ func (n Namespace) TwinWarning(ctx context.Context, o naming.Object) (string, er
 }
 
 // ForgottenWarning returns "" unless the stack's state was forgotten, and the name has not been put to use since.
-func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (string, error) {
+func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (warning string, at time.Time, _ error) {
 	f, err := n.forgotten(ctx, o)
-	return f.Describe(o), err
+	return f.Describe(o), f.At, err
 }
 
 func (n Namespace) twinOf(ctx context.Context, o naming.Object) (*twin.Twin, error) {

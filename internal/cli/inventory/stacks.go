@@ -143,7 +143,7 @@ func (n Namespace) FindStack(ctx context.Context, t Target) (*Stack, error) {
 	}
 	i := slices.IndexFunc(stacks, func(s *Stack) bool { return s.Suffix == suffix })
 	if i < 0 {
-		return nil, cmp.Or(n.Exists(ctx), fmt.Errorf("namespace %s has no state, run or Job of %s: %s status lists what exists", n.Name, t.Name+t.Suffix, n.Captf))
+		return nil, cmp.Or(n.Exists(ctx), error(NoMatch{fmt.Errorf("namespace %s has no state, run or Job of %s: %s status lists what exists", n.Name, t.Name+t.Suffix, n.Captf)}))
 	}
 	return stacks[i], nil
 }

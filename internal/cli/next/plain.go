@@ -23,6 +23,14 @@ func (f Facts) attempt() string {
 	return "launch"
 }
 
+// same returns the noun for what a person could run again unchanged.
+func (f Facts) same() string {
+	if f.isPlain() {
+		return "Job"
+	}
+	return "command"
+}
+
 // readPlain returns what the history has of a plain run's Job. The diff of its plan goes with that Job.
 func (r Reader) readPlain(ctx context.Context, run *history.Run) (Job, error) {
 	job := Job{Scope: &run.Plain.Scope, lacksDiff: true}

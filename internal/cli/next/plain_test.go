@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/journal"
@@ -34,6 +35,11 @@ func TestPlainJobIsNeverToldToLaunch(t *testing.T) {
 		"give --expect-plan=p3:new": func(f *Facts) { f.plan(naming.Scope{}) },
 		"log of pod":                func(f *Facts) { f.Run.Outcome, f.Run.Reason = "Failed", "step" },
 		"captf state rescue prod":   func(f *Facts) { f.Run.Outcome = "StateUnsaved" },
+		"tainted object, the Job stops": func(f *Facts) {
+			f.Run.Outcome, f.Run.Reason = "Failed", "provider"
+			f.Approvals.Last.Progress.Resources = map[string]approval.Steps{"a.b": {Create: approval.Failed}}
+		},
+		"The same Job would be refused": func(f *Facts) { f.refuse() },
 		"could replace an object twice": func(f *Facts) {
 			f.Run.Approved = ""
 			f.Jobs["first"] = Job{Scope: &naming.Scope{Replace: []string{"a.b"}}}
@@ -48,7 +54,7 @@ func TestPlainJobIsNeverToldToLaunch(t *testing.T) {
 		}
 		parts := f.Step(Words{Captf: "captf", Stack: "prod", PodLog: func(pod string) string { return "log of " + pod }}).Parts
 		text := fmt.Sprint(parts)
-		if !strings.Contains(text, says) || strings.Contains(strings.ToLower(text), "launch") || !strings.Contains(text, "reate the Job again.") {
+		if !strings.Contains(text, says) || strings.Contains(strings.ToLower(text), "launch") || strings.Contains(text, "same command") || !strings.Contains(text, "reate the Job again.") {
 			t.Errorf("want %q, no launch, and the Job again: %s", says, text)
 		}
 	}

@@ -157,11 +157,11 @@ func (f Facts) whyNewPlan() string {
 	case f.Overtaken != "":
 		return "The later job " + f.Overtaken + " has changed the stack."
 	case f.stop().NeedsPlan || len(f.objects(cause.HalfMade)) > 0 || f.hazards().WriteOnly != "" || f.hazards().Actions != "":
-		return "The same command would not finish it."
+		return "The same " + f.same() + " would not finish it."
 	case len(madeOnce) > 0:
 		return "The approval does not cover a second create of " + Some(madeOnce) + "."
 	case run.Refused() && run.Reason != string(result.ReasonDeclined) && len(f.stop().Objects) == 0:
-		return "The same command would be refused again."
+		return "The same " + f.same() + " would be refused again."
 	case replaces && run.Approved == "" && f.Run.Unfinished:
 		return "Without an approval, --replace could replace an object twice."
 	case f.goesBack():
@@ -223,7 +223,11 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 			text = "If the cause is elsewhere, remove it, and launch it again:"
 		}
 		if failed := f.failedCreates(); len(failed) > 0 {
-			parts = append(parts, say("If the create of "+Some(failed)+" has left a tainted object, this command stops, and prints the approval of its replacement."))
+			stops := "this command stops, and prints the approval of its replacement."
+			if f.isPlain() {
+				stops = "the Job stops, and its replacement needs a new approval."
+			}
+			parts = append(parts, say("If the create of "+Some(failed)+" has left a tainted object, "+stops))
 		}
 	case len(f.objects(cause.HelmPending, cause.Busy, cause.Deleting)) > 0:
 		text = "Then launch it again:"

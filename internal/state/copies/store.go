@@ -40,23 +40,34 @@ func (s Store) now() time.Time {
 
 // List returns the backups and rescue sets of a state, newest first.
 func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
-	rescueLabels := labels.Set{naming.LabelRescue: "true"} // a runner does not label its rescue sets with the suffix
 	return s.list(ctx, object, backupLabels(naming.Suffix(object)), rescueLabels)
+}
+
+// rescueLabels lacks the suffix, with which a runner does not label its rescue sets.
+var rescueLabels = labels.Set{naming.LabelRescue: "true"}
+
+// ListBySuffix is [Store.List] for a state that need not have an object.
+func (s Store) ListBySuffix(ctx context.Context, suffix string) ([]Set, error) {
+	return s.listAt(ctx, "the suffix "+suffix, suffix, backupLabels(suffix), rescueLabels)
 }
 
 func (s Store) list(ctx context.Context, object naming.Object, selectors ...labels.Set) ([]Set, error) {
 	if err := object.Validate(); err != nil {
 		return nil, fmt.Errorf("list backups: %w", err)
 	}
+	return s.listAt(ctx, object.String(), naming.Suffix(object), selectors...)
+}
+
+func (s Store) listAt(ctx context.Context, name, suffix string, selectors ...labels.Set) ([]Set, error) {
 	var all []secret.Secret
 	for _, selector := range selectors {
 		found, err := s.Secrets.List(ctx, selector.String())
 		if err != nil {
-			return nil, fmt.Errorf("list backups of %s: list secrets: %w", object, err)
+			return nil, fmt.Errorf("list backups of %s: list secrets: %w", name, err)
 		}
 		all = append(all, found...)
 	}
-	return sets(naming.Suffix(object), all), nil
+	return sets(suffix, all), nil
 }
 
 func backupLabels(suffix string) labels.Set {

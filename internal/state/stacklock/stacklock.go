@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/captf/captf-runner/internal/stored/podlease"
 	"github.com/captf/captf-runner/runner/lock"
@@ -42,6 +43,24 @@ func (c Checker) Check(ctx context.Context, stack naming.Object, suffix string) 
 		return found, nil
 	}
 	return lock.Check(ctx, c.Leases, naming.LockLease(suffix), record.Has, c.phase)
+}
+
+// CheckBare returns the verdict on the lock of a state that belongs to no stack. Any pod of the holder's name keeps it
+// alive, but only one on record makes it stale, because another machine may have the name of a pod that has ended.
+func (c Checker) CheckBare(ctx context.Context, suffix string) (lock.Finding, error) {
+	mayBePod := func(host string) bool { return len(validation.IsDNS1123Subdomain(host)) == 0 }
+	found, err := lock.Check(ctx, c.Leases, naming.LockLease(suffix), mayBePod, c.phase)
+	if err != nil || found.Verdict != lock.Stale {
+		return found, err
+	}
+	record, err := podlease.Read(ctx, c.Leases, suffix)
+	if err != nil {
+		return lock.Finding{}, fmt.Errorf("check lock: %w", err)
+	}
+	if !record.Has(found.Lock.Info.Host()) {
+		found.Verdict = lock.Foreign
+	}
+	return found, nil
 }
 
 // phase ignores the status of the containers. In a pod that somebody else has written, any of them may be the runner.

@@ -102,7 +102,7 @@ func (h History) WithJobs(jobs []Run) History {
 	h = h.With(slices.DeleteFunc(slices.Clone(jobs), superseded)...)
 	for i, r := range h.Runs {
 		if r.Outcome == Running && r.Plain == nil && !slices.ContainsFunc(jobs, r.is) {
-			h.Runs[i].Outcome, h.Runs[i].Reason = Unknown, "job-deleted"
+			h.Runs[i].Outcome, h.Runs[i].Reason = Unknown, cmp.Or(r.Reason, "job-deleted")
 		}
 	}
 	return h

@@ -12,7 +12,14 @@ import (
 
 // hasIncident reports whether a run has stopped that a person has to launch again. It gets one finding, which stands
 // for its Jobs, its stale lock and its journal too.
-func (s Observed) hasIncident() bool { return s.Stopped != nil && !s.Stopped.Managed() }
+func (s Observed) hasIncident() bool {
+	return s.Stopped != nil && !s.Stopped.Managed() && !s.isForgotten(s.Stopped.Latest())
+}
+
+// isForgotten reports whether the state of a run was given up since. To repeat that run would create everything again.
+func (s Observed) isForgotten(r *history.Run) bool {
+	return s.Forgotten != "" && !r.Started.After(s.ForgottenAt)
+}
 
 // InterruptedAlone returns the last run if it is no incident of the stack, but was interrupted, and nothing will repeat it.
 func (s Observed) InterruptedAlone() *launch.Run {

@@ -34,6 +34,7 @@ type Observed struct {
 
 	// Twin and Forgotten are the warnings about the old name of a renamed stack. Most stacks have neither.
 	Twin, Forgotten string
+	ForgottenAt     time.Time
 
 	State      State
 	StateErr   error

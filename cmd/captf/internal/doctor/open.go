@@ -14,11 +14,8 @@ import (
 
 // ofOpenWork covers what captf status shows too: drift, an unfinished apply, and what waits for a person.
 func (s Observed) ofOpenWork() (all []Finding) {
-	check := s.Summary.Check
-	if check != nil && check.Drift != nil && check.Drift.Detected {
-		d := check.Drift
-		all = append(all, Finding{Level: Note, Next: s.whatHappened(check), Text: fmt.Sprintf(
-			"%s found drift, which an apply would undo: %s", check.Name(), plural.Changes(d.Create, d.Update, d.Replace, d.Delete))})
+	if hasFoundDrift(s.Summary.Check) {
+		all = append(all, s.foundDrift(s.Summary.Check))
 	}
 	for _, err := range s.Unread {
 		if !errors.Is(err, next.ErrJournal) { // that has its own area
@@ -59,6 +56,16 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(cause), Text: fmt.Sprintf("%s has stopped, and waits for %s", cause.Name(), s.Summary.Waits)})
 	}
 	return all
+}
+
+func hasFoundDrift(check *history.Run) bool {
+	return check != nil && check.Succeeded() && check.Drift != nil && check.Drift.Detected
+}
+
+func (s Observed) foundDrift(check *history.Run) Finding {
+	d := check.Drift
+	return Finding{Level: Note, Next: s.whatHappened(check), Text: fmt.Sprintf(
+		"%s found drift, which an apply would undo: %s", check.Name(), plural.Changes(d.Create, d.Update, d.Replace, d.Delete))}
 }
 
 // whatHappened returns the command that shows a run, whose Job may be gone.

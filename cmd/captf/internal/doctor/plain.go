@@ -46,6 +46,10 @@ func (s Observed) ofPlainRun() []Finding {
 		f = f.with(do("delete the pod, without --force:", fmt.Sprintf("%s delete pod -n %s %s", s.Kubectl, s.Object.Namespace, shell.Quote(r.Plain.Pod))))
 	case r.Outcome == history.Running:
 		f.Level, f.Text = Fine, r.Name()+" runs"
+	case hasFoundDrift(r) && s.Summary.Check == r: // it is the last check, which has a note. With --fail-on-drift, its Job has failed.
+		return nil
+	case hasFoundDrift(r):
+		f = s.foundDrift(r)
 	case o.Verdict == launch.Succeeded, r.Reason == string(result.ReasonDeclined):
 		f.Level, f.Next = Fine, ""
 	case o.Verdict == launch.Interrupted, r.Outcome == history.Unknown, o.Verdict == launch.PlanChanged && history.NothingToApprove(r.Plan):
@@ -55,7 +59,7 @@ func (s Observed) ofPlainRun() []Finding {
 	case r.NeedsRestore():
 		f.Text += "; restore its state before running anything else"
 		f.Next = s.command("state rescue")
-	default:
+	case s.Forgotten == "": // or else that Job would create everything again
 		f = f.with(do("", f.Next), do("remove the cause, and create the Job again"))
 	}
 	return []Finding{f}

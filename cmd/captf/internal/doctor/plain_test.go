@@ -1,13 +1,17 @@
 package doctor
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
@@ -70,6 +74,41 @@ func TestLogOfAPodThatIsGoneComesFromCaptf(t *testing.T) {
 			if seen.Gone = gone; !strings.HasPrefix(seen.ofJobs()[0].Next, want) {
 				t.Errorf("the findings are %+v, want %s", seen.ofJobs(), want)
 			}
+		}
+	}
+}
+
+func TestCheckThatHasFoundDriftIsOneNote(t *testing.T) {
+	for _, targeted := range []bool{false, true} {
+		check := history.Run{UID: "plain", Op: naming.Drift, Outcome: "Succeeded", Targeted: targeted, Plain: &history.Plain{Pod: "pod"}, Drift: &result.Drift{Detected: true, Update: 1}}
+		got := Observed{Summary: history.Summarize([]history.Run{check}, nil)}.ofJobs()
+		if len(got) != 1 || got[0].Level != Note || !strings.Contains(got[0].Text, "found drift") {
+			t.Errorf("targeted %t: the findings are %+v", targeted, got)
+		}
+	}
+}
+
+func TestJobOfAForgottenStateIsNotToBeRepeated(t *testing.T) {
+	start := time.Unix(1000, 0)
+	failed := history.Run{UID: "plain", Op: naming.Apply, Outcome: "Failed", Unfinished: true, Started: start, Plain: &history.Plain{Pod: "pod"}}
+	alone := Observed{Summary: history.Summary{Last: &failed}}
+	incident := Observed{Summary: history.Summarize([]history.Run{failed}, nil)}
+	incident.Stopped = &next.Facts{Incident: *incident.Summary.Incident}
+	for name, row := range map[string]struct {
+		seen      Observed
+		forgotten time.Time
+		want      bool
+	}{
+		"never forgotten":          {alone, time.Time{}, true},
+		"forgotten":                {alone, start.Add(time.Hour), false},
+		"a later run has woken it": {incident, start.Add(time.Hour), false},
+		"a new start":              {incident, start.Add(-time.Hour), true},
+	} {
+		if row.seen.ForgottenAt = row.forgotten; !row.forgotten.IsZero() {
+			row.seen.Forgotten = "it was forgotten"
+		}
+		if got := fmt.Sprint(row.seen.ofJobs()); strings.Contains(got, "the Job again") != row.want {
+			t.Errorf("%s: the findings are %s", name, got)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 type namespace struct {
 	typedv1.CoreV1Interface
 	secrets, configMaps map[string]map[string]string
+	services            servicesOf
 }
 
 var testCluster = &rest.Config{Host: "https://127.0.0.1:1"}
@@ -28,6 +29,11 @@ type (
 		typedv1.ConfigMapInterface
 		all map[string]map[string]string
 	}
+	servicesOf struct {
+		typedv1.ServiceInterface
+		all    []corev1.Service
+		denied bool
+	}
 	noPods   struct{ typedv1.PodInterface }
 	accounts struct {
 		typedv1.ServiceAccountInterface
@@ -38,6 +44,7 @@ func (n namespace) Secrets(string) typedv1.SecretInterface { return secretsOf{al
 func (n namespace) ConfigMaps(string) typedv1.ConfigMapInterface {
 	return configMapsOf{all: n.configMaps}
 }
+func (n namespace) Services(string) typedv1.ServiceInterface             { return n.services }
 func (namespace) Pods(string) typedv1.PodInterface                       { return noPods{} }
 func (namespace) ServiceAccounts(string) typedv1.ServiceAccountInterface { return accounts{} }
 
@@ -57,6 +64,13 @@ func (c configMapsOf) Get(_ context.Context, name string, _ metav1.GetOptions) (
 		return nil, apierrors.NewNotFound(corev1.Resource("configmaps"), name)
 	}
 	return &corev1.ConfigMap{Data: c.all[name]}, nil
+}
+
+func (s servicesOf) List(context.Context, metav1.ListOptions) (*corev1.ServiceList, error) {
+	if s.denied {
+		return nil, apierrors.NewForbidden(corev1.Resource("services"), "", nil)
+	}
+	return &corev1.ServiceList{Items: s.all}, nil
 }
 
 func (noPods) List(context.Context, metav1.ListOptions) (*corev1.PodList, error) {

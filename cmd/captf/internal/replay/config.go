@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -21,6 +22,11 @@ var ErrNoRoot = errors.New("its root is no longer kept, because it may hold cred
 
 // captfPrefix starts the labels of CAPTF. A launcher sets some of them too, but not that of the operation.
 const captfPrefix = "captf.infrastructure.cluster.x-k8s.io/"
+
+// captfCall is the name under which CAPTF's root calls the image's module.
+const captfCall = "role"
+
+func (r *Replay) isOfCAPTF() bool { return r.job.Labels[captfPrefix+"op"] != "" }
 
 // findConfig makes sure that the volume with a rendered root can still be filled.
 func (r *Replay) findConfig(ctx context.Context) error {
@@ -33,7 +39,7 @@ func (r *Replay) findConfig(ctx context.Context) error {
 	switch {
 	case !absent.Is(err):
 		return err
-	case r.job.Labels[captfPrefix+"op"] == "":
+	case !r.isOfCAPTF():
 		return ErrNoRoot
 	}
 	lasting := inputsSecret(r.job.ObjectMeta)
@@ -50,8 +56,14 @@ func (r *Replay) noteModule(file string, content []byte) {
 	var root struct {
 		Module map[string]struct{ Source string }
 	}
-	if file == "main.tf.json" && json.Unmarshal(content, &root) == nil && path.IsAbs(root.Module[naming.ModuleCall].Source) {
-		r.module = path.Clean(root.Module[naming.ModuleCall].Source)
+	if file != "main.tf.json" || json.Unmarshal(content, &root) != nil {
+		return
+	}
+	if source := root.Module[naming.ModuleCall].Source; path.IsAbs(source) {
+		r.call, r.module = naming.ModuleCall, path.Clean(source)
+	}
+	if source := root.Module[captfCall].Source; path.Dir(source) == "../.." {
+		r.call, r.module = captfCall, path.Join(r.workPath(), runflag.TopFolder, source)
 	}
 }
 

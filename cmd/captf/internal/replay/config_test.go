@@ -65,3 +65,20 @@ func TestLongNameOfAnObjectComesFromTheOwner(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestModuleOfARenderedRootIsNamed(t *testing.T) {
+	for root, want := range map[string]string{
+		`{"module": {"this": {"source": "/captf/module"}}}`: "/dir/work/.called-this/captf/module",
+		`{"module": {"role": {"source": "../../module"}}}`:  "/dir/work/.called-role/captf/module",
+		`{"module": {"role": {"source": "./role"}}}`:        "",
+	} {
+		api := namespace{secrets: map[string]map[string]string{"captf-run-job": {"main.tf.json": root}}}
+		r, err := Gather(t.Context(), api, testCluster, jobOf(t, captfJob), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Module("/dir"); got != want {
+			t.Errorf("the module of %s is in %q, want %q", root, got, want)
+		}
+	}
+}

@@ -84,6 +84,7 @@ type Replay struct {
 	hasSecretRoot bool     // the same for --root
 	pinnedRoot    string   // at the commit that the Job had, if it is from git
 	module        string   // the absolute path of the module that a rendered root calls, or ""
+	call          string   // the name of that call
 	inputs        []string // the flags in the script
 
 	files    map[string][]byte // by their path in the folder

@@ -48,20 +48,8 @@ func (r *Replay) given(file string) string {
 }
 
 // Root returns the folder in which a person edits the root, once the script in dir has run.
-func (r *Replay) Root(dir string) string { return r.rootIn(filepath.Join(dir, workDir)) }
-
-// Module returns the same for the module in the image that a rendered root calls, or "".
-func (r *Replay) Module(dir string) string { return r.moduleIn(filepath.Join(dir, workDir)) }
-
-func (r *Replay) moduleIn(work string) string {
-	if r.module == "" {
-		return ""
-	}
-	return cmp.Or(r.given(r.module), filepath.Join(work, runflag.CalledPrefix+naming.ModuleCall, r.module))
-}
-
-func (r *Replay) rootIn(work string) string {
-	tree, root := filepath.Join(work, runflag.TopFolder), r.value(runflag.Source)
+func (r *Replay) Root(dir string) string {
+	tree, root := filepath.Join(dir, workDir, runflag.TopFolder), r.value(runflag.Source)
 	if git, err := gitsource.Parse(root); err == nil {
 		return filepath.Join(tree, git.Dir)
 	}
@@ -69,4 +57,12 @@ func (r *Replay) rootIn(work string) string {
 		return filepath.Join(tree, sub)
 	}
 	return cmp.Or(r.given(r.rootPath()), filepath.Join(tree, r.pathOf(runflag.Source, "")))
+}
+
+// Module returns the same for the module in the image that a rendered root calls, or "".
+func (r *Replay) Module(dir string) string {
+	if r.module == "" {
+		return ""
+	}
+	return cmp.Or(r.given(r.module), filepath.Join(dir, workDir, runflag.CalledPrefix+r.call, r.module))
 }

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -29,7 +27,8 @@ const waitSeconds = 2 * 60 * 60
 // logs would see the secrets of a shell.
 type Waiting struct {
 	*Replay
-	Pod *corev1.Pod // its first container is the runner's
+	Pod      *corev1.Pod // its first container is the runner's
+	Warnings []string    // about its network
 }
 
 // InPod makes such a pod from a Job's template. It reads what the Job refers to, and leaves it to the kubelet to fill that in.
@@ -42,7 +41,7 @@ func InPod(ctx context.Context, api typedv1.CoreV1Interface, job *batchv1.Job, o
 	// The name does not begin like those of the Job's pods, which count as holders of its lock.
 	meta := metav1.ObjectMeta{Name: "debug-" + job.Name, Namespace: job.Namespace, Labels: maps.Clone(r.pod.Labels), Annotations: maps.Clone(r.pod.Annotations)}
 	maps.DeleteFunc(meta.Labels, func(key, _ string) bool { return r.findsPodsBy(key) })
-	w := &Waiting{r, &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: meta, Spec: *r.pod.Spec.DeepCopy()}}
+	w := &Waiting{Replay: r, Pod: &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: meta, Spec: *r.pod.Spec.DeepCopy()}}
 	spec := &w.Pod.Spec
 	spec.RestartPolicy, spec.ActiveDeadlineSeconds = corev1.RestartPolicyNever, new(int64(waitSeconds))
 	spec.TerminationGracePeriodSeconds, spec.ReadinessGates = nil, nil
@@ -53,6 +52,7 @@ func InPod(ctx context.Context, api typedv1.CoreV1Interface, job *batchv1.Job, o
 		return nil, err
 	}
 	w.startWaiting()
+	w.checkNetwork(ctx)
 	return w, nil
 }
 
@@ -134,10 +134,5 @@ func (w *Waiting) startWaiting() {
 	w.selectEnv() // for its warnings: the runner selects again, because a Secret may have any variable
 }
 
-// Folder returns where a person edits the module that the root calls, or else the root, once the runner has started there.
-func (w *Waiting) Folder() string {
-	if w.hasSecretRoot {
-		return path.Join(w.workPath(), runflag.TopFolder, "FOLDER_OF_THE_ROOT")
-	}
-	return filepath.ToSlash(cmp.Or(w.moduleIn(w.workPath()), w.rootIn(w.workPath())))
-}
+// Folder returns the one that has the copies of the root and its modules, once the runner has started there.
+func (w *Waiting) Folder() string { return w.workPath() }

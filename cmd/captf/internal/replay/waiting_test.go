@@ -137,7 +137,7 @@ spec:
 			t.Errorf("want three warnings, one with %q:\n%s", text, said)
 		}
 	}
-	if w.Folder() != "/captf/work/root/src" {
+	if w.Folder() != "/captf/work" {
 		t.Errorf("the root is in %s", w.Folder())
 	}
 }
@@ -192,8 +192,36 @@ func TestNobodyTakesAWaitingPodForItsOwn(t *testing.T) {
 		if copier.Image != "newer" || copier.Args[1] != w.Pod.Spec.Containers[0].Command[0] {
 			t.Errorf("the runner is not the newer one: %s", w.Pod)
 		}
-		if w.Folder() != "/captf/work/.called-this/captf/module" {
-			t.Errorf("the module is in %s", w.Folder())
+		if isWarned := strings.Contains(strings.Join(w.Warnings, ""), "NetworkPolicy"); isWarned != (job != launched) {
+			t.Errorf("the warnings for %s are %q", job.Name, w.Warnings)
+		}
+	}
+}
+
+func TestWaitingPodIsKeptOutOfServices(t *testing.T) {
+	selecting := func(selector map[string]string, unready bool) []corev1.Service {
+		return []corev1.Service{{Spec: corev1.ServiceSpec{Selector: selector, PublishNotReadyAddresses: unready}}}
+	}
+	for name, row := range map[string]struct {
+		services          []corev1.Service
+		denied, noLabels  bool
+		isGated, isWarned bool
+	}{
+		"selected":                  {services: selecting(map[string]string{"team": "a"}, false), isGated: true},
+		"selected although unready": {services: selecting(map[string]string{"team": "a"}, true), isGated: true, isWarned: true},
+		"by a label that it lacks":  {services: selecting(map[string]string{"team": "a", "run": "mine"}, true)},
+		"without a selector":        {services: selecting(nil, true)},
+		"unlisted":                  {denied: true, isGated: true, isWarned: true},
+		"unlisted, without labels":  {denied: true, noLabels: true},
+	} {
+		api, job := withCloud, jobOf(t, busyJob)
+		api.services = servicesOf{all: row.services, denied: row.denied}
+		if row.noLabels {
+			delete(job.Spec.Template.Labels, "team")
+		}
+		w := inPod(t, api, job, Options{Keep: []string{"clone"}})
+		if (len(w.Pod.Spec.ReadinessGates) > 0) != row.isGated || (len(w.Warnings) > 0) != row.isWarned {
+			t.Errorf("%s: the gates are %v, and the warnings %q", name, w.Pod.Spec.ReadinessGates, w.Warnings)
 		}
 	}
 }

@@ -103,7 +103,9 @@ func (f *follower) outputs(ctx context.Context) (map[string]state.Output, error)
 	sum, err := set.Read(false)
 	if errors.Is(err, state.Elsewhere) || errors.Is(err, state.Encrypted) {
 		in := inventory.Namespace{Client: f.request.Client, Name: f.id.Namespace}
-		copied, unread := retry(ctx, f.Poll, func() (map[string]state.Output, error) { return in.CopiedOutputs(ctx, set) })
+		copied, unread := retry(ctx, f.Poll, func() (map[string]state.Output, error) {
+			return in.CopiedOutputs(ctx, naming.Suffix(set.Object), set.Found[0].Data)
+		})
 		if copied != nil || unread != nil {
 			return copied, unread
 		}

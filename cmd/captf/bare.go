@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/internal/cli/inventory"
+	"github.com/captf/captf-runner/internal/kube/absent"
+	"github.com/captf/captf-runner/internal/state/copies"
+	"github.com/captf/captf-runner/internal/text/advice"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/internal/text/table"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/state"
+)
+
+// bareState has only a suffix, because its Jobs name it with the backend's flags. It has no history and no backups, and
+// only those Jobs know by which labels they find it.
+//
+// It is also the error of [app.object] for its suffix, so a command that needs a stack names those that do not.
+type bareState struct {
+	cl     *cluster
+	suffix string
+}
+
+func (b bareState) Error() string {
+	return fmt.Sprintf("the state with the suffix %s belongs to no stack, which this command needs. After a failed Job, run `%s` and `%s`. "+
+		"These take --suffix too: output, lock release, and state show, pull, explain, diff and recover", b.suffix, b.command("lock show"), b.command("state rescue"))
+}
+
+// name stands for the state where a command line has STACK.
+func (b bareState) name() string { return shell.Join("--suffix", b.suffix) }
+
+func (b bareState) command(words string, more ...string) string {
+	return strings.Join(append([]string{b.cl.captf, words, b.name(), "-n", b.cl.namespace}, more...), " ")
+}
+
+// orBare returns a [bareState] in place of the error that a suffix has no owner, if anything is stored under that suffix.
+func (cl *cluster) orBare(ctx context.Context, suffix string, err error) error {
+	found, isMisplaced := errors.AsType[inventory.Misplaced](err)
+	hasNoOwner := errors.As(err, new(inventory.NoMatch)) || (isMisplaced && found.Labelled.Validate() != nil)
+	if suffix == "" || !hasNoOwner {
+		return err
+	}
+	_, errSecret := cl.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
+	_, errLease := cl.Leases.Get(ctx, naming.LockLease(suffix), metav1.GetOptions{})
+	if errSecret == nil || errLease == nil {
+		return bareState{cl, suffix}
+	}
+	if sets, _ := cl.storedCopies().ListBySuffix(ctx, suffix); len(sets) > 0 {
+		return bareState{cl, suffix}
+	}
+	return err
+}
+
+// noteBareStates names the states that a list of stacks lacks. isListed gets the namespace and the suffix of a state.
+func (a *app) noteBareStates(ctx context.Context, cl *cluster, isListed func(namespace, suffix string) bool) error {
+	selector := naming.LabelState + "=true," + naming.LabelWorkspace + "=default," + naming.LabelManaged + "!=true"
+	secrets, err := cl.inventory().Secrets(ctx, selector)
+	for _, secret := range secrets {
+		b := bareState{cl.in(secret.Namespace), secret.Labels[naming.LabelStateSuffix]}
+		if secret.Name == naming.StateSecret(b.suffix, 0) && !isListed(secret.Namespace, b.suffix) {
+			fmt.Fprintln(a.streams.ErrOut, table.Printable(fmt.Sprintf("note: the state with the suffix %s belongs to no stack: `%s` names the commands for it", b.suffix, b.command("doctor"))))
+		}
+	}
+	return err
+}
+
+// source reads the chunks by their names. A state that is damaged is an error.
+func (b bareState) source(ctx context.Context) (state.Source, error) {
+	source := state.Source{Suffix: b.suffix}
+	for part := range state.MaxChunks {
+		secret, err := b.cl.Secrets.Get(ctx, naming.StateSecret(b.suffix, part), metav1.GetOptions{})
+		if absent.Is(err) {
+			break
+		}
+		if err != nil {
+			return source, fmt.Errorf("read the state with the suffix %s: %w", b.suffix, err)
+		}
+		source.Chunks = append(source.Chunks, state.Chunk{Name: secret.Name, Annotations: secret.Annotations, Data: secret.Data[state.DataKey]})
+	}
+	_, err := source.Read()
+	if reason := state.ReasonOf(err); reason == state.Inconsistent || reason == state.Corrupt { // its own words advise a backup
+		return source, &state.Error{Reason: reason, Err: fmt.Errorf("its Secrets hold no whole state, as while a run writes them, or after it was killed then: "+
+			"do not run Terraform by hand, and see `%s`", b.command("lock show"))}
+	}
+	return source, nil
+}
+
+// open opens the state, or the copy with this name.
+func (b bareState) open(ctx context.Context, copyName string) (_ io.ReadCloser, err error) {
+	var source state.Source
+	if copyName == "" {
+		source, err = b.source(ctx)
+	} else {
+		source, err = b.cl.copySource(ctx, b.name(), b.suffix, copyName)
+	}
+	if err != nil {
+		return nil, err
+	}
+	doc, err := source.OpenUnlimited()
+	return io.NopCloser(doc), err
+}
+
+func (b bareState) view(ctx context.Context) (stateView, error) {
+	v := stateView{Namespace: b.cl.namespace, Suffix: b.suffix, name: b.name()}
+	source, err := b.source(ctx)
+	if err != nil && !errors.As(err, new(*state.Error)) {
+		return v, err
+	}
+	var sum *state.Summary
+	if err == nil {
+		sum, err = source.Read()
+	}
+	v.setReading(sum, errors.Is(err, state.Encrypted), err)
+	return v, nil
+}
+
+// afterRescue says what to do about each rescue set, as the doctor does for a stack.
+func (b bareState) afterRescue(ctx context.Context, sets []copies.Set) (lines []string, _ error) {
+	j, err := b.cl.Journal(b.suffix).Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, set := range sets {
+		source := shell.Quote(naming.StateSecret(b.suffix, 0) + "@" + set.Name)
+		switch {
+		case !isRescue(set) || !set.Complete():
+		case slices.ContainsFunc(j.Runs, func(r journal.Run) bool { return path.Base(r.Rescue) == set.Name }):
+			lines = append(lines, fmt.Sprintf("The next Job pushes %s: remove the cause that the last Job's log names, follow `%s`, and create the Job again.", set.Name, b.command("lock show")))
+		default:
+			lines = append(lines, fmt.Sprintf("No Job pushes %s. Before the next one, see what the state lacks: `%s`", set.Name, b.command("state diff", source)),
+				fmt.Sprintf("If the log of its Job says %q, import what is missing. Otherwise run this in a folder that you have initialised with the Job's secret_suffix, namespace and labels: "+
+					"`%s state pull %s -n %s | tofu state push -`, or the same with terraform", advice.Overtaken, b.cl.captf, source, b.cl.namespace),
+				fmt.Sprintf("Then run `%s`, and --dismiss each address that the set has added, or the next Job may replace it.", b.command("state recover")),
+				fmt.Sprintf("At last, delete the set: `%s delete secret -n %s %s`", b.cl.kubectl, b.cl.namespace, shell.Join(set.Secrets()...)))
+		}
+	}
+	return lines, nil
+}

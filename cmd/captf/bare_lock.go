@@ -1,0 +1,41 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/captf/captf-runner/internal/options/runflag"
+	"github.com/captf/captf-runner/internal/state/stacklock"
+	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/lock"
+)
+
+func (b bareState) lock(ctx context.Context) (lock.Finding, lockView, error) {
+	found, err := stacklock.Checker{Leases: b.cl.Leases, Pods: b.cl.Pods}.CheckBare(ctx, b.suffix)
+	v := b.cl.viewLock(b.name(), b.suffix, found)
+	if found.Lock.Held() {
+		v.Why, v.Next = adviseOnBareLock(found, v)
+	}
+	return found, v, err
+}
+
+// adviseOnBareLock explains a lock that is held. It never advises lock release: only a Job that still finds the dead
+// holder's lock mends a state which that has torn.
+func adviseOnBareLock(f lock.Finding, v lockView) (why, next string) {
+	host := f.Lock.Info.Host()
+	handDown := "create the Job again, with the variable " + shell.Quote(runflag.ForceUnlock.Env()+"="+v.ID) + "; that Job also mends a torn state"
+	switch {
+	case f.Verdict == lock.Alive:
+		return fmt.Sprintf("pod %s, which has its holder's name, is in phase %s", host, f.Pod), v.Next
+	case f.Verdict == lock.Stale:
+		return fmt.Sprintf("its holder, pod %s, is on record for this state, and has ended or is gone", host), handDown
+	case f.Pod == "":
+		why = v.Why
+	case f.Pod == lock.PodNotFound:
+		why = fmt.Sprintf("no pod has its holder's name %s: that is a pod that is gone, a workstation or another CI job", host)
+	default:
+		return fmt.Sprintf("pod %s has its holder's name, and has ended: %s; but only a Job with --unlock-stale records that it is the holder", host, f.Pod),
+			"unless another machine has that name, " + handDown
+	}
+	return why, fmt.Sprintf("ask %s; only when you are certain that the holder is dead, %s", unknownWhen(v.Who), handDown)
+}
