@@ -7,6 +7,8 @@
 #   providers   a filesystem mirror of real providers that both runtimes can use, to .tools/providers
 #   aws         the same with the aws provider (1.3 GB), to .tools/aws, and the AWS simulator moto, to .tools/bin
 #   clouds      the same with the google, azurerm and helm providers, to .tools/clouds
+#   openstack,  the same with that provider, to .tools/openstack or .tools/oci
+#   oci
 #   services    the same with the postgresql, vault and random providers, to .tools/services, and PostgreSQL, Vault
 #               and helm, to .tools/bin; root's PostgreSQL is kept in /var/cache/captf-runner
 #   k8s         etcd, the Kubernetes components and kubectl, to .tools/bin
@@ -73,6 +75,8 @@ for group in "$@"; do
 		ln -sf "$prefix/bin/moto_server" "$tools/bin/"
 		;;
 	clouds) mirror clouds google=7.33.0 azurerm=4.74.0 helm=3.1.2 ;;
+	openstack) mirror openstack openstack=1.31.0 ;;
+	oci) mirror oci oci=8.3.0 ;;
 	services)
 		mirror services postgresql=1.26.0 vault=5.9.0 random=3.9.0
 		# PostgreSQL refuses root, so root's tests run it as nobody, who cannot enter root's cache. It cannot be moved.
@@ -96,6 +100,6 @@ for group in "$@"; do
 		install shellcheck=0.11.0
 		ln -sf "$prefix/bin/shellcheck" "$tools/bin/"
 		;;
-	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, services, k8s, goreleaser or shellcheck"; exit 2 ;;
+	*) say "unknown group $group: use tofu, terraform, providers, aws, clouds, openstack, oci, services, k8s, goreleaser or shellcheck"; exit 2 ;;
 	esac
 done

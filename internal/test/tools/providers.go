@@ -42,6 +42,18 @@ func Clouds(tb testing.TB) string {
 	return lightMirror(tb, "clouds")
 }
 
+// OpenStack is [Providers] for the openstack provider.
+func OpenStack(tb testing.TB) string {
+	tb.Helper()
+	return lightMirror(tb, "openstack")
+}
+
+// OCI is [Providers] for the oci provider, which only "make full" installs.
+func OCI(tb testing.TB) string {
+	tb.Helper()
+	return lightMirror(tb, "oci")
+}
+
 // Services is [Providers] for the postgresql, vault and random providers, which only "make full" and "make torture" install.
 func Services(tb testing.TB) string {
 	tb.Helper()
