@@ -58,6 +58,7 @@ type Options struct {
 	// outside the state. Checkpoint or Stack makes it do so for every root, and NoCheckpoint for none.
 	Checkpoint, NoCheckpoint bool
 	StopOnUnknown            bool // --on-unknown stop: change nothing while an object of a killed run may exist outside the state
+	ContinueOnUnknown        bool // --on-unknown continue: only warn of such an object, also in CAPTF's dialect, which otherwise asks
 	AdoptByName              bool // an apply without an approval takes any object with the planned name for that of a killed create
 	KeepAsking               bool // a cut-off update or action stops each run until a person answers; UnlockStale implies it
 	NoReceipts               bool // --receipts=false: an apply does not read the providers' debug log
@@ -181,6 +182,8 @@ func (o Options) validateApprovals() error {
 		return failure.Usagef("--guard-deletes works with --op apply, not %s", o.Op)
 	case needsApproval && o.Op != naming.Apply && o.Op != naming.Destroy:
 		return failure.Usagef("--expect-plan and --await-approval work with --op apply and destroy, not %s", o.Op)
+	case o.StopOnUnknown && o.ContinueOnUnknown:
+		return failure.Usagef("--on-unknown is both stop and continue: choose one")
 	case o.AwaitApproval < 0:
 		return failure.Usagef("--await-approval %s is negative: leave it out for no question", o.AwaitApproval)
 	case o.ExpectPlan != "" && !runflag.IsPlanHash(o.ExpectPlan):

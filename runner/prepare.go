@@ -62,7 +62,7 @@ func (s *setup) readOptions() (err error) {
 		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,
 		MarksNoChanges: s.profile.marksNoChanges, OffersNextPlan: s.profile.offersNextPlan,
 		ApproveOnce: o.ApproveOnce, NoReceipts: o.NoReceipts, StopOnUnknown: o.StopOnUnknown, SearchDelay: cmp.Or(o.SearchDelay, DefaultSearchDelay),
-		AdoptByName: o.adoptsByName(),
+		AdoptByName: o.adoptsByName(), StopOnSought: s.profile.stopsOnSought,
 		Approval: operation.Approval{
 			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
 			KeepDiff: o.KeepDiff && o.Op == naming.Apply, NamesDeletes: s.profile.namesDeletes,
@@ -70,6 +70,9 @@ func (s *setup) readOptions() (err error) {
 	}
 	if o.AdoptByName && !o.adoptsByName() {
 		s.steps.Console.Info("--adopt-by-name has no effect, because it is only for an apply without an approval")
+	}
+	if s.profile.trustsTags {
+		s.request.IsOwnObject = func(tagged naming.Object) bool { return naming.Suffix(tagged) == s.place.Suffix() }
 	}
 	s.request.Exec, _ = statecmd.Of(o.Op, &o.Scope) // the options are valid
 	if o.PlanKeyFile != "" {

@@ -50,6 +50,7 @@ type profile struct {
 	needsPlanKey             bool // from a file
 
 	marksNoChanges, offersNextPlan bool // as in operation.Request
+	stopsOnSought, trustsTags      bool // likewise
 	namesDeletes                   bool // as in operation.Approval
 	dropsApprovals                 bool // after a successful destroy, if the state has CAPTF's labels
 }
@@ -86,6 +87,8 @@ func profileOf(o Options, environ []string, pid int) profile {
 
 		marksNoChanges: hasManager,
 		offersNextPlan: hasManager,
+		stopsOnSought:  hasManager && changes && !o.ContinueOnUnknown,
+		trustsTags:     hasManager,
 		namesDeletes:   hasManager,
 		dropsApprovals: hasManager && o.Op == naming.Destroy && !o.Scope.Targeted() && !o.ApproveOnce && o.Stack == "",
 	}

@@ -62,6 +62,8 @@ func TestProfiles(t *testing.T) {
 		{".....C.", func(p profile) bool { return p.masksAsCAPTF }, "elsewhere, sensitive = true may be a secret's only mark"},
 		{".....C.", func(p profile) bool { return p.marksNoChanges }, "CAPTF has any other hash approved"},
 		{".....C.", func(p profile) bool { return p.offersNextPlan }, "it repeats an approved apply, and never plans again by itself"},
+		{".....C.", func(p profile) bool { return p.stopsOnSought }, "nobody approves a machine's apply, or reads its warnings"},
+		{".....C.", func(p profile) bool { return p.trustsTags }, "only its tags are known to name one object"},
 		{".....C.", func(p profile) bool { return p.namesDeletes }, "its older manager shows no plan of a blocked apply"},
 		{"LDFSJC.", func(p profile) bool { return p.terragrunt.Applies }, "what a guard lets a Job do, it lets the replay do"},
 		{"LDFSJC.", func(p profile) bool { return p.writesResult }, "a replay must not pass for a run"},
@@ -86,5 +88,15 @@ func TestProfiles(t *testing.T) {
 func TestDestroyOfCAPTFDoesNotKeepAsking(t *testing.T) {
 	if profileOf(Options{Op: naming.Destroy, Dialect: result.CAPTF}, nil, 1).keepsAsking {
 		t.Error("the object's deletion would get stuck")
+	}
+}
+
+func TestCAPTFAsksAboutACutOffCreateUnlessToldToContinue(t *testing.T) {
+	for _, op := range []naming.Op{naming.Apply, naming.Destroy} {
+		for _, continues := range []bool{false, true} {
+			if profileOf(Options{Op: op, Dialect: result.CAPTF, ContinueOnUnknown: continues}, nil, 1).stopsOnSought == continues {
+				t.Errorf("%s does not follow --on-unknown continue = %t", op, continues)
+			}
+		}
 	}
 }

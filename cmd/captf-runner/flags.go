@@ -92,8 +92,9 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 		return err
 	})
 	seconds(f, &o.SearchDelay, "search-delay", runner.DefaultSearchDelay, "the `time` that a recovery waits before it searches for the object of a killed create; 0 for the default")
-	f.Func("on-unknown", "what an apply or destroy does if the object of a killed create cannot be searched for; the `choice` is continue, the default, which can make a token or a key twice, or stop", func(text string) (err error) {
+	f.Func("on-unknown", "what an apply or destroy does if the object of a killed create cannot be searched for; the `choice` is continue, the default outside CAPTF's dialect, which can make a token or a key twice, or stop", func(text string) (err error) {
 		o.StopOnUnknown, err = naming.ParseOnUnknown(text)
+		o.ContinueOnUnknown = !o.StopOnUnknown
 		return err
 	})
 	f.BoolVar(&o.AdoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes any object with the planned name, even an old one, and overwrites its values and passwords")

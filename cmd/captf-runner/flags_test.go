@@ -42,3 +42,12 @@ func TestGivenFlagsOverrideImpliedDefaults(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnExplicitContinueIsOne(t *testing.T) {
+	for args, want := range map[string]bool{"": false, "--on-unknown=continue": true, "--on-unknown=continue --on-unknown=stop": false} {
+		var o runner.Options
+		if err := parseFlags(newFlags(&o), strings.Fields(args), nil); err != nil || o.ContinueOnUnknown != want {
+			t.Errorf("%q: %t, %v", args, o.ContinueOnUnknown, err)
+		}
+	}
+}

@@ -22,6 +22,8 @@ type Answer struct {
 	Text string
 	// Alone is set if Text relies on the sentences before it. A run's log has none of those, and prints Alone instead.
 	Alone string
+	// Brief is set if it can stand for Text where there is little room.
+	Brief string
 	// Flags are those of `captf state recover`, quoted for a shell. An answer without flags is to untaint the object.
 	Flags string
 }
@@ -72,7 +74,10 @@ func (q Question) Answers() []Answer {
 	if len(q.Candidates) > 0 {
 		reject = "run this to reject " + strings.Join(q.Candidates, " and ")
 	}
-	return append(q.imports("if the run has made it"), q.dismissal("if the run has made none, "+reject))
+	const madeNone = "if the run has made none"
+	dismissal := q.dismissal(madeNone + ", " + reject)
+	dismissal.Brief = madeNone
+	return append(q.imports("if the run has made it"), dismissal)
 }
 
 func (q Question) dismissal(text string) Answer {
@@ -85,10 +90,14 @@ func (q Question) dismissal(text string) Answer {
 // imports returns an answer for each candidate.
 func (q Question) imports(when string) (answers []Answer) {
 	if len(q.Candidates) == 0 {
-		return []Answer{q.importByHand(when + ", import it")}
+		answer := q.importByHand(when + ", import it")
+		answer.Brief = when + ", give its ID"
+		return []Answer{answer}
 	}
 	for _, id := range q.Candidates {
-		answers = append(answers, q.importOf(id, when+", run this to accept "+id))
+		answer := q.importOf(id, when+", run this to accept "+id)
+		answer.Brief = when
+		answers = append(answers, answer)
 	}
 	return answers
 }

@@ -24,6 +24,7 @@ func (o *Operation) apply(ctx context.Context, c step.Command) (step.Outcome, er
 	if out.Output == nil {
 		return out, err
 	}
+	o.Recovery.JudgeRepeats(ctx, out)
 	if o.Steps.Stop.Cause() != nil {
 		o.judgeKillForAction(out)
 		o.reportCutOffUpgrades(ctx, out.Output)

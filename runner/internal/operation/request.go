@@ -38,8 +38,10 @@ type Request struct {
 	Backup           Backup // before Exec edits the state; nil if the caller has one
 
 	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
-	AdoptByName                                        bool
+	AdoptByName, StopOnSought                          bool
 	SearchDelay                                        time.Duration
+	// IsOwnObject is nil unless CAPTF has started the run. It reports whether the state is that of an object.
+	IsOwnObject func(naming.Object) bool
 }
 
 // Destroys reports whether the run makes the plan of a destroy.

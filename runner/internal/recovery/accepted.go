@@ -70,7 +70,10 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 // objects, whether the state has them or not.
 func (in acceptedImports) recordIDs(j *journal.Journal) {
 	for _, a := range in.renamed {
-		for _, run := range j.Runs {
+		for k, run := range j.Runs {
+			if run.ID == a.run && a.byTags { // the next run would not search again, and needs the same proof
+				j.Runs[k].Receipts = append(run.Receipts, provider.ReceiptOf(a.kind(), a.outcome.object.id))
+			}
 			for i, e := range run.Entries {
 				if run.ID == a.run && e.Address == a.address {
 					f := a.finding

@@ -11,6 +11,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 // attempt is the effort to bring the object of one finding into the state. Its methods decide,
@@ -19,6 +20,7 @@ type attempt struct {
 	finding
 	refusal      string // why the last offer was not imported
 	importFailed bool   // the runtime has failed to import the present offer
+	wasMissing   bool   // it has said that there is no such object
 
 	made       map[string]string // the IDs of what the killed run has created, by address
 	parents    []string          // the resources that it depends on
@@ -30,7 +32,10 @@ type attempt struct {
 
 	mayAdoptByName bool // [Recovery.AdoptByName]
 	byName         bool // its last offer was judged by that rule, in this run or an earlier one
+	byTags         bool // its last offer has passed by CAPTF's tags
 	hasRivals      bool // the search has found further objects, which only lack some of the planned values
+
+	isOwnObject func(naming.Object) bool // [Recovery.IsOwnObject]
 
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
 	create    *object.Change    // from a plan without its import; nil until one has shown it
@@ -156,7 +161,17 @@ func (a *attempt) notThere() {
 }
 
 // end ends an attempt that has no object to show.
-func (a *attempt) end(kind outcomeKind) { a.become(outcome{kind: kind, why: a.refusal}) }
+func (a *attempt) end(kind outcomeKind) {
+	a.become(outcome{kind: kind, why: a.refusal, guess: a.guess()})
+}
+
+// guess returns the import ID of the offer if that only follows from the plan, and otherwise nothing.
+func (a *attempt) guess() string {
+	if !a.searched() || a.receipt != nil || a.offer.Attributes != nil {
+		return ""
+	}
+	return a.offer.ImportID
+}
 
 // refuse records that an object which exists was not taken.
 func (a *attempt) refuse(why string) {
@@ -179,11 +194,14 @@ type verdict struct {
 	foreign bool   // the object is known not to be the one
 	later   bool   // another plan may judge it otherwise
 	byName  bool   // only its name speaks for it
+	byTags  bool   // CAPTF's tags stand in for a receipt
 }
 
 const (
 	notImported = "an import does not yield it"
 	noProof     = "nothing proves that the killed run made it"
+
+	acceptingReplaces = "accepting it leads to a replacement"
 )
 
 // unimported is the verdict on an import that has failed. missing is true if there is no such object.
@@ -193,8 +211,9 @@ func (a *attempt) unimported(missing bool) verdict {
 
 // conclude moves an attempt on after the verdict on its offer.
 func (a *attempt) conclude(v verdict) {
-	a.importFailed = v.failed
+	a.importFailed, a.wasMissing = v.failed, v.missing
 	a.byName = v.byName || a.entry.ByName
+	a.byTags = v.byTags
 	switch {
 	case v.why == "":
 		a.become(outcome{kind: imported})
@@ -244,12 +263,16 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 		return verdict{why: p.doubt}
 	case a.receipt != nil:
 		return verdict{why: "the import yields another object than the cloud has accepted"}
+	case a.isProvenByTags(o):
+		return verdict{byTags: true}
 	case a.inFlight() && a.restsOnName(o):
 		return verdict{why: a.whyNotByName(change), byName: true}
 	case a.inFlight():
 		why := a.whyUnproven(change)
 		if why != "" && provider.CutOff(a.kind(), o) {
 			why += "; its install is pending, so accepting it uninstalls it and installs it again"
+		} else if why != "" && len(change.Replacing) > 0 {
+			why += "; " + acceptingReplaces
 		}
 		return verdict{why: why}
 	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs: // some types get a new ID with each import

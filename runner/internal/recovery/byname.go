@@ -33,18 +33,22 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 	return a.untimely(a.created(imported.Before))
 }
 
-// whyReplaced says why an apply would replace an object that was taken by its name, or nothing. forced has the
-// addresses of --replace.
+// whyReplaced says why an apply would replace an object that was taken by its name or its tags, or nothing. forced
+// has the addresses of --replace.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
-	if !a.byName {
+	if !a.byName && !a.byTags {
 		return ""
 	}
 	why := a.defect(imported, status)
-	if why == "" && (imported.Actions.Replace() || slices.Contains(forced, a.address)) {
+	isReplaced := imported.Actions.Replace() && !imported.IsSpared()
+	if why == "" && (isReplaced || slices.Contains(forced, a.address)) {
 		why = "of replace_triggered_by or --replace"
 	}
-	if why == "" {
+	switch {
+	case why == "":
 		return ""
+	case a.byTags:
+		return "only its tags fit, and " + acceptingReplaces + ", because " + why
 	}
 	return "only its name fits, and an apply would replace it, because " + why
 }

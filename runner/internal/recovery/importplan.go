@@ -31,9 +31,29 @@ type importPlan struct {
 
 // missing reports whether the runtime has found no object for an import.
 func (p importPlan) missing(at string) bool {
-	return p.notFound[at] || slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool {
-		return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
-	})
+	return p.notFound[at] || slices.ContainsFunc(p.errors, func(d runtime.Diagnostic) bool { return saysNonExistent(d, at) })
+}
+
+func saysNonExistent(d runtime.Diagnostic, at string) bool {
+	return d.Summary == "Cannot import non-existent remote object" && strings.Contains(d.Detail, strconv.Quote(at))
+}
+
+func (a *attempt) isSaidMissing(d runtime.Diagnostic) bool {
+	return provider.SaysMissing(a.kind(), a.arguments, d.Summary+": "+d.Detail)
+}
+
+// refusal returns the errors of a failed plan for a person. That no object has a guessed ID would read as if
+// there were no object at all, so it is left out.
+func (p importPlan) refusal(offers []*attempt, out *runtime.Output) string {
+	if len(p.errors) == 0 {
+		return out.Tail()
+	}
+	rest := runtime.Output{Errors: slices.DeleteFunc(slices.Clone(p.errors), func(d runtime.Diagnostic) bool {
+		return slices.ContainsFunc(offers, func(a *attempt) bool {
+			return a.guess() != "" && (saysNonExistent(d, a.address) || (p.notFound[a.address] && a.isSaidMissing(d)))
+		})
+	})}
+	return rest.Tail()
 }
 
 // lookAt returns what the plan tells a wait for the objects at these addresses.
@@ -53,7 +73,7 @@ func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
 	fitting := map[string]int{} // errors, by address
 	needed := map[string]int{}
 	for _, d := range p.errors {
-		namesakes := addresses(failed, func(a *attempt) bool { return provider.SaysMissing(a.kind(), a.arguments, d.Summary+": "+d.Detail) })
+		namesakes := addresses(failed, func(a *attempt) bool { return a.isSaidMissing(d) })
 		for at := range namesakes {
 			fitting[at]++
 			needed[at] = len(namesakes)
@@ -92,15 +112,15 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	}
 	p.errors = out.Output.Errors
 	p.moves = slices.ContainsFunc(out.Output.Planned, runtime.Change.Moves)
-	if out.Exit.Code == 1 {
-		r.refusals = append(r.refusals, out.Output.Tail())
-	}
 	p.changes, err = r.readChanges(ctx, offers)
 	p.notFound = p.saidMissing(offers)
+	if text := p.refusal(offers, out.Output); out.Exit.Code == 1 && text != "" {
+		r.refusals = append(r.refusals, text)
+	}
 	r.withoutImport = append(r.withoutImport, p.typesWithoutImport(offers)...)
 	p.statuses = map[string]provider.Status{}
 	for at, id := range r.worklist.unreadable(offers, p) {
-		p.statuses[at] = log.Status(address.Type(at), object.Attributes{"id": id})
+		p.statuses[at] = log.StatusOfUnread(address.Type(at), id, out.Output.Tail())
 	}
 	for at, change := range p.changes {
 		p.statuses[at] = r.statusOfCreate(log, change)

@@ -70,7 +70,7 @@ func isData(at string) bool { return strings.HasPrefix(address.InModule(at), "da
 // hadPlannedValues reports whether the killed run has made an imported object, and with the values that a plan shows now.
 func (w *worklist) hadPlannedValues(a *attempt, o object.Attributes) bool {
 	hasReceipt := slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.run == a.run && !r.spent && r.names(a.kind(), o) })
-	isOurs := a.entry.ImportID == "" && (hasReceipt || !a.cutOff())
+	isOurs := a.entry.ImportID == "" && (hasReceipt || a.isProvenByTags(o) || !a.cutOff())
 	mayDiffer := func(parent string) bool {
 		return (isData(parent) && !w.sameData[parent]) || strings.HasPrefix(address.InModule(parent), "ephemeral.")
 	}

@@ -15,6 +15,7 @@ type outcome struct {
 
 	givenUp    bool          // for unknown: no later run looks for the object
 	deferred   bool          // for unknown: a run can look for the object once a question about a dependency is answered
+	guess      string        // for unknown: the import ID that was tried in vain, if any
 	cause      questionCause // for asked
 	askedOnce  bool          // for asked: there may be nobody to answer, so the next run goes on
 	candidates []candidate   // for asked: the objects that a person may accept

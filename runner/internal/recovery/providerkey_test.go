@@ -116,7 +116,7 @@ func TestWithoutTheProvidersKeyOnlyADestroyGoesOn(t *testing.T) {
 	w := newWorld(t)
 	w.must(os.WriteFile(filepath.Join(w.dir.Root, "main.tf"), []byte("provider \"aws\" {\n alias = \"each\"\n for_each = var.regions\n}"), 0o600))
 	w.outputs = map[string]string{
-		step.Schema: `{"provider_schemas": {"x/aws": {"data_source_schemas": {"aws_iam_role_policy_attachment": {"block": {"attributes": {"tags": {"optional": true}}}}}}}}`,
+		step.Schema: `{"provider_schemas": {"x/aws": {"data_source_schemas": {"aws_iam_role_policy_attachment": {"block": {"attributes": {"tags": {"optional": true, "type": ["map", "string"]}}}}}}}}`,
 		step.Show: fmt.Sprintf(`{"resource_changes": [{"address": %[1]q, "type": "aws_iam_role_policy_attachment", "change": {"actions": ["create"], "after": {"tags": {"Name": "shop"}}}}],
 			"configuration": {"provider_config": {"p": {"name": "aws", "alias": "each", "full_name": "x/aws"}},
 			"root_module": {"resources": [{"address": %[1]q, "provider_config_key": "p", "expressions": {"tags": {}}}]}}}`, policy),

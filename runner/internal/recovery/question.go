@@ -32,8 +32,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 	}
 	summary := summaryOf(stuck)
 	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.Command()))
-	tail := []string{fmt.Sprintf("%s: %s; answer with `%s`: %s",
-		summary, r.whyStuck(stuck[0]), r.Command(), strings.Join(r.commonAnswers(stuck, r.onlyFlags), "; "))}
+	var notes []string
 	var unknown []finding // --on-unknown has stopped the run for these, which all have the same answers
 	for _, s := range stuck {
 		why := r.whyStuck(s)
@@ -44,9 +43,7 @@ func (r *Recovery) blocked(stuck []finding) error {
 		}
 		q := r.questionAbout(s)
 		if s.is(asked) || q.NoImport {
-			answers := answerLines(q, r.Command)
-			r.ask([]finding{s}, answers)
-			tail = append(tail, answers...)
+			r.ask([]finding{s}, answerLines(q, r.Command))
 		} else {
 			unknown = append(unknown, s)
 		}
@@ -54,18 +51,16 @@ func (r *Recovery) blocked(stuck []finding) error {
 		f.Cause.Objects = append(f.Cause.Objects, q.Object)
 	}
 	if len(unknown) > 0 {
-		r.ask(unknown, r.commonAnswers(unknown, r.Command))
+		r.ask(unknown, r.commonAnswers(unknown))
 	}
 	if deferred := all - len(stuck); deferred > 0 {
-		text := fmt.Sprintf("after your answer, the next run looks for %d dependent %s whose create was not seen to begin", deferred, plural.Of("resource", deferred))
-		r.Steps.Console.Print(text)
-		tail = append(tail, text)
+		notes = append(notes, fmt.Sprintf("after your answer, the next run looks for %d dependent %s whose create was not seen to begin", deferred, plural.Of("resource", deferred)))
 	}
-	for _, text := range slices.Compact(r.refusals) {
+	notes = append(notes, slices.Compact(r.refusals)...)
+	for _, text := range notes {
 		r.Steps.Console.Print(text)
-		tail = append(tail, text)
 	}
-	f.Tail = strings.Join(tail, "\n")
+	f.Tail = r.tailOf(stuck, notes)
 	return f
 }
 
@@ -90,40 +85,47 @@ func summaryOf(stuck []finding) string {
 	case slices.ContainsFunc(stuck, func(f finding) bool { return f.fate() == result.FateUnknown }):
 		deed = "may have created " + objects
 	}
+	if len(stuck) > 1 {
+		deed += fmt.Sprintf(" and %d more", len(stuck)-1)
+	}
 	return "no resource was changed, because an earlier run " + deed
 }
 
-// onlyFlags stands for [Recovery.Command] in a text that has named the command.
-func (r *Recovery) onlyFlags(flags ...string) string {
-	return r.Steps.Console.Command(strings.Join(flags, " "))
-}
-
 // commonAnswers returns the answers for the first object, in a form that also fits the others.
-func (r *Recovery) commonAnswers(about []finding, command func(flags ...string) string) []string {
+func (r *Recovery) commonAnswers(about []finding) []string {
 	general := r.questionAbout(about[0])
 	if len(about) > 1 {
 		general.Address = "ADDRESS"
 	}
 	general.Candidates = nil
-	return answerLines(general, command)
+	return answerLines(general, r.Command)
 }
 
+// whyStuck is [Recovery.reasonOf] with the candidates.
 func (r *Recovery) whyStuck(f finding) string {
+	why, separator := r.reasonOf(f), "; it may be "
+	for _, c := range f.outcome.candidates {
+		why += separator + c.importID + c.remark
+		separator = ", "
+	}
+	return why
+}
+
+// reasonOf says why a finding stops the run.
+func (r *Recovery) reasonOf(f finding) string {
 	why := failure.WithoutMasked(f.outcome.why, f.address, r.Steps.Console.Secrets.String)
 	switch {
 	case r.cannotImport(f):
-		why = "its provider cannot import this type"
-	case !f.is(asked) && !r.StopOnUnknown && r.StopOnCutOff:
+		return "its provider cannot import this type"
+	case !f.is(asked) && !r.StopOnUnknown && (r.StopOnCutOff || r.StopOnSought):
 		why = "its create was cut off, and may have left an object"
 	case !f.is(asked):
 		why = "it may exist, and --on-unknown is stop"
 	case f.outcome.askedOnce:
 		why += ", because the next run keeps it as it is"
 	}
-	separator := "; it may be "
-	for _, c := range f.outcome.candidates {
-		why += separator + c.importID + c.remark
-		separator = ", "
+	if f.outcome.guess != "" {
+		why += "; the import of " + f.outcome.guess + " has failed, but that ID was a guess"
 	}
 	return why
 }

@@ -95,7 +95,7 @@ func TestCreatesInFlightAreNamedFirst(t *testing.T) {
 }
 
 func TestLogHasEachQuestionOnce(t *testing.T) {
-	for why, isSearchable := range map[string]bool{"it may be x": true, "--on-unknown is stop": false} {
+	for why, isSearchable := range map[string]bool{noProof: true, "--on-unknown is stop": false} {
 		withStack(t, why, func(s *stack) {
 			s.started("aws_vm.a", "x", "name", "x").broken = !isSearchable
 			s.configure = func(r *Recovery) { r.StopOnUnknown = true }

@@ -70,6 +70,10 @@ type Recovery struct {
 	StopOnUnknown bool
 	// StopOnCutOff does that only for a create that was cut off.
 	StopOnCutOff bool
+	// StopOnSought does that only while such a create is still searched for (repeat.go).
+	StopOnSought bool
+	// IsOwnObject reports whether the state is that of an object of CAPTF. If it is nil, tags prove nothing (bytags.go).
+	IsOwnObject func(naming.Object) bool
 	// AdoptByName lets the planned name stand in for a new parent (byname.go). It is only for an apply without an approval.
 	AdoptByName bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.

@@ -64,7 +64,9 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	for _, a := range w.attempts {
 		finder.Types[a.kind()] = true
 		a.parents = w.graph.Dependencies(a.address)
-		a.mayAdoptByName = r.AdoptByName && !w.dependsOn(a.address, w.remade) // no plan shows yet whether that replaces it
+		if !w.dependsOn(a.address, w.remade) { // no plan shows yet whether that replaces it
+			a.mayAdoptByName, a.isOwnObject = r.AdoptByName, r.IsOwnObject
+		}
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
 			finder.Types[builtIn.Parent] = true // so that the parents are read from the state
 		}

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -58,7 +59,7 @@ func (s *stack) Read(ctx context.Context, c step.Reading, read func(io.Reader) e
 		}
 		s.savePlan("", s.state)
 		if s.listed != nil {
-			s.savePlan("", stateOf(`{"mode": "data", "type": "kubernetes_resources", "name": "captf_recovery_0", "instances": [{"attributes": `+jsonOf(s.listed)+`}]}`))
+			s.savePlan("", stateOf(`{"mode": "data", "type": "`+cmp.Or(s.listed["source"], "kubernetes_resources")+`", "name": "captf_recovery_0", "instances": [{"attributes": `+jsonOf(s.listed)+`}]}`))
 		}
 		return read(strings.NewReader(""))
 	case step.Graph:

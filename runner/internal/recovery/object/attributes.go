@@ -52,11 +52,16 @@ func (a Attributes) add(path string, s *jsonscan.Scanner) error {
 // ID returns what a runtime reports as the ID of the object.
 func (a Attributes) ID() string { return cmp.Or(a["id"], a["name"]) }
 
+// printedTime is how Go prints a time, which the oci provider stores.
+const printedTime = "2006-01-02 15:04:05 -0700 MST"
+
 // Created returns when the object was made, or zero if it does not say.
 func (a Attributes) Created() time.Time {
-	for _, name := range append([]string{"launch_time"}, provider.CreationTimes...) {
-		if t, err := time.Parse(time.RFC3339, a[name]); err == nil {
-			return t
+	for _, name := range append([]string{"launch_time", "time_created"}, provider.CreationTimes...) {
+		for _, layout := range []string{time.RFC3339, printedTime} {
+			if t, err := time.Parse(layout, a[name]); err == nil {
+				return t
+			}
 		}
 	}
 	return provider.FirstDeployed(a)

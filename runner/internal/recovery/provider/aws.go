@@ -12,7 +12,7 @@ import (
 var aws = Provider{
 	name:      "aws",
 	newReader: func(s *sink) reader { return &awsReader{sink: s, calls: waiting[*awsCall]{}} },
-	sure:      func(kind, ofReceipt string) bool { return kind == ofReceipt },
+	sure:      isSameType,
 	keys:      []string{"arn"},
 	unique: func(path, value string) bool {
 		return slices.Contains(awsUnique, path) || madeUpName().MatchString(value)

@@ -93,7 +93,7 @@ func (l *Log) startReaders() {
 // a part of the log is lost, or nothing in it was understood.
 func (l *Log) Missed(kind string) bool {
 	of := l.sinks[Of(kind)]
-	return of != nil && (l.missed || !of.understood)
+	return of != nil && HasReceipts(kind) && (l.missed || !of.understood)
 }
 
 // Gap forgets all that waits for its continuation, since that may be in the missing part.

@@ -23,6 +23,8 @@ type Provider struct {
 
 	// newReader returns what finds receipts in its log.
 	newReader func(*sink) reader
+	// onlyTypes is set if no other type has receipts.
+	onlyTypes []string
 	// sure reports whether the type of a receipt is this resource type. If untyped is set, the log has
 	// the cloud's own words for types, and a receipt that is not sure may still be of that type.
 	sure    func(kind, ofReceipt string) bool
@@ -60,9 +62,11 @@ type Provider struct {
 	statuses        map[string]statusRule
 	newStatusReader func(statuses) reader
 	statusKeys      func(kind string, o Attributes) []string
+	// statusInError returns the attributes with a status that the error of a read gives for the object with an ID.
+	statusInError func(id, message string) Attributes
 }
 
-var known = []*Provider{&aws, &azurerm, &google, &helm, &kubernetes}
+var known = []*Provider{&aws, &azurerm, &google, &helm, &kubernetes, &oci, &openstack}
 
 // Of returns the provider of a resource type.
 func Of(kind string) *Provider {
@@ -78,6 +82,12 @@ func ofPlugin(name string) *Provider { return Of(strings.TrimSuffix(name, "-beta
 
 // Readable reports whether the log of the provider with this source has receipts.
 func Readable(source string) bool { return ofPlugin(path.Base(source)).newReader != nil }
+
+// HasReceipts reports whether the create of a type may leave a receipt.
+func HasReceipts(kind string) bool {
+	p := Of(kind)
+	return p.newReader != nil && (p.onlyTypes == nil || slices.Contains(p.onlyTypes, kind))
+}
 
 // Name returns the word that its types start with.
 func (p *Provider) Name() string { return p.name }
@@ -165,6 +175,11 @@ func CutOff(kind string, o Attributes) bool {
 // Listing is a data source that returns the IDs of all matches. The type's own data source then reads each.
 type Listing struct {
 	Source string
+	// Objects is the attribute with the matches, if the listing returns them whole. They may hold other people's secrets.
+	Objects string
+	// Gone has the values of a match's attribute "state" for which it no longer exists.
+	Gone []string
+
 	Key    string              // the argument of the type's own data source that takes an ID
 	Filter string              // or else the name of its filter that does
 	Tags   string              // the listing's argument for tags, unless that is "tags"

@@ -11,6 +11,11 @@ import (
 // Receipt is one of the journal, with what follows from it.
 type Receipt journal.Receipt
 
+// ReceiptOf returns the receipt for an object whose ID its cloud has chosen.
+func ReceiptOf(kind, id string) journal.Receipt {
+	return journal.Receipt{Provider: Of(kind).name, Type: kind, Identifiers: Attributes{"id": id}}
+}
+
 func (r Receipt) provider() *Provider { return Of(r.Provider) }
 
 // String returns the identifiers for a person.
@@ -33,6 +38,8 @@ func (r Receipt) IsOf(kind string, planned Attributes) bool {
 	}
 	return p.sure(kind, r.Type) || p.untyped && planned["name"] != "" && same(planned["name"], r.Identifiers["name"])
 }
+
+func isSameType(kind, ofReceipt string) bool { return kind == ofReceipt }
 
 // Fits reports whether a create with these arguments may have made the call.
 func (r Receipt) Fits(planned Attributes) bool {

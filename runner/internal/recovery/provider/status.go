@@ -176,12 +176,23 @@ func (l *Log) Status(kind string, o Attributes) (status Status) {
 			return status
 		}
 	}
+	if Of(kind).statusKeys == nil {
+		return status
+	}
 	for _, key := range Of(kind).statusKeys(kind, o) {
 		if logged, held := l.statuses[key]; held {
 			return logged
 		}
 	}
 	return status
+}
+
+// StatusOfUnread is [Log.Status] for an object that a plan has failed to read. errors is the text of that plan's errors.
+func (l *Log) StatusOfUnread(kind, id, errors string) Status {
+	if p := Of(kind); p.statusInError != nil {
+		return l.Status(kind, p.statusInError(id, errors))
+	}
+	return l.Status(kind, Attributes{"id": id})
 }
 
 // Awaited is [Log.Status] as the provider would judge it while it waits for a resource with the planned arguments.

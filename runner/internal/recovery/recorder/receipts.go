@@ -46,7 +46,7 @@ func (r *recording) collectReceipts(ctx context.Context, c *step.Command) (end f
 
 // getsReceipt reports whether the provider of a resource logs its creates in a form that this run reads.
 func (r *recording) getsReceipt(at string) bool {
-	return !r.NoReceipts && provider.Readable(provider.Of(address.Type(at)).Name())
+	return !r.NoReceipts && provider.HasReceipts(address.Type(at))
 }
 
 func (r *recording) noteStored(calls []string) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,6 +27,7 @@ type dataSource struct{}
 func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error) {
 	asked, blocks := map[string]Create{}, map[string]map[string]body{}
 	answers := map[string]Answer{}
+	var env []string
 	for i, c := range creates {
 		schema, err := s.schemaOf(ctx, c)
 		if err != nil {
@@ -40,11 +42,14 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 		default:
 			asked[name] = c
 			s.await(ctx, c)
+			if l, _ := provider.ListingOf(c.Type); l.Objects != "" {
+				env = []string{noDebugLog}
+			}
 		}
 	}
 	var found lookups
 	err := despiteCulprits(asked, func() (culprits []string, err error) {
-		found, err = s.planLookups(ctx, lookupFiles(asked, blocks))
+		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), env...)
 		return found.culprits, err
 	})
 	for name, c := range asked {
@@ -97,6 +102,9 @@ func lookup(schema schema, c Create, name string) map[string]body {
 	for argument, values := range l.Fixed {
 		first[argument] = encode(values)
 	}
+	if l.Objects != "" {
+		return map[string]body{l.Source: first}
+	}
 	each := body{"provider": reference, "for_each": encode("${toset(data." + l.Source + "." + name + `["0"].ids)}`)}
 	if l.Key != "" {
 		each[l.Key] = encode("${each.key}")
@@ -114,6 +122,9 @@ func answerOf(c Create, objects, listed []object.Attributes) (a Answer, answered
 	l, isListed := provider.ListingOf(c.Type)
 	if isListed && (len(listed) == 0 || listed[0]["ids."+strconv.Itoa(len(objects))] != "") {
 		return a, false // some object could not be read
+	}
+	if l.Objects != "" {
+		objects = slices.DeleteFunc(listed[0].Elements(l.Objects), func(o object.Attributes) bool { return slices.Contains(l.Gone, o["state"]) })
 	}
 	found := newSieve(c, isListed)
 	for _, o := range objects {
@@ -144,6 +155,9 @@ type lookups struct {
 	culprits  []string                       // the names of those that had an error, or no end
 	errors    map[string]string              // by name
 }
+
+// noDebugLog keeps other people's objects, which may hold secrets, from --debug-log.
+const noDebugLog = "TF_LOG=off"
 
 // planLookups adds a file to each of these modules, and plans.
 func (s *Search) planLookups(ctx context.Context, files map[string][]byte, moreEnv ...string) (found lookups, err error) {

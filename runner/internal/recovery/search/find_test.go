@@ -29,7 +29,7 @@ const schemas = `{"format_version": "1.0", "provider_schemas": {"": {"provider":
 	"data_source_schemas": {
 		"aws_vm": {"block": {"attributes": {"name": {"optional": true}, "region": {"optional": true}, "size": {"optional": true}}}},
 		"aws_ebs_volumes": {"block": {}}, "aws_vpcs": {"block": {}},
-		"aws_instances": {"block": {"attributes": {"instance_tags": {"optional": true}, "region": {"optional": true}, "size": {"optional": true}}}}}}}}`
+		"aws_instances": {"block": {"attributes": {"instance_tags": {"optional": true, "type": ["map", "string"]}, "region": {"optional": true}, "size": {"optional": true}}}}}}}}`
 
 // cloud is a runtime that gives every lookup and list the same answer.
 type cloud struct {

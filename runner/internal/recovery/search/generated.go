@@ -39,7 +39,7 @@ func (generated) find(ctx context.Context, s *Search, creates []Create) (map[str
 	}
 	var found lookups
 	err := despiteCulprits(asked, func() (culprits []string, err error) {
-		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), "TF_LOG=off") // --debug-log would get other people's Secrets
+		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), noDebugLog)
 		return found.culprits, err
 	})
 	answers := map[string]Answer{}

@@ -28,6 +28,12 @@ type block struct {
 type attribute struct {
 	Required, Optional bool
 	Nested             block `json:"nested_type"`
+	Type               json.RawMessage
+}
+
+func (a attribute) isMap() bool {
+	var parts []json.RawMessage
+	return json.Unmarshal(a.Type, &parts) == nil && len(parts) > 0 && string(parts[0]) == `"map"`
 }
 
 // HasDeleteTimeout reports whether a resource has the argument timeouts.delete, which shows that its provider waits
@@ -104,7 +110,7 @@ func (b block) arguments(c Create, tagsName string) (body, bool) {
 	}
 	for name, a := range b.Attributes {
 		switch {
-		case name == tagsName && len(tags) > 0 && (a.Optional || a.Required):
+		case name == tagsName && len(tags) > 0 && a.isMap() && (a.Optional || a.Required):
 			args[name] = encode(tags)
 		case a.Required && c.After[name] == "":
 			return nil, false

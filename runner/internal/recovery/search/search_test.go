@@ -105,7 +105,7 @@ func TestATagMakesNoObjectBuiltIn(t *testing.T) {
 }
 
 func TestPlannedTextStaysText(t *testing.T) {
-	source := block{Attributes: map[string]attribute{"name": {Required: true}, "tags": {Optional: true}}}
+	source := block{Attributes: map[string]attribute{"name": {Required: true}, "tags": {Optional: true, Type: []byte(`["map", "string"]`)}}}
 	c := create("aws_vm", object.Attributes{"name": `${file("x")}`, "tags.%{a}": "${b}"})
 	got := string(encode(lookup(schema{sources: map[string]block{"aws_vm": source}}, c, "n")))
 	if !strings.Contains(got, `{"name":"$${file(\"x\")}","tags":{"%%{a}":"$${b}"}}`) {
@@ -118,5 +118,13 @@ func TestDefaultGroupOfAVPCIsNoCandidate(t *testing.T) {
 	got, _ := answerOf(c, []object.Attributes{{"id": "sg-1", "name": "default", "vpc_id": "vpc-1"}, {"id": "sg-2", "name": "web", "vpc_id": "vpc-1"}}, nil)
 	if len(got.Candidates) != 1 || got.Candidates[0].ImportID != "sg-2" {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestListOfTagsIsNotSent(t *testing.T) {
+	source := block{Attributes: map[string]attribute{"name": {Optional: true}, "tags": {Optional: true, Type: []byte(`["set", "string"]`)}}}
+	args, usable := source.arguments(create("openstack_networking_port_v2", object.Attributes{"name": "node", "tags.0": "a=b"}), "tags")
+	if got := string(encode(args)); !usable || got != `{"name":"node"}` {
+		t.Error(got)
 	}
 }

@@ -1,0 +1,24 @@
+package recovery
+
+import (
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// isProvenByTags reports whether CAPTF's tags stand in for the receipt of an imported machine. They have no UID, and
+// repeat in a second management cluster. So the machine also needs a random name, which a template gives it, and a
+// creation time that fits. It may still be a twin, so it is never replaced ([attempt.whyReplaced]).
+func (a *attempt) isProvenByTags(o object.Attributes) bool {
+	tag := func(name string) string { return provider.CAPTFTag(a.kind(), a.planned.After, name) }
+	owner := naming.Object{Kind: naming.Kind(tag("kind")), Namespace: tag("namespace"), Name: tag("name")}
+	if a.isOwnObject == nil || owner.Kind != naming.Machine || tag("template") == "" || !a.isOwnObject(owner) {
+		return false
+	}
+	wasCutOff := a.inFlight() && a.wasSeenCutOff() && !a.entry.Began.IsZero()
+	isOnlyOne := a.receipt == nil && a.answer.Complete && !a.hasRivals
+	match := a.planned.Match(o)
+	isAsPlanned := a.sameInputs && a.planned.Identified() && len(match.Differs)+len(match.Lacks) == 0
+	created := a.created(o)
+	return wasCutOff && isOnlyOne && isAsPlanned && !created.IsZero() && a.untimely(created) == ""
+}

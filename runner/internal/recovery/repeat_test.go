@@ -1,0 +1,116 @@
+package recovery
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+func TestUnderCAPTFACreateThatCannotBeLookedUpAsks(t *testing.T) {
+	const cutOff, member = "its create was cut off, and may have left an object", "openstack_lb_member_v2.a"
+	server := func(s *stack) *block {
+		s.configure = underCAPTF
+		return s.started("openstack_compute_instance_v2.a", "x")
+	}
+	scenarios{
+		"an apply":          {asks, "", cutOff, func(s *stack) { server(s) }},
+		"a destroy":         {asks, "", cutOff, func(s *stack) { server(s); s.op = naming.Destroy }},
+		"another dialect":   {goesOn, "", orphans, func(s *stack) { server(s); s.configure = func(*Recovery) {} }},
+		"not seen to begin": {goesOn, "", orphans, func(s *stack) { s.unseen(server(s)) }},
+		"a failed create":   {goesOn, "", orphans, func(s *stack) { server(s).Failed = true }},
+		"given up":          {goesOn, "", orphans, func(s *stack) { server(s).Status = journal.Unknown }},
+		"made again": {goesOn, "a=second", orphans, func(s *stack) {
+			b := server(s)
+			b.Status, b.Search = journal.Unknown, true
+			s.save(b.Address, "second", "")
+		}},
+		"a harmless repeat":      {goesOn, "", orphans, func(s *stack) { server(s).Address = "google_project_iam_member.a" }},
+		"a repeat that may fail": {goesOn, "", orphans, func(s *stack) { server(s).Address = member }},
+		"its destroy":            {asks, "", cutOff, func(s *stack) { server(s).Address = member; s.op = naming.Destroy }},
+		"its approved apply": {asks, "", cutOff, func(s *stack) {
+			server(s).Address = member
+			s.configure = func(r *Recovery) { underCAPTF(r); r.StopOnCutOff = true }
+		}},
+	}.check(t)
+}
+
+// applyWith recovers, and lets the apply that follows end like this.
+func (s *stack) applyWith(out step.Outcome) *result.Result {
+	res, _ := s.call(naming.Apply, func(r *Recovery) error {
+		s.must(r.Recover(s.t.Context(), true, r.Runtime.Run))
+		if r.JudgeRepeats(s.t.Context(), out); out.Failure != nil {
+			return out.Failure
+		}
+		return nil
+	})
+	return res
+}
+
+func TestFailedRepeatNamesItsAnswerUnderCAPTF(t *testing.T) {
+	const member = "openstack_lb_member_v2.a"
+	for failed, advises := range map[string]bool{member: true, "other.a": false} {
+		withStack(t, failed, func(s *stack) {
+			s.started(member, "x")
+			s.configure = func(r *Recovery) { underCAPTF(r); r.NameJournal("prod") }
+			s.kill()
+			for range 2 {
+				refusal := &failure.Error{Err: errors.New("exit 1"), Tail: "409" + strings.Repeat(" conflict", 100)}
+				tail := s.applyWith(step.Outcome{Failure: refusal, Output: &runtime.Output{Errors: []runtime.Diagnostic{{Address: failed}}}}).Error.Tail
+				if strings.Contains(tail, "`captf state recover prod --import "+member) != advises || !strings.Contains(tail, "409") {
+					s.t.Errorf("the tail is: %s", tail)
+				}
+			}
+		})
+	}
+}
+
+func TestCreateWithTheGuessedIDClosesItsEntry(t *testing.T) {
+	const at = "postgresql_database.a"
+	for name, tt := range map[string]struct {
+		closes bool
+		change func(*stack, *block, *runtime.Started)
+	}{
+		"all holds":        {true, func(*stack, *block, *runtime.Started) {}},
+		"another ID":       {false, func(_ *stack, _ *block, c *runtime.Started) { c.ID = "17" }},
+		"another resource": {false, func(_ *stack, _ *block, c *runtime.Started) { c.Address = "postgresql_role.a" }},
+		"a failed create":  {false, func(_ *stack, _ *block, c *runtime.Started) { c.Failed = true }},
+		"other inputs":     {false, func(s *stack, _ *block, _ *runtime.Started) { s.killed.Inputs = "other" }},
+		"a failed import":  {false, func(s *stack, b *block, _ *runtime.Started) { s.atPlan(2, func() { b.broken = true }) }},
+	} {
+		withStack(t, name, func(s *stack) {
+			b, repeat := s.started(at, "shop", "name", "shop"), runtime.Started{Address: at, Action: "create", ID: "shop", Ended: true}
+			clear(b.cloud)
+			tt.change(s, b, &repeat)
+			s.kill()
+			res := s.applyWith(step.Outcome{Output: &runtime.Output{Changes: []runtime.Started{repeat}}})
+			if strings.Contains(string(s.stored.data), at) == tt.closes || (res.Recovery == nil) != tt.closes {
+				s.t.Errorf("the result has %+v, and the journal %s", res.Recovery, s.stored.data)
+			}
+		})
+	}
+}
+
+func TestQuestionSaysThatAnIDWasAGuess(t *testing.T) {
+	for problem, isDenied := range map[string]bool{"non-existent": false, "throttled": true} {
+		withStack(t, problem, func(s *stack) {
+			b := s.started("postgresql_database.a", "shop", "name", "shop")
+			clear(b.cloud)
+			s.atPlan(2, func() { b.broken = isDenied })
+			s.configure = func(r *Recovery) { r.StopOnUnknown = true }
+			s.kill()
+			res, log := s.play(s.op)
+			for _, text := range []string{log, res.Error.Tail} {
+				if !strings.Contains(text, "the import of shop has failed, but that ID was a guess") || strings.Contains(text, problem) != isDenied {
+					s.t.Error(text)
+				}
+			}
+		})
+	}
+}

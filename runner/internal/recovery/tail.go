@@ -1,0 +1,57 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/captf/captf-runner/internal/text/plural"
+	"github.com/captf/captf-runner/runner/result"
+)
+
+// leastText is the room below which a text is not worth cutting.
+const leastText = 100
+
+// tailOf returns the first question for the tail of a result, which is all that the user of a controller may see. It never
+// cuts a command: half an import ID may name another object. The notes get the room that is left.
+func (r *Recovery) tailOf(stuck []finding, notes []string) string {
+	mask := r.Steps.Console.Secrets.String // before any cut, because half a secret would not be recognised
+	first, q := stuck[0], r.questionAbout(stuck[0])
+	why := r.whyStuck(first)
+	if candidates := first.outcome.candidates; len(candidates) == 1 && len(q.Candidates) == 1 {
+		why = r.reasonOf(first) + candidates[0].remark // the command has its ID
+	} else if len(q.Candidates) > 1 {
+		q.Candidates = nil
+	}
+	var whole, short string
+	for _, answer := range q.Answers() {
+		if answer.Flags == "" || first.outcome.cause == postponed {
+			continue
+		}
+		when := "\n" + cmp.Or(answer.Brief, answer.Alone, answer.Text) + ": "
+		whole += when + "`" + r.Command(answer.Flags) + "`"
+		if short == "" {
+			short = whole
+		} else {
+			short += when + r.Steps.Console.Command(answer.Flags)
+		}
+	}
+	var more string
+	if n := len(stuck) - 1; n > 0 {
+		more = fmt.Sprintf("\nthe log has %d more %s", n, plural.Of("object", n))
+	}
+	onlyList := "\nanswer with `" + r.Command() + "`"
+	text := mask(first.String() + ": " + why)
+	tail := mask("no resource was changed; " + text + cmp.Or(whole, onlyList) + more)
+	if len(tail) > result.TailSize {
+		end := mask(cmp.Or(short, onlyList) + more)
+		if len(end)+min(len(text), leastText) > result.TailSize {
+			end = mask(onlyList + more)
+		}
+		tail = result.Cut(text, result.TailSize-len(end)) + end
+	}
+	if room := result.TailSize - len(tail); len(notes) > 0 && room >= leastText {
+		tail += result.Cut(mask("\n"+strings.Join(notes, "\n")), room)
+	}
+	return tail
+}

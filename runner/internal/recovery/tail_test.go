@@ -1,0 +1,56 @@
+package recovery
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/captf/captf-runner/runner/result"
+)
+
+func TestFirstQuestionFitsWithAWholeCommand(t *testing.T) {
+	command := regexp.MustCompile("`captf state recover -n n+ --suffix 193046e4b0a17376-m( --import vm.a+=i+)?`")
+	for length := 1; length < 600; length += 37 {
+		withStack(t, fmt.Sprint(length), func(s *stack) {
+			at, id := "vm."+strings.Repeat("a", min(length, 60)), strings.Repeat("i", length)
+			s.started(at, id, "name", id)
+			s.configure = func(r *Recovery) {
+				r.NameJournal("-n", strings.Repeat("n", min(length, 63)), "--suffix", "193046e4b0a17376-m")
+			}
+			s.kill()
+			tail := s.want(asks, "", "").Error.Tail
+			hasBothAnswers := strings.Contains(tail, " --import "+at+"="+id+"`") && strings.Contains(tail, "--dismiss "+at)
+			mustHaveBoth := length < 80
+			if len(tail) > result.TailSize || !command.MatchString(tail) || !strings.Contains(tail, at+": "+noProof[:7]) ||
+				hasBothAnswers != strings.Contains(tail, "--import") || (mustHaveBoth && !hasBothAnswers) {
+				s.t.Error(tail)
+			}
+		})
+	}
+}
+
+func TestQuestionsThatAreLeftOutAreCounted(t *testing.T) {
+	withStack(t, "", func(s *stack) {
+		for _, name := range []string{"a", "b", "c"} {
+			s.started("vm."+name, name, "name", name)
+		}
+		s.kill()
+		tail := s.want(asks, "", "3 objects that could not be recovered: vm.a and 2 more;").Error.Tail
+		if !strings.HasSuffix(tail, "the log has 2 more objects") {
+			s.t.Error(tail)
+		}
+	})
+}
+
+func TestCutQuestionShowsNoPartOfASecret(t *testing.T) {
+	withStack(t, "", func(s *stack) {
+		secret := strings.Repeat("hunter2", 80)
+		s.started("vm.a", secret, "name", secret).cloud = nil
+		s.configure = func(r *Recovery) { r.StopOnUnknown = true; r.Steps.Console.Secrets.Add(secret) }
+		s.kill()
+		if tail := s.want(asks, "", "").Error.Tail; strings.Contains(tail, "hunter2") {
+			s.t.Error(tail)
+		}
+	})
+}
