@@ -33,10 +33,8 @@ func TestKillDuringAFirstCreate(t *testing.T) {
 		s.edit(twoFiles(`"one"`))
 		s.killAt("before-create-b")
 		s.review("probe_file.b (create)")
-		if s.manual { // any other apply warns, and creates the file again
-			s.waitsFor(answer, "probe_file.b", "may have left an object")
-			s.reply("--dismiss", "probe_file.b")
-		}
+		s.waitsFor(answer, "probe_file.b", "may have left an object")
+		s.reply("--dismiss", "probe_file.b")
 		if s.rest() == approvalOfPlan { // the kill came before a was saved, so the plan has created what the apply then imported
 			s.approve("probe_file.b (create)")
 		}
@@ -52,10 +50,8 @@ func TestKillDuringAnApprovedCreate(t *testing.T) {
 		s.edit(twoFiles(`"one"`))
 		s.approve("probe_file.old (delete)")
 		s.killAt("before-create-b")
-		if s.expectPlan != "" { // any other apply warns, and creates the file again
-			s.waitsFor(answer, "probe_file.b", "may have left an object")
-			s.reply("--dismiss", "probe_file.b")
-		}
+		s.waitsFor(answer, "probe_file.b", "may have left an object")
+		s.reply("--dismiss", "probe_file.b")
 		s.finish("create a", "create b", "delete old")
 	})
 }

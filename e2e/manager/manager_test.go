@@ -49,7 +49,7 @@ type job struct {
 	allowDeletes string
 }
 
-// manager has CAPTF's rules for the applies of one TerraformCluster.
+// manager has CAPTF's rules for the applies of one object.
 type manager struct {
 	setup
 	inputs, applied string // the hashes of the inputs that are wanted, and of those that were last applied

@@ -4,6 +4,7 @@ package manager
 
 import (
 	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }
@@ -31,16 +33,24 @@ var role = []rbacv1.PolicyRule{
 	{APIGroups: []string{"events.k8s.io"}, Resources: []string{"events"}, Verbs: []string{"create"}},
 }
 
+const joinToken = "abcdef.0123456789abcdef"
+
+// bootstrapData returns the variable of that name, which changes with each renewal of its token.
+func bootstrapData(renewals int) string {
+	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "#cloud-config\nruncmd:\n- kubeadm join --token %s%d\n", joinToken, renewals))
+}
+
 // maxJobs is how many Jobs a story may take to come to rest.
 const maxJobs = 6
 
-// story is a TerraformCluster, its manager, and the person who looks after it.
+// story is an object of CAPTF, its manager, and the person who looks after it.
 type story struct {
 	*harness.Fixture
 	manager
 	t    *testing.T
 	kube *harness.Kubernetes
 
+	module   string // the folder that a rendered root calls, if there is one
 	jobs     int
 	outcome  harness.Outcome // of the last Job
 	approved []string        // the hashes that the person has approved
@@ -97,7 +107,8 @@ func (s *story) flags(j job) []string {
 		add("job-name", fmt.Sprintf("captf-c-%s-%s-a%d-abcdef", o.Name, j.op, s.jobs))
 		add("event-object", fmt.Sprintf("infrastructure.cluster.x-k8s.io/v1alpha1/%s/%s/%s/uid", o.Kind, o.Namespace, o.Name))
 	}
-	if j.op == "apply" {
+	add("module", s.module)
+	if j.op == "apply" && s.kube.Object.Kind == naming.Cluster {
 		add("guard-deletes", "true")
 		add("inputs-hash", s.inputs)
 		add("allow-deletes-hash", j.allowDeletes)
@@ -123,6 +134,9 @@ func (s *story) end(j job, isGated bool, o harness.Outcome) {
 	s.outcome = o
 	s.t.Logf("Job %d, %+v: exit %d: %s", s.jobs, j, o.Code, o.Raw)
 	s.must(s.book(j, o.Code == 0, o.Raw, s.hasState()))
+	if all := o.String(); strings.Contains(all, joinToken) || strings.Contains(all, bootstrapData(0)) {
+		s.t.Errorf("the Job shows bootstrap data:\n%s", all)
+	}
 
 	ledger := filepath.Join(s.Dir, "ledger")
 	text, _ := os.ReadFile(ledger) // there is none before the first call
@@ -224,17 +238,23 @@ func (s *story) interrupt(signal syscall.Signal, await func(*harness.Live)) {
 	s.end(j, isGated, l.Finish(s.t))
 }
 
-var printedCommand = regexp.MustCompile("`captf (state recover [^`]*)`")
+var printedCommand = regexp.MustCompile("`captf (state recover .*?)(?: --import .*?| --dismiss .*?)?`")
 
-// reply runs the command that the person is shown, with these flags.
+// reply runs the command that the person is shown, with these flags as its answer.
 func (s *story) reply(flags ...string) {
 	s.t.Helper()
 	printed := printedCommand.FindStringSubmatch(s.shown())
 	if printed == nil {
 		s.t.Fatalf("the person is shown no whole command: %s", s.shown())
 	}
+	s.captf(printed[1] + " " + strings.Join(flags, " "))
+}
+
+// captf runs that command in a shell, as an administrator.
+func (s *story) captf(arguments string) {
+	s.t.Helper()
 	all := []string{"*"}
-	cmd := exec.Command(tools.Build(s.t, "./cmd/captf"), append(strings.Fields(printed[1]), flags...)...)
+	cmd := exec.Command("/bin/sh", "-c", `"$0" `+arguments, tools.Build(s.t, "./cmd/captf"))
 	cmd.Env = []string{"KUBECONFIG=" + s.kube.Server.Kubeconfig(s.t, s.kube.Object.Namespace, []rbacv1.PolicyRule{{APIGroups: all, Resources: all, Verbs: all}})}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		s.t.Fatalf("%s: %v\n%s", cmd, err, out)
