@@ -124,11 +124,11 @@ func emit(out *step.Outcome, e runtime.Event) {
 	case e.Change != nil:
 		o.Planned = append(o.Planned, *e.Change)
 	case e.Starts():
-		o.Changes = append(o.Changes, runtime.Started{Address: e.Hook.Resource.Addr, Action: e.Hook.Action})
+		o.Changes = append(o.Changes, runtime.Started{Address: e.Hook.Resource.Addr, Action: e.Hook.Action, ID: e.Hook.IDValue})
 	case e.ChangesResource():
 		for i, c := range o.Changes {
 			if c.Address == e.Hook.Resource.Addr && !c.Ended {
-				o.Changes[i].Ended, o.Changes[i].Failed, o.Changes[i].ID = true, e.Fails(), e.Hook.IDValue
+				o.Changes[i].Ended, o.Changes[i].Failed, o.Changes[i].ID = true, e.Fails(), cmp.Or(e.Hook.IDValue, c.ID)
 			}
 		}
 	}
@@ -147,12 +147,19 @@ func (s *standIn) changeOf(r resource, i instance) string {
 		return ""
 	case !exists:
 		return plan.Create
-	case i.tainted:
+	case i.tainted, s.isTriggered(r):
 		return plan.Replace
+	case r.change == plan.Replace:
+		return ""
 	case o.day != 2:
 		return plan.Update
 	}
 	return ""
+}
+
+// isTriggered reports whether a plan updates the resource's trigger.
+func (s *standIn) isTriggered(r resource) bool {
+	return r.change == plan.Replace && s.cloud[s.state[r.needs].id].day != 2
 }
 
 // invocation returns the action that a change triggers at a moment, which is Before or After.
@@ -174,7 +181,11 @@ func (s *standIn) announce(out *step.Outcome, state instances) {
 		if change == "" {
 			continue
 		}
-		emit(out, runtime.Event{Type: "planned_change", Change: &runtime.Change{Resource: runtime.Resource{Addr: r.address}, Action: change}})
+		planned := runtime.Change{Resource: runtime.Resource{Addr: r.address}, Action: change}
+		if s.isTriggered(r) {
+			planned.Reason = "replace_triggered_by"
+		}
+		emit(out, runtime.Event{Type: "planned_change", Change: &planned})
 		for moment, has := range map[string]bool{"Before": r.before, "After": r.after} {
 			if has {
 				emit(out, runtime.Event{Type: step.PlannedAction, Invocation: r.invocation(moment, change)})

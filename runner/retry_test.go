@@ -149,7 +149,8 @@ func (j *retriedJob) isExcused(met map[string]bool) bool {
 
 // wasInFlight reports whether the disturbance came after the cloud had taken a resource's update, and before its end.
 func (j *retriedJob) wasInFlight(r resource) bool {
-	return j.disturbed.cloud[j.disturbed.state[r.address].id].day == 2 && slices.Contains(j.changes, runtime.Started{Address: r.address, Action: plan.Update})
+	id := j.disturbed.state[r.address].id
+	return j.disturbed.cloud[id].day == 2 && slices.Contains(j.changes, runtime.Started{Address: r.address, Action: plan.Update, ID: id})
 }
 
 // runPod runs the runner with all its own parts, and returns its exit code. A killed pod runs to its end too, and then

@@ -33,7 +33,7 @@ const (
 // resource is a block of a seeded root, or one that the root has lost.
 type resource struct {
 	address, change string
-	needs           string // an earlier resource, if any
+	needs           string // an earlier resource, if any; for a replacement, its replace_triggered_by
 	// The resource has a provisioner, and actions that a create or an update triggers.
 	provisioner, before, after bool
 	fault                      fault
@@ -41,7 +41,8 @@ type resource struct {
 
 func (r resource) kind() string { return strings.Split(r.address, ".")[0] }
 
-// seededRoot returns a few resources, of which each has a change. Every other root has one that fails.
+// seededRoot returns a few resources, of which each has a change. Every other root has one that fails, and
+// some have a replacement that only the update of another resource asks for.
 func seededRoot(seed uint64) (root []resource) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i := range 3 {
@@ -62,6 +63,9 @@ func seededRoot(seed uint64) (root []resource) {
 		r := &root[random.IntN(len(root))]
 		faults := r.possibleFaults()
 		r.fault = faults[random.IntN(len(faults))]
+	}
+	if i := slices.IndexFunc(root, func(r resource) bool { return r.change == plan.Update }); i >= 0 && seed%4 < 2 && seed%5 < 3 {
+		root = append(root, resource{address: thing + ".triggered", change: plan.Replace, needs: root[i].address})
 	}
 	return root
 }

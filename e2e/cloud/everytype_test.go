@@ -3,63 +3,18 @@
 package cloud
 
 import (
-	_ "embed"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/test/mototest"
-	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
-
-//go:embed testdata/every-type.tf
-var everyType string
-
-// killEveryType kills an apply once the cloud has carried out all the creates behind the gate. With answered,
-// the provider has had the answers. It returns their addresses, and the calls that the cloud has carried out.
-func (s *site) killEveryType(t *testing.T, answered bool, flags ...string) (creates []string, calls map[string]bool) {
-	var mu sync.Mutex
-	var over atomic.Bool
-	calls, answers := map[string]bool{}, make(chan struct{})
-	defer s.cloud.Intercept(func(c mototest.Call) mototest.Fate {
-		if over.Load() || c.Reads() || !harness.Exists(s.Files+"/gate") {
-			return mototest.Fate{Lost: over.Load()}
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		calls[c.Action] = true
-		return mototest.Fate{Held: answers}
-	})()
-	behindGate := strings.Count(everyType, "= [terraform_data.gate]")
-	var since time.Time
-	s.killWhen(t, "the cloud has carried out all creates", func(r journal.Run) bool {
-		if since.IsZero() && s.cloud.Held() >= behindGate-1 { // a permission waits for the function, which holds a lock in the provider
-			since = time.Now()
-		}
-		if answered && !since.IsZero() && time.Since(since) > 5*time.Second && !over.Swap(true) {
-			close(answers)
-		}
-		creates = nil
-		for _, e := range r.Entries {
-			if e.Begun() && !strings.HasSuffix(address.WithoutKeys(e.Address), ".p") && !slices.Contains([]string{"aws_vpc.bare", "aws_security_group.old", "terraform_data.gate"}, e.Address) {
-				creates = append(creates, e.Address)
-			}
-		}
-		return !since.IsZero() && time.Since(since) > 20*time.Second
-	}, append(flags, "--parallelism", "120")...)
-	if len(creates) != behindGate {
-		t.Fatalf("%d of %d creates have begun", len(creates), behindGate)
-	}
-	return creates, calls
-}
 
 var (
 	creating = regexp.MustCompile(`(?m)^(\S+): Creating\.\.\.`)
@@ -74,10 +29,7 @@ func onEveryType(t *testing.T, test func(*testing.T, *site)) {
 			t.Run(signal.String()+"/"+runtime, func(t *testing.T) {
 				s := newSite(t, runtime, everyType)
 				s.signal = signal
-				s.Write(t, "f.zip", functionZip(t))
-				s.Write(t, "gate_override.tf", `resource "terraform_data" "gate" {
-  provisioner "local-exec" { command = "touch `+s.Files+`/gate" }
-}`)
+				s.addGate(t)
 				test(t, s)
 			})
 		}
@@ -86,7 +38,7 @@ func onEveryType(t *testing.T, test func(*testing.T, *site)) {
 
 func TestTortureEveryTypeAfterTheAnswers(t *testing.T) {
 	onEveryType(t, func(t *testing.T, s *site) {
-		creates, first := s.killEveryType(t, true)
+		creates, first := s.killBehindGate(t, everyType, true)
 		recovery := s.Run(t, "recover", s.nextJob(t, "--parallelism", "30", "--rescue-dir", t.TempDir())...)
 		if recovery.Result.Document != "" {
 			recovery.Read(t, recovery.Result.Document)
@@ -139,7 +91,7 @@ func TestTortureEveryTypeBeforeTheAnswers(t *testing.T) {
 	inside := regexp.MustCompile(`(?m)^  (vpc_id|subnets?(_ids?)?|route_table_id|network_acl_id|security_group_id|role|user|bucket|zone_id|api_id|repository|` +
 		`cluster_name|log_group_name|function_name|load_balancer_arn|target_group_arn) += aws_`)
 	onEveryType(t, func(t *testing.T, s *site) {
-		creates, _ := s.killEveryType(t, false)
+		creates, _ := s.killBehindGate(t, everyType, false)
 		o := s.Must(t, result.ExitPerson, "recover", s.nextJob(t, "--parallelism", "30")...)
 		adopted := slices.DeleteFunc(harness.ParseState(t, s.kube.State(t)).Addresses(), func(at string) bool { return !slices.Contains(creates, at) })
 		t.Logf("%d of %d were adopted: %v\n%s", len(adopted), len(creates), adopted, o.Steps())
@@ -159,7 +111,7 @@ func TestTortureEveryTypeApproved(t *testing.T) {
 		`aws_rds_cluster\.x: update with other values \(scaling_configuration\), aws_s3_bucket\.p: it has been made once[^.;]* prevents;`)
 	onEveryType(t, func(t *testing.T, s *site) {
 		approved := s.approve(t)
-		s.killEveryType(t, true, approved...)
+		s.killBehindGate(t, everyType, true, approved...)
 		o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, append(approved, "--parallelism", "30")...)...)
 		if !drift.MatchString(o.LastLine()) {
 			t.Errorf("want only moto's drift to be refused\n%s", o)

@@ -32,6 +32,8 @@ const planted = "hunter2hunter2"
 
 var stack = mototest.Stack
 
+var runtimes = []string{"terraform", "tofu"}
+
 // provider is the stack's, for roots of their own.
 const provider = `
 provider "aws" {
@@ -290,10 +292,17 @@ func asked(o harness.Outcome) (addresses []string) {
 // dismiss says that the creates at these addresses have made nothing.
 func (s *site) dismiss(t *testing.T, addresses ...string) {
 	t.Helper()
-	args := []string{"state", "recover", "--kubeconfig", s.kube.Kubeconfig, "-n", s.kube.Object.Namespace, "--suffix", s.kube.Suffix}
+	var flags []string
 	for _, at := range addresses {
-		args = append(args, "--dismiss", at)
+		flags = append(flags, "--dismiss", at)
 	}
+	s.recover(t, flags...)
+}
+
+// recover runs captf state recover.
+func (s *site) recover(t *testing.T, flags ...string) {
+	t.Helper()
+	args := append([]string{"state", "recover", "--kubeconfig", s.kube.Kubeconfig, "-n", s.kube.Object.Namespace, "--suffix", s.kube.Suffix}, flags...)
 	if out, err := exec.Command(tools.Build(t, "./cmd/captf"), args...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", args, err, out)
 	}

@@ -18,8 +18,6 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-var runtimes = []string{"terraform", "tofu"}
-
 // score counts the trials that have converged with no person.
 type score struct {
 	mu                sync.Mutex

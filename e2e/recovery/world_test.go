@@ -123,10 +123,14 @@ func (s *site) wantConverged(t *testing.T, n int) {
 	}
 }
 
+func slowAfter(resources string) string {
+	return "resource \"time_sleep\" \"slow\" {\n  create_duration = \"5m\"\n  depends_on = [" + resources + "]\n}\n"
+}
+
 // killAt starts an apply, and kills its pod during a slow resource that follows these.
 func (s *site) killAt(t *testing.T, after string, flags ...string) {
 	t.Helper()
-	s.Write(t, "slow.tf", "resource \"time_sleep\" \"slow\" {\n  create_duration = \"5m\"\n  depends_on = ["+after+"]\n}\n")
+	s.Write(t, "slow.tf", slowAfter(after))
 	l := s.Start(t, "apply", s.nextJob(t, flags...)...)
 	l.Await(t, "the journal has the slow resource", func() bool { return harness.RestsAt(s.kube.Journal(t), "time_sleep.slow") })
 	l.KillPod(t)

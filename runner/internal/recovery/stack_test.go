@@ -26,6 +26,8 @@ type stack struct {
 
 	encrypts, moves bool       // properties of each plan
 	listed          attributes // what a list of Kubernetes objects reads; nil if it is refused
+	refreshed       []byte     // the state after each plan's refresh; nil if that is the stored one
+	withoutGraph    bool
 	plans           int
 	onPlan          func(step.Command)
 	onLookup        func(step.Reading) // may be nil
@@ -46,6 +48,7 @@ type block struct {
 	broken               bool   // each plan fails for it
 	replacedFor          string // an argument
 	triggered            bool   // replace_triggered_by replaces the object that a plan imports
+	updates              bool   // the plan of its import is an update
 	hasSecret            bool   // a create generates the attribute "secret"
 	secretIsUsed         bool
 }

@@ -71,6 +71,9 @@ func (s *stack) Read(ctx context.Context, c step.Reading, read func(io.Reader) e
 "[root] %[1]s (expand)" -> "[root] %[2]s (expand)"
 "[root] provider of %[1]s" -> "[root] %[3]s (expand)"`, address.WithoutKeys(b.Address), address.WithoutKeys(b.needs), b.providerNeeds)
 		}
+		if s.withoutGraph {
+			dot.Reset()
+		}
 		return read(&dot)
 	}
 	return s.world.Read(ctx, c, read)
@@ -120,6 +123,9 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 			after := maps.Clone(imported)
 			maps.Copy(after, b.arguments)
 			change = fmt.Sprintf(`"actions": ["no-op"], "importing": {}, "before": %s, "after": %s`, jsonOf(imported), jsonOf(after))
+			if b.updates {
+				change = strings.Replace(change, `"no-op"`, `"update"`, 1)
+			}
 			if b.triggered {
 				change = strings.Replace(change, `"no-op"`, `"delete", "create"`, 1)
 			}
@@ -139,6 +145,9 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 		resources = append(resources, b.configuration())
 	}
 	s.savePlan("", state)
+	if s.refreshed != nil {
+		s.savePlanFile(state, s.refreshed)
+	}
 	s.shown = fmt.Sprintf(`{"resource_changes": [%s], "relevant_attributes": [%s], "configuration": {"root_module": {"resources": [%s]}}}`,
 		strings.Join(changes, ","), strings.Join(uses, ","), strings.Join(resources, ","))
 	if s.encrypts {

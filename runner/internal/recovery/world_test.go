@@ -236,9 +236,13 @@ func (w *world) savePlan(change string, state []byte) {
 	w.shown = fmt.Sprintf(`{"resource_changes": [{"address": %[1]q, "type": "aws_iam_role_policy_attachment", "change": {%s, "after_sensitive": {"secret": %t}}}],
 		"relevant_attributes": [{"resource": %[1]q, "attribute": ["secret"]}],
 		"configuration": {"root_module": {"resources": [{"address": %[1]q, "expressions": {"role": {}, "policy_arn": {}}}]}}}`, policy, change, w.reply == losesSecret)
+	w.savePlanFile(state, state)
+}
+
+func (w *world) savePlanFile(stored, refreshed []byte) {
 	var file bytes.Buffer
 	archive := zip.NewWriter(&file)
-	for _, name := range []string{"tfstate-prev", "tfstate"} {
+	for name, state := range map[string][]byte{"tfstate-prev": stored, "tfstate": refreshed} {
 		entry, err := archive.CreateHeader(&zip.FileHeader{Name: name})
 		w.must(err)
 		_, _ = entry.Write(state) // it is in memory

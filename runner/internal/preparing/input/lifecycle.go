@@ -68,7 +68,7 @@ func (l *Lifecycle) add(module string, resource hcl.Body) {
 
 // resourceIn returns the type and the name with which a reference starts.
 func resourceIn(reference hcl.Expression) string {
-	if text, diags := reference.Value(nil); !diags.HasErrors() && text.Type() == cty.String { // JSON has it as a string
+	if text, diags := reference.Value(nil); !diags.HasErrors() && text.Type() == cty.String && text.IsKnown() && !text.IsNull() { // JSON has it as a string
 		return resourceStart().FindString(text.AsString())
 	}
 	for _, traversal := range reference.Variables() {
