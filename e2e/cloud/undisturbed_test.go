@@ -248,19 +248,13 @@ func wantAllowed(t *testing.T, when moment, differences []string) {
 	}
 }
 
-// only returns the root with the parents, the gate, and the resources at these addresses.
-func only(root string, addresses ...string) string {
-	block := regexp.MustCompile(`(?ms)^(?:resource "(\w+)" "(\w+)"|output "\w+") \{\n.*?^\}\n`)
-	return block.ReplaceAllStringFunc(root, func(text string) string {
-		if m := block.FindStringSubmatch(text); m[2] == "p" || m[2] == "gate" || slices.Contains(addresses, m[1]+"."+m[2]) {
-			return text
-		}
-		return ""
-	})
+// withoutBlocks returns the root without the resources and outputs whose labels match a pattern.
+func withoutBlocks(root, labels string) string {
+	return regexp.MustCompile(`(?ms)^(resource|output) [^{\n]*(`+labels+`)[^{\n]*\{\n.*?^\}\n`).ReplaceAllString(root, "")
 }
 
 func TestRetryLeavesMachinesAlone(t *testing.T) {
-	root := only(asModules, "aws_instance.encoded_and_ignored", "aws_instance.volume_tags", "aws_key_pair.unread", "aws_ssm_parameter.write_only")
+	root := withoutBlocks(asModules, `"encoded"|replaced_on_change|"ignored"|"used"|"password"`)
 	wantAsUndisturbed(t, "tofu", root, ended)
 }
 
@@ -271,7 +265,8 @@ func TestRetryOfModulesEndsAsTheUndisturbedApply(t *testing.T) {
 }
 
 func TestRetryOfEveryTypeEndsAsTheUndisturbedApply(t *testing.T) {
+	root := withoutBlocks(everyType, `"aws_db_instance" "random"`) // moto gives all databases one ID
 	for _, runtime := range runtimes {
-		t.Run(runtime, func(t *testing.T) { wantAsUndisturbed(t, runtime, everyType, ended, answered) })
+		t.Run(runtime, func(t *testing.T) { wantAsUndisturbed(t, runtime, root, ended, answered) })
 	}
 }

@@ -136,3 +136,13 @@ func TestApplyAsksBeforeItStopsARecoveredMachine(t *testing.T) {
 		}},
 	}.check(t)
 }
+
+func TestObjectIsStillMendedAfterAWait(t *testing.T) {
+	withStack(t, "database", func(s *stack) {
+		b := unreadKey(s.accepted("aws_db_instance.a", "db-1"))
+		b.object["status"] = "creating"
+		s.atPlan(4, func() { b.object["status"] = "available" })
+		s.kill()
+		s.want(goesOn, "a=db-1", "")
+	})
+}

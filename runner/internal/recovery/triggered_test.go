@@ -113,6 +113,16 @@ func TestTriggeredReplacementStaysInTheJournalUntilARunDealsWithIt(t *testing.T)
 		s.editJournal(func(j *journal.Journal) { j.Dismiss(func(e journal.Entry) bool { return e.Address == pool }) })
 		s.want(goesOn, waits, "")
 	})
+	withStack(t, "a person dismisses it during the run", func(s *stack) {
+		s.triggeredBy("terraform_data.t", "two", deprovision)
+		s.created("aws_vm.b", "i-1")
+		s.kill()
+		s.atPlan(1, func() {
+			s.editJournal(func(j *journal.Journal) { j.Dismiss(func(e journal.Entry) bool { return e.Triggered }) })
+		})
+		s.want(asks, "a=old, b=i-1, t=two", "")
+		s.want(goesOn, "a=old, b=i-1, t=two", "")
+	})
 	withStack(t, "nobody may be there to answer", func(s *stack) {
 		s.triggeredBy("terraform_data.t", "two", deprovision)
 		s.kill()

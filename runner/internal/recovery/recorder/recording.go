@@ -116,6 +116,7 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 		r.run.Inputs = r.Root.Digest(r.run.ID)
 		r.run.Files = r.Root.FilesDigest(r.run.ID)
 		r.readTriggers(ctx, c)
+		r.written = len(r.triggered) > 0 // so even a short run takes over the marks of earlier ones
 	}
 	r.planAll(c.Planned)
 	r.activity.hasPlan = c.Planned != nil
