@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/original"
 	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
+	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -95,6 +96,7 @@ func (s *setup) checkHome(context.Context) error {
 	if !s.profile.checksHome {
 		return nil
 	}
+	s.operation.Approval.MissedPaths = console.Some(s.root.MissedPaths())
 	return s.root.CheckHome()
 }
 

@@ -25,6 +25,7 @@ func TestPathThatOnlyTheRealHomeHas(t *testing.T) {
 		"an empty folder": {root: `locals { a = fileset(pathexpand("~/empty"), "*") }`, warns: true},
 		"no such folder":  {root: `locals { a = fileset(pathexpand("~/other"), "*") }`},
 		"a file":          {root: `locals { a = file("~/certs/ann.crt") }`, warns: true},
+		"a command":       {root: `locals { a = "cat ~/certs/ann.crt | login" }`, warns: true},
 		"a variable":      {root: `variable "a" {}`, warns: true, change: func(r *podRun) { r.options.Vars = []string{"a=~/certs"} }},
 		"init fails":      {root: listsCerts, warns: true, change: func(r *podRun) { r.useScript(printsVersion + "\ninit) exit 1 ;;") }},
 		"a called module": {warns: true, refuses: true, change: func(r *podRun) {
@@ -49,6 +50,116 @@ func TestPathThatOnlyTheRealHomeHas(t *testing.T) {
 		}
 		if strings.Contains(r.log.String(), "--pass-env HOME") != row.warns {
 			t.Errorf("%s: want a warning: %t\n%s", name, row.warns, &r.log)
+		}
+	}
+}
+
+func TestApplyDestroysNothingIfItMissesAPathOfTheRealHome(t *testing.T) {
+	const (
+		namesPath = `locals { a = pathexpand("~/certs") }`
+		deletes   = `"change": {"actions": ["delete"]}`
+		replaces  = `"change": {"actions": ["delete", "create"]}`
+	)
+	stateWith := func(object string) string {
+		return `{"module": "module.m", "mode": "managed", "type": "a", "name": "b", "instances": [{` + object + `}]}`
+	}
+	for name, row := range map[string]struct {
+		root, planned, state string
+		change               func(*Options)
+		isBlocked            bool
+	}{
+		"a delete":                  {root: namesPath, planned: deletes, isBlocked: true},
+		"a replacement":             {root: namesPath, planned: replaces, isBlocked: true},
+		"a variable":                {root: `variable "a" {}`, planned: deletes, isBlocked: true, change: func(o *Options) { o.Vars = []string{"a=~/certs"} }},
+		"a path with a space":       {root: `locals { a = "~/my key" }`, planned: deletes, isBlocked: true},
+		"beside a tainted leftover": {root: namesPath, planned: deletes, state: stateWith(`"status": "tainted", "deposed": "1"`), isBlocked: true},
+		"an update":                 {root: namesPath, planned: `"change": {"actions": ["update"]}`},
+		"a tainted object":          {root: namesPath, planned: deletes, state: stateWith(`"status": "tainted"`)},
+		"a deposed object":          {root: namesPath, planned: `"deposed": "1", ` + deletes},
+		"--replace":                 {root: namesPath, planned: `"action_reason": "replace_by_request", ` + replaces},
+		"a command":                 {root: `locals { a = "ls ~/certs" }`, planned: deletes},
+		"a command with arguments":  {root: `locals { a = "~/certs/ann.crt --flag" }`, planned: deletes},
+		"a path that no home has":   {root: `locals { a = "~/other" }`, planned: deletes},
+		"HOME is passed":            {root: namesPath, planned: deletes, change: func(o *Options) { o.PassEnv = []string{"HOME"} }},
+		"a destroy":                 {root: namesPath, planned: deletes, change: func(o *Options) { o.Op = naming.Destroy }},
+		"CAPTF":                     {root: namesPath, planned: deletes, change: func(o *Options) { o.Dialect = result.CAPTF }},
+		"deletes are allowed":       {root: namesPath, planned: deletes, change: func(o *Options) { o.GuardDeletes, o.InputsHash, o.AllowDeletesHash = true, "a", "a" }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newHomeRun(t, row.root)
+			if row.change != nil {
+				row.change(&r.options)
+			}
+			script := `show) echo '{"format_version": "1.2", "resource_changes": [{"address": "module.m.a.b", "mode": "managed", ` + row.planned + `}]}'; exit ;;
+state) echo '{"version": 4, "serial": 1, "lineage": "l", "resources": [` + row.state + `]}'; exit ;;
+plan) exit 2 ;;
+apply|destroy) exit 1 ;;`
+			code, texts := result.ExitFailed, []string{string(r.options.Op) + ": exit 1"}
+			if row.isBlocked {
+				code, texts = result.ExitPerson, []string{"without ~/", "module.m.a.b (", "--pass-env HOME", "--plan-key-file"}
+			}
+			_, message := r.scripted(code, script)
+			for _, text := range texts {
+				if !strings.Contains(message, text) {
+					t.Errorf("the error lacks %q: %s", text, message)
+				}
+			}
+		})
+	}
+}
+
+func newHomeRun(t *testing.T, root string) *podRun {
+	r := newPlainRun(t)
+	r.write("src/main.tf", root)
+	r.write("home/certs/ann.crt", "")
+	r.write("home/my key", "")
+	r.environ = []string{"HOME=" + filepath.Join(r.dir, "home")}
+	return r
+}
+
+func TestGuardOfTheHomeDoesNotGoOnWithoutItsPlan(t *testing.T) {
+	r := newHomeRun(t, `locals { a = "~/certs" }`)
+	r.scripted(result.ExitFailed, "plan) exit 2 ;;\nshow) exit 1 ;;\napply) exit 0 ;;")
+}
+
+func TestCLIConfigThatTheRuntimeDoesNotReadIsNamed(t *testing.T) {
+	for name, row := range map[string]struct {
+		file, variable string
+		given, warns   bool
+	}{
+		"Terraform's":            {file: "home/.terraformrc", warns: true},
+		"OpenTofu's":             {file: "home/.tofurc", warns: true},
+		"a variable's":           {file: "company.tfrc", variable: "company.tfrc", warns: true},
+		"a variable without one": {file: "home/.tofurc", variable: "missing.tfrc"},
+		"none":                   {file: "home/.profile"},
+		"the flag is given":      {file: "home/.tofurc", given: true},
+	} {
+		r := newHomeRun(t, "")
+		file := filepath.Join(r.dir, row.file)
+		r.write(row.file, "# hunter2")
+		r.options.DryRun, r.options.PassEnv = true, []string{"HOME"}
+		if row.variable != "" {
+			r.environ = append(r.environ, "TF_CLI_CONFIG_FILE="+filepath.Join(r.dir, row.variable))
+		}
+		if row.given {
+			r.options.CLIConfig = file
+		}
+		r.ends(result.ExitDone)
+		if log := r.log.String(); strings.Contains(log, "--cli-config "+file) != row.warns || strings.Contains(log, "hunter2") {
+			t.Errorf("%s: want a warning: %t\n%s", name, row.warns, log)
+		}
+	}
+}
+
+func TestFailedInitSaysHowSSHFindsItsKey(t *testing.T) {
+	for command, warns := range map[string]bool{"": true, "ssh -i key": false} {
+		r := newHomeRun(t, "")
+		r.write("home/.ssh/id_ed25519", "")
+		r.environ = append(r.environ, "GIT_SSH_COMMAND="+command)
+		r.useScript(printsVersion + "\ninit) exit 1 ;;")
+		r.ends(reachedInit)
+		if log := r.log.String(); strings.Contains(log, "GIT_SSH_COMMAND") != warns || strings.Contains(log, "--pass-env HOME") {
+			t.Errorf("with %q, want a warning: %t\n%s", command, warns, log)
 		}
 	}
 }

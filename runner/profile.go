@@ -36,7 +36,7 @@ type profile struct {
 	dropRule      passenv.Rule // for the variables that the runtime does not get
 	refusesDoubt  bool         // a provider that may work on another cluster is an error, and not a warning
 	checksMounted bool         // the workspace and the last init of the root's own folder count
-	checksHome    bool         // a fileset that misses the files of the real home is an error, and not a warning
+	checksHome    bool         // what the runtime misses of the real home may stop the run, and is not only a warning
 	checksResume  bool         // it looks at what an earlier pod of its Job was cut off in
 	masksAsCAPTF  bool         // it hides long variables of the environment, but neither plain outputs nor a script's short lines
 	terragrunt    input.TerragruntUse

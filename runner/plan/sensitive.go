@@ -17,23 +17,16 @@ import (
 // what was read before the plan, and from variables that are declared sensitive. Booleans are left
 // out, since searching a text for them is pointless. The result contains secrets in clear text and
 // must not be logged.
-func Sensitive(p *tfjson.Plan) []string {
-	if p == nil {
-		return nil
-	}
-	return sensitive(p, outputParts{members: plainMembers(p.Config)})
-}
+func Sensitive(p *tfjson.Plan) []string { return sensitive(p, false) }
 
 // SensitiveOfWrapper is [Sensitive] for a root that marks every output as sensitive, as CAPTF's does. The mark then
 // says nothing about an output that only passes on a plain output of a called module.
-func SensitiveOfWrapper(p *tfjson.Plan) []string {
+func SensitiveOfWrapper(p *tfjson.Plan) []string { return sensitive(p, true) }
+
+func sensitive(p *tfjson.Plan, isWrapper bool) []string {
 	if p == nil {
 		return nil
 	}
-	return sensitive(p, outputParts{members: plainMembers(p.Config), whole: passedOn(p.Config)})
-}
-
-func sensitive(p *tfjson.Plan, parts outputParts) []string {
 	found := make(secrets)
 	for _, rc := range slices.Concat(p.ResourceChanges, p.ResourceDrift) {
 		found.addResource(rc)
@@ -43,6 +36,7 @@ func sensitive(p *tfjson.Plan, parts outputParts) []string {
 			found.addResource(d.ResourceChange)
 		}
 	}
+	parts := plainParts(p.Config, isWrapper)
 	for name, c := range p.OutputChanges {
 		if c != nil {
 			found.add(c.Before, parts.narrow(name, c.Before, c.BeforeSensitive))
@@ -62,53 +56,41 @@ func sensitive(p *tfjson.Plan, parts outputParts) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// outputParts has what is known to be no secret in a root's sensitive outputs.
-type outputParts struct {
-	whole   []string            // names of outputs
-	members map[string][]string // by the name of an output
+// outputParts has, by the name of an output, what is known to be no secret in it.
+type outputParts map[string]plainPart
+
+type plainPart struct {
+	whole   bool
+	members []string
 }
 
-// passedOn returns the outputs that refer to one plain output of a called module, and to nothing else.
-func passedOn(c *tfjson.Config) (names []string) {
+// plainParts returns those of a wrapper's outputs, and of naming.ModuleOutput if that holds the whole called module. They
+// are sensitive only because whoever rendered the root could not know which of the module's outputs are.
+func plainParts(c *tfjson.Config, isWrapper bool) outputParts {
 	if c == nil || c.RootModule == nil {
 		return nil
 	}
+	parts := outputParts{}
 	for name, output := range c.RootModule.Outputs {
-		references := referencesOf(output) // a plan lists module.a.b, and then module.a
-		if len(references) != 2 {
+		if output == nil || output.Expression == nil || output.Expression.ExpressionData == nil {
 			continue
 		}
-		callName, isCall := strings.CutPrefix(references[1], "module.")
-		member, isMember := strings.CutPrefix(references[0], references[1]+".")
-		if isCall && isMember && slices.Contains(plainOutputs(c.RootModule.ModuleCalls[callName]), member) {
-			names = append(names, name)
+		switch references := output.Expression.References; {
+		case name == naming.ModuleOutput && slices.Equal(references, []string{"module." + naming.ModuleCall}):
+			parts[name] = plainPart{members: plainOutputs(c.RootModule, references[0])}
+		case isWrapper && len(references) == 2: // a plan lists module.a.b, and then module.a
+			member, isMember := strings.CutPrefix(references[0], references[1]+".")
+			parts[name] = plainPart{whole: isMember && slices.Contains(plainOutputs(c.RootModule, references[1]), member)}
 		}
 	}
-	return names
+	return parts
 }
 
-// plainMembers returns those of naming.ModuleOutput, if that holds the whole called module. It is
-// sensitive only because whoever rendered the root could not know which of the module's outputs are.
-func plainMembers(c *tfjson.Config) map[string][]string {
-	if c == nil || c.RootModule == nil {
-		return nil
-	}
-	if !slices.Equal(referencesOf(c.RootModule.Outputs[naming.ModuleOutput]), []string{"module." + naming.ModuleCall}) {
-		return nil
-	}
-	return map[string][]string{naming.ModuleOutput: plainOutputs(c.RootModule.ModuleCalls[naming.ModuleCall])}
-}
-
-func referencesOf(output *tfjson.ConfigOutput) []string {
-	if output == nil || output.Expression == nil || output.Expression.ExpressionData == nil {
-		return nil
-	}
-	return output.Expression.References
-}
-
-// plainOutputs returns the outputs that a called module does not declare sensitive, if it has one instance.
-func plainOutputs(call *tfjson.ModuleCall) (plain []string) {
-	if call == nil || call.Module == nil || call.CountExpression != nil || call.ForEachExpression != nil {
+// plainOutputs returns the outputs that are not declared sensitive, if reference is to a module with one instance.
+func plainOutputs(root *tfjson.ConfigModule, reference string) (plain []string) {
+	callName, isCall := strings.CutPrefix(reference, "module.")
+	call := root.ModuleCalls[callName]
+	if !isCall || call == nil || call.Module == nil || call.CountExpression != nil || call.ForEachExpression != nil {
 		return nil
 	}
 	for name, declared := range call.Module.Outputs {
@@ -122,7 +104,7 @@ func plainOutputs(call *tfjson.ModuleCall) (plain []string) {
 // narrow returns the mask for the value of an output that a plan marks with whole. A member that the module
 // no longer declares may have been a secret.
 func (parts outputParts) narrow(name string, value, whole any) any {
-	if slices.Contains(parts.whole, name) {
+	if parts[name].whole {
 		return false
 	}
 	members, isObject := value.(map[string]any)
@@ -131,7 +113,7 @@ func (parts outputParts) narrow(name string, value, whole any) any {
 	}
 	mask := map[string]any{}
 	for member := range members {
-		mask[member] = !slices.Contains(parts.members[name], member)
+		mask[member] = !slices.Contains(parts[name].members, member)
 	}
 	return mask
 }

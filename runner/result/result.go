@@ -144,6 +144,10 @@ type Drift struct {
 	Update   int  `json:"update"`
 	Replace  int  `json:"replace"`
 	Delete   int  `json:"delete"`
+	// Import counts the objects that an apply would import, and EmptyState is true if the state has none of the root's
+	// resources. Neither is drift, but either may mean that the run has not found the state.
+	Import     int  `json:"import,omitempty"`
+	EmptyState bool `json:"emptyState,omitempty"`
 	// Review names the Secret with the diff, in the Job's namespace.
 	Review string `json:"review,omitempty"`
 	// Resources may be shorter than the counts say; then Truncated is true.

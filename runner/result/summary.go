@@ -39,6 +39,17 @@ func (r *Result) ChecksSummary() string {
 	return "; " + listCounts([]count{of(r.FailedChecks, "check", "failed")})
 }
 
+// StateSummary returns a clause about pending imports and an empty state to append to a summary, or "" if there are none.
+func (d Drift) StateSummary() (clause string) {
+	if d.Import > 0 {
+		clause = fmt.Sprintf("; %d to import", d.Import)
+	}
+	if d.EmptyState {
+		clause += "; the state is empty"
+	}
+	return clause
+}
+
 func of(n int, noun, verb string) count {
 	if n != 1 {
 		noun += "s"

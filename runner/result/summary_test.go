@@ -20,3 +20,15 @@ func TestPlanSummary(t *testing.T) {
 		}
 	}
 }
+
+func TestDriftNamesImportsAndAnEmptyState(t *testing.T) {
+	for want, d := range map[string]result.Drift{
+		"":                                  {Create: 1},
+		"; 2 to import":                     {Import: 2},
+		"; 1 to import; the state is empty": {Import: 1, EmptyState: true},
+	} {
+		if got := d.StateSummary(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -233,15 +233,12 @@ func (o *Output) diagnostic(d *tfjson.Diagnostic) {
 	o.Errors = append(o.Errors, found)
 }
 
-var (
-	failedCondition = lazyregexp.New(`^Resource (pre|post)condition failed$`)
-	// resourceBlock matches the context of an error: resource "a" "b", or for a file in JSON resource.a.b.lifecycle.
-	resourceBlock = lazyregexp.New(`^(?:resource|(data|ephemeral))[ ."]+([^ ."\[]+)[ ."]+([^ ."\[]+)`)
-)
+// resourceBlock matches the context of an error: resource "a" "b", or for a file in JSON resource.a.b.lifecycle.
+var resourceBlock = lazyregexp.New(`^(?:resource|(data|ephemeral))[ ."]+([^ ."\[]+)[ ."]+([^ ."\[]+)`)
 
 // blockOfCondition returns [Diagnostic.Block].
 func blockOfCondition(d *tfjson.Diagnostic) string {
-	if d.Address != "" || d.Snippet == nil || d.Snippet.Context == nil || !failedCondition().MatchString(d.Summary) {
+	if d.Address != "" || d.Snippet == nil || d.Snippet.Context == nil || !strings.HasSuffix(d.Summary, "condition failed") {
 		return ""
 	}
 	m := resourceBlock().FindStringSubmatch(*d.Snippet.Context)

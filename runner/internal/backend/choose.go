@@ -108,7 +108,7 @@ func (from Sources) choose(given []backendconfig.Setting, own bool) (Choice, err
 	if own && kind == "http" {
 		s.inherit(from.Environ, b)
 	}
-	s.Incomplete = slices.ContainsFunc(b.computed, func(key string) bool { return s.Values[key] == "" })
+	s.Incomplete = slices.ContainsFunc(b.computed, s.Computes)
 	if kind != "" || from.Module != nil { // the type says which settings are secret
 		err = s.handOver(given, b)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -68,6 +69,28 @@ func (s *Settings) Keys() []string {
 		}
 	}
 	return keys
+}
+
+// Computes reports whether the root's block has a setting that only the runtime can evaluate, and that no flag overrides.
+func (s *Settings) Computes(key string) bool {
+	return slices.Contains(s.computed, key) && s.Values[key] == ""
+}
+
+// WhyIncomplete names each such setting, and says how to give it to the runner.
+func (s *Settings) WhyIncomplete() string {
+	var reasons []string
+	for _, key := range slices.Sorted(slices.Values(s.computed)) {
+		switch {
+		case key == "":
+			reasons = append(reasons, "the backend block has a nested block, which only the runtime can read")
+		case !s.Computes(key):
+		case setting.Credentials[s.Kind][key] != "":
+			reasons = append(reasons, "the backend block computes "+key+": put that credential into CAPTF_BACKEND_CONFIG, from a Secret")
+		default:
+			reasons = append(reasons, "the backend block computes "+key+": give its value with --backend-config "+key+"=VALUE")
+		}
+	}
+	return strings.Join(reasons, "; ")
 }
 
 // KindForEnv returns the type of the backend as package passenv takes it.

@@ -53,9 +53,16 @@ func (s *Stack) complete(given []backendconfig.Setting, kubeNamespace string) ([
 
 // checkBlock returns an error if the root's backend block names another state.
 func (s *Stack) checkBlock(b block) error {
-	for _, key := range slices.Concat(slices.Sorted(maps.Keys(b.constants)), b.computed) {
+	for _, key := range slices.Sorted(maps.Keys(b.constants)) {
 		if s.contradicts(key, b.constants[key]) {
 			return s.contradiction(fmt.Sprintf("%s in the backend block of %s", key, b.file))
+		}
+	}
+	for _, key := range slices.Sorted(slices.Values(b.computed)) {
+		if s.contradicts(key, "") {
+			unknown := Settings{Kind: "kubernetes", computed: b.computed}
+			return failure.Usagef("%s in the backend block of %s is computed, so it may contradict --stack %s: remove it; "+
+				"or, to use the state of that block, give --unlock-stale in place of --stack; %s", key, b.file, s.Name, unknown.WhyIncomplete())
 		}
 	}
 	return nil

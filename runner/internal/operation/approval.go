@@ -19,6 +19,8 @@ type Approval struct {
 	KeepDiff                                 bool
 	// NamesDeletes is true if the person who reads a blocked apply's error sees nothing else, and can give no flags.
 	NamesDeletes bool
+	// MissedPaths lists the paths below ~ that the root names, and that the runtime does not see. Any guards the deletes.
+	MissedPaths string
 
 	plansFirst bool // no option asks for a saved plan, but what an earlier run has left does
 }
@@ -27,7 +29,13 @@ type Approval struct {
 func (a Approval) needsPlan() bool { return a.judgesPlan() || a.KeepDiff || a.plansFirst }
 
 // judgesPlan reports whether the plan's content decides if it is applied.
-func (a Approval) judgesPlan() bool { return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 }
+func (a Approval) judgesPlan() bool {
+	return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 || a.MissedPaths != ""
+}
+
+func (a Approval) allowsDeletes() bool {
+	return a.AllowDeletesHash != "" && a.AllowDeletesHash == a.InputsHash
+}
 
 var errOtherPlan = errors.New("the plan is not the approved one, so nothing was changed")
 
@@ -36,8 +44,7 @@ func (a Approval) check(s plan.Summary, covered bool) *failure.Error {
 	if a.ExpectPlan != "" && !covered {
 		return &failure.Error{Kind: result.KindPlanChanged, Step: "plan", Err: errOtherPlan}
 	}
-	allowed := a.AllowDeletesHash != "" && a.AllowDeletesHash == a.InputsHash
-	if a.GuardDeletes && s.Destructive() && !allowed {
+	if a.GuardDeletes && s.Destructive() && !a.allowsDeletes() {
 		return a.blocked(s)
 	}
 	return nil
@@ -53,19 +60,24 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 	if a.ExpectPlan != "" && a.InputsHash == "" {
 		hint = "it is the approved plan: leave out --guard-deletes"
 	}
-	f := &failure.Error{Kind: result.KindBlocked, Step: "plan"}
-	var names []string
+	f, names := blockedLosses(s)
+	if a.NamesDeletes {
+		hint = "these need an approval: " + strings.Join(names, ", ")
+	}
+	f.Err = fmt.Errorf("the plan deletes %d and replaces %d resources, and deletes are guarded: nothing was changed; %s", s.Delete, s.Replace, hint)
+	return f
+}
+
+// blockedLosses returns a failure without a text for the deletes and replacements of a plan, and their names.
+func blockedLosses(s plan.Summary) (f *failure.Error, names []string) {
+	f = &failure.Error{Kind: result.KindBlocked, Step: "plan"}
 	for _, c := range s.Resources {
 		if c.Action == plan.Delete || c.Action == plan.Replace {
 			f.Resources = append(f.Resources, result.ErrorResource{Address: c.Address, Summary: c.Action})
 			names = append(names, c.Address+" ("+c.Action+")")
 		}
 	}
-	if a.NamesDeletes {
-		hint = "these need an approval: " + strings.Join(names, ", ")
-	}
-	f.Err = fmt.Errorf("the plan deletes %d and replaces %d resources, and deletes are guarded: nothing was changed; %s", s.Delete, s.Replace, hint)
-	return f
+	return f, names
 }
 
 // orStale returns the failure of a saved plan that the runtime refuses because the state was written

@@ -32,6 +32,7 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 		}
 		d = plan.Drift(shown)
 	}
+	imports, isEmpty := o.lookAtState(ctx, planned.Output)
 	outside := planned.Output.Drifted
 	saves := o.outdated(planned.Output)
 	if saves && o.Custodian != nil {
@@ -52,9 +53,10 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 			outside = refreshed.Output.Drifted
 		}
 	}
-	o.Steps.Console.Info("drift check", "detected", len(d.Resources) > 0, "resources", len(d.Resources))
+	o.Steps.Console.Info("drift check", "detected", len(d.Resources) > 0, "resources", len(d.Resources), "imports", imports, "emptyState", isEmpty)
 	found := result.Drift{
 		Detected: len(d.Resources) > 0, Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete, Resources: changesOf(d),
+		Import: imports, EmptyState: isEmpty,
 	}
 	o.Steps.Report.Drift(found, outside)
 	_, inJob := o.Reviews.(Answers) // a local run keeps no diffs

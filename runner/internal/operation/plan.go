@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -77,7 +78,7 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 
 // obtainApproval keeps the plan for the people who need to read it, and returns an error unless it may be applied.
 func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdict, doc result.Plan) error {
-	refusal := o.Approval.check(saved.summary, v.coverage != uncovered)
+	refusal := cmp.Or(o.checkHome(ctx, saved), o.Approval.check(saved.summary, v.coverage != uncovered))
 	asks := refusal == nil && o.Approval.Await > 0 && saved.hasChanges
 	wantsDiff := o.Op == naming.Plan || asks || (o.Approval.KeepDiff && saved.hasChanges)
 	if refusal == nil && !wantsDiff {

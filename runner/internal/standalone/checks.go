@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/captf/captf-runner/internal/state/preflight"
-	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
@@ -26,7 +25,7 @@ func (j *Job) checkStack(ctx context.Context) error {
 		return nil
 	}
 	if j.place.Cluster == nil {
-		return failure.Usagef("--stack: %w", kubernetes.ErrNoAccess)
+		return failure.Usagef("--stack: %w", j.place.NoAccess)
 	}
 	j.checked = true
 	var isNew bool

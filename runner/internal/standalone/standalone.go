@@ -13,7 +13,6 @@ import (
 	"github.com/captf/captf-runner/internal/state/preflight"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/history"
-	"github.com/captf/captf-runner/runner/internal/backend/kubernetes"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/pod"
 	"github.com/captf/captf-runner/runner/internal/state/locking"
@@ -69,7 +68,7 @@ func (j *Job) FindPod(ctx context.Context) error {
 	case j.run.DryRun:
 		return nil
 	case j.place.Cluster == nil:
-		return pod.Unfit("%w", kubernetes.ErrNoAccess)
+		return pod.Unfit("%w", j.place.NoAccess)
 	}
 	var own *pod.Pod
 	err := j.place.Ask(ctx, "reading this pod", func(ctx context.Context) (err error) {

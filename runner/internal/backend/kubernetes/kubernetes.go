@@ -43,8 +43,11 @@ var ErrNoAccess = errors.New("the runner has no access of its own to the state")
 // request.
 func Open(s *backend.Settings, root string) (*Backend, error) {
 	suffix := s.Values["secret_suffix"]
-	if suffix == "" || s.Incomplete {
-		return nil, fmt.Errorf("%w: give the backend's settings as constants, or with --backend-config", ErrNoAccess)
+	if s.Incomplete {
+		return nil, fmt.Errorf("%w: %s", ErrNoAccess, s.WhyIncomplete())
+	}
+	if suffix == "" {
+		return nil, fmt.Errorf("%w: give --backend-config secret_suffix=SUFFIX", ErrNoAccess)
 	}
 	config, err := configOf(s.Values, root)
 	if err != nil {

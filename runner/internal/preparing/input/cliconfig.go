@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/files/textfile"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/redact"
 )
@@ -29,6 +31,8 @@ func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool
 		}
 		r.console.Secrets.Add(redact.FromSettings(string(config))...)
 		r.Private = append(r.Private, r.dir.CLIConfig())
+	} else {
+		r.warnOfUnreadCLIConfig()
 	}
 	complete, mirrored, err := withMirror(config, mirror)
 	if err != nil {
@@ -46,6 +50,19 @@ func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool
 		return false, failure.Workdir(err)
 	}
 	return mirrored, nil
+}
+
+// warnOfUnreadCLIConfig names the files that the bare runtime would read. They may have credentials, so it reads none.
+func (r *Root) warnOfUnreadCLIConfig() {
+	files := []string{Getenv(r.Environ, "TF_CLI_CONFIG_FILE")}
+	if home := Getenv(r.Environ, "HOME"); files[0] == "" && home != "" {
+		files = []string{filepath.Join(home, ".tofurc"), filepath.Join(home, ".terraformrc")}
+	}
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && file != r.dir.CLIConfig() {
+			r.console.Warn("the runtime does not read " + file + ", so it goes without any mirror or login in that file: " + shell.Join("--cli-config", file) + " passes it")
+		}
+	}
 }
 
 // checkCLIConfig asks the runtime what it makes of the user's file. It alone knows the syntax and the

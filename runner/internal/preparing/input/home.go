@@ -39,10 +39,18 @@ func (r *Root) WarnOfHome(initErr error) {
 		}
 	}
 	if f, failed := errors.AsType[*failure.Error](initErr); failed && f.Step == "init" {
-		for _, name := range []string{".gitconfig", ".netrc", ".pgpass", ".ssh"} {
+		for _, name := range []string{".gitconfig", ".netrc", ".pgpass"} {
 			r.warnIfMissed("~/"+name, "which init may need")
 		}
+		r.warnOfSSH()
 		r.warnOfNamedPaths()
+	}
+}
+
+// warnOfSSH gives other advice than for the other logins, because ssh ignores HOME.
+func (r *Root) warnOfSSH() {
+	if isInHome(r.Environ, exists, "~/.ssh") && Getenv(r.runtime.Env.Vars, "GIT_SSH_COMMAND") == "" {
+		r.console.Warn("ssh takes its home from /etc/passwd, so it may miss ~/.ssh: if init needs that, name the key and known_hosts in GIT_SSH_COMMAND")
 	}
 }
 
@@ -57,21 +65,28 @@ func (r *Root) warnOfNamedPaths() {
 			named.AddPath(value) // only a whole value is masked
 		}
 	}
-	r.listedInHome = named.Listed
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(named.Paths, named.Listed)))) {
+	r.namedInHome = named
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(named.Paths, named.Words, named.Listed)))) {
 		r.warnIfMissed(name, "which the root names")
 	}
 }
 
 // CheckHome returns an error if a fileset lists a folder that has files only in the real home. It follows [Root.InspectModules].
 func (r *Root) CheckHome() error {
-	for _, folder := range r.listedInHome {
+	for _, folder := range r.namedInHome.Listed {
 		if r.onlyRealHome(hasFiles, folder) {
 			return failure.Usagef("the runtime gets another HOME, so a fileset finds none of the files in %s, and the apply could destroy what was made of them: "+
 				"give --pass-env HOME, and read a plan first", folder)
 		}
 	}
 	return nil
+}
+
+// MissedPaths returns the paths that a whole string names, and that only the real home has. It follows [Root.InspectModules].
+func (r *Root) MissedPaths() []string {
+	missed := slices.DeleteFunc(slices.Concat(r.namedInHome.Paths, r.namedInHome.Listed), func(name string) bool { return !r.onlyRealHome(exists, name) })
+	slices.Sort(missed)
+	return slices.Compact(missed)
 }
 
 func (r *Root) warnIfMissed(name, effect string) {
@@ -82,11 +97,12 @@ func (r *Root) warnIfMissed(name, effect string) {
 
 // onlyRealHome reports whether something holds for a path below ~ in the runner's home, and not in the runtime's.
 func (r *Root) onlyRealHome(holds func(path string) bool, name string) bool {
-	in := func(environ []string) bool {
-		home := Getenv(environ, "HOME")
-		return home != "" && holds(filepath.Join(home, strings.TrimPrefix(name, "~")))
-	}
-	return in(r.Environ) && !in(r.runtime.Env.Vars)
+	return isInHome(r.Environ, holds, name) && !isInHome(r.runtime.Env.Vars, holds, name)
+}
+
+func isInHome(environ []string, holds func(path string) bool, name string) bool {
+	home := Getenv(environ, "HOME")
+	return home != "" && holds(filepath.Join(home, strings.TrimPrefix(name, "~")))
 }
 
 func exists(pattern string) bool {

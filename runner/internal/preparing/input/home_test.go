@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/preparing/reach"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
@@ -23,9 +24,9 @@ func TestFilesetThatOnlyTheRealHomeFillsIsRefused(t *testing.T) {
 	}
 	check := func(folder, runtimeHome string) error {
 		r := &Root{
-			Sources:      Sources{Environ: []string{"HOME=" + home}},
-			runtime:      &runtime.Runtime{Env: runtime.Environ{Vars: []string{"HOME=" + runtimeHome}}},
-			listedInHome: []string{folder},
+			Sources:     Sources{Environ: []string{"HOME=" + home}},
+			runtime:     &runtime.Runtime{Env: runtime.Environ{Vars: []string{"HOME=" + runtimeHome}}},
+			namedInHome: reach.Home{Listed: []string{folder}},
 		}
 		return r.CheckHome()
 	}

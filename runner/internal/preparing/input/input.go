@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/captf/captf-runner/internal/options/passenv"
+	"github.com/captf/captf-runner/runner/internal/preparing/reach"
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
@@ -41,8 +42,8 @@ type Root struct {
 	values  root.Inputs      // until the called modules are known
 	runtime *runtime.Runtime // nil until it is needed
 
-	maskedByName []string // variables; known once the called modules are
-	listedInHome []string // the folders below ~ that a fileset names; likewise
+	maskedByName []string   // variables; known once the called modules are
+	namedInHome  reach.Home // likewise
 
 	pins    map[string]string // the versions that were added to the lock file, by source
 	ownLock []byte            // the lock file without them

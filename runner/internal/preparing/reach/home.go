@@ -20,7 +20,8 @@ import (
 
 // Home has the paths below ~ that are written out in modules. Each starts with ~/. Those that are computed are missing.
 type Home struct {
-	Paths  []string // in any string, and the patterns of a fileset of ~ itself
+	Paths  []string // whole strings, and the patterns of a fileset of ~ itself
+	Words  []string // parts of a string, such as a command
 	Listed []string // the folders whose files a fileset lists
 }
 
@@ -54,8 +55,11 @@ func (h *Home) AddPath(name string) {
 
 // addText adds the paths in a text, which may be a command.
 func (h *Home) addText(text string) {
+	h.AddPath(text) // a path may have spaces, and a command that is taken for one names no file
 	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" \t\r\n\"'=:;,()<>|&", c) }) {
-		h.AddPath(word)
+		if word != text && isBelowHome(word) {
+			h.Words = append(h.Words, path.Clean(word))
+		}
 	}
 }
 

@@ -43,7 +43,8 @@ func TestFoldersThatAFilesetLists(t *testing.T) {
 func TestPathsBelowHome(t *testing.T) {
 	for text, want := range map[string]string{
 		`provider "aws" { shared_config_files = ["~/.aws/config"] }`:           "~/.aws/config",
-		`locals { a = "cat ~/.vault-token | login" }`:                          "~/.vault-token",
+		`locals { a = "cat ~/.vault-token | login" }`:                          "",
+		`locals { a = "~/my certs" }`:                                          "~/my certs",
 		`locals { a = file("~/certs/${var.a}") }`:                              "~/certs",
 		`locals { a = file("${pathexpand("~")}/a") }`:                          "~/a",
 		"terraform {\n backend \"s3\" { a = \"~/a\" }\n}":                      "~/a",
@@ -69,7 +70,7 @@ func TestAnyTextNamesOnlyPathsBelowHome(t *testing.T) {
 		filetest.Put(t, filepath.Join(dir, "main.tf"), text+`, "*")`)
 		var h Home
 		h.AddModule(dir)
-		for _, name := range slices.Concat(h.Paths, h.Listed) {
+		for _, name := range slices.Concat(h.Paths, h.Words, h.Listed) {
 			if !strings.HasPrefix(filepath.Clean(name), "~/") {
 				t.Errorf("%s names %q", text, name)
 			}

@@ -50,10 +50,10 @@ func (r *Report) outcome() string {
 	case doc.Error != nil:
 		return "failed"
 	case doc.Drift != nil && !doc.Drift.Detected:
-		return "no drift" + checks
+		return "no drift" + doc.Drift.StateSummary() + checks
 	case doc.Drift != nil:
 		d := doc.Drift
-		return "drift: " + listDrift(d, r.drifted) + checks
+		return "drift: " + listDrift(d, r.drifted) + d.StateSummary() + checks
 	case doc.Changes != nil:
 		return doc.Changes.Summary() + checks
 	case doc.AwaitsRecovery():

@@ -22,6 +22,9 @@ func (p *Place) checkFormerNamespace(ctx context.Context, namespace string) erro
 		return err
 	}
 	differs := fmt.Sprintf("root: the backend block of %s names another namespace than %s", p.from.Module.Backend.File, namespace)
+	if p.Settings.Computes("namespace") {
+		differs = fmt.Sprintf("root: the backend block of %s computes namespace, and may or may not name %s", p.from.Module.Backend.File, namespace)
+	}
 	cluster, err := kubernetes.Open(former.State, p.dir.Root)
 	if err != nil {
 		return failure.Usagef("%s, and the runner cannot tell whether that has a state too: "+

@@ -37,7 +37,9 @@ type Place struct {
 	Backend  backend.Backend
 	// Cluster has the run's Secrets, with the state or beside a root's own backend. It is nil without access to any.
 	Cluster *kubernetes.Backend
-	Stack   *backend.Stack // nil without --stack
+	// NoAccess says why Cluster is nil, although the settings name Secrets.
+	NoAccess error
+	Stack    *backend.Stack // nil without --stack
 	// UnderDocker is true if the script of captf debug has started the run, which then only looks like a pod.
 	UnderDocker bool
 
@@ -147,6 +149,7 @@ func (p *Place) Connect(dir *workdir.Dir) error {
 	}
 	cluster, err := kubernetes.Open(p.secrets(), p.dir.Root)
 	if errors.Is(err, kubernetes.ErrNoAccess) && !p.IsOwnBackend() {
+		p.NoAccess = err
 		p.steps.Console.Warn("the runner cannot read the lock itself: it relies on what the runtime prints about it, "+
 			"and goes without the check for damage, rescue Secrets, events and ConfigMaps", "error", err)
 		return nil

@@ -1,0 +1,25 @@
+package operation
+
+import (
+	"context"
+	"errors"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// lookAtState returns how many objects the plan of a drift check would import, and whether the state is empty although
+// the root has resources.
+func (o *Operation) lookAtState(ctx context.Context, planned *runtime.Output) (imports int, isEmpty bool) {
+	counts := planned.PlannedCounts
+	if counts == nil || counts.Add+counts.Import == 0 { // the state has all of them
+		return 0, false
+	}
+	before, _, err := runtime.PlannedStates(o.Dir.Plan())
+	if errors.Is(err, runtime.ErrOpaquePlan) {
+		state, err := o.Recovery.Pull(ctx) // the check has its answer without it
+		return counts.Import, err == nil && state.Objects() == 0
+	}
+	state, isRead := tfstate.Parse(before)                           // a plan that prevent_destroy has ended may have no file
+	return counts.Import, isRead && state.Objects() == counts.Import // the imports have taken effect in it
+}

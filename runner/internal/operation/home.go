@@ -1,0 +1,32 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	tfjson "github.com/hashicorp/terraform-json"
+
+	"github.com/captf/captf-runner/runner/internal/reporting/failure"
+	"github.com/captf/captf-runner/runner/plan"
+)
+
+// checkHome blocks a plan that may destroy what the runtime has only failed to see, because it has another HOME.
+func (o *Operation) checkHome(ctx context.Context, saved savedPlan) *failure.Error {
+	if o.Approval.MissedPaths == "" || o.Approval.allowsDeletes() || !saved.summary.Destructive() {
+		return nil
+	}
+	state, _ := o.Recovery.Pull(ctx) // without it, no object passes as tainted
+	hasOtherCause := func(rc *tfjson.ResourceChange) bool {
+		return rc == nil || rc.DeposedKey != "" || state.Tainted(rc.Address) || rc.ActionReason == tfjson.ActionReasonReplaceByRequest
+	}
+	f, names := blockedLosses(plan.Summarise(&tfjson.Plan{ResourceChanges: slices.DeleteFunc(slices.Clone(saved.shown.ResourceChanges), hasOtherCause)}))
+	if len(names) == 0 {
+		return nil
+	}
+	// The addresses come last, because a result cuts off a long text.
+	f.Err = fmt.Errorf("the runtime gets another HOME, without %s, so the plan may destroy what it only fails to see: nothing was changed; "+
+		"give --pass-env HOME and read a plan first, or apply an approved plan, which needs --plan-key-file in a standalone Job; at stake: %s",
+		o.Approval.MissedPaths, firstOf(names))
+	return f
+}
