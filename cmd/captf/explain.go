@@ -70,7 +70,7 @@ func named(name string, err error) error {
 }
 
 func (a *app) newStateDiffCommand() *cobra.Command {
-	first, out := &objectFlags{}, &output{}
+	first, out := &sourceFlags{}, &output{}
 	sources := func(args []string) []string {
 		if first.suffix == "" {
 			return args
@@ -85,7 +85,7 @@ the first SOURCE, and the name of a state's Secret can stand for STACK, as in tf
 		Args: func(c *cobra.Command, args []string) error { return twoSources(c, sources(args)) }, ValidArgsFunction: a.completeSource(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			args = sources(args)
-			d, err := abandon.OnCancel(c.Context(), func() (*explain.Difference, error) { return a.diff(c, &sourceFlags{}, args[0], args[1]) })
+			d, err := abandon.OnCancel(c.Context(), func() (*explain.Difference, error) { return a.diff(c, first, args[0], args[1]) })
 			if err != nil {
 				return err
 			}
@@ -108,12 +108,18 @@ func twoSources(c *cobra.Command, args []string) error {
 }
 
 func (a *app) diff(c *cobra.Command, flags *sourceFlags, before, after string) (*explain.Difference, error) {
-	first, err := a.open(c.Context(), flags, before)
+	var first io.ReadCloser
+	var err error
+	if flags.suffix != "" { // no file may take its place
+		first, err = a.openObject(c.Context(), flags, nil)
+	} else {
+		first, err = a.open(c.Context(), flags, before)
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer first.Close()
-	second, err := a.open(c.Context(), flags, after)
+	second, err := a.open(c.Context(), &sourceFlags{}, after)
 	if err != nil {
 		return nil, err
 	}
