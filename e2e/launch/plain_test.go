@@ -139,7 +139,11 @@ func TestPlainJobHasTheChecksOfALaunch(t *testing.T) {
 
 		loseState := func() {
 			sh.check(sh.client.CoreV1().Secrets(sh.object.Namespace).Delete(sh.Context(), naming.StateSecret(naming.Suffix(sh.object), 0), metav1.DeleteOptions{}))
-			wantLog(sh.plainJob(4, "apply"), "captf state forget prod")
+			wantLog(sh.plainJob(4, "apply", "--keep-log"), "captf state forget prod")
+			if listed := sh.wantSaid("captf history prod", 0); strings.Contains(listed, "Unknown") {
+				sh.Errorf("the refused run is listed:\n%s", listed)
+			}
+			sh.wantSaid("captf logs prod", 0, "captf state forget prod")
 		}
 		loseState()
 		sh.wantSaid(pick(sh.wantSaid("captf doctor prod", 1), "")[0], 0, "now has this state")
