@@ -115,9 +115,9 @@ func dockerPipeline(t *testing.T) {
 		git init /tmp/checkout; chown -R 1001 /tmp/checkout; git -C /tmp/checkout ls-files`)
 }
 
-// dockerReadme pastes the README's command into a shell. Its second run must find the state of the first.
+// dockerReadme pastes the first command of the page on images into a shell. Its second run must find the state of the first.
 func dockerReadme(t *testing.T, runtime string) {
-	command := withDocker(t, "grep", "^docker run", "README.md")
+	command := withDocker(t, "sed", "-n", `s/^\$ docker run/docker run/p`, "docs/images.md")
 	command = strings.NewReplacer("docker ", "/usr/bin/docker ", "opentofu", runtime, "my-state", "readme-"+runtime).Replace(command)
 	for _, want := range []string{"1 added", "0 added"} {
 		wantSaid(t, withDocker(t, "sh", "-c", command), want)

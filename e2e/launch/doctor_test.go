@@ -245,11 +245,11 @@ func TestJobOfTheReadmeWarnsOfNothing(t *testing.T) {
 	})
 }
 
-func TestLaunchOfTheReadmeWarnsOfNothing(t *testing.T) {
+func TestFirstLaunchWarnsOfNothing(t *testing.T) {
 	eachRuntime(t, "", func(s *site) {
 		p := s.newPerson()
 		p.cwd = tools.Root(s)
-		said := p.wantSaid(`eval "$(sed -n 's,^bin/\(captf launch .*\) -n captf,\1,p' README.md)"`, 0, "1 added")
+		said := p.wantSaid("captf launch apply prod --image localhost/captf-opentofu:dev -f examples/tutorial", 0, "1 added")
 		if strings.Contains(said, "warning:") || strings.Contains(s.log, "level=WARN") {
 			s.Errorf("a new user is warned:\n%s%s", said, s.log)
 		}

@@ -189,9 +189,9 @@ func Did(r *result.Result) string {
 	case r.Changes != nil:
 		return ": " + r.Changes.Summary()
 	case r.Drift != nil && !r.Drift.Detected:
-		return ": no drift"
+		return ": no drift" + r.Drift.StateSummary()
 	case r.Drift != nil:
-		return ": drift: " + plural.Changes(r.Drift.Create, r.Drift.Update, r.Drift.Replace, r.Drift.Delete)
+		return ": drift: " + plural.Changes(r.Drift.Create, r.Drift.Update, r.Drift.Replace, r.Drift.Delete) + r.Drift.StateSummary()
 	}
 	return ""
 }
