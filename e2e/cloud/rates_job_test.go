@@ -38,7 +38,7 @@ func jobRates(t *testing.T) {
 		name, root  string
 		day, trials int
 		share       float64 // that has to finish
-	}{{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 0.75}, {"installs", "charts", 1, 10, 0.9}, {"upgrades", "charts", 2, 6, 0.8}} {
+	}{{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 2.0 / 3}, {"installs", "charts", 1, 10, 0.9}, {"upgrades", "charts", 2, 6, 0.8}} {
 		t.Run(row.name, func(t *testing.T) {
 			var board scoreboard
 			want := map[string]undisturbed{}

@@ -1,4 +1,4 @@
-# What a new cluster gets first: 26 resources, which take about a second.
+# What a cluster gets first: 31 resources, which take about a second. Five of them lie outside its new namespaces.
 variable "day" { type = number }
 variable "prefix" { type = string }
 
@@ -79,4 +79,47 @@ resource "kubernetes_config_map_v1" "revision" {
     generate_name = "revision-"
   }
   data = { day = var.day }
+}
+
+# The namespace var.prefix is older than the apply.
+resource "kubernetes_service_account_v1" "monitor" {
+  metadata {
+    namespace = var.prefix
+    name      = "monitor"
+  }
+}
+resource "kubernetes_config_map_v1" "monitor" {
+  metadata {
+    namespace = var.prefix
+    name      = "monitor"
+  }
+  data = { namespaces = join(",", values(local.namespaces)) }
+}
+resource "kubernetes_secret_v1" "monitor" {
+  metadata {
+    namespace = var.prefix
+    name      = "monitor"
+  }
+  data = { password = random_password.login["a"].result }
+}
+resource "kubernetes_cluster_role_v1" "monitor" {
+  metadata { name = "${var.prefix}-monitor" }
+  rule {
+    api_groups = [""]
+    resources  = ["pods"]
+    verbs      = ["get", "list"]
+  }
+}
+resource "kubernetes_cluster_role_binding_v1" "monitor" {
+  metadata { name = "${var.prefix}-monitor" }
+  role_ref {
+    api_group = "rbac.authorization.k8s.io"
+    kind      = "ClusterRole"
+    name      = kubernetes_cluster_role_v1.monitor.metadata[0].name
+  }
+  subject {
+    kind      = "ServiceAccount"
+    namespace = var.prefix
+    name      = kubernetes_service_account_v1.monitor.metadata[0].name
+  }
 }
