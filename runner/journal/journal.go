@@ -53,6 +53,8 @@ type Run struct {
 	Inputs string `json:"inputs,omitempty"`
 	// Files is the same for the files that the root reads by a literal path, if there are any.
 	Files string `json:"files,omitempty"`
+	// Refreshed is true once a later run may have saved newer values of the data sources.
+	Refreshed bool `json:"refreshed,omitempty"`
 	// Triggers has digests of objects as the state had them before the run, by address, if an entry is Triggered. It has the
 	// objects whose change has ended, and the StateOnly ones whose change is planned. One that the state lacked has "".
 	Triggers map[string]string `json:"triggers,omitempty"`

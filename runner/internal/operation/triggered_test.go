@@ -16,15 +16,20 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// newEvictedUpgrade has an approved apply that was evicted before the replacement which a trigger had asked for.
-func newEvictedUpgrade(t *testing.T, s *stack) *stack {
+// planToReplace turns the update of the dependent into a replacement.
+func (s *stack) planToReplace(reason tfjson.ActionReason) {
 	var p tfjson.Plan
-	must(t, json.Unmarshal(s.Before, &p))
+	must(s.t, json.Unmarshal(s.Before, &p))
 	rc := p.ResourceChanges[slices.IndexFunc(p.ResourceChanges, func(rc *tfjson.ResourceChange) bool { return rc.Address == dependent })]
-	rc.Change.Actions, rc.ActionReason = tfjson.Actions{tfjson.ActionCreate, tfjson.ActionDelete}, tfjson.ActionReasonReplaceByTriggers
+	rc.Change.Actions, rc.ActionReason = tfjson.Actions{tfjson.ActionCreate, tfjson.ActionDelete}, reason
 	var err error
 	s.Before, err = json.Marshal(p)
-	must(t, err)
+	must(s.t, err)
+}
+
+// newEvictedUpgrade has an approved apply that was evicted before the replacement which a trigger had asked for.
+func newEvictedUpgrade(t *testing.T, s *stack) *stack {
+	s.planToReplace(tfjson.ActionReasonReplaceByTriggers)
 	s.writeInRoot("override.tf", "resource \"terraform_data\" \"dependent\" {\n  lifecycle { replace_triggered_by = [helm_release.shop] }\n}\n")
 	s.approve()
 	s.evict(replay.Update(unrelated, "apply_start", "apply_complete")...)

@@ -25,6 +25,7 @@ type attempt struct {
 	made       map[string]string // the IDs of what the killed run has created, by address
 	parents    []string          // the resources that it depends on
 	sameInputs bool              // the root and its variables are those of the killed run
+	refreshed  bool              // [journal.Run.Refreshed]
 	started    time.Time         // of the killed run
 	lastWrite  time.Time         // of that run to the journal; zero for an older runner
 
@@ -39,7 +40,7 @@ type attempt struct {
 
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
 	create    *object.Change    // from a plan without its import; nil until one has shown it
-	origin    object.Change     // like create, but perhaps with unknown arguments; zero until an import needs it
+	origin    object.Origin     // its create may have unknown arguments; zero until an import needs it
 	previewed bool              // such a plan was made, whether it has shown the create or not
 	receipt   *receipt          // from which the offer comes, or nil
 	tried     map[string]bool   // the import IDs from receipts that were not its object

@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -21,7 +22,7 @@ import (
 //
 // A runtime ignores an import to an address in use, so the objects that the offers replace are set aside
 // first. They are put back if nothing is imported.
-func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
+func (r *Recovery) importOffers(ctx context.Context, finder *search.Search, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
 	offers := r.worklist.offers()
 	look := func() (importPlan, error) { return r.planImports(ctx, offers, run) }
@@ -42,7 +43,7 @@ func (r *Recovery) importOffers(ctx context.Context, state tfstate.File, stored 
 		p, err = r.awaitUnreadable(ctx, offers, p, look)
 	}
 	if err == nil {
-		err = r.learnOrigins(ctx, state, offers, p, run)
+		err = r.learnOrigins(ctx, finder, state, offers, p, run)
 	}
 	if err == nil {
 		r.mend(offers, p)

@@ -11,6 +11,8 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
+	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -20,7 +22,7 @@ var ignoreChanges = lazyregexp.New(`\bignore_changes\b`)
 
 // learnOrigins finds out what [Recovery.mend] needs for the imports of the saved plan. That takes at most one more plan,
 // unless a later round needs a create which that one has not shown.
-func (r *Recovery) learnOrigins(ctx context.Context, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
+func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
 	w := &r.worklist
 	if w.sameData == nil && p.changes != nil { // only once, because a push saves what the data sources say now
 		_, refreshed, _ := runtime.PlannedStates(r.Dir.Plan()) // an encrypted plan proves nothing
@@ -29,7 +31,7 @@ func (r *Recovery) learnOrigins(ctx context.Context, state tfstate.File, offers 
 	mayIgnore := r.Root.Mentions(ignoreChanges())
 	needsCreate := func(a *attempt) bool {
 		change := p.changes[a.address]
-		return change.Imports && a.origin.Address == "" && (mayIgnore || len(change.Replacing) > 0)
+		return change.Imports && a.origin.Create.Address == "" && (mayIgnore || len(change.Replacing) > 0)
 	}
 	if !slices.ContainsFunc(offers, needsCreate) {
 		return nil
@@ -37,52 +39,44 @@ func (r *Recovery) learnOrigins(ctx context.Context, state tfstate.File, offers 
 	wanted := slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool { return a.inState() })
 	creates, err := r.planCreates(ctx, wanted, run)
 	for _, a := range wanted {
-		if create := creates.changes[a.address]; create.Actions.Create() {
-			a.origin = create
+		if create := creates.changes[a.address]; err == nil && create.Actions.Create() {
+			a.origin.Create = create
+			a.origin.Dynamic, err = finder.Dynamic(ctx, create)
 		}
 	}
 	return err
 }
 
-// sameData returns the data sources, without keys, that have the same values in two states.
+// sameData returns the data sources, without keys, whose instances have the same values in two states.
 func sameData(saved, now []byte) map[string]bool {
-	read := func(state []byte) map[string]map[string]object.Attributes {
-		instances := map[string]map[string]object.Attributes{}
-		all, _ := object.ReadState(state, isData) // a state that is missing has none
-		for _, s := range all {
-			source := address.WithoutKeys(s.Address)
-			if instances[source] == nil {
-				instances[source] = map[string]object.Attributes{}
-			}
-			instances[source][s.Address] = s.Attributes
-		}
-		return instances
-	}
-	same, before := map[string]bool{}, read(saved)
-	for source, instances := range read(now) {
-		same[source] = maps.EqualFunc(before[source], instances, maps.Equal[object.Attributes, object.Attributes])
+	before, _ := recorder.Fingerprints("", saved) // a state that is missing has none
+	after, _ := recorder.Fingerprints("", now)
+	same := map[string]bool{}
+	for _, at := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
+		others, seen := same[address.WithoutKeys(at)]
+		same[address.WithoutKeys(at)] = before[at] == after[at] && (others || !seen)
 	}
 	return same
 }
-
-func isData(at string) bool { return strings.HasPrefix(address.InModule(at), "data.") }
 
 // hadPlannedValues reports whether the killed run has made an imported object, and with the values that a plan shows now.
 func (w *worklist) hadPlannedValues(a *attempt, o object.Attributes) bool {
 	hasReceipt := slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.run == a.run && !r.spent && r.names(a.kind(), o) })
 	isOurs := a.entry.ImportID == "" && (hasReceipt || a.isProvenByTags(o) || !a.cutOff())
 	mayDiffer := func(parent string) bool {
-		return (isData(parent) && !w.sameData[parent]) || strings.HasPrefix(address.InModule(parent), "ephemeral.")
+		mode := address.Type(parent)
+		return mode == "ephemeral" || (mode == "data" && (a.refreshed || !w.sameData[parent]))
 	}
 	return isOurs && a.sameInputs && w.sameFiles[a.run] && w.graph.IsRead() && !slices.ContainsFunc(a.parents, mayDiffer)
 }
 
 // mend makes the objects that a plan has imported what their creates would have saved.
 func (r *Recovery) mend(offers []*attempt, p importPlan) {
-	from := object.Origin{GeneratesSecrets: r.Root.Mentions(writeonly.Generator()), IsMentioned: r.mentions}
+	generatesSecrets := r.Root.Mentions(writeonly.Generator())
 	for _, a := range offers {
 		if change := p.changes[a.address]; change.Imports {
-			from.Create, from.Proven = a.origin, r.worklist.hadPlannedValues(a, change.Before)
+			from := a.origin
+			from.Proven, from.GeneratesSecrets, from.IsMentioned = r.worklist.hadPlannedValues(a, change.Before), generatesSecrets, r.mentions
 			change.Mend(from)
 			p.changes[a.address] = change
 		}

@@ -40,6 +40,10 @@ func TestOnlyProofSparesAnObjectItsReplacement(t *testing.T) {
 		}
 		s.refreshed = source(now)
 	}
+	withSchema := func(s *stack, keyType string) {
+		unreadKey(s.created("shop_vm.a", "i-1"))
+		s.outputs = map[string]string{step.Schema: `{"provider_schemas": {"": {"resource_schemas": {"shop_vm": {"block": {"attributes": {"key": {"type": ` + keyType + `}}}}}}}}`}
+	}
 	for name, tt := range map[string]struct {
 		isSpared bool
 		arrange  func(*stack)
@@ -64,14 +68,24 @@ func TestOnlyProofSparesAnObjectItsReplacement(t *testing.T) {
 			s.setRoot("main.tf", `# file("init.sh")`, true)
 			s.setRoot("init.sh", "two", false)
 		}},
-		"the same data":       {true, func(s *stack) { below(s, "data.aws_image.a", "one", "one") }},
-		"other data":          {false, func(s *stack) { below(s, "data.aws_image.a", "one", "two") }},
-		"unsaved data":        {false, func(s *stack) { below(s, "data.aws_image.a", "", "one") }},
-		"an ephemeral parent": {false, func(s *stack) { below(s, "ephemeral.aws_secret.a", "one", "one") }},
+		"the same data": {true, func(s *stack) { below(s, "data.aws_image.a", "one", "one") }},
+		"data that a refresh has saved": {false, func(s *stack) {
+			below(s, "data.aws_image.a", "two", "two")
+			s.before = []naming.Op{naming.Refresh, naming.Plan}
+		}},
+		"the same data, after a plan": {true, func(s *stack) { below(s, "data.aws_image.a", "one", "one"); s.before = []naming.Op{naming.Plan} }},
+		"a fixed type":                {true, func(s *stack) { withSchema(s, `"string"`) }},
+		"a dynamic type":              {false, func(s *stack) { withSchema(s, `["list", "dynamic"]`) }},
+		"other data":                  {false, func(s *stack) { below(s, "data.aws_image.a", "one", "two") }},
+		"unsaved data":                {false, func(s *stack) { below(s, "data.aws_image.a", "", "one") }},
+		"an ephemeral parent":         {false, func(s *stack) { below(s, "ephemeral.aws_secret.a", "one", "one") }},
 	} {
 		withStack(t, name, func(s *stack) {
 			tt.arrange(s)
 			s.kill()
+			for _, op := range s.before {
+				s.call(op, func(r *Recovery) error { return r.Recover(s.t.Context(), false, r.Runtime.Run) })
+			}
 			res, log := s.play(naming.Apply)
 			hasKey := strings.Contains(string(s.state), `"key":"k"`)
 			if res.ExitCode() != goesOn || hasKey != tt.isSpared || strings.Contains(log, replaces) == tt.isSpared {

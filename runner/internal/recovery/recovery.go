@@ -328,6 +328,7 @@ func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
 				j.Runs[i] = withTriggered(settled(r.worklist.withoutSpent(run), found, changes), run, r.triggered)
+				j.Runs[i].Refreshed = run.Refreshed || r.Op != naming.Plan
 			}
 		}
 	})

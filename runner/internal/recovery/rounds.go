@@ -79,7 +79,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	for round := 1; err == nil && round <= maxRounds && w.hasWork(); round++ {
 		var p importPlan
 		var failed map[string]bool
-		p, failed, err = r.importOffers(ctx, state, stored, run)
+		p, failed, err = r.importOffers(ctx, finder, state, stored, run)
 		if err != nil {
 			break
 		}

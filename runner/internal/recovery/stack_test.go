@@ -20,6 +20,7 @@ import (
 type stack struct {
 	*world
 	op      naming.Op
+	before  []naming.Op // the runs between the kill and op
 	blocks  []*block
 	earlier []journal.Run
 	killed  journal.Run // without the entries and receipts of the blocks

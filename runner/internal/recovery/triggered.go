@@ -49,9 +49,12 @@ const (
 
 // debt goes by the resource's present triggers, and by the fingerprints of the present state.
 func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bool) debt {
-	var isSaved bool
+	var isSaved, mayBeSaved bool // an instance with other keys may be the trigger of another object
 	for at, before := range t.run.Triggers {
-		isSaved = isSaved || (slices.Contains(triggers, address.WithoutKeys(at)) && now[at] != before)
+		if slices.Contains(triggers, address.WithoutKeys(at)) && now[at] != before {
+			mayBeSaved = true
+			isSaved = isSaved || address.ShareKeys(at, t.entry.Address)
+		}
 	}
 	// Any other trigger may have changed in the cloud, and a refresh then takes that change for done.
 	hasRealTrigger := slices.ContainsFunc(triggers, func(at string) bool { return !journal.Entry{Address: at}.StateOnly() })
@@ -60,7 +63,7 @@ func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bo
 		return doubtful
 	case isSaved || t.entry.Owed:
 		return owed
-	case len(triggers) > 0 && !hasRealTrigger && t.run.Triggers != nil:
+	case len(triggers) > 0 && !hasRealTrigger && !mayBeSaved && t.run.Triggers != nil:
 		return recurs
 	case sameInputs:
 		return owed

@@ -142,3 +142,18 @@ func TestTriggeredReplacementStaysInTheJournalUntilARunDealsWithIt(t *testing.T)
 		}
 	})
 }
+
+func TestOnlyItsOwnInstanceOfATriggerIsEvidence(t *testing.T) {
+	run := journal.Run{Triggers: map[string]string{"terraform_data.t[0]": "old", "terraform_data.t[1]": "old"}}
+	now := map[string]string{"terraform_data.t[0]": "new", "terraform_data.t[1]": "old"}
+	for _, tt := range []struct {
+		at         string
+		sameInputs bool
+		want       debt
+	}{{pool + "[0]", false, owed}, {pool, false, owed}, {pool + "[1]", false, doubtful}, {pool + "[1]", true, owed}} {
+		replacement := triggered{run: run, entry: journal.Entry{Address: tt.at}}
+		if got := replacement.debt([]string{"terraform_data.t"}, now, tt.sameInputs); got != tt.want {
+			t.Errorf("%+v: got %d", tt, got)
+		}
+	}
+}

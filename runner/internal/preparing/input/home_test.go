@@ -39,3 +39,14 @@ func TestFilesetThatOnlyTheRealHomeFillsIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAWholePathOfTheRealHomeIsMissed(t *testing.T) {
+	r := &Root{
+		Sources:     Sources{Environ: []string{"HOME=" + filetest.Tree(t, map[string]string{"certs/a": "", "both": "", "word": ""})}},
+		runtime:     &runtime.Runtime{Env: runtime.Environ{Vars: []string{"HOME=" + filetest.Tree(t, map[string]string{"both": ""})}}},
+		namedInHome: reach.Home{Paths: []string{"~/certs", "~/both", "~/missing"}, Listed: []string{"~/certs"}, Words: []string{"~/word"}},
+	}
+	if got := strings.Join(r.MissedPaths(), " "); got != "~/certs" {
+		t.Errorf("the missed paths are %q", got)
+	}
+}

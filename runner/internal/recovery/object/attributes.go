@@ -122,6 +122,16 @@ func (a Attributes) below(outer string) Attributes {
 	return values
 }
 
+// outermostMissing returns the shortest start of a path at which there is no value.
+func (a Attributes) outermostMissing(path string) string {
+	for i, c := range path {
+		if c == '.' && !a.hasAny(path[:i]) {
+			return path[:i]
+		}
+	}
+	return path
+}
+
 // within reports whether path is outer, or a part of it.
 func within(path, outer string) bool { return path == outer || strings.HasPrefix(path, outer+".") }
 

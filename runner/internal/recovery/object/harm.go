@@ -2,7 +2,6 @@ package object
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
@@ -30,15 +29,8 @@ func (c Change) Emptied() []string {
 // emptied returns the outermost paths at which the import has a value, and the plan has none.
 func (c Change) emptied() (paths []string) {
 	for path := range c.Before {
-		if c.After[path] != "" || !c.Before.isSet(path) || !c.isKnown(path) {
-			continue
-		}
-		steps := strings.Split(path, ".")
-		for i := range steps {
-			if outer := strings.Join(steps[:i+1], "."); !c.After.hasAny(outer) && !c.hasUnknown(outer) {
-				paths = append(paths, outer)
-				break
-			}
+		if c.After[path] == "" && c.Before.isSet(path) && c.isKnown(path) {
+			paths = append(paths, c.After.outermostMissing(path))
 		}
 	}
 	slices.Sort(paths)

@@ -21,6 +21,8 @@ type Origin struct {
 	Proven bool
 	// GeneratesSecrets is true if the root has an ephemeral resource that makes a new secret in every run.
 	GeneratesSecrets bool
+	// Dynamic has the arguments without a fixed type. A state has their values in another form than a plan, so they get none.
+	Dynamic []string
 	// IsMentioned reports whether the text of the root names an attribute.
 	IsMentioned func(attribute string) bool
 }
@@ -34,7 +36,7 @@ func (c *Change) Mend(from Origin) {
 		c.moveEqual(name)
 	}
 	if from.Proven && from.Create.Address != "" {
-		c.takeIgnored(from.Create)
+		c.takeIgnored(from)
 		c.takeUnread(from)
 	}
 }
@@ -62,6 +64,7 @@ var (
 	// otherForm matches the end of an argument that stands for another argument's value in another form.
 	otherForm = lazyregexp.New(`_base64$|_wo_(version|revision)$`)
 	sha1Hash  = lazyregexp.New(`^[0-9a-f]{40}$`)
+	blockEnd  = lazyregexp.New(`\.\d+$`)
 	null      = json.RawMessage("null")
 )
 
@@ -93,6 +96,9 @@ func (c *Change) respell(name string, from Origin) {
 		return
 	}
 	c.Settings[twin] = null
+	if setsBoth := c.After.hasAny(twin) && !maps.Equal(c.After.below(twin), c.Before.below(twin)); setsBoth && !c.hasUnknown(twin) {
+		c.Settings[twin] = c.planned(twin)
+	}
 	isProven := from.Proven && wanted.isKnown(name)
 	if strings.HasSuffix(name, "_base64") {
 		c.takeEncoded(name, twin, wanted, isProven)
@@ -117,9 +123,9 @@ func (c *Change) takeEncoded(name, twin string, wanted Change, isProven bool) {
 		c.Settings[name] = wanted.planned(name)
 	}
 	text, _ := base64.StdEncoding.DecodeString(c.After[name])
-	isComparable := len(text) > 0 && utf8.Valid(text) && !sha1Hash().MatchString(c.Before[twin]) // older providers read only a hash
-	differs := isComparable && string(text) != c.Before[twin]
-	if c.isKnown(name) && !differs {
+	isComparable := utf8.Valid(text) && !sha1Hash().MatchString(c.Before[twin]) // older providers read only a hash
+	isIgnored := c.isKnown(name) && len(text) == 0
+	if isIgnored || string(text) == c.Before[twin] || (isProven && !isComparable) {
 		c.settle(name, twin)
 	}
 }
@@ -140,15 +146,15 @@ func (c *Change) moveEqual(name string) {
 	}
 }
 
-// takeIgnored gives the create's value to the arguments that no apply would correct. It leaves out blocks and nested
-// values, which a state may encode otherwise than a plan, and a collection that the import has read.
-func (c *Change) takeIgnored(create Change) {
+// takeIgnored gives the create's value to the arguments that no apply would correct. It leaves out a collection that the
+// import has read, because that may have more than the root sets.
+func (c *Change) takeIgnored(from Origin) {
+	create := from.Create
 	for name := range c.Configured {
 		read, wanted := c.Before.below(name), create.After.below(name)
 		isKept := !c.hasUnknown(name) && maps.Equal(c.After.below(name), read)
 		_, isScalar := wanted[""]
-		isFlat := !slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(path string) bool { return strings.Count(path, ".") > 1 })
-		canBeStored := isScalar || (len(wanted) > 0 && len(read) == 0 && isFlat && !create.hasUnknown(name))
+		canBeStored := (isScalar || len(read) == 0) && !create.hasUnknown(name) && !slices.Contains(from.Dynamic, name)
 		if isKept && canBeStored && !maps.Equal(wanted, read) && c.Settings[name] == nil {
 			c.Settings[name] = create.planned(name)
 		}
@@ -157,17 +163,22 @@ func (c *Change) takeIgnored(create Change) {
 
 // takeUnread gives their planned values to the arguments that force a replacement only because no import reads them.
 func (c *Change) takeUnread(from Origin) {
-	isNeeded := func(path string) bool {
+	var unread []string
+	for _, path := range c.Replacing {
 		isWriteOnly := strings.Contains(path, "_wo_") // its value is in no plan, and so has no proof
-		return c.Before.hasAny(path) || !c.After.hasAny(path) || c.hasUnknown(path) || isWriteOnly
+		if c.Before.hasAny(path) || !c.After.hasAny(path) || isWriteOnly || slices.Contains(from.Dynamic, argument(path)) {
+			return
+		}
+		unread = append(unread, c.Before.outermostMissing(path))
 	}
-	if slices.ContainsFunc(c.Replacing, isNeeded) || c.losesOutput(from) {
+	isNewElement := func(path string) bool { return blockEnd().MatchString(path) } // a state has no room for that
+	if slices.ContainsFunc(unread, c.hasUnknown) || slices.ContainsFunc(unread, isNewElement) || c.losesOutput(from) {
 		return
 	}
-	for _, path := range c.Replacing {
+	for _, path := range unread {
 		c.Settings[path] = c.planned(path)
 	}
-	c.settle(c.Replacing...)
+	c.settle(unread...)
 }
 
 var secretName = lazyregexp.New(`password|secret|token|encrypted|key`)

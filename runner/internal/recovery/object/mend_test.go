@@ -18,6 +18,7 @@ type imported struct {
 	uses                   string // the attribute that an output refers to, or "*" for the whole resource
 	mentions               string // the attribute that the root's text names
 	unproven, generates    bool
+	dynamic                []string
 }
 
 func (i imported) mend(t *testing.T) Change {
@@ -42,7 +43,7 @@ func (i imported) mend(t *testing.T) Change {
 	c := read(fmt.Sprintf(`"actions": [%s], "importing": {}, "before": {%s}, "after": {%s}, "after_unknown": {%s}, "replace_paths": [%s]`, actions, i.before, i.after, i.unknown, i.replacing))
 	create := read(fmt.Sprintf(`"actions": ["create"], "after": {%s}, "after_unknown": {%s}`, cmp.Or(i.create, i.after), i.createUnknown))
 	before := fmt.Sprint(c.Before)
-	c.Mend(Origin{Create: create, Proven: !i.unproven, GeneratesSecrets: i.generates, IsMentioned: func(name string) bool { return name == i.mentions }})
+	c.Mend(Origin{Create: create, Proven: !i.unproven, GeneratesSecrets: i.generates, Dynamic: i.dynamic, IsMentioned: func(name string) bool { return name == i.mentions }})
 	if fmt.Sprint(c.Before) != before {
 		t.Errorf("the object no longer shows what was read: %v", c.Before)
 	}
@@ -85,7 +86,7 @@ func TestMend(t *testing.T) {
 		"encoded and ignored":           {imported{before: read, create: encoded}, moved},
 		"encoded, and forces":           {imported{before: read, after: encoded, replacing: `["user_data"], ["user_data_base64"]`}, moved + " ~spared"},
 		"zipped":                        {imported{before: read, after: zipped}, `user_data=null user_data_base64="H4sI"`},
-		"zipped, without proof":         {imported{before: read, after: zipped, unproven: true}, moved},
+		"zipped, without proof":         {imported{before: read, after: zipped, unproven: true}, moved + " ~empties:user_data ~stops:user_data"},
 		"ignored, without proof":        {imported{before: read, create: other, unproven: true}, moved},
 		"only a hash is read":           {imported{before: `"user_data": "` + strings.Repeat("a", 40) + `"`, after: encoded}, moved},
 		"other data":                    {imported{before: read, after: other, unproven: true}, moved + " ~empties:user_data ~stops:user_data"},
@@ -99,6 +100,7 @@ func TestMend(t *testing.T) {
 		"write-only":               {imported{kind: "aws_ssm_parameter", before: `"value": "v"`, after: `"value_wo_version": 1`}, "value=null"},
 		"write-only in a cluster":  {imported{kind: secret, before: `"data": {"k": "v"}`, after: `"data_wo_revision": 3`}, "data=null data_wo_revision=3"},
 		"binary and write-only":    {imported{kind: secret, before: `"data": {"k": "v"}`, after: `"binary_data_wo_revision": 3`}, "binary_data_wo_revision=3 data=null"},
+		"plain beside write-only":  {imported{kind: secret, before: `"data": {"k": "v", "l": "w"}`, after: `"data": {"l": "w"}, "binary_data_wo_revision": 3`}, `binary_data_wo_revision=3 data={"l":"w"}`},
 		"write-only without proof": {imported{kind: secret, before: `"data": {"k": "v"}`, after: `"data_wo_revision": 3`, unproven: true}, "data=null data_wo_revision=4"},
 		"write-only and generated": {imported{kind: secret, before: `"data": {"k": "v"}`, after: `"data_wo_revision": 3`, generates: true}, "data=null data_wo_revision=4"},
 
@@ -106,12 +108,16 @@ func TestMend(t *testing.T) {
 		"other tags of a disk": {imported{before: `"disk": [{"size": 1, "tags": {"a": "c"}}]`, after: `"disk": [{"size": 1}], "volume_tags": {"a": "b"}`}, "~empties:disk.0.tags"},
 		"an equal number":      {imported{before: `"days": 7`, after: `"tries": 7`}, "~empties:days"},
 
-		"ignored":                  {imported{create: `"password": "p", "labels": {"a": "b"}`}, `labels={"a":"b"} password="p"`},
-		"ignored without proof":    {imported{create: `"password": "p"`, unproven: true}, ""},
-		"ignored and unknown":      {imported{create: `"labels": {"a": "b"}`, createUnknown: `"labels": {"c": true}`}, ""},
-		"ignored and nested":       {imported{create: `"manifest": {"spec": {"a": "b"}}`}, ""},
-		"ignored and read":         {imported{before: `"labels": {"a": "c"}`, after: `"labels": {"a": "c"}`, create: `"labels": {"a": "b"}`}, ""},
-		"unread, and is sent anew": {imported{after: `"password": "p"`}, ""},
+		"ignored":                   {imported{create: `"password": "p", "labels": {"a": "b"}`}, `labels={"a":"b"} password="p"`},
+		"ignored without proof":     {imported{create: `"password": "p"`, unproven: true}, ""},
+		"ignored and unknown":       {imported{create: `"labels": {"a": "b"}`, createUnknown: `"labels": {"c": true}`}, ""},
+		"ignored and nested":        {imported{create: `"boot": [{"key": "k"}]`}, `boot=[{"key":"k"}]`},
+		"ignored and dynamic":       {imported{create: `"export": ["*"]`, dynamic: []string{"export"}}, ""},
+		"unread and dynamic":        {imported{after: `"key": "k"`, replacing: `["key"]`, dynamic: []string{"key"}}, "~replaces:key"},
+		"unread with its block":     {imported{before: `"disk": []`, after: `"disk": [{"id": "d"}]`, replacing: `["disk", 0, "id"]`}, `disk=[{"id":"d"}] ~spared`},
+		"unread in a further block": {imported{before: `"disk": [{"id": "c"}]`, after: `"disk": [{"id": "c"}, {"id": "d"}]`, replacing: `["disk", 1, "id"]`}, "~replaces:disk.1.id"},
+		"ignored and read":          {imported{before: `"labels": {"a": "c"}`, after: `"labels": {"a": "c"}`, create: `"labels": {"a": "b"}`}, ""},
+		"unread, and is sent anew":  {imported{after: `"password": "p"`}, ""},
 
 		"unread":                     {imported{before: `"net": [{"id": "n"}]`, after: `"key": "k", "net": [{"port": "p"}]`, replacing: `["key"], ["net", 0, "port"]`}, `key="k" net.0.port="p" ~spared`},
 		"unread without proof":       {imported{after: `"key": "k"`, replacing: `["key"]`, unproven: true}, "~replaces:key"},

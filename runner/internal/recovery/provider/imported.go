@@ -33,6 +33,9 @@ func HidesValues(kind string, planned Attributes) bool {
 	return false
 }
 
+// MayBeDynamic reports whether only its schema shows that each argument of a resource has a fixed type.
+func MayBeDynamic(kind string) bool { return Of(kind).newReader == nil || kind == manifestType }
+
 // IsTypedKubernetes reports whether a type is one of the kubernetes provider, other than kubernetes_manifest.
 func IsTypedKubernetes(kind string) bool { return Of(kind) == &kubernetes && kind != manifestType }
 

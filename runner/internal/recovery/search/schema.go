@@ -46,6 +46,29 @@ func (s *Search) HasDeleteTimeout(ctx context.Context, c object.Change) (bool, e
 	return inBlock || inAttribute, err
 }
 
+// Dynamic returns the arguments and blocks of a resource that have no fixed type. Its type has to be among [Search.Types].
+func (s *Search) Dynamic(ctx context.Context, c object.Change) ([]string, error) {
+	if !provider.MayBeDynamic(c.Type) {
+		return nil, nil
+	}
+	schema, err := s.schemaOf(ctx, Create{Change: c})
+	return schema.resources[c.Type].dynamic(), err
+}
+
+func (b block) dynamic() (names []string) {
+	for name, a := range b.Attributes {
+		if strings.Contains(string(a.Type), `"dynamic"`) || a.Nested.dynamic() != nil {
+			names = append(names, name)
+		}
+	}
+	for name, nested := range b.Blocks {
+		if nested.Block.dynamic() != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // schemaOf returns the schema of the provider of a create.
 func (s *Search) schemaOf(ctx context.Context, c Create) (schema, error) {
 	if s.schemas != nil {
