@@ -63,6 +63,7 @@ func TestBareStateIsRead(t *testing.T) {
 	p.onBare(t, "output").want(t, 0, `word = "tfstate"`)
 	p.onBare(t, "state show").want(t, 0, "StateRead", "in 3 Secrets")
 	p.onBare(t, "state explain").want(t, 0, "3f2a")
+	p.run(t, "output", "state").want(t, 1, "give --suffix state in place of the name")
 	p.onBare(t, "lock show").want(t, 0, "Free")
 	p.onBare(t, "state rescue").want(t, 0, "No rescue sets")
 	for _, command := range []string{"doctor", "history", "state forget"} {

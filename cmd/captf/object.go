@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -74,6 +75,9 @@ func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*clust
 		o, err = cl.inventory().Find(ctx, t)
 	}
 	o.Cluster = f.cluster
+	if b, isSuffix := errors.AsType[bareState](cl.orBare(ctx, t.Name, err)); isSuffix {
+		return cl, o, fmt.Errorf("%w; for the state with that suffix, give %s in place of the name", err, b.name())
+	}
 	return cl, o, cl.orBare(ctx, t.Suffix, err)
 }
 

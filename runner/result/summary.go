@@ -8,9 +8,13 @@ import (
 
 // Summary returns the counts in one line for people.
 func (r Recovery) Summary() string {
+	withoutCounts := "its state is saved"
+	if r.Due {
+		withoutCounts = "a replacement waits for the next apply or recover"
+	}
 	return cmp.Or(listCounts([]count{
 		{r.Imported, "imported"}, {r.Found, "found"}, {r.Remade, "remade"}, {r.Pending, "pending"}, {r.Unknown, "unknown"}, {r.NotBegun, "not begun"},
-	}), "its state is saved")
+	}), withoutCounts)
 }
 
 // Summary returns the counts in one line for people.

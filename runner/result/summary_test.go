@@ -32,3 +32,9 @@ func TestDriftNamesImportsAndAnEmptyState(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryWithOnlyATriggeredReplacementSaysSo(t *testing.T) {
+	if got := (result.Recovery{Due: true}).Summary(); got != "a replacement waits for the next apply or recover" {
+		t.Errorf("the summary is %q", got)
+	}
+}
