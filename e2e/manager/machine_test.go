@@ -203,18 +203,32 @@ func TestKillAtRandomMoments(t *testing.T) {
 }
 
 func (r *rendered) awaitPlan(l *harness.Live) {
-	l.AwaitLong(r.t, "the apply has its plan", func() bool { return r.kube.Journal(r.t).Pending() })
+	l.AwaitLong(r.t, "the apply has its plan", func() bool {
+		return slices.ContainsFunc(r.kube.Journal(r.t).Runs, func(run journal.Run) bool { return len(run.Entries) > 0 })
+	})
 }
 
-// timeCreates returns how long an apply takes from its plan to its end.
+// awaitCreates returns after a delay, or once all creates have ended.
+func (r *rendered) awaitCreates(l *harness.Live, delay time.Duration) {
+	end := time.Now().Add(delay)
+	l.AwaitLong(r.t, "the creates have ended", func() bool {
+		isOpen := func(e journal.Entry) bool { return e.Status != journal.Created }
+		hasOpen := func(run journal.Run) bool { return slices.ContainsFunc(run.Entries, isOpen) }
+		return time.Now().After(end) || !slices.ContainsFunc(r.kube.Journal(r.t).Runs, hasOpen)
+	})
+}
+
+// timeCreates returns how long an apply takes from its plan to the end of its last create.
 func (r *rendered) timeCreates() time.Duration {
 	l := r.Start(r.t, "apply", r.flags(job{op: "apply"})...)
 	r.awaitPlan(l)
 	began := time.Now()
+	r.awaitCreates(l, r.Timeout)
+	span := time.Since(began)
 	if o := l.Finish(r.t); o.Code != 0 {
 		r.t.Fatal(o)
 	}
-	return time.Since(began)
+	return span
 }
 
 // survivesKillAfter reports whether the machine is finished without a person.
@@ -222,7 +236,7 @@ func (c machineCloud) survivesKillAfter(t *testing.T, delay time.Duration) bool 
 	r := c.newMachine(t)
 	r.interrupt(syscall.SIGKILL, func(l *harness.Live) {
 		r.awaitPlan(l)
-		time.Sleep(delay)
+		r.awaitCreates(l, delay)
 	})
 	t.Logf("killed after %s, with the writes %q", delay, r.writes)
 	if r.rest() == nothing {

@@ -45,6 +45,7 @@ func newRendered(t *testing.T, kind naming.Kind, module string, start func(*test
 	s.kube.Object.Kind, s.kube.Object.Name = kind, "prod-control-plane-x7k2p"
 	s.kube.Suffix = naming.Suffix(s.kube.Object)
 	s.Mirror, s.Env, s.Timeout = r.mirror, append(s.Env, r.env...), 10*time.Minute
+	s.Env = append(s.Env, "GOGC=800", "GOMEMLIMIT=2GiB") // these providers spend up to half of their time on collecting garbage
 	s.module = filepath.Join(s.Dir, "module")
 	for _, name := range []string{"contract.tf", module} {
 		text, err := os.ReadFile(filepath.Join("testdata", name))
