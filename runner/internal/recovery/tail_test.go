@@ -11,7 +11,7 @@ import (
 
 func TestFirstQuestionFitsWithAWholeCommand(t *testing.T) {
 	command := regexp.MustCompile("`captf state recover -n n+ --suffix 193046e4b0a17376-m( --import vm.a+=i+)?`")
-	for length := 1; length < 600; length += 37 {
+	for length := 1; length < 600; length += 7 {
 		withStack(t, fmt.Sprint(length), func(s *stack) {
 			at, id := "vm."+strings.Repeat("a", min(length, 60)), strings.Repeat("i", length)
 			s.started(at, id, "name", id)
@@ -45,8 +45,8 @@ func TestQuestionsThatAreLeftOutAreCounted(t *testing.T) {
 
 func TestCutQuestionShowsNoPartOfASecret(t *testing.T) {
 	withStack(t, "", func(s *stack) {
-		secret := strings.Repeat("hunter2", 80)
-		s.started("vm.a", secret, "name", secret).cloud = nil
+		secret := strings.Repeat("hunter2", 20)
+		s.started("vm.a", "x", "name", strings.Repeat(secret+"-", 50))
 		s.configure = func(r *Recovery) { r.StopOnUnknown = true; r.Steps.Console.Secrets.Add(secret) }
 		s.kill()
 		if tail := s.want(asks, "", "").Error.Tail; strings.Contains(tail, "hunter2") {

@@ -13,7 +13,7 @@ func TestOnlyTheCreatesOfAServerAndAPortAreReceipts(t *testing.T) {
 	const start = "2027-01-01T15:00:00.000Z [INFO]  provider.terraform-provider-openstack_v3.4.0: "
 	got := read(recorded(t, "openstack.log") + strings.Join([]string{
 		start + "2027/01/01 15:00:00 [INFO] Instance ID: newer: timestamp=2027-01-01T15:00:00.000Z",
-		start + `  "description": "Instance ID: quoted"`,
+		start + `  "description": "Instance ID: quoted: by a user"`,
 		start + "[DEBUG] Waiting for openstack_networking_port_v2 deleted to delete",
 		start + "[DEBUG] Waiting for openstack_networking_floatingip_v2 other to become available.\n",
 	}, "\n"))
