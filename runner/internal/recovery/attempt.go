@@ -337,7 +337,7 @@ func (a *attempt) untimely(created time.Time) string {
 // candidate is an object that a person may accept.
 type candidate struct {
 	importID string
-	remark   string // on its age, if that is known
+	age      string // such as "made at …", if that is known
 	failed   bool   // an import by this ID has failed
 }
 
@@ -345,7 +345,7 @@ type candidate struct {
 func (a *attempt) askToChoose(why string, among ...search.Candidate) {
 	q := question(unproven, why)
 	for _, found := range among {
-		q.candidates = append(q.candidates, candidate{importID: found.ImportID, remark: a.remarkOnAge(found.Attributes.Created()), failed: a.importFailed})
+		q.candidates = append(q.candidates, candidate{importID: found.ImportID, age: a.remarkOnAge(found.Attributes.Created()), failed: a.importFailed})
 	}
 	a.become(q)
 }
@@ -355,7 +355,7 @@ func (a *attempt) remarkOnAge(created time.Time) string {
 		return ""
 	}
 	if created.Before(a.earliest().Add(-clockSkew)) {
-		return " (older than the create, so probably somebody else's)"
+		return "older than the create, so probably somebody else's"
 	}
-	return " (made at " + created.UTC().Format(time.RFC3339) + ")"
+	return "made at " + created.UTC().Format(time.RFC3339)
 }

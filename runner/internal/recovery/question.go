@@ -105,7 +105,7 @@ func (r *Recovery) commonAnswers(about []finding) []string {
 func (r *Recovery) whyStuck(f finding) string {
 	why, separator := r.reasonOf(f), "; it may be "
 	for _, c := range f.outcome.candidates {
-		why += separator + c.importID + c.remark
+		why += separator + c.importID + advice.Aside(c.age)
 		separator = ", "
 	}
 	return why

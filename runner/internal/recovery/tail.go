@@ -19,7 +19,10 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	first, q := stuck[0], r.questionAbout(stuck[0])
 	why := r.whyStuck(first)
 	if candidates := first.outcome.candidates; len(candidates) == 1 && len(q.Candidates) == 1 {
-		why = r.reasonOf(first) + candidates[0].remark // the command has its ID
+		why = r.reasonOf(first) // the command has its ID
+		if age := candidates[0].age; age != "" {
+			why += "; it was " + age
+		}
 	} else if len(q.Candidates) > 1 {
 		q.Candidates = nil
 	}
