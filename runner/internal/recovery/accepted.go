@@ -37,7 +37,7 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 			a.made[a.address] = made.id
 		}
 		isNews := made.id != a.entry.ID || made.undeletable != "" || made.lostSecret != ""
-		if made.id != "" && isNews {
+		if made.id != "" && isNews && !a.byTags { // after a second kill, the tags have to prove that object again
 			in.renamed = append(in.renamed, a)
 		}
 	}
@@ -61,7 +61,7 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	}
 	if a.cutOff() {
 		made.cutOffAt = a.earliest()
-		made.unfinished = !made.tainted && !a.byName // the warning of those advises --replace
+		made.unfinished = !made.tainted && !a.byName && !a.byTags // the warning of those advises --replace
 	}
 	return made
 }
@@ -70,10 +70,7 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 // objects, whether the state has them or not.
 func (in acceptedImports) recordIDs(j *journal.Journal) {
 	for _, a := range in.renamed {
-		for k, run := range j.Runs {
-			if run.ID == a.run && a.byTags { // the next run would not search again, and needs the same proof
-				j.Runs[k].Receipts = append(run.Receipts, provider.ReceiptOf(a.kind(), a.outcome.object.id))
-			}
+		for _, run := range j.Runs {
 			for i, e := range run.Entries {
 				if run.ID == a.run && e.Address == a.address {
 					f := a.finding

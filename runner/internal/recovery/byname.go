@@ -53,11 +53,14 @@ func (a *attempt) whyReplaced(imported object.Change, status provider.Status, fo
 	return "only its name fits, and an apply would replace it, because " + why
 }
 
-// announceAdopted warns of the imports that rest on a name, and makes them count as a person's answers. It comes before
-// they enter the journal.
+// announceAdopted warns of the imports that rest on tags or a name, and makes those by name count as a person's answers.
+// It comes before they enter the journal.
 func (r *Recovery) announceAdopted(ctx context.Context, in acceptedImports) error {
 	var answers journal.Run
 	for _, a := range in.attempts {
+		if a.byTags {
+			r.Steps.Console.Warn("this machine is imported because it has the planned tags and was made during its create, which a twin could be too", "resource", a.address, "id", a.offer.ImportID)
+		}
 		if a.byName {
 			r.Steps.Console.Warn("this resource is imported only because it has the planned name, so it may be older than the killed run; the apply gives it the root's values",
 				"resource", a.address, "id", a.offer.ImportID)

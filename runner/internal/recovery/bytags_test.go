@@ -45,7 +45,7 @@ func (s *stack) tagged(twins ...attributes) *block {
 }
 
 func TestTagsOfCAPTFCountAsAReceipt(t *testing.T) {
-	const imported = "found what an earlier run was creating"
+	const imported = "WARN.*it has the planned tags(?s:.*)found what an earlier run was creating"
 	planned := func(path, value string) func(*stack) {
 		return func(s *stack) {
 			b := s.tagged()
@@ -63,20 +63,22 @@ func TestTagsOfCAPTFCountAsAReceipt(t *testing.T) {
 		"the latest time":          {goesOn, "a=x", imported, madeAfter(10 * time.Minute)},
 		"an unread argument":       {goesOn, "a=x", imported, func(s *stack) { s.unread(s.tagged()) }},
 
-		"another dialect":    {asks, "", noProof, func(s *stack) { s.tagged(); s.configure = func(*Recovery) {} }},
-		"not seen to begin":  {asks, "", noProof, func(s *stack) { s.unseen(s.tagged()) }},
-		"a failed create":    {asks, "", "had failed", func(s *stack) { s.tagged().Failed = true }},
-		"other inputs":       {asks, "", noProof, func(s *stack) { s.tagged(); s.killed.Inputs = "other" }},
-		"two machines":       {asks, "", "several objects match", func(s *stack) { s.tagged(attributes{"id": "y"}) }},
-		"a half-tagged twin": {asks, "", noProof, func(s *stack) { s.tagged(attributes{"id": "y", captfTag + "template": ""}) }},
-		"a renamed twin":     {asks, "", noProof, func(s *stack) { s.tagged(attributes{"id": "y", "display_name": "other"}) }},
-		"a tag is missing":   {asks, "", noProof, func(s *stack) { s.tagged().arguments["freeform_tags.team"] = "shop" }},
-		"another object":     {asks, "", noProof, planned(captfTag+"name", "other")},
-		"a pool":             {asks, "", noProof, planned(captfTag+"kind", string(naming.MachinePool))},
-		"no template":        {asks, "", noProof, planned(captfTag+"template", "")},
-		"no creation time":   {asks, "", noProof, func(s *stack) { delete(s.tagged().object, "time_created") }},
-		"an older machine":   {asks, "", "older than the create", madeAfter(-3 * time.Second)},
-		"a later machine":    {asks, "", noProof, madeAfter(10*time.Minute + time.Second)},
+		"another dialect":      {asks, "", noProof, func(s *stack) { s.tagged(); s.configure = func(*Recovery) {} }},
+		"not seen to begin":    {asks, "", noProof, func(s *stack) { s.unseen(s.tagged()) }},
+		"no time of its start": {asks, "", noProof, func(s *stack) { s.tagged().Began = time.Time{} }},
+		"an unknown subnet":    {asks, "", noProof, func(s *stack) { b := s.tagged(); b.arguments["subnet_id"], b.unknown = "", "subnet_id" }},
+		"a failed create":      {asks, "", "had failed", func(s *stack) { s.tagged().Failed = true }},
+		"other inputs":         {asks, "", noProof, func(s *stack) { s.tagged(); s.killed.Inputs = "other" }},
+		"two machines":         {asks, "", "several objects match", func(s *stack) { s.tagged(attributes{"id": "y"}) }},
+		"a half-tagged twin":   {asks, "", noProof, func(s *stack) { s.tagged(attributes{"id": "y", captfTag + "template": ""}) }},
+		"a renamed twin":       {asks, "", noProof, func(s *stack) { s.tagged(attributes{"id": "y", "display_name": "other"}) }},
+		"a tag is missing":     {asks, "", noProof, func(s *stack) { s.tagged().arguments["freeform_tags.team"] = "shop" }},
+		"another object":       {asks, "", noProof, planned(captfTag+"name", "other")},
+		"a pool":               {asks, "", noProof, planned(captfTag+"kind", string(naming.MachinePool))},
+		"no template":          {asks, "", noProof, planned(captfTag+"template", "")},
+		"no creation time":     {asks, "", noProof, func(s *stack) { delete(s.tagged().object, "time_created") }},
+		"an older machine":     {asks, "", "older than the create", madeAfter(-3 * time.Second)},
+		"a later machine":      {asks, "", noProof, madeAfter(10*time.Minute + time.Second)},
 
 		"provisioners": {asks, "", acceptingReplaces + ", because a provisioner", func(s *stack) { s.tagged().provisioned = true }},
 		"a trigger":    {asks, "", acceptingReplaces + ", because of replace_triggered_by", func(s *stack) { s.tagged().triggered = true }},
@@ -97,13 +99,20 @@ func (s *stack) unread(b *block) *block {
 	return b
 }
 
-func TestKilledRecoveryKeepsTheProofOfTheTags(t *testing.T) {
-	withStack(t, "", func(s *stack) {
-		s.unread(s.tagged())
-		s.kill()
-		s.fault = func(request string) error { return map[string]error{step.StatePush: errors.New("killed")}[request] }
-		s.play(s.op)
-		s.fault = func(string) error { return nil }
-		s.want(goesOn, "a=x", "")
-	})
+func TestTagsHaveToProveAMachineAgainAfterASecondKill(t *testing.T) {
+	for name, hasChanged := range map[string]bool{"the same inputs": false, "other inputs": true} {
+		withStack(t, name, func(s *stack) {
+			s.unread(s.tagged())
+			s.kill()
+			s.fault = func(request string) error { return map[string]error{step.StatePush: errors.New("killed")}[request] }
+			s.play(s.op)
+			s.fault = func(string) error { return nil }
+			if hasChanged {
+				s.setRoot("other.tf", "# changed", false)
+				s.want(asks, "", acceptingReplaces)
+			} else {
+				s.want(goesOn, "a=x", "")
+			}
+		})
+	}
 }

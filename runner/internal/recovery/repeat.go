@@ -40,8 +40,8 @@ func (r *Recovery) JudgeRepeats(ctx context.Context, out step.Outcome) {
 		r.reportResult(left, true)
 	}
 	i := slices.IndexFunc(left, func(f finding) bool {
-		hasFailed := slices.ContainsFunc(out.Output.Errors, func(d runtime.Diagnostic) bool { return d.Address == f.address })
-		return hasFailed && f.fate() == result.FateUnknown && f.wasSeenCutOff()
+		hasFailed := slices.ContainsFunc(out.Output.Changes, func(c runtime.Started) bool { return c.Address == f.address && c.Action == plan.Create && c.Failed })
+		return hasFailed && f.fate() == result.FateUnknown && f.wasSeenCutOff() && f.inSearch()
 	})
 	if r.StopOnSought && out.Failure != nil && i >= 0 { // CAPTF shows no warning, and would retry for ever
 		imports := r.questionAbout(left[i]).Answers()[0]

@@ -55,15 +55,26 @@ func (s *stack) applyWith(out step.Outcome) *result.Result {
 
 func TestFailedRepeatNamesItsAnswerUnderCAPTF(t *testing.T) {
 	const member = "openstack_lb_member_v2.a"
-	for failed, advises := range map[string]bool{member: true, "other.a": false} {
-		withStack(t, failed, func(s *stack) {
-			s.started(member, "x")
+	for name, tt := range map[string]struct {
+		failed, action   string
+		givenUp, advises bool
+	}{
+		"the repeat":       {failed: member, action: "create", advises: true},
+		"another resource": {failed: "other.a", action: "create"},
+		"a delete":         {failed: member, action: "delete"},
+		"an old entry":     {failed: member, action: "create", givenUp: true},
+	} {
+		withStack(t, name, func(s *stack) {
+			if b := s.started(member, "x"); tt.givenUp {
+				b.Status = journal.Unknown
+			}
 			s.configure = func(r *Recovery) { underCAPTF(r); r.NameJournal("prod") }
 			s.kill()
 			for range 2 {
 				refusal := &failure.Error{Err: errors.New("exit 1"), Tail: "409" + strings.Repeat(" conflict", 100)}
-				tail := s.applyWith(step.Outcome{Failure: refusal, Output: &runtime.Output{Errors: []runtime.Diagnostic{{Address: failed}}}}).Error.Tail
-				if strings.Contains(tail, "`captf state recover prod --import "+member) != advises || !strings.Contains(tail, "409") {
+				changes := []runtime.Started{{Address: tt.failed, Action: tt.action, Ended: true, Failed: true}}
+				tail := s.applyWith(step.Outcome{Failure: refusal, Output: &runtime.Output{Changes: changes}}).Error.Tail
+				if strings.Contains(tail, "`captf state recover prod --import "+member) != tt.advises || !strings.Contains(tail, "409") {
 					s.t.Errorf("the tail is: %s", tail)
 				}
 			}
@@ -82,6 +93,7 @@ func TestCreateWithTheGuessedIDClosesItsEntry(t *testing.T) {
 		"another resource": {false, func(_ *stack, _ *block, c *runtime.Started) { c.Address = "postgresql_role.a" }},
 		"a failed create":  {false, func(_ *stack, _ *block, c *runtime.Started) { c.Failed = true }},
 		"other inputs":     {false, func(s *stack, _ *block, _ *runtime.Started) { s.killed.Inputs = "other" }},
+		"an unknown name":  {false, func(_ *stack, b *block, _ *runtime.Started) { b.arguments["owner_id"], b.unknown = "", "owner_id" }},
 		"a failed import":  {false, func(s *stack, b *block, _ *runtime.Started) { s.atPlan(2, func() { b.broken = true }) }},
 	} {
 		withStack(t, name, func(s *stack) {

@@ -47,6 +47,7 @@ type block struct {
 	needs, providerNeeds string // addresses of earlier blocks
 	provisioned          bool
 	broken               bool   // each plan fails for it
+	unknown              string // an argument that its create does not know yet
 	replacedFor          string // an argument
 	triggered            bool   // replace_triggered_by replaces the object that a plan imports
 	updates              bool   // the plan of its import is an update

@@ -107,8 +107,8 @@ func (s *stack) plan(args []string, out *runtime.Output) {
 	for _, b := range s.blocks {
 		id, occupied := stored.Current(b.Address)
 		imported := b.cloud[imports[b.Address]]
-		change := fmt.Sprintf(`"actions": ["create"], "after": %s, "after_unknown": {"secret": %t, "metadata.0.uid": %t}`,
-			jsonOf(b.arguments), b.hasSecret, b.arguments["metadata.0.namespace"]+b.arguments["metadata.0.name"] != "")
+		change := fmt.Sprintf(`"actions": ["create"], "after": %s, "after_unknown": {"secret": %t, "metadata.0.uid": %t, %q: %t}`,
+			jsonOf(b.arguments), b.hasSecret, b.arguments["metadata.0.namespace"]+b.arguments["metadata.0.name"] != "", b.unknown, b.unknown != "")
 		switch {
 		case !shown[b.needs]:
 			continue

@@ -2,10 +2,9 @@ package provider
 
 const ociInstance = "oci_core_instance"
 
-// Its log never names a new object, so its only receipts are those of [ReceiptOf].
+// Its log never names a new object, so it has no receipts.
 var oci = Provider{
 	name:   "oci",
-	sure:   isSameType,
 	tags:   "freeform_tags",
 	places: []string{"compartment_id", "availability_domain"},
 	names:  map[string]string{ociInstance: "display_name"},

@@ -11,11 +11,6 @@ import (
 // Receipt is one of the journal, with what follows from it.
 type Receipt journal.Receipt
 
-// ReceiptOf returns the receipt for an object whose ID its cloud has chosen.
-func ReceiptOf(kind, id string) journal.Receipt {
-	return journal.Receipt{Provider: Of(kind).name, Type: kind, Identifiers: Attributes{"id": id}}
-}
-
 func (r Receipt) provider() *Provider { return Of(r.Provider) }
 
 // String returns the identifiers for a person.
