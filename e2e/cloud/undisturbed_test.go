@@ -41,6 +41,7 @@ var allowed = map[string]string{
 	`^ended: (aws_ecs_task_definition|aws_lambda_permission)\.. is a question`:          "its ID is not its import ID, and no search finds it",
 	`aws_launch_template\.. tag_specifications`:                                         "moto puts the template's own tags into its data, and any second apply removes those",
 	`^answered: (aws_security_group.x is replaced|the retry calls DeleteSecurityGroup)`: "no plan shows whether its create has removed the default rule",
+	`^answered: aws_cloudwatch_log_group.ignored retention_in_days`:                     "only a later call sets it, and the root ignores it: a limit that the reference names",
 	`aws_rds_cluster.x scaling_configuration`:                                           "moto makes that up for a cluster that is not serverless",
 	`aws_s3_bucket\.\w+ tags(_all)?\.\w+ is ".*, not $`:                                 "moto drops the tags in a bucket's create, and the retry sends them again",
 }

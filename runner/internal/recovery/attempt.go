@@ -203,6 +203,8 @@ const (
 	noProof     = "nothing proves that the killed run made it"
 
 	acceptingReplaces = "accepting it leads to a replacement"
+	acceptingStops    = "--import accepts that stop"
+	olderThanCreate   = "older than the create, so probably somebody else's"
 )
 
 // unimported is the verdict on an import that has failed. missing is true if there is no such object.
@@ -355,7 +357,7 @@ func (a *attempt) remarkOnAge(created time.Time) string {
 		return ""
 	}
 	if created.Before(a.earliest().Add(-clockSkew)) {
-		return "older than the create, so probably somebody else's"
+		return olderThanCreate
 	}
 	return "made at " + created.UTC().Format(time.RFC3339)
 }

@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/captf/captf-runner/internal/text/plural"
@@ -48,7 +49,7 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	tail := mask("no resource was changed; " + text + cmp.Or(whole, onlyList) + more)
 	if len(tail) > result.TailSize {
 		end := mask(cmp.Or(short, onlyList) + more)
-		if len(end)+min(len(text), leastText) > result.TailSize {
+		if len(end)+min(len(text), leastText) > result.TailSize || losesWarning(text, result.Cut(text, result.TailSize-len(end))) {
 			end = mask(onlyList + more)
 		}
 		tail = result.Cut(text, result.TailSize-len(end)) + end
@@ -57,4 +58,11 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 		tail += result.Cut(mask("\n"+strings.Join(notes, "\n")), room)
 	}
 	return tail
+}
+
+// losesWarning reports whether a cut has taken what a person must read before an import.
+func losesWarning(whole, cut string) bool {
+	return slices.ContainsFunc([]string{acceptingReplaces, acceptingStops, olderThanCreate}, func(warning string) bool {
+		return strings.Contains(whole, warning) && !strings.Contains(cut, warning)
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/runner/result"
 )
@@ -53,4 +54,17 @@ func TestCutQuestionShowsNoPartOfASecret(t *testing.T) {
 			s.t.Error(tail)
 		}
 	})
+}
+
+func TestNoImportIsOfferedWithoutItsWarning(t *testing.T) {
+	for length := 1; length < 400; length += 7 {
+		withStack(t, fmt.Sprint(length), func(s *stack) {
+			s.tagged().object["time_created"] = began.Add(-time.Hour).String()
+			s.configure = func(r *Recovery) { underCAPTF(r); r.NameJournal(strings.Repeat("n", length)) }
+			s.kill()
+			if tail := s.want(asks, "", "").Error.Tail; strings.Contains(tail, "--import") && !strings.Contains(tail, olderThanCreate) {
+				s.t.Error(tail)
+			}
+		})
+	}
 }

@@ -27,10 +27,15 @@ func callFromBelow(from *source.Source) string {
 
 // moveToCopy copies the module into tree, moves the root to where the same relative path leads to that copy, and leaves a link
 // in its place. So the module can be edited, and path.module, which a state may hold, stays the same.
-func moveToCopy(module, tree, rootDir string) error {
+func moveToCopy(from *source.Source, tree string) error {
+	module, rootDir := from.Module, from.Dir.Root
 	copied, err := worktree.Copy(module, tree)
-	if err != nil || copied.Dir() != filepath.Join(tree, module) { // the module is a link, and the way to it leaves the tree
+	if err != nil {
 		return err
+	}
+	if copied.Dir() != filepath.Join(tree, module) {
+		from.Steps.Console.Warn("the root goes on calling " + module + ", because that is a link, so an edit of its copy has no effect")
+		return nil
 	}
 	moved := filepath.Join(filepath.Dir(copied.Dir()), ".captf-work", "root")
 	link, _ := filepath.Rel(filepath.Dir(rootDir), moved) // it has to work outside of docker's container too

@@ -55,7 +55,7 @@ func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 	}
 	originals := originalsOf(origin, dir)
 	if call := callFromBelow(from); call != "" {
-		if err := moveToCopy(from.Module, dir.Called(call), dir.Root); err != nil {
+		if err := moveToCopy(from, dir.Called(call)); err != nil {
 			return fetched, err
 		}
 		originals = append(originals, from.Module)
