@@ -182,10 +182,7 @@ func (s *standIn) announce(out *step.Outcome, state instances) {
 			continue
 		}
 		planned := runtime.Change{Resource: runtime.Resource{Addr: r.address}, Action: change}
-		if s.isTriggered(r) {
-			planned.Reason = "replace_triggered_by"
-		}
-		emit(out, runtime.Event{Type: "planned_change", Change: &planned})
+		emit(out, runtime.Event{Type: "planned_change", Change: &planned, Triggered: s.isTriggered(r)})
 		for moment, has := range map[string]bool{"Before": r.before, "After": r.after} {
 			if has {
 				emit(out, runtime.Event{Type: step.PlannedAction, Invocation: r.invocation(moment, change)})

@@ -56,13 +56,14 @@ type footprint struct {
 var harms = regexp.MustCompile(`^(Stop|Reboot|Terminate|Delete|Deregister|Disassociate|Detach|Release|Remove|Revoke|Untag|DELETE )`)
 
 // watch counts the calls until release is called.
-func (f *footprint) watch(s *site) (release func()) {
+func (f *footprint) watch(t *testing.T, s *site) (release func()) {
 	f.calls = map[string]int{}
 	return s.cloud.Intercept(func(c mototest.Call) mototest.Fate {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if harms.MatchString(c.Action) {
 			f.calls[c.Action]++
+			t.Logf("%s %s", c.Action, c.Body)
 		}
 		return mototest.Fate{}
 	})
@@ -136,7 +137,10 @@ func (s *site) killOnceEnded(t *testing.T, root string) {
 	}, "--checkpoint=false", "--pass-env", "TF_STATE_PERSIST_INTERVAL", "--parallelism", "120")
 }
 
-var destroying = regexp.MustCompile(`(?m)^(\S+)(?: \(.*\))?: Destroying\.\.\.`)
+var (
+	destroying      = regexp.MustCompile(`(?m)^(\S+)(?: \(.*\))?: Destroying\.\.\.`)
+	creatingInCloud = regexp.MustCompile(`(?m)^(aws_\S+): Creating\.\.\.`)
+)
 
 // retry repeats the apply, and accepts each object about which it asks. It returns the questions and the replacements.
 func (s *site) retry(t *testing.T) (differences []string) {
@@ -148,7 +152,13 @@ func (s *site) retry(t *testing.T) (differences []string) {
 		for _, m := range destroying.FindAllStringSubmatch(o.Stdout, -1) {
 			differences = append(differences, m[1]+" is replaced")
 		}
+		for _, m := range creatingInCloud.FindAllStringSubmatch(o.Stdout, -1) {
+			if !slices.Contains(differences, m[1]+" is replaced") {
+				differences = append(differences, m[1]+" is created again")
+			}
+		}
 		if o.Code == 0 {
+			t.Log(o.Stdout[strings.Index(o.Stdout, "Plan: "):])
 			return differences
 		}
 		if o.Code != result.ExitPerson {
@@ -199,7 +209,7 @@ func wantAsUndisturbed(t *testing.T, runtime, root string, moments ...moment) {
 
 	var want footprint
 	s := newGatedSite(t)
-	want.watch(s)
+	want.watch(t, s)
 	plan := filepath.Join(s.Dir, "plan.json")
 	s.Must(t, 0, "plan", "--plan-json", plan, "--plan-key-file", s.PlanKey(t))
 	s.Must(t, 0, "apply", "--parallelism", "120")
@@ -215,7 +225,7 @@ func wantAsUndisturbed(t *testing.T, runtime, root string, moments ...moment) {
 			} else {
 				s.killBehindGate(t, root, true)
 			}
-			got.watch(s)
+			got.watch(t, s)
 			differences := s.retry(t)
 			got.readState(t, s)
 			for action, n := range got.calls {

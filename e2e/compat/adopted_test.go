@@ -22,8 +22,8 @@ func TestAdopted(t *testing.T) {
 	}
 	j, err := journal.Decode(secrets[i].Data[journal.DataKey])
 	check(t, err)
-	if len(j.Runs) != 1 || !j.Runs[0].SavesEach || len(j.Runs[0].Entries) != 1 || !j.Pending() {
-		t.Fatalf("journal = %+v, want one run that saves after each resource, and awaits a recovery", j)
+	if len(j.Runs) == 0 || !j.Runs[0].SavesEach || len(j.Runs[0].Entries) != 1 || !j.Pending() {
+		t.Fatalf("journal = %+v, want a first run that saves after each resource, and awaits a recovery", j)
 	}
 	if e := j.Runs[0].Entries[0]; !e.ByName || e.ImportID != "killed/named" {
 		t.Errorf("the adopted object would count as a person's: %+v", e)

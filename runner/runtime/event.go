@@ -29,6 +29,9 @@ type Event struct {
 	Terraform  string             `json:"terraform"`
 	// Invocation is set in a planned_action_invocation or action_* line.
 	Invocation Invocation `json:"-"`
+	// Triggered is true in the planned_change line of a replacement that replace_triggered_by has asked for. It is no
+	// field of Change, because an [Output] keeps those of a whole plan in memory.
+	Triggered bool `json:"-"`
 }
 
 // Invocation is a Terraform action that the change of a resource triggers.
@@ -53,7 +56,6 @@ type Change struct {
 	Resource Resource `json:"resource"`
 	Action   string   `json:"action"`
 	Previous Resource `json:"previous_resource,omitzero"`
-	Reason   string   `json:"reason,omitempty"` // such as replace_triggered_by
 }
 
 // Moves reports whether the object had another address before.
@@ -171,6 +173,8 @@ func parseEvent(line []byte) (e Event, ok bool) {
 		e.Hook.Action = e.Invocation.Action
 	case e.Type == "planned_action_invocation":
 		e.Invocation = plannedInvocation(line)
+	case e.Type == plannedChange && e.Change != nil:
+		e.Triggered = bytes.Contains(line, []byte(`"reason":"replace_triggered_by"`)) // in a string, the quotes would be escaped
 	}
 	return e, e.Message != "" || e.Type != "" || e.Diagnostic != nil
 }

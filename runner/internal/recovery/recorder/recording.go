@@ -118,7 +118,9 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 		r.readTriggers(ctx, c)
 		r.written = len(r.triggered) > 0 // so even a short run takes over the marks of earlier ones
 	}
-	r.planAll(c.Planned)
+	for _, planned := range c.Planned {
+		r.planChange(planned.Address, planned.Action)
+	}
 	r.activity.hasPlan = c.Planned != nil
 	if c.Relay != nil {
 		c.Relay.WatchSaves(r.seeSave)
@@ -173,7 +175,9 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 	isChange := e.ChangesResource() || e.Provisions()
 	switch {
 	case e.EndsPlan(): // record the planned creates now, in case a kill prevents a later write
-		r.planAnnounced(sofar.Planned)
+		for _, c := range sofar.Planned {
+			r.planChange(c.Resource.Addr, c.Action)
+		}
 		r.writeSoon()
 	case step.ActionTaints(e):
 		r.keepTaint(e.Invocation.Resource)

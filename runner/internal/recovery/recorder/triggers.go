@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
@@ -54,40 +53,30 @@ func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
 	r.fingerprints, _ = Fingerprints(r.run.ID, state)
 }
 
-// planAnnounced notes the plan of a command that makes its own.
-func (r *recording) planAnnounced(announced []runtime.Change) {
-	var changes []plan.Change
-	for _, c := range announced {
-		changes = append(changes, plan.Change{Address: c.Resource.Addr, Action: c.Action})
-		if c.Reason == "replace_triggered_by" {
-			r.ExpectTriggered(c.Resource.Addr, false)
-		}
+// planChange notes a planned change, once the triggered replacements of its plan are known.
+func (r *recording) planChange(at, action string) {
+	r.plan(at, action)
+	if isOwed, isTriggered := r.triggered[at]; isTriggered && action == plan.Replace {
+		e := r.entry(at)
+		e.Triggered, e.Owed = true, isOwed
 	}
-	r.planAll(changes)
-}
-
-func (r *recording) planAll(changes []plan.Change) {
-	for _, c := range changes {
-		r.plan(c.Address, c.Action)
-		if isOwed, isTriggered := r.triggered[c.Address]; isTriggered && c.Action == plan.Replace {
-			e := r.entry(c.Address)
-			e.Triggered, e.Owed = true, isOwed
-		}
-	}
-	if r.fingerprints == nil || !slices.ContainsFunc(r.entries, isTriggered) {
+	if len(r.triggered) == 0 || r.fingerprints == nil {
 		return
 	}
-	r.run.Triggers = map[string]string{}
-	for _, c := range changes {
-		if (journal.Entry{Address: c.Address}).StateOnly() {
-			r.run.Triggers[c.Address] = r.fingerprints[c.Address]
-		}
+	if r.run.Triggers == nil {
+		r.run.Triggers = map[string]string{}
+	}
+	if (journal.Entry{Address: at}).StateOnly() {
+		r.run.Triggers[at] = r.fingerprints[at]
 	}
 }
 
 // seeTrigger adds any other object once its change has ended. Before that, a refresh alone may save other values.
 func (r *recording) seeTrigger(e runtime.Event) {
-	if r.run.Triggers != nil && e.Completes() {
+	switch {
+	case e.Triggered:
+		r.ExpectTriggered(e.Change.Resource.Addr, false)
+	case r.run.Triggers != nil && e.Completes():
 		r.run.Triggers[e.Hook.Resource.Addr] = r.fingerprints[e.Hook.Resource.Addr]
 		r.writeSoon()
 	}

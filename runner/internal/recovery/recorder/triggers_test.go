@@ -24,9 +24,10 @@ func announce(a *apply, reason string) {
 	planned := []runtime.Change{
 		{Resource: runtime.Resource{Addr: "terraform_data.t"}, Action: plan.Update},
 		{Resource: runtime.Resource{Addr: "aws_template.t"}, Action: plan.Update},
-		{Resource: runtime.Resource{Addr: "aws_pool.a"}, Action: plan.Replace, Reason: reason},
+		{Resource: runtime.Resource{Addr: "aws_pool.a"}, Action: plan.Replace},
 	}
 	for _, see := range a.command.Watch {
+		see(runtime.Event{Type: "planned_change", Change: &planned[2], Triggered: reason == "replace_triggered_by"}, &runtime.Output{})
 		see(runtime.Event{Type: "change_summary", Changes: &runtime.Counts{Operation: "plan"}}, &runtime.Output{Planned: planned})
 	}
 }
