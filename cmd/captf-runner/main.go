@@ -13,7 +13,7 @@ import (
 
 // gcPercent keeps the runner's memory small, because it shares the memory limit with its child.
 // Most of what it allocates, lines of a long output, is garbage right away.
-const gcPercent = 40
+const gcPercent = 20
 
 func main() {
 	debug.SetGCPercent(gcPercent)
