@@ -37,13 +37,13 @@ const (
 
 // allowed has the reason for each way in which a retry may differ from the undisturbed apply, by a pattern.
 var allowed = map[string]string{
-	`aws_iam_user_login_profile.used is (a question|replaced)|calls DeleteLoginProfile`: "only the answer to a create has the password that the root uses",
-	`^ended: (aws_ecs_task_definition|aws_lambda_permission)\.. is a question`:          "its ID is not its import ID, and no search finds it",
-	`aws_launch_template\.. tag_specifications`:                                         "moto puts the template's own tags into its data, and any second apply removes those",
-	`^answered: (aws_security_group.x is replaced|the retry calls DeleteSecurityGroup)`: "no plan shows whether its create has removed the default rule",
-	`^answered: aws_cloudwatch_log_group.ignored retention_in_days`:                     "only a later call sets it, and the root ignores it: a limit that the reference names",
-	`aws_rds_cluster.x scaling_configuration`:                                           "moto makes that up for a cluster that is not serverless",
-	`aws_s3_bucket\.\w+ tags(_all)?\.\w+ is ".*, not $`:                                 "moto drops the tags in a bucket's create, and the retry sends them again",
+	`aws_iam_user_login_profile.used is (a question|replaced)|calls DeleteLoginProfile`:        "only the answer to a create has the password that the root uses",
+	`^ended: (aws_ecs_task_definition|aws_lambda_permission)\.. is (a question|created again)`: "its ID is not its import ID, OpenTofu cannot search for it, and the test dismisses the question",
+	`aws_launch_template\.. tag_specifications`:                                                "moto puts the template's own tags into its data, and any second apply removes those",
+	`^answered: (aws_security_group.x is replaced|the retry calls DeleteSecurityGroup)`:        "no plan shows whether its create has removed the default rule",
+	`^answered: aws_cloudwatch_log_group.ignored retention_in_days`:                            "only a later call sets it, and the root ignores it: a limit that the reference names",
+	`aws_rds_cluster.x scaling_configuration`:                                                  "moto makes that up for a cluster that is not serverless",
+	`aws_s3_bucket\.\w+ tags(_all)?\.\w+ is ".*, not $`:                                        "moto drops the tags in a bucket's create, and the retry sends them again",
 }
 
 // footprint is what one or more applies have done.
@@ -56,14 +56,13 @@ type footprint struct {
 var harms = regexp.MustCompile(`^(Stop|Reboot|Terminate|Delete|Deregister|Disassociate|Detach|Release|Remove|Revoke|Untag|DELETE )`)
 
 // watch counts the calls until release is called.
-func (f *footprint) watch(t *testing.T, s *site) (release func()) {
+func (f *footprint) watch(s *site) (release func()) {
 	f.calls = map[string]int{}
 	return s.cloud.Intercept(func(c mototest.Call) mototest.Fate {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if harms.MatchString(c.Action) {
 			f.calls[c.Action]++
-			t.Logf("%s %s", c.Action, c.Body)
 		}
 		return mototest.Fate{}
 	})
@@ -133,7 +132,8 @@ func (s *site) killOnceEnded(t *testing.T, root string) {
 }`)
 	s.Env = append(s.Env, "TF_STATE_PERSIST_INTERVAL=3600")
 	s.killWhen(t, "all creates have ended", func(r journal.Run) bool {
-		return !slices.ContainsFunc(r.Entries, func(e journal.Entry) bool { return e.Status != journal.Created && e.Address != "terraform_data.last" })
+		isOpen := func(e journal.Entry) bool { return e.Status != journal.Created && e.Address != "terraform_data.last" }
+		return len(r.Entries) > 0 && !slices.ContainsFunc(r.Entries, isOpen)
 	}, "--checkpoint=false", "--pass-env", "TF_STATE_PERSIST_INTERVAL", "--parallelism", "120")
 }
 
@@ -142,7 +142,7 @@ var (
 	creatingInCloud = regexp.MustCompile(`(?m)^(aws_\S+): Creating\.\.\.`)
 )
 
-// retry repeats the apply, and accepts each object about which it asks. It returns the questions and the replacements.
+// retry repeats the apply, and accepts each object about which it asks. It returns the questions, replacements and creates.
 func (s *site) retry(t *testing.T) (differences []string) {
 	for range 4 {
 		o := s.Run(t, "apply", s.nextJob(t, "--parallelism", "30", "--on-unknown=stop", "--rescue-dir", t.TempDir())...)
@@ -158,7 +158,6 @@ func (s *site) retry(t *testing.T) (differences []string) {
 			}
 		}
 		if o.Code == 0 {
-			t.Log(o.Stdout[strings.Index(o.Stdout, "Plan: "):])
 			return differences
 		}
 		if o.Code != result.ExitPerson {
@@ -209,7 +208,7 @@ func wantAsUndisturbed(t *testing.T, runtime, root string, moments ...moment) {
 
 	var want footprint
 	s := newGatedSite(t)
-	want.watch(t, s)
+	want.watch(s)
 	plan := filepath.Join(s.Dir, "plan.json")
 	s.Must(t, 0, "plan", "--plan-json", plan, "--plan-key-file", s.PlanKey(t))
 	s.Must(t, 0, "apply", "--parallelism", "120")
@@ -225,7 +224,7 @@ func wantAsUndisturbed(t *testing.T, runtime, root string, moments ...moment) {
 			} else {
 				s.killBehindGate(t, root, true)
 			}
-			got.watch(t, s)
+			got.watch(s)
 			differences := s.retry(t)
 			got.readState(t, s)
 			for action, n := range got.calls {

@@ -3,6 +3,7 @@ package runtime
 import (
 	"cmp"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -185,10 +186,17 @@ func (o *Output) event(e Event) {
 	}
 }
 
+// largePlan is the number of changes from which their list takes half a MiB.
+const largePlan = 10_000
+
 // plan doubles the list when it is full. The small steps of append would leave several times its size
 // as garbage, which is most of the runner's memory with a large plan.
 func (o *Output) plan(c Change) {
 	if len(o.Planned) == cap(o.Planned) {
+		if len(o.Planned) > largePlan { // so the new list does not come on top of the garbage, and the old one goes at once
+			debug.FreeOSMemory()
+			defer debug.FreeOSMemory()
+		}
 		o.Planned = slices.Grow(o.Planned, len(o.Planned)+1)
 	}
 	last := len(o.Planned) - 1
