@@ -3,6 +3,7 @@
 package manager
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
@@ -238,16 +239,16 @@ func (s *story) interrupt(signal syscall.Signal, await func(*harness.Live)) {
 	s.end(j, isGated, l.Finish(s.t))
 }
 
-var printedCommand = regexp.MustCompile("`captf (state recover .*?)(?: --import .*?| --dismiss .*?)?`")
+var printedCommand = regexp.MustCompile("`captf (state recover .*?)( --import .*?| --dismiss .*?)?`")
 
-// reply runs the command that the person is shown, with these flags as its answer.
+// reply runs the command that the person is shown, with these flags in place of its answer, if there are any.
 func (s *story) reply(flags ...string) {
 	s.t.Helper()
 	printed := printedCommand.FindStringSubmatch(s.shown())
 	if printed == nil {
 		s.t.Fatalf("the person is shown no whole command: %s", s.shown())
 	}
-	s.captf(printed[1] + " " + strings.Join(flags, " "))
+	s.captf(printed[1] + " " + cmp.Or(strings.Join(flags, " "), printed[2]))
 }
 
 // captf runs that command in a shell, as an administrator.
