@@ -180,7 +180,7 @@ func (cl *cluster) copySource(ctx context.Context, owner, suffix, name string) (
 	if err != nil {
 		return state.Source{}, fmt.Errorf("%s: %w", owner, err)
 	}
-	content, err := cl.storedCopies().LoadBySuffix(ctx, suffix, set)
+	content, err := cl.storedCopies().Load(ctx, suffix, set)
 	if err != nil {
 		return state.Source{}, err
 	}

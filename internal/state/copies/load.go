@@ -15,13 +15,8 @@ import (
 // ErrIncomplete means that some Secrets of a set are missing.
 var ErrIncomplete = errors.New("it is incomplete")
 
-// Load reads a set and checks its digest.
-func (s Store) Load(ctx context.Context, object naming.Object, set Set) (*Content, error) {
-	return s.LoadBySuffix(ctx, naming.Suffix(object), set)
-}
-
-// LoadBySuffix is [Store.Load] for a state that need not have an object.
-func (s Store) LoadBySuffix(ctx context.Context, suffix string, set Set) (*Content, error) {
+// Load reads a set of the state with this suffix, and checks its digest.
+func (s Store) Load(ctx context.Context, suffix string, set Set) (*Content, error) {
 	content, err := s.load(ctx, suffix, set)
 	if err != nil {
 		return nil, fmt.Errorf("load %s %s: %w", set.Origin, set.Name, err)

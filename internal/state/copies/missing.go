@@ -17,7 +17,7 @@ func (s Store) CheckMissing(ctx context.Context, object naming.Object) error {
 		return err
 	}
 	newest := sets[0]
-	content, err := s.Load(ctx, object, newest)
+	content, err := s.Load(ctx, naming.Suffix(object), newest)
 	var what string
 	switch {
 	case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)):

@@ -40,7 +40,7 @@ func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage 
 	}
 	destroyed := map[string]bool{}
 	for _, b := range backups {
-		switch content, err := s.Load(ctx, object, b); {
+		switch content, err := s.Load(ctx, suffix, b); {
 		case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)): // it proves nothing
 		case err != nil:
 			return err

@@ -63,7 +63,7 @@ func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
 // matches [ErrIncomplete], has the reason [state.Corrupt] if the set is damaged, or is that of the
 // API server.
 func (s Store) Load(ctx context.Context, object naming.Object, set Set) (*Content, error) {
-	content, err := s.copies().Load(ctx, object, set.stored())
+	content, err := s.copies().Load(ctx, naming.Suffix(object), set.stored())
 	return (*Content)(content), err
 }
 
