@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"encoding/json"
 	"testing"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -13,15 +14,20 @@ func TestMissedHomeBlocksOnlyALossWithoutAnotherCause(t *testing.T) {
 	for name, tt := range map[string]struct {
 		reason    tfjson.ActionReason
 		isTainted bool
+		allowed   string
 		exit      int
 	}{
-		"another value": {reason: tfjson.ActionReasonReplaceBecauseCannotUpdate, exit: result.ExitPerson},
-		"--replace":     {reason: tfjson.ActionReasonReplaceByRequest},
-		"a taint":       {reason: tfjson.ActionReasonReplaceBecauseTainted, isTainted: true},
+		"another value":         {reason: tfjson.ActionReasonReplaceBecauseCannotUpdate, exit: result.ExitPerson},
+		"--replace":             {reason: tfjson.ActionReasonReplaceByRequest},
+		"a taint":               {reason: tfjson.ActionReasonReplaceBecauseTainted, isTainted: true},
+		"deletes are allowed":   {reason: tfjson.ActionReasonReplaceBecauseCannotUpdate, allowed: "these"},
+		"only for other inputs": {reason: tfjson.ActionReasonReplaceBecauseCannotUpdate, allowed: "others", exit: result.ExitPerson},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSmallStack(t)
-			s.adjust = func(o *Operation) { o.Approval.MissedPaths = "~/certs" }
+			s.adjust = func(o *Operation) {
+				o.Approval.MissedPaths, o.Approval.InputsHash, o.Approval.AllowDeletesHash = "~/certs", "these", tt.allowed
+			}
 			s.planToReplace(tt.reason)
 			doc, err := tfstate.Edit(s.State)
 			must(t, err)
@@ -35,4 +41,18 @@ func TestMissedHomeBlocksOnlyALossWithoutAnotherCause(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestMissedHomeLetsADeposedObjectGo(t *testing.T) {
+	s := newSmallStack(t)
+	s.adjust = func(o *Operation) { o.Approval.MissedPaths = "~/certs" }
+	var p tfjson.Plan
+	must(t, json.Unmarshal(s.Before, &p))
+	p.ResourceChanges = append(p.ResourceChanges, &tfjson.ResourceChange{
+		Address: dependent, Mode: tfjson.ManagedResourceMode, DeposedKey: "00000001", Change: &tfjson.Change{Actions: tfjson.Actions{tfjson.ActionDelete}},
+	})
+	var err error
+	s.Before, err = json.Marshal(p)
+	must(t, err)
+	s.apply(0)
 }
