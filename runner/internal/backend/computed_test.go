@@ -1,29 +1,15 @@
 package backend
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
-	"github.com/captf/captf-runner/internal/test/filetest"
-	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/result"
-	"github.com/captf/captf-runner/runner/root"
 )
 
-func withKubernetesBlock(t *testing.T, settings string) Sources {
-	t.Helper()
-	dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{"main.tf": "terraform {\nbackend \"kubernetes\" {\n" + settings + "\n}\n}\n"})}
-	module, err := root.Scan(dir.Root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return Sources{Module: module, Dir: dir}
-}
-
 func TestOnlyWhatNoFlagGivesIsAskedFor(t *testing.T) {
-	s, err := chosen(withKubernetesBlock(t, "token = var.token\nnamespace = var.namespace\nlabels = local.labels\nexec {}"), "namespace=given")
+	s, err := chosen(withBlock(t, "kubernetes", "token = var.token\nnamespace = var.namespace\nlabels = local.labels\nexec {}"), "namespace=given")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,19 +22,22 @@ func TestOnlyWhatNoFlagGivesIsAskedFor(t *testing.T) {
 }
 
 func TestStackRefusesAComputedSettingThatMayNameAnotherState(t *testing.T) {
-	for key, isRefused := range map[string]bool{"namespace": true, "labels": true, "host": true, "insecure": false} {
-		from := withKubernetesBlock(t, key+" = var.x")
-		stack, errStack := NewStack("prod", "infra")
+	stack, err := NewStack("prod", "infra")
+	if err != nil {
+		t.Fatal(err)
+	}
+	computing := func(key string) error {
+		from := withBlock(t, "kubernetes", key+" = var.x")
 		from.Stack = stack
 		_, err := chosen(from)
-		if err = errors.Join(errStack, err); !isRefused {
-			if err != nil {
-				t.Errorf("%s: %v", key, err)
-			}
-			continue
-		}
-		if failure.ReasonOf(err) != result.ReasonUsage || !strings.Contains(err.Error(), key+" in the backend block of main.tf is computed") {
+		return err
+	}
+	for _, key := range []string{"namespace", "labels", "host"} {
+		if err := computing(key); failure.ReasonOf(err) != result.ReasonUsage || !strings.Contains(err.Error(), key+" in the backend block of main.tf is computed") {
 			t.Errorf("%s: the error is %v", key, err)
 		}
+	}
+	if err := computing("insecure"); err != nil {
+		t.Errorf("insecure: %v", err)
 	}
 }

@@ -67,14 +67,22 @@ func TestDeclareAdvisesIfItCannotWrite(t *testing.T) {
 	}
 }
 
+// withBlock returns the sources of a root whose backend block has these settings.
+func withBlock(t *testing.T, kind, settings string) Sources {
+	t.Helper()
+	dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{"main.tf": "terraform {\nbackend \"" + kind + "\" {\n" + settings + "\n}\n}\n"})}
+	module, err := root.Scan(dir.Root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Sources{Module: module, Dir: dir}
+}
+
 func TestSettingsOfTheBlock(t *testing.T) {
 	for more, incomplete := range map[string]bool{"": false, "namespace = var.x": false, "host = var.x": true, "exec {}": true} {
-		dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{
-			"main.tf": "terraform {\nbackend \"kubernetes\" {\nsecret_suffix = \"a\"\nconfig_path = \"block\"\ninsecure = true\nlabels = { a = 1 }\n" + more + "\n}\n}\n",
-		})}
-		module, errScan := root.Scan(dir.Root)
-		s, err := chosen(Sources{Module: module, Dir: dir}, "namespace=n", "config_path=flag")
-		if err := errors.Join(errScan, err); err != nil {
+		from := withBlock(t, "kubernetes", "secret_suffix = \"a\"\nconfig_path = \"block\"\ninsecure = true\nlabels = { a = 1 }\n"+more)
+		s, err := chosen(from, "namespace=n", "config_path=flag")
+		if err != nil {
 			t.Fatal(err)
 		}
 		want := map[string]string{"secret_suffix": "a", "namespace": "n", "config_path": "flag", "insecure": "true", "labels": `{"a":1}`}
@@ -95,11 +103,10 @@ func TestNamespaceComesInTheRuntimesOrder(t *testing.T) {
 		{"", "null", "variable", "pod", "variable", ""},
 		{"", "null", "", "pod", "pod", ""},
 	} {
-		dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{"main.tf": "terraform {\nbackend \"kubernetes\" { namespace = " + row.block + " }\n}\n"})}
-		module, errScan := root.Scan(dir.Root)
-		from := Sources{Environ: []string{"KUBE_NAMESPACE=" + row.variable}, PodNamespace: row.pod, Module: module, Dir: dir}
+		from := withBlock(t, "kubernetes", "namespace = "+row.block)
+		from.Environ, from.PodNamespace = []string{"KUBE_NAMESPACE=" + row.variable}, row.pod
 		got, err := Choose(from.InNamespace(row.flag))
-		if err := errors.Join(errScan, err); err != nil {
+		if err != nil {
 			t.Fatal(err)
 		}
 		overridesBlock := slices.ContainsFunc(got.State.Args, func(arg string) bool { return arg != "namespace="+row.want || row.want == "" })
@@ -111,9 +118,7 @@ func TestNamespaceComesInTheRuntimesOrder(t *testing.T) {
 
 func TestCredentialOfAFlagOverridesTheBlock(t *testing.T) {
 	choose := func(kind, key string) (*Settings, error) {
-		dir := &workdir.Dir{Root: filetest.Tree(t, map[string]string{"main.tf": "terraform {\nbackend \"" + kind + "\" { " + key + " = \"block\" }\n}\n"})}
-		module, _ := root.Scan(dir.Root)
-		return chosen(Sources{Module: module, Dir: dir}, key+"=flag")
+		return chosen(withBlock(t, kind, key+` = "block"`), key+"=flag")
 	}
 	if s, err := choose("http", "password"); err != nil || string(s.File()) != "password = \"flag\"\n" || len(s.Args) > 0 {
 		t.Errorf("init gets %q and the file %s: %v", s.Args, s.File(), err)

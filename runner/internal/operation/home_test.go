@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"encoding/json"
 	"testing"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -46,13 +45,10 @@ func TestMissedHomeBlocksOnlyALossWithoutAnotherCause(t *testing.T) {
 func TestMissedHomeLetsADeposedObjectGo(t *testing.T) {
 	s := newSmallStack(t)
 	s.adjust = func(o *Operation) { o.Approval.MissedPaths = "~/certs" }
-	var p tfjson.Plan
-	must(t, json.Unmarshal(s.Before, &p))
-	p.ResourceChanges = append(p.ResourceChanges, &tfjson.ResourceChange{
-		Address: dependent, Mode: tfjson.ManagedResourceMode, DeposedKey: "00000001", Change: &tfjson.Change{Actions: tfjson.Actions{tfjson.ActionDelete}},
+	s.editPlan(func(p *tfjson.Plan) {
+		p.ResourceChanges = append(p.ResourceChanges, &tfjson.ResourceChange{
+			Address: dependent, Mode: tfjson.ManagedResourceMode, DeposedKey: "00000001", Change: &tfjson.Change{Actions: tfjson.Actions{tfjson.ActionDelete}},
+		})
 	})
-	var err error
-	s.Before, err = json.Marshal(p)
-	must(t, err)
 	s.apply(0)
 }

@@ -18,10 +18,16 @@ import (
 
 // planToReplace turns the update of the dependent into a replacement.
 func (s *stack) planToReplace(reason tfjson.ActionReason) {
+	s.editPlan(func(p *tfjson.Plan) {
+		rc := p.ResourceChanges[slices.IndexFunc(p.ResourceChanges, func(rc *tfjson.ResourceChange) bool { return rc.Address == dependent })]
+		rc.Change.Actions, rc.ActionReason = tfjson.Actions{tfjson.ActionCreate, tfjson.ActionDelete}, reason
+	})
+}
+
+func (s *stack) editPlan(edit func(*tfjson.Plan)) {
 	var p tfjson.Plan
 	must(s.t, json.Unmarshal(s.Before, &p))
-	rc := p.ResourceChanges[slices.IndexFunc(p.ResourceChanges, func(rc *tfjson.ResourceChange) bool { return rc.Address == dependent })]
-	rc.Change.Actions, rc.ActionReason = tfjson.Actions{tfjson.ActionCreate, tfjson.ActionDelete}, reason
+	edit(&p)
 	var err error
 	s.Before, err = json.Marshal(p)
 	must(s.t, err)
