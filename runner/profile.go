@@ -51,6 +51,7 @@ type profile struct {
 
 	marksNoChanges, offersNextPlan bool // as in operation.Request
 	stopsOnSought, trustsTags      bool // likewise
+	checkMustSave                  bool // likewise
 	namesDeletes                   bool // as in operation.Approval
 	dropsApprovals                 bool // after a successful destroy, if the state has CAPTF's labels
 }
@@ -89,6 +90,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 		offersNextPlan: hasManager,
 		stopsOnSought:  hasManager && changes && !o.ContinueOnUnknown,
 		trustsTags:     hasManager,
+		checkMustSave:  isCAPTF,
 		namesDeletes:   hasManager,
 		dropsApprovals: hasManager && o.Op == naming.Destroy && !o.Scope.Targeted() && !o.ApproveOnce && o.Stack == "",
 	}

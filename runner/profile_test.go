@@ -64,6 +64,7 @@ func TestProfiles(t *testing.T) {
 		{".....C.", func(p profile) bool { return p.offersNextPlan }, "it repeats an approved apply, and never plans again by itself"},
 		{".....C.", func(p profile) bool { return p.stopsOnSought }, "nobody approves a machine's apply, or reads its warnings"},
 		{".....C.", func(p profile) bool { return p.trustsTags }, "only its tags are known to name one object"},
+		{".....C.", func(p profile) bool { return p.checkMustSave }, "it reads a machine's health from the refreshed outputs"},
 		{".....C.", func(p profile) bool { return p.namesDeletes }, "its older manager shows no plan of a blocked apply"},
 		{"LDFSJC.", func(p profile) bool { return p.terragrunt.Applies }, "what a guard lets a Job do, it lets the replay do"},
 		{"LDFSJC.", func(p profile) bool { return p.writesResult }, "a replay must not pass for a run"},

@@ -33,7 +33,7 @@ type sink struct {
 	quiet bool // show nothing unless the step fails
 	hold  bool // show text only if the step fails
 
-	noOwnLockFile, noSummary bool
+	noOwnLockFile, noSummary, noDrift bool
 
 	mu          sync.Mutex
 	unopened    bool // the step has not shown that it has its lock and state
@@ -70,7 +70,7 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	if e.ChangesResource() {
 		s.begun(sofar.Changes)
 	}
-	isHidden := s.quiet || (s.noSummary && e.Changes != nil)
+	isHidden := s.quiet || (s.noSummary && e.Changes != nil) || (s.noDrift && e.Type == "resource_drift")
 	if text := e.Text(); text != "" && !isHidden && !s.folds(text) {
 		s.console.Print(text)
 	}

@@ -63,12 +63,16 @@ type Command struct {
 
 	// NoSummary leaves out the lines in which the runtime counts changes, such as "Apply complete!".
 	NoSummary bool
+	// NoDrift leaves out the lines "Drift detected", which even a null that has become an empty map causes.
+	NoDrift bool
 
 	// MaxPlanned is [runtime.Runtime.MaxPlanned].
 	MaxPlanned int
 
 	// Excused, if not nil, reports whether the errors of the command are no failure.
 	Excused func(*runtime.Output) bool
+	// Confirm, if not nil, may turn a success into a failure, before the operation records it.
+	Confirm func(Outcome) (Outcome, error)
 	// Watch gets every event, and must not block. OwnLock, if not nil, gets the ID of the command's lock.
 	Watch   []func(e runtime.Event, sofar *runtime.Output)
 	OwnLock func(id string)
@@ -244,7 +248,7 @@ func (r *Runner) watch(ctx context.Context, c Command, observer Observer, giveUp
 	out = &sink{
 		console: r.Console, stop: r.Stop, progress: &progress{planned: len(c.Planned)},
 		locked: observer.Locked, begun: r.Report.Begun, hold: c.Name == Init && r.QuietInit, noOwnLockFile: r.NoOwnLockFile,
-		quiet: c.Quiet, noSummary: c.NoSummary, changes: c.Changes, watch: c.Watch, actions: c.Actions,
+		quiet: c.Quiet, noSummary: c.NoSummary, noDrift: c.NoDrift, changes: c.Changes, watch: c.Watch, actions: c.Actions,
 	}
 	out.endingPause = func(sofar *runtime.Output, kill func(string) bool) { r.endPause(c, sofar, kill) }
 	if c.Changes {

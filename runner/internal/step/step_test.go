@@ -166,3 +166,14 @@ func TestSummariesCanBeLeftOut(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesOfDriftCanBeLeftOut(t *testing.T) {
+	var printed strings.Builder
+	out, end := newRunner(&printed).watch(t.Context(), Command{NoDrift: true}, Observer{}, func(error) {})
+	out.Event(runtime.Event{Type: "resource_drift", Message: "a.b: Drift detected"}, &runtime.Output{})
+	out.Event(runtime.Event{Type: "planned_change", Message: "a.b: Plan to create"}, &runtime.Output{})
+	end()
+	if got := printed.String(); got != "a.b: Plan to create\n" {
+		t.Errorf("it prints %q", got)
+	}
+}

@@ -28,6 +28,7 @@ type Report struct {
 	listed  string // location of the list of the step's changes
 	outputs map[string]runtime.Value
 	drifted map[string]string // see runtime.Output.Drifted
+	refresh string            // its summary
 }
 
 // Earlier is what earlier runs left unsaved. The result repeats it, or it would be forgotten.
@@ -182,6 +183,9 @@ func (r *Report) Plan(p result.Plan) { r.locked(func() { r.doc.Plan = &p }) }
 func (r *Report) Drift(d result.Drift, outside map[string]string) {
 	r.locked(func() { r.doc.Drift, r.drifted = &d, outside })
 }
+
+// Refreshed records the summary of a refresh.
+func (r *Report) Refreshed(summary string) { r.locked(func() { r.refresh = summary }) }
 
 // Changed records what an apply or a destroy did. Without changes, the counts of [Report.Begun] stay.
 func (r *Report) Changed(changes *result.Changes, outputs map[string]runtime.Value) {

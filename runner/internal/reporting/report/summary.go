@@ -63,7 +63,7 @@ func (r *Report) outcome() string {
 	case doc.Plan != nil:
 		return doc.Plan.Summary() + checks + "; hash " + doc.Plan.Hash
 	}
-	return "done" + r.doc.ChecksSummary()
+	return cmp.Or(r.refresh, "done") + r.doc.ChecksSummary()
 }
 
 // interrupted returns the outcome of a run that was stopped. Another run is the next step only if it
