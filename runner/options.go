@@ -173,7 +173,14 @@ func (o Options) validateTimes() error {
 func (o Options) isReviewed() bool { return o.ExpectPlan != "" || o.AwaitApproval > 0 }
 
 // adoptsByName reports whether AdoptByName has an effect. One manifest may serve all operations, so it is no error otherwise.
-func (o Options) adoptsByName() bool { return o.AdoptByName && o.Op == naming.Apply && !o.isReviewed() }
+func (o Options) adoptsByName() bool { return o.AdoptByName && o.canAdoptByName() }
+
+func (o Options) canAdoptByName() bool { return o.Op == naming.Apply && !o.isReviewed() }
+
+// advisesByName is false under CAPTF, to whose Jobs nobody can add a flag.
+func (o Options) advisesByName() bool {
+	return o.canAdoptByName() && !o.AdoptByName && o.Dialect != result.CAPTF
+}
 
 func (o Options) validateApprovals() error {
 	needsApproval := o.ExpectPlan != "" || o.AwaitApproval != 0

@@ -44,8 +44,8 @@ output "passwords" {
 		t.Helper()
 		o := s.Must(t, result.ExitPerson, op, s.nextJob(t, flags...)...)
 		wantSaid(t, o.Stdout, "postgresql_database.app: nothing proves")
-		if strings.Contains(o.Stdout+o.Raw, "adopt-by-name") {
-			t.Errorf("the question advises the flag\n%s", o)
+		if want := len(flags) == 0; strings.Contains(o.Stdout+o.Raw, "adopt-by-name") != want {
+			t.Errorf("the question should advise the flag: %t\n%s", want, o)
 		}
 	}
 	onServices(t, root, map[string]func(*testing.T, *serviceSite){

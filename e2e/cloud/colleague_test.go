@@ -170,7 +170,7 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	}
 	slices.Sort(want)
 	slices.Sort(open)
-	if diff := cmp.Diff(without(want, taken), open); diff != "" || strings.Count(o.Stdout, "run this to accept") != len(open) || o.Result.Recovery.Found != len(taken) {
+	if diff := cmp.Diff(without(want, taken), open); diff != "" || strings.Count(o.Stdout, " --import '") != len(open) || o.Result.Recovery.Found != len(taken) {
 		t.Errorf("want a question with a candidate for each (-want +got):\n%s\n%s", diff, o)
 	}
 	log, err := os.ReadFile(s.Files + "/log")

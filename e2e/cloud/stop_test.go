@@ -76,8 +76,7 @@ resource "aws_iam_instance_profile" "named" { name = "named" }`)
 	if diff := cmp.Diff([]string{"aws_iam_instance_profile.named", "aws_instance.node"}, asked(o)); diff != "" {
 		t.Fatalf("asked about (-want +got):\n%s\n%s", diff, o)
 	}
-	s.answer(t, o, "to accept named")
-	s.answer(t, o, regexp.MustCompile(`to accept i-\w+`).FindString(o.Stdout))
+	s.answer(t, o, "to accept them")
 	s.wantConverged(t, s.Must(t, 0, "apply"), 4)
 }
 

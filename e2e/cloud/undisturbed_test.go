@@ -172,7 +172,9 @@ func (s *site) retry(t *testing.T) (differences []string) {
 	return nil
 }
 
-var acceptance = regexp.MustCompile(`(?m)^  (.*accept.*): captf state recover .*--import '?([^=]+)=[^"]`)
+var acceptance = regexp.MustCompile(`(?m)^  (.*accept.*): captf state recover .*--import '?[^=]+=[^"].*`)
+
+var imported = regexp.MustCompile(`--import '?([^=]+)=`)
 
 // byHand has the import IDs that a person would find for the creates that leave no receipt, and cannot be looked up.
 var byHand = map[string]string{"aws_iam_user_login_profile.used": "as-modules"}
@@ -182,7 +184,9 @@ func (s *site) acceptAll(t *testing.T, o harness.Outcome) {
 	left := asked(o)
 	for _, m := range acceptance.FindAllStringSubmatchIndex(o.Stdout, -1) {
 		s.answer(t, harness.Outcome{Stdout: o.Stdout[m[0]:]}, o.Stdout[m[2]:m[3]])
-		left = without(left, []string{o.Stdout[m[4]:m[5]]})
+		for _, flag := range imported.FindAllStringSubmatch(o.Stdout[m[0]:m[1]], -1) {
+			left = without(left, flag[1:])
+		}
 	}
 	for _, at := range left {
 		if id := byHand[at]; id != "" {

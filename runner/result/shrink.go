@@ -1,6 +1,9 @@
 package result
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // tailBite is how many bytes of a tail are cut off at a time.
 const tailBite = 64
@@ -39,9 +42,10 @@ func dropProviders(r *Result) bool {
 func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProviders(r) }
 
 // dropCauseOfRecovery makes room for the questions themselves, which programs read. The journal has them too.
+// It spares a list, which the doctor turns into one command.
 func dropCauseOfRecovery(r *Result) bool {
 	asks := r.Error != nil && r.Error.Reason == ReasonRecovery && len(r.Error.Resources) > 0
-	return asks && dropCause(r)
+	return asks && !bytes.Contains(r.Error.Cause, []byte(`"listed":true`)) && dropCause(r)
 }
 
 func dropObstacles(r *Result) bool {

@@ -55,7 +55,7 @@ func (f Facts) openQuestions() (open []question.Question) {
 		}
 		all = slices.DeleteFunc(all, func(q question.Question) bool { return q.Name == o.Address })
 	}
-	own := f.inJournal(f.isOfIncident)
+	own := append(f.inJournal(f.isOfIncident), f.inJournal(f.isOnlyInLog)...)
 	open = append(open, slices.DeleteFunc(all, func(q question.Question) bool { return !slices.Contains(own, q.Address) })...)
 	return slices.DeleteFunc(open, func(q question.Question) bool { return q.Kind == cause.HalfMade && f.wasUntainted(q.Address) })
 }
@@ -67,6 +67,12 @@ func (f Facts) isOfIncident(run journal.Run, e journal.Entry) bool {
 		return f.repeated().Op != naming.Destroy
 	}
 	return IsUntracked(run, e) && e.Begun() && !e.Failed && !run.Started.Before(f.Since)
+}
+
+// isOnlyInLog reports whether the run has asked about an entry, with candidates for which its cause had no room.
+func (f Facts) isOnlyInLog(run journal.Run, e journal.Entry) bool {
+	isNamed := slices.ContainsFunc(f.stop().Objects, func(o cause.Object) bool { return o.Address == e.Address })
+	return f.stop().More > 0 && !isNamed && awaitsRecovery(run, e) && e.Begun()
 }
 
 func (f Facts) wasUntainted(at string) bool {
@@ -118,18 +124,53 @@ func (f Facts) mayStopAgain() (parts []Part) {
 	return parts
 }
 
-// ask puts the first few questions, each with all its answers.
-func (f Facts) ask(w Words, questions []question.Question) (parts []Part) {
-	asked := questions[:min(len(questions), maxNamed)]
+// ask puts the run's list, and the first few other questions, each with all its answers.
+func (f Facts) ask(w Words, questions []question.Question, addresses []string) (parts []Part) {
+	for _, text := range advice.Times(*cmp.Or(f.Journal, &journal.Journal{}), addresses...) {
+		parts = append(parts, advise(text, ""))
+	}
+	isListed := func(q question.Question) bool { return q.Listed && len(q.Candidates) == 1 && q.Name == q.Address }
+	var listed []cause.Object
+	for _, q := range questions {
+		if isListed(q) {
+			listed = append(listed, q.Object)
+		}
+	}
+	asked, more := slices.Clone(questions), len(questions)
+	if len(listed) > 1 {
+		text, flags := advice.List(listed)
+		for line := range strings.SplitSeq(capital(text), "\n") {
+			parts = append(parts, say(line))
+		}
+		accept := advise(advice.AcceptAll, w.command("state recover", flags))
+		parts = append(parts, accept.as(Choice), advise(advice.RejectAny, ""))
+		asked, more = slices.DeleteFunc(asked, isListed), more-len(listed)
+	}
+	inLog := f.inJournal(f.isOnlyInLog)
+	asked = slices.DeleteFunc(asked, func(q question.Question) bool {
+return q.Name == q.Address && slices.Contains(inLog, q.Address)
+})
+	asked = asked[:min(len(asked), maxNamed)]
 	for _, q := range asked {
 		parts = append(parts, f.answers(w, q)...)
 	}
 	mayImport := func(q question.Question) bool { return q.Kind != cause.HalfMade && !q.NoImport }
-	if f.approved(f.repeated()) != "" && f.whyNewPlan() == "" && slices.ContainsFunc(asked, mayImport) {
+	if f.approved(f.repeated()) != "" && f.whyNewPlan() == "" && slices.ContainsFunc(questions, mayImport) {
 		parts = append(parts, say(importMayNeedApproval))
 	}
-	if more := len(questions) - len(asked); more > 0 {
-		parts = append(parts, say(fmt.Sprintf("This lists all questions, with the other %d:", more), w.command("state recover")).as(Look))
+	more -= len(asked)
+	if len(listed) > 1 { // the journal does not show the questions about creates that were not seen to begin
+		more = max(more, f.stop().More)
+	}
+	if more > 0 {
+		text, command := "This lists all addresses", w.command("state recover")
+		if f.Latest().Reason == string(result.ReasonRecovery) {
+			text, command = "The run's log has all questions and their commands", w.logOf(f.Latest())
+		}
+		parts = append(parts, say(fmt.Sprintf("%s, with the other %d:", text, more), command).as(Look))
+	}
+	if f.stop().ByName {
+		parts = append(parts, advise(advice.ByName, ""))
 	}
 	return parts
 }

@@ -46,7 +46,7 @@ func (f Facts) remedies(w Words) (parts []Part) {
 			parts = append(parts, say("A repeat does not get past "+o.Address+" until it is ready. To go on without that:", dismiss).as(Choice))
 		}
 	}
-	if f.stop().More > 0 {
+	if stop := f.stop(); stop.More > 0 && !stop.Objects[0].Listed && len(f.inJournal(f.isOnlyInLog)) == 0 { // or ask says so
 		parts = append(parts, say("The log names the other objects:", w.logOf(f.Latest())).as(Look))
 	}
 	return parts

@@ -49,12 +49,14 @@ func say(text string, commands ...string) Part { return Part{Text: text, Command
 
 // advise makes a sentence of a clause from package advice. The command may be empty.
 func advise(clause, command string) Part {
-	sentence := strings.ToUpper(clause[:1]) + clause[1:]
+	sentence := capital(clause)
 	if command == "" {
 		return say(sentence + ".")
 	}
 	return say(sentence+":", command)
 }
+
+func capital(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 func (p Part) as(role Role) Part {
 	p.Role = role
@@ -92,7 +94,7 @@ func (f Facts) Step(w Words) Step {
 	for _, q := range questions {
 		s.Asks = append(s.Asks, q.Address)
 	}
-	s.Parts = append(s.Parts, f.ask(w, questions)...)
+	s.Parts = append(s.Parts, f.ask(w, questions, s.Asks)...)
 	goesOnWithApproval := f.whyNewPlan() == ""
 	if goesOnWithApproval && slices.ContainsFunc(s.Asks, f.dismissalNeedsPlan) {
 		way = []Part{say("The next command depends on your answer, so ask again after it:", w.command("doctor"))}

@@ -135,7 +135,7 @@ func (f Facts) causeText(open []question.Question) string {
 	default:
 		clauses = append(clauses, "it had a question, which has been answered")
 	}
-	if more := f.stop().More; more > 0 {
+	if more := f.stop().More - len(f.inJournal(f.isOnlyInLog)); more > 0 {
 		clauses = append(clauses, fmt.Sprintf("it names %d more %s", more, plural.Of("object", more)))
 	}
 	return strings.Join(clauses, "; ")

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Stop says which objects have stopped a run. A run that has stopped for any other reason has none.
@@ -19,6 +20,8 @@ type Stop struct {
 	More int `json:"more,omitempty"`
 	// NeedsPlan is true if the same command will not go on, even once the objects are dealt with.
 	NeedsPlan bool `json:"needsPlan,omitempty"`
+	// ByName is true if --adopt-by-name would end every question.
+	ByName bool `json:"byName,omitempty"`
 }
 
 // Kind is what is wrong with an object. A reader ignores a [Stop] with a kind that it does not know.
@@ -51,6 +54,11 @@ type Object struct {
 	Source    string `json:"source,omitempty"`
 	// Candidates has the import IDs of the objects that may be the one.
 	Candidates []string `json:"candidates,omitempty"`
+	// Listed is true if its one candidate lacks only a proof. Made is when that was made, if it says so.
+	Listed bool      `json:"listed,omitempty"`
+	Made   time.Time `json:"made,omitzero"`
+	// Doubt says what else speaks against an import.
+	Doubt string `json:"doubt,omitempty"`
 	// Answered is the [Mark] of the import ID that a person had given before the run.
 	Answered string `json:"answered,omitempty"`
 	// NoImport is true if the provider has said that it cannot import the type.
@@ -88,7 +96,8 @@ const maxSize = 1024
 func (s Stop) Encode() json.RawMessage {
 	const mostThatFit = 32
 	for n := min(len(s.Objects), mostThatFit); n > 0; n-- {
-		shortened := Stop{Objects: s.Objects[:n], More: s.More + len(s.Objects) - n, NeedsPlan: s.NeedsPlan}
+		shortened := s
+		shortened.Objects, shortened.More = s.Objects[:n], s.More+len(s.Objects)-n
 		text, _ := json.Marshal(shortened) // cannot fail for these types
 		if len(text) <= maxSize {
 			return text

@@ -183,7 +183,7 @@ func (f Facts) aboutCreates() (questions []Question) {
 			asked.TakesImport = q.Kind != cause.HalfMade && !q.NoImport
 		}
 		if len(q.Candidates) > 0 && q.Kind == cause.Question { // a cause has only the first few, and none that is masked
-			asked.Text += "; the job's log may have more candidates"
+			asked.Text += "; the job's log may have more candidates" + advice.Aside(strings.Join(advice.Times(f.Journal, at), "; "))
 		}
 		asked.findings = f.findings(all[at], q.Candidates)
 		questions = append(questions, asked)

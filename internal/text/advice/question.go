@@ -33,7 +33,7 @@ func (q Question) Statement(why string) string {
 	if q.Kind == cause.LostSecret {
 		why = cmp.Or(why, "an import cannot read its "+q.Attribute)
 	}
-	why = Aside(why)
+	why = Aside(cmp.Or(why, q.Doubt))
 	switch {
 	case q.NoImport:
 		return "the provider cannot import " + q.Address + ". " + dismissingCreates

@@ -75,7 +75,7 @@ func New(c Config) *Operation {
 	*r = recovery.Recovery{
 		Parts: parts, Op: c.Op, Destroys: c.Destroys(), Cluster: c.Cluster,
 		StopOnUnknown: c.StopOnUnknown, AdoptByName: c.AdoptByName, SearchDelay: c.SearchDelay,
-		StopOnSought: c.StopOnSought, IsOwnObject: c.IsOwnObject,
+		StopOnSought: c.StopOnSought, IsOwnObject: c.IsOwnObject, AdvisesByName: c.AdvisesByName,
 	}
 	// Otherwise the next plan would be offered, or even applied, in place of the question.
 	r.StopOnCutOff = c.OffersNextPlan && c.Approval.ExpectPlan != ""

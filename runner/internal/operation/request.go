@@ -38,7 +38,7 @@ type Request struct {
 	Backup           Backup // before Exec edits the state; nil if the caller has one
 
 	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
-	AdoptByName, StopOnSought                          bool
+	AdoptByName, AdvisesByName, StopOnSought           bool
 	SearchDelay                                        time.Duration
 	// IsOwnObject is nil unless CAPTF has started the run. It reports whether the state is that of an object.
 	IsOwnObject func(naming.Object) bool

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
@@ -49,6 +50,9 @@ type attempt struct {
 	answer  search.Answer // without the objects that are known not to be the one
 	offer   search.Candidate
 	install helm.Install // if a plan has imported the offer, and that is a Helm release
+
+	shown  object.Change // by the plan that has judged the offer
+	status provider.Status
 }
 
 func (a *attempt) kind() string { return address.Type(a.address) }
@@ -58,7 +62,7 @@ func (a *attempt) earliest() time.Time { return cmp.Or(a.entry.Began, a.started)
 
 // makeOffer lets the next plan import a candidate. from is the receipt that names it, or nil.
 func (a *attempt) makeOffer(c search.Candidate, from *receipt) {
-	a.offer = c
+	a.offer, a.shown = c, object.Change{}
 	a.receipt = from
 	a.become(outcome{kind: offered})
 }
@@ -202,7 +206,7 @@ const (
 	notImported = "an import does not yield it"
 	noProof     = "nothing proves that the killed run made it"
 
-	acceptingReplaces = "accepting it leads to a replacement"
+	acceptingReplaces = "if you accept it, the apply deletes it and makes another"
 	acceptingStops    = "--import accepts that stop"
 	olderThanCreate   = "older than the create, so probably somebody else's"
 )
@@ -274,8 +278,6 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 		why := a.whyUnproven(change)
 		if why != "" && provider.CutOff(a.kind(), o) {
 			why += "; its install is pending, so accepting it uninstalls it and installs it again"
-		} else if why != "" && len(change.Replacing) > 0 {
-			why += "; " + acceptingReplaces
 		}
 		return verdict{why: why}
 	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
@@ -347,7 +349,11 @@ type candidate struct {
 func (a *attempt) askToChoose(why string, among ...search.Candidate) {
 	q := question(unproven, why)
 	for _, found := range among {
-		q.candidates = append(q.candidates, candidate{importID: found.ImportID, age: a.remarkOnAge(found.Attributes.Created()), failed: a.importFailed})
+		created := found.Attributes.Created()
+		if found.ImportID == a.offer.ImportID {
+			created = cmp.Or(a.shown.Before.Created(), created)
+		}
+		q.candidates = append(q.candidates, candidate{importID: found.ImportID, age: a.remarkOnAge(created), failed: a.importFailed})
 	}
 	a.become(q)
 }
@@ -359,5 +365,5 @@ func (a *attempt) remarkOnAge(created time.Time) string {
 	if created.Before(a.earliest().Add(-clockSkew)) {
 		return olderThanCreate
 	}
-	return "made at " + created.UTC().Format(time.RFC3339)
+	return advice.Age(created)
 }

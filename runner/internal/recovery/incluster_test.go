@@ -32,7 +32,7 @@ func TestFixedNameInANewNamespace(t *testing.T) {
 	}
 	scenarios{
 		"with an addition": {goesOn, "a=new/a, n=new", "", func(s *stack) { found(s).object["metadata.0.labels.more"] = "x" }},
-		"other data":       {asks, "n=new", "planned data; it may be new/a", func(s *stack) { found(s).object["data.k"] = "x" }},
+		"other data":       {asks, "n=new", "planned data.k; it may be new/a", func(s *stack) { found(s).object["data.k"] = "x" }},
 		"another label":    {asks, "n=new", "it may be new/a", func(s *stack) { found(s).object["metadata.0.labels.app"] = "x" }},
 		"elsewhere":        {asks, "n=new", "nothing proves", func(s *stack) { found(s).needs = "" }},
 	}.check(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/result"
 )
 
@@ -21,7 +22,7 @@ const maxCandidates = 3
 
 // blocked prints the questions about objects that only a person can account for, and returns the failure that ends
 // the run. It returns nil if there are none. The error does not repeat the questions, but the result has them.
-func (r *Recovery) blocked(stuck []finding) error {
+func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	if len(stuck) == 0 {
 		return nil
 	}
@@ -34,11 +35,19 @@ func (r *Recovery) blocked(stuck []finding) error {
 	f := failure.New(result.ReasonRecovery, step.Recover, fmt.Errorf("%s; answer with `%s`, as shown above and in the result", summary, r.Command()))
 	var notes []string
 	var unknown []finding // --on-unknown has stopped the run for these, which all have the same answers
+	var named []string
 	for _, s := range stuck {
-		why := r.whyStuck(s)
-		f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: why})
+		named = append(named, s.address)
+		f.Resources = append(f.Resources, result.ErrorResource{Address: s.address, Summary: r.whyStuck(s)})
+	}
+	for _, text := range advice.Times(j, named...) {
+		r.Steps.Console.Print(text)
+	}
+	listed, others := r.askAsList(stuck)
+	f.Cause.Objects = listed
+	for _, s := range others {
 		if s.outcome.cause == postponed { // it only waits for another object
-			r.Steps.Console.Print(s.String() + ": " + why)
+			r.Steps.Console.Print(s.String() + ": " + r.whyStuck(s))
 			continue
 		}
 		q := r.questionAbout(s)
@@ -53,6 +62,10 @@ func (r *Recovery) blocked(stuck []finding) error {
 	if len(unknown) > 0 {
 		r.ask(unknown, r.commonAnswers(unknown))
 	}
+	if r.AdvisesByName && !slices.ContainsFunc(stuck, r.outlastsAdoption) {
+		f.Cause.ByName = true
+		notes = append(notes, advice.ByName)
+	}
 	if deferred := all - len(stuck); deferred > 0 {
 		notes = append(notes, fmt.Sprintf("after your answer, the next run looks for %d dependent %s whose create was not seen to begin", deferred, plural.Of("resource", deferred)))
 	}
@@ -61,7 +74,31 @@ func (r *Recovery) blocked(stuck []finding) error {
 		r.Steps.Console.Print(text)
 	}
 	f.Tail = r.tailOf(stuck, notes)
+	for _, text := range advice.Times(j, named[0]) {
+		if len(f.Tail)+len(text) < result.TailSize {
+			f.Tail += "\n" + text
+		}
+	}
 	return f
+}
+
+// askAsList prints one question for the objects that lack only a proof, if there are several.
+func (r *Recovery) askAsList(stuck []finding) (listed []cause.Object, others []finding) {
+	for _, f := range stuck {
+		if !r.lacksOnlyProof(f) {
+			others = append(others, f)
+			continue
+		}
+		o, a := r.questionAbout(f).Object, r.examined(f)
+		o.Listed, o.Made = true, a.created(a.shown.Before).UTC()
+		listed = append(listed, o)
+	}
+	if len(listed) < 2 {
+		return nil, stuck
+	}
+	text, flags := advice.List(listed)
+	r.Steps.Console.Print(text + "\n  " + advice.AcceptAll + ": " + r.Command(flags) + "\n  " + advice.RejectAny)
+	return listed, others
 }
 
 // ask prints why each object stops the run, and then the answers.
@@ -124,6 +161,11 @@ func (r *Recovery) reasonOf(f finding) string {
 	case f.outcome.askedOnce:
 		why += ", because the next run keeps it as it is"
 	}
+	for _, doubt := range r.doubts(f) {
+		if !strings.Contains(why, doubt) {
+			why += "; " + doubt
+		}
+	}
 	if f.outcome.guess != "" {
 		why += "; the import of " + f.outcome.guess + " has failed, but that ID was a guess"
 	}
@@ -159,6 +201,11 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 			o.Candidates = append(o.Candidates, c.importID)
 		}
 	}
+	doubts := r.doubts(f)
+	if all := f.outcome.candidates; len(all) == 1 && all[0].age == olderThanCreate {
+		doubts = append(doubts, olderThanCreate)
+	}
+	o.Doubt = r.Steps.Console.Secrets.String(strings.Join(doubts, "; "))
 	return advice.Question{Object: o, Exists: f.fate() != result.FateUnknown}
 }
 

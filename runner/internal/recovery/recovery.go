@@ -76,6 +76,8 @@ type Recovery struct {
 	IsOwnObject func(naming.Object) bool
 	// AdoptByName lets the planned name stand in for a new parent (byname.go). It is only for an apply without an approval.
 	AdoptByName bool
+	// AdvisesByName is true if a person could repeat the run with AdoptByName.
+	AdvisesByName bool
 	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
 	SearchDelay time.Duration
 	// Op is the operation of the run.
@@ -134,7 +136,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		}
 		questions := r.stuck(found)
 		r.report(found, changes, questions)
-		return r.blocked(questions)
+		return r.blocked(j, questions)
 	}
 	defer r.Dir.TrustProviders()()
 	if err := r.pushRescued(ctx, j); err != nil {
@@ -185,7 +187,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		questions = stuck
 	}
 	r.report(found, changesNow, questions)
-	unanswered := r.blocked(questions) // it prints them now, so the log has them even if another error ends the run
+	unanswered := r.blocked(j, questions) // it prints them now, so the log has them even if another error ends the run
 	if changesNow {
 		if err := r.forgetHalfDone(ctx, found); err != nil {
 			return err

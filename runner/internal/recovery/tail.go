@@ -49,7 +49,12 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	tail := mask("no resource was changed; " + text + cmp.Or(whole, onlyList) + more)
 	if len(tail) > result.TailSize {
 		end := mask(cmp.Or(short, onlyList) + more)
-		if len(end)+min(len(text), leastText) > result.TailSize || losesWarning(text, result.Cut(text, result.TailSize-len(end))) {
+		room, warnings := result.TailSize-len(end), warningsIn(text)
+		switch {
+		case room >= min(len(text), leastText) && warningsIn(result.Cut(text, room)) == warnings:
+		case warnings == acceptingReplaces && len(warnings) <= room: // the command has the address
+			text = warnings
+		default:
 			end = mask(onlyList + more)
 		}
 		tail = result.Cut(text, result.TailSize-len(end)) + end
@@ -60,9 +65,8 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	return tail
 }
 
-// losesWarning reports whether a cut has taken what a person must read before an import.
-func losesWarning(whole, cut string) bool {
-	return slices.ContainsFunc([]string{acceptingReplaces, acceptingStops, olderThanCreate}, func(warning string) bool {
-		return strings.Contains(whole, warning) && !strings.Contains(cut, warning)
-	})
+// warningsIn returns what a person must read of a text before an import.
+func warningsIn(text string) string {
+	isMissing := func(warning string) bool { return !strings.Contains(text, warning) }
+	return strings.Join(slices.DeleteFunc([]string{acceptingReplaces, acceptingStops, olderThanCreate}, isMissing), "; ")
 }

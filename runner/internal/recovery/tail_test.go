@@ -38,7 +38,7 @@ func TestQuestionsThatAreLeftOutAreCounted(t *testing.T) {
 		}
 		s.kill()
 		tail := s.want(asks, "", "3 objects that could not be recovered: vm.a and 2 more;").Error.Tail
-		if !strings.HasSuffix(tail, "the log has 2 more objects") {
+		if !strings.Contains(tail, "the log has 2 more objects") {
 			s.t.Error(tail)
 		}
 	})

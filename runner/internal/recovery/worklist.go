@@ -218,6 +218,7 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 	}
 	for a, v := range verdicts {
 		if !w.dependsOn(a.address, failed) {
+			a.shown, a.status = p.changes[a.address], p.statuses[a.address]
 			a.conclude(v)
 		}
 	}

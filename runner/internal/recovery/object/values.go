@@ -12,7 +12,7 @@ import (
 
 var blockIndex = lazyregexp.New(`\.(0|[1-9]\d?)\.`)
 
-// Unconfirmed returns an argument of the create c that an imported Kubernetes object has with another value, or that
+// Unconfirmed returns the path of a value of the create c that an imported Kubernetes object lacks, or that
 // cannot be compared. It returns "" if there is none. What the object has in addition does not count.
 //
 // The values come from the create, because the plan of an import takes all that is in ignore_changes from the object.
@@ -21,7 +21,7 @@ func (c Change) Unconfirmed(imported Change) string {
 		// Within a block, only the import shows which values the root leaves to the server.
 		isConfigured := c.Configured[argument(path)] && !blockIndex().MatchString(path)
 		if provider.ImportReads(c.Type, path) && (isConfigured || !imported.isKnown(path)) {
-			return argument(path)
+			return c.public(path)
 		}
 	}
 	wanted := maps.Clone(c.After)
@@ -33,8 +33,32 @@ func (c Change) Unconfirmed(imported Change) string {
 		wanted.remove(path)
 	}
 	path, _ := imported.Before.lacks(wanted)
-	return argument(path)
+	return c.public(path)
 }
+
+// public ends a path at a sensitive value, whose keys may be secret too.
+func (c Change) public(path string) string {
+	for _, outer := range c.sensitive {
+		if within(path, outer) {
+			return outer
+		}
+	}
+	return path
+}
+
+// Overwritten returns an argument to which the plan gives another value than its import has read, or "".
+func (c Change) Overwritten() string {
+	for _, path := range slices.Sorted(maps.Keys(c.After)) {
+		isMadeUp := c.isSettled(path) || (c.Settings[path] != nil && !c.Configured[path])
+		if read := c.Before[path]; read != "" && read != c.After[path] && !isMadeUp {
+			return argument(path)
+		}
+	}
+	return ""
+}
+
+// MaySet reports whether the plan has a value for an argument, even an unknown one.
+func (c Change) MaySet(name string) bool { return c.After.hasAny(name) || c.hasUnknown(name) }
 
 // meansSame reports whether a server may have another spelling for a planned value, such as 500m for 0.5.
 func meansSame(planned, read string) bool {
@@ -60,6 +84,10 @@ func (a Attributes) lacks(wanted Attributes) (path string, lacks bool) {
 		blocks := a.Elements(list)
 		for _, block := range wanted.Elements(list) {
 			if !slices.ContainsFunc(blocks, func(b Attributes) bool { _, lacks := b.lacks(block); return !lacks }) {
+				if len(blocks) == 1 && len(wanted.Elements(list)) == 1 {
+					inner, _ := blocks[0].lacks(block)
+					list += ".0." + inner
+				}
 				return list, true
 			}
 		}

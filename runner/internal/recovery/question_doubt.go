@@ -1,0 +1,112 @@
+package recovery
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// examined returns the attempt of a question if a plan has read its only candidate, and otherwise nil.
+func (r *Recovery) examined(f finding) *attempt {
+	a, all := r.worklist.attemptOf(f), f.outcome.candidates
+	if a == nil || !a.shown.Imports || len(all) != 1 || all[0].importID != a.offer.ImportID {
+		return nil
+	}
+	return a
+}
+
+// doubts says what speaks against an --import, apart from the missing proof and the age. It names no values.
+func (r *Recovery) doubts(f finding) []string {
+	all := []string{r.harmOfAccepting(f)}
+	if a := r.examined(f); a != nil && f.outcome.why == noProof {
+		all = append(all, a.difference(), r.worklist.obstacle(a))
+	}
+	return slices.DeleteFunc(all, func(doubt string) bool { return doubt == "" })
+}
+
+// harmOfAccepting says what an apply does to the object after an --import, or nothing if it only updates that.
+func (r *Recovery) harmOfAccepting(f finding) string {
+	if r.Destroys || f.inState() {
+		return ""
+	}
+	a := r.examined(f)
+	if a != nil && a.shown.ReplacedFor() != "" {
+		return "a run refuses its --import until the root has its " + a.shown.ReplacedFor()
+	}
+	if data := provider.BootData(address.Type(f.address)); data != "" && (a == nil || a.shown.Actions.Replace()) {
+		if sought := r.worklist.attemptOf(f); sought == nil || !sought.searched() || sought.planned.MaySet(data) {
+			return acceptingReplaces
+		}
+	}
+	if a == nil {
+		return ""
+	}
+	c := a.shown
+	isForced := (c.Actions.Replace() && !c.IsSpared()) || slices.Contains(r.Steps.Args.Replace, a.address)
+	switch {
+	case isForced, len(c.Replacing) > 0, c.Provisioned, a.entry.Provisioning:
+		return acceptingReplaces
+	case c.StopsFor() != "":
+		return "an apply would stop this machine to change its " + c.StopsFor() + ", and " + acceptingStops
+	}
+	return ""
+}
+
+// difference says how the candidate differs from the plan, or nothing.
+func (a *attempt) difference() string {
+	if provider.IsTypedKubernetes(a.kind()) {
+		return a.whyUnprovenInNamespace(a.shown)
+	}
+	if path := cmp.Or(cmp.Or(a.planned.Match(a.shown.Before).Lacks...), a.shown.Overwritten()); path != "" {
+		return "it lacks the planned " + path
+	}
+	return ""
+}
+
+// obstacle says why even a candidate with the planned values needs a look of its own, or nothing.
+func (w *worklist) obstacle(a *attempt) string {
+	if i := slices.IndexFunc(w.attempts, a.sharesOffer); i >= 0 {
+		return "its ID also fits " + w.attempts[i].address
+	}
+	switch {
+	case a.hasRivals:
+		return "other objects fit in part"
+	case a.hasPredecessor:
+		return "an apply deletes the object that it succeeds"
+	case w.dependsOn(a.address, w.remade):
+		return "it may be replaced with a resource that it depends on"
+	case a.status.Phase == provider.Failed:
+		return "it has failed"
+	case slices.ContainsFunc(a.planned.LostSecrets(a.shown.Before), a.planned.Uses):
+		return "an import cannot read its secret"
+	}
+	return ""
+}
+
+// sharesOffer reports whether another attempt may mean the same object. A Service and a ConfigMap often share an ID.
+func (a *attempt) sharesOffer(other *attempt) bool {
+	isOffer := func(c candidate) bool { return c.importID == a.offer.ImportID }
+	hasTaken := other.inState() && other.offer.ImportID == a.offer.ImportID
+	return other != a && (hasTaken || slices.ContainsFunc(other.outcome.candidates, isOffer)) &&
+		(other.kind() == a.kind() || object.Same(a.kind(), a.shown.Before, other.shown.Before))
+}
+
+// lacksOnlyProof reports whether a person may accept a finding's candidate together with others.
+func (r *Recovery) lacksOnlyProof(f finding) bool {
+	a := r.examined(f)
+	if a == nil || f.outcome.why != noProof || len(r.doubts(f)) > 0 {
+		return false
+	}
+	text := a.address + "=" + a.offer.ImportID
+	return a.sameInputs && a.untimely(a.created(a.shown.Before)) == "" && r.Steps.Console.Safe(text) == text
+}
+
+// outlastsAdoption reports whether a run with --adopt-by-name might ask about a finding too.
+func (r *Recovery) outlastsAdoption(f finding) bool {
+	a := r.examined(f)
+	return a == nil || f.outcome.why != noProof ||
+		cmp.Or(a.whyNotByName(a.shown), a.defect(a.shown, a.status), r.harmOfAccepting(f), r.worklist.obstacle(a)) != ""
+}
