@@ -60,7 +60,7 @@ func (s *setup) readOptions() (err error) {
 	s.request = operation.Request{
 		Op: o.Op, InitRetries: o.InitRetries, RestoreResources: o.RestoreResources, Checkpoints: s.profile.checkpoints, PrintDiff: s.host.Terminal,
 		PlanDestroy: o.Scope.Destroy, AlwaysHash: s.profile.alwaysHashes, PrefixP2: s.profile.prefixP2, Stack: s.place.ID, KeepAsking: s.profile.keepsAsking,
-		MarksNoChanges: s.profile.marksNoChanges, OffersNextPlan: s.profile.offersNextPlan,
+		MarksNoChanges: s.profile.marksNoChanges, OffersNextPlan: s.profile.offersNextPlan, CheckMustSave: s.profile.checkMustSave,
 		ApproveOnce: o.ApproveOnce, NoReceipts: o.NoReceipts, StopOnUnknown: o.StopOnUnknown, SearchDelay: cmp.Or(o.SearchDelay, DefaultSearchDelay),
 		AdoptByName: o.adoptsByName(), AdvisesByName: o.advisesByName(), StopOnSought: s.profile.stopsOnSought,
 		Approval: operation.Approval{
