@@ -16,6 +16,7 @@ releases=(
 	8d9c554f0a1b944d9d0ef507e5ff2013e546e197
 	8065c67edba2507ce548ce19ef2d8cab83219e6e
 	7992064a254a268dd0cbcd8729fc00aa0c54f593
+	beb5a56eac5144957a2c91fb4c39f72e442b553f
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
