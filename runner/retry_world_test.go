@@ -163,8 +163,11 @@ func (s instances) encode() []byte {
 	var resources []string
 	for _, at := range slices.Sorted(maps.Keys(s)) {
 		kind, name, _ := strings.Cut(at, ".")
+		outlivesTrigger := name == "triggered"
 		status := map[bool]string{true: "tainted"}[s[at].tainted]
-		resources = append(resources, fmt.Sprintf(`{"mode": "managed", "type": %q, "name": %q, "instances": [{"status": %q, "attributes": {"id": %q}}]}`, kind, name, status, s[at].id))
+		resources = append(resources, fmt.Sprintf(`{"mode": "managed", "type": %q, "name": %q,
+			"instances": [{"status": %q, "create_before_destroy": %t, "attributes": {"id": %q}}]}`,
+			kind, name, status, outlivesTrigger, s[at].id))
 	}
 	return fmt.Appendf(nil, `{"version": 4, "lineage": "l", "serial": 1, "resources": [%s]}`, strings.Join(resources, ","))
 }

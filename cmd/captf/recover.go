@@ -141,7 +141,7 @@ func viewJournal(j journal.Journal) []entryView {
 func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.Triggered && e.Status == journal.Planned:
-		return "replace_triggered_by was to replace it: the next apply sees to that, or asks; --dismiss keeps it as it is"
+		return "replace_triggered_by was to replace it: the next apply sees to that, or warns; --dismiss keeps it as it is"
 	case e.StateOnly() && e.ImportID == "":
 		return "made again, unless it was saved"
 	case e.Undeletable != "":

@@ -35,6 +35,8 @@ type Instance struct {
 	ID      string // by which a runtime identifies it: its id, or else its name
 	Deposed bool
 	Tainted bool
+	// CreatesFirst is the mark of create_before_destroy, which an object also gets from a dependent.
+	CreatesFirst bool
 }
 
 // Parse returns false if data is not a state, such as one that is cut off. It accepts any version,
@@ -49,10 +51,11 @@ func Parse(data []byte) (File, bool) {
 		Resources []struct {
 			Module, Mode, Type, Name string
 			Instances                []struct {
-				IndexKey   json.RawMessage `json:"index_key"`
-				Deposed    string
-				Status     text
-				Attributes struct{ ID, Name text }
+				IndexKey     json.RawMessage `json:"index_key"`
+				CreatesFirst bool            `json:"create_before_destroy"`
+				Deposed      string
+				Status       text
+				Attributes   struct{ ID, Name text }
 			}
 		}
 	}
@@ -67,7 +70,9 @@ func Parse(data []byte) (File, bool) {
 		for _, i := range r.Instances {
 			at := address.Instance(address.Resource(r.Module, r.Mode, r.Type, r.Name), i.IndexKey)
 			id := cmp.Or(i.Attributes.ID, i.Attributes.Name)
-			f.Instances[at] = append(f.Instances[at], Instance{ID: string(id), Deposed: i.Deposed != "", Tainted: i.Status == tainted})
+			f.Instances[at] = append(f.Instances[at], Instance{
+				ID: string(id), Deposed: i.Deposed != "", Tainted: i.Status == tainted, CreatesFirst: i.CreatesFirst,
+			})
 		}
 	}
 	return f, true
@@ -102,6 +107,11 @@ const tainted = "tainted"
 // Tainted reports whether the current object at address is tainted.
 func (f File) Tainted(address string) bool {
 	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return !i.Deposed && i.Tainted })
+}
+
+// CreatesFirst reports whether the current object at address is marked create_before_destroy.
+func (f File) CreatesFirst(address string) bool {
+	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return !i.Deposed && i.CreatesFirst })
 }
 
 // HasDeposed reports whether address has an object that waits to be deleted after its successor.

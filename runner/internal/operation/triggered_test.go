@@ -3,6 +3,7 @@ package operation
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 
 	tfjson "github.com/hashicorp/terraform-json"
@@ -33,10 +34,13 @@ func (s *stack) editPlan(edit func(*tfjson.Plan)) {
 	must(s.t, err)
 }
 
+const createsFirst = `"create_before_destroy": true, `
+
 // newEvictedUpgrade has an approved apply that was evicted before the replacement which a trigger had asked for.
 func newEvictedUpgrade(t *testing.T, s *stack) *stack {
 	s.planToReplace(tfjson.ActionReasonReplaceByTriggers)
 	s.writeInRoot("override.tf", "resource \"terraform_data\" \"dependent\" {\n  lifecycle { replace_triggered_by = [helm_release.shop] }\n}\n")
+	s.State = []byte(strings.ReplaceAll(string(s.State), `"schema_version"`, createsFirst+`"schema_version"`))
 	s.approve()
 	s.evict(replay.Update(unrelated, "apply_start", "apply_complete")...)
 
@@ -92,5 +96,19 @@ func TestManagerGetsAPlanAfterARefusedTriggeredReplacement(t *testing.T) {
 	s.set(dependent, "input", "other")
 	if s.approveNextPlan(); !s.isTainted(dependent) {
 		t.Error("that plan would lack the replacement")
+	}
+}
+
+func TestUnmarkedObjectIsNamedUnlessThePlanReplacesIt(t *testing.T) {
+	for _, isPlanned := range []bool{true, false} {
+		s := newEvictedUpgrade(t, newSmallStack(t))
+		s.State, s.hash = []byte(strings.ReplaceAll(string(s.State), createsFirst, "")), ""
+		if !isPlanned {
+			s.replaceInPlan(`["create","delete"]`, `["update"]`)
+		}
+		s.approve()
+		if o := s.apply(0); s.isTainted(dependent) || strings.Contains(o.log, "give --replace") == isPlanned {
+			t.Errorf("want no taint, and a warning unless it is planned (%t)\n%s", isPlanned, o.log)
+		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
-	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -20,6 +19,9 @@ type triggered struct {
 	run   journal.Run
 	entry journal.Entry
 	stays bool // in the journal
+	// createsFirst is the state's mark. A runtime deletes any other object before it changes the trigger, so no plan
+	// forgets that replacement, and an object with the old ID may be the new one.
+	createsFirst bool
 }
 
 // unfinishedTriggered returns those of a journal, which all stay until a run has dealt with them.
@@ -31,7 +33,7 @@ func unfinishedTriggered(j journal.Journal, state tfstate.File) (all []*triggere
 			mayBeSuccessor := e.ID != "" && e.ID == e.OldID || (e.Begun() && e.DeletesFirst && !e.StateOnly())
 			mayBeOld := occupied && (id == e.OldID || e.OldID == "") && !mayBeSuccessor && sameLineage(run, state)
 			if e.Triggered && mayBeOld && !state.Tainted(e.Address) {
-				all = append(all, &triggered{run: run, entry: e, stays: true})
+				all = append(all, &triggered{run: run, entry: e, stays: true, createsFirst: state.CreatesFirst(e.Address)})
 			}
 		}
 	}
@@ -71,8 +73,7 @@ func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bo
 	return doubtful
 }
 
-// renewTriggered taints the objects whose replacement is owed, and returns the questions about those that it may not
-// taint. It follows the imports, which may have brought a successor.
+// renewTriggered taints the objects whose replacement is owed. It follows the imports, which may bring a successor.
 func (r *Recovery) renewTriggered(ctx context.Context) (questions []finding, err error) {
 	if len(r.triggered) == 0 || r.Destroys {
 		return nil, nil
@@ -81,37 +82,33 @@ func (r *Recovery) renewTriggered(ctx context.Context) (questions []finding, err
 	if err != nil {
 		return nil, err
 	}
-	tainted, doubts := map[string]bool{}, map[string]bool{}
+	tainted := map[string]bool{}
 	for _, t := range r.triggered {
 		at := t.entry.Address
 		id, _ := state.Current(at)
 		now, _ := recorder.Fingerprints(t.run.ID, state.Bytes) // Pull has checked the state
 		sameInputs := t.run.Inputs != "" && t.run.Inputs == r.Root.Digest(t.run.ID) && r.hasSameFiles(t.run)
-		lifecycle := r.Root.Lifecycle(at)
 		t.stays = false
-		switch debt := t.debt(lifecycle.Triggers, now, sameInputs); {
+		switch debt := t.debt(r.Root.Triggers(at), now, sameInputs); {
 		case debt == recurs, id != t.entry.OldID && t.entry.OldID != "", state.Tainted(at):
 		case debt == doubtful, id != t.entry.OldID:
-			doubts[at] = true
+			r.Recorder.DoubtTriggered(at)
 		case r.resumes() || slices.Contains(r.Steps.Args.Replace, at): // this apply replaces it, unless its plan is refused
 			t.stays, t.entry.Owed = true, true
 			r.Recorder.ExpectTriggered(at, true)
-		case lifecycle.MayDeprovision:
-			t.stays, t.entry.Owed = r.Waits.KeepAsking, true
-			questions = append(questions, t.question())
-		default:
+		case t.createsFirst:
 			tainted[at] = true
+		default:
+			r.Recorder.DoubtTriggered(at)
 		}
 	}
-	if len(doubts) > 0 {
-		r.Steps.Console.Warn("an interrupted apply was to replace these for replace_triggered_by, and nothing shows that this is still due: if it is, give --replace", "resources", listOf(doubts))
-	}
 	if len(tainted) == 0 {
-		return questions, nil
+		return nil, nil
 	}
 	r.Steps.Console.Warn("an interrupted apply was to replace these for replace_triggered_by, so they are tainted, and an apply replaces them; "+
-		"to keep one as it is, run the command untaint with exec", "resources", listOf(tainted))
-	return questions, r.edit(ctx, func(doc *tfstate.Document) { doc.Taint(tainted) })
+		"to keep one as it is, run the command untaint with exec",
+		"resources", strings.Join(slices.Sorted(maps.Keys(tainted)), ", "))
+	return nil, r.edit(ctx, func(doc *tfstate.Document) { doc.Taint(tainted) })
 }
 
 func (r *Recovery) resumes() bool {
@@ -129,23 +126,12 @@ func (r *Recovery) leavesAllToApproval(j journal.Journal) bool {
 
 // lacksTriggered reports whether a plan that is made before a recovery may lack a replacement.
 func (r *Recovery) lacksTriggered() bool {
-	return !r.Destroys && slices.ContainsFunc(r.triggered, func(t *triggered) bool { return !slices.Contains(r.Steps.Args.Replace, t.entry.Address) })
-}
-
-func listOf(addresses map[string]bool) string {
-	return strings.Join(slices.Sorted(maps.Keys(addresses)), ", ")
+	return !r.Destroys && slices.ContainsFunc(r.triggered, func(t *triggered) bool {
+		return t.createsFirst && !slices.Contains(r.Steps.Args.Replace, t.entry.Address)
+	})
 }
 
 func (r *Recovery) hasSameFiles(run journal.Run) bool { return run.Files == r.Root.FilesDigest(run.ID) }
-
-// question is for an object with a destroy-time provisioner, which would not run if the object were tainted.
-func (t *triggered) question() finding {
-	f := finding{run: t.run.ID, address: t.entry.Address, known: unfinished, entry: journal.Entry{Address: t.entry.Address, Triggered: true}}
-	asked := question(halfMade, "replace_triggered_by was to replace it, and a taint would skip its destroy-time provisioner: to replace it, apply with --replace "+shell.Quote(f.address))
-	asked.askedOnce = !t.stays
-	f.become(asked)
-	return f
-}
 
 // withTriggered returns what is left of a dead run, with the marks of those of its replacements that stay, and no others.
 func withTriggered(left, run journal.Run, all []*triggered) journal.Run {

@@ -10,10 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-const (
-	pool        = "aws_pool.a"
-	deprovision = `provisioner "local-exec" { when = destroy }`
-)
+const pool = "aws_pool.a"
 
 func poolRoot(trigger, more string) string {
 	return fmt.Sprintf("resource \"aws_pool\" \"a\" {\n  lifecycle { replace_triggered_by = [%s] }\n  %s\n}\n", trigger, more)
@@ -28,8 +25,13 @@ func (s *stack) triggeredBy(trigger, id, more string) *block {
 	s.save(trigger, id, "")
 	b := s.replacing(s.started(pool, "new"))
 	b.Entry = journal.Entry{Address: pool, Status: journal.Planned, Replaces: true, OldID: "old", Triggered: true}
+	s.state = []byte(strings.Replace(string(s.state), `"status"`, createsFirst+`"status"`, 1))
 	return b
 }
+
+const createsFirst = `"create_before_destroy": true, `
+
+func (s *stack) unmark() { s.state = []byte(strings.Replace(string(s.state), createsFirst, "", 1)) }
 
 func TestTriggeredReplacementIsTaintedIfItIsOwed(t *testing.T) {
 	const (
@@ -73,10 +75,8 @@ func TestTriggeredReplacementIsTaintedIfItIsOwed(t *testing.T) {
 			b := saved(s)
 			b.Status, b.DeletesFirst = journal.Started, true
 		}},
-		"a destroy-time provisioner": {asks, "a=old, t=two", "destroy-time provisioner: to replace it, apply with --replace " + pool + "(?s:.*)--dismiss " + pool, func(s *stack) {
-			s.triggeredBy(logical, "two", deprovision)
-		}},
-		"the same, and an unsaved trigger": {goesOn, "a=old, t=one", silent, func(s *stack) { s.triggeredBy(logical, "one", deprovision) }},
+		"no mark in the state": {goesOn, "a=old, t=two", doubts, func(s *stack) { saved(s); s.unmark() }},
+		"no mark, but owed":    {goesOn, "a=old, t=two", doubts, func(s *stack) { saved(s).Owed = true; s.unmark() }},
 	}.check(t)
 }
 
@@ -99,7 +99,7 @@ func TestTriggeredReplacementStaysInTheJournalUntilARunDealsWithIt(t *testing.T)
 		}
 	})
 	withStack(t, "--replace answers, but its plan may be refused", func(s *stack) {
-		s.triggeredBy("terraform_data.t", "two", deprovision)
+		s.triggeredBy("terraform_data.t", "two", "")
 		s.kill()
 		s.configure = func(r *Recovery) { r.Steps.Args.Replace = []string{pool} }
 		s.op = naming.Plan
@@ -109,26 +109,28 @@ func TestTriggeredReplacementStaysInTheJournalUntilARunDealsWithIt(t *testing.T)
 		s.op = naming.Apply
 		s.want(goesOn, waits, "")
 		s.configure = func(*Recovery) {}
-		s.want(asks, waits, "")
-		s.editJournal(func(j *journal.Journal) { j.Dismiss(func(e journal.Entry) bool { return e.Address == pool }) })
-		s.want(goesOn, waits, "")
+		s.want(goesOn, tainted, "")
 	})
 	withStack(t, "a person dismisses it during the run", func(s *stack) {
-		s.triggeredBy("terraform_data.t", "two", deprovision)
+		s.triggeredBy("terraform_data.t", "two", "")
+		s.configure = func(r *Recovery) { r.Steps.Args.Replace = []string{pool} }
 		s.created("aws_vm.b", "i-1")
 		s.kill()
 		s.atPlan(1, func() {
 			s.editJournal(func(j *journal.Journal) { j.Dismiss(func(e journal.Entry) bool { return e.Triggered }) })
 		})
-		s.want(asks, "a=old, b=i-1, t=two", "")
+		s.want(goesOn, "a=old, b=i-1, t=two", "")
+		s.configure = func(*Recovery) {}
 		s.want(goesOn, "a=old, b=i-1, t=two", "")
 	})
-	withStack(t, "nobody may be there to answer", func(s *stack) {
-		s.triggeredBy("terraform_data.t", "two", deprovision)
+	withStack(t, "a plan cannot lack the replacement of an object without the mark", func(s *stack) {
+		s.triggeredBy("aws_template.t", "two", "")
+		s.unmark()
 		s.kill()
-		s.configure = func(r *Recovery) { r.Waits.KeepAsking = false }
-		s.want(asks, waits, "the next run keeps it as it is")
-		s.want(goesOn, waits, "")
+		s.op = naming.Plan
+		if res := s.want(goesOn, waits, ""); res.Recovery != nil && res.Recovery.Due {
+			s.t.Error("the plan cannot be approved")
+		}
 	})
 	withStack(t, "a destroy leaves no journal", func(s *stack) {
 		s.triggeredBy("terraform_data.t", "two", "")

@@ -127,7 +127,10 @@ func (w *world) recover(op naming.Op) (*result.Result, string) {
 }
 
 func (w *world) play(op naming.Op) (*result.Result, string) {
-	return w.call(op, func(r *Recovery) error { return r.Recover(w.t.Context(), op != naming.Plan, r.Runtime.Run) })
+	return w.call(op, func(r *Recovery) error {
+		defer r.Recorder.WarnOfDoubted(nil)
+		return r.Recover(w.t.Context(), op != naming.Plan, r.Runtime.Run)
+	})
 }
 
 // call lets do use the Recovery of a new run, and returns that run's result and log.

@@ -12,22 +12,14 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// Lifecycle is what the root says about the replacement of a resource.
-type Lifecycle struct {
-	// Triggers has the resources in its replace_triggered_by, as addresses without keys.
-	Triggers []string
-	// MayDeprovision is true if it has a destroy-time provisioner, or if a file of its module is too large to tell.
-	MayDeprovision bool
-}
-
 var (
 	resourceBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "resource", LabelNames: []string{"type", "name"}}}}
-	metaBlocks     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "lifecycle"}, {Type: "provisioner", LabelNames: []string{"type"}}}}
-	metaArguments  = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "replace_triggered_by"}, {Name: "when"}}}
+	metaBlocks     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "lifecycle"}}}
+	metaArguments  = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "replace_triggered_by"}}}
 )
 
-// Lifecycle reads the blocks of the resource at an address. It follows init.
-func (r *Root) Lifecycle(at string) (l Lifecycle) {
+// Triggers returns the resources in the replace_triggered_by at an address, without keys. It follows init.
+func (r *Root) Triggers(at string) (triggers []string) {
 	var calls []string
 	names, module := strings.Split(address.WithoutKeys(at), "."), ""
 	for ; len(names) > 2; names = names[2:] {
@@ -36,34 +28,31 @@ func (r *Root) Lifecycle(at string) (l Lifecycle) {
 	for _, file := range configFiles(r.moduleDirs()[strings.Join(calls, ".")]) {
 		src, err := hclfile.Read(file)
 		if err != nil {
-			l.MayDeprovision = true
 			continue
 		}
 		body, _ := hclfile.Parse(src, file) // the runtime reports an error
 		content, _, _ := body.PartialContent(resourceBlocks)
 		for _, resource := range content.Blocks {
 			if slices.Equal(resource.Labels, names) {
-				l.add(module, resource.Body)
+				triggers = append(triggers, triggersIn(module, resource.Body)...)
 			}
 		}
 	}
-	return l
+	return triggers
 }
 
-func (l *Lifecycle) add(module string, resource hcl.Body) {
+func triggersIn(module string, resource hcl.Body) (triggers []string) {
 	content, _, _ := resource.PartialContent(metaBlocks)
 	for _, block := range content.Blocks {
 		inner, _, _ := block.Body.PartialContent(metaArguments)
-		if when := inner.Attributes["when"]; when != nil && hcl.ExprAsKeyword(when.Expr) != "create" {
-			l.MayDeprovision = true
-		}
 		if list := inner.Attributes["replace_triggered_by"]; list != nil {
 			items, _ := hcl.ExprList(list.Expr)
 			for _, item := range items {
-				l.Triggers = append(l.Triggers, module+resourceIn(item))
+				triggers = append(triggers, module+resourceIn(item))
 			}
 		}
 	}
+	return triggers
 }
 
 // resourceIn returns the type and the name with which a reference starts.

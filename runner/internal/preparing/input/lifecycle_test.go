@@ -22,27 +22,25 @@ func installed(t *testing.T, files map[string]string) (r *Root, base string) {
 	return r, base
 }
 
-func TestLifecycle(t *testing.T) {
+func TestTriggers(t *testing.T) {
 	block := func(body string) string { return "resource \"a\" \"b\" {\n" + body + "\n}\n" }
 	for name, tt := range map[string]struct {
 		file, text string
-		want       Lifecycle
+		want       []string
 	}{
-		"references": {"main.tf", block("lifecycle { replace_triggered_by = [c.d, c.e[count.index].id, c.f[each.key]] }"), Lifecycle{Triggers: []string{"c.d", "c.e", "c.f"}}},
+		"references": {"main.tf", block("lifecycle { replace_triggered_by = [c.d, c.e[count.index].id, c.f[each.key]] }"), []string{"c.d", "c.e", "c.f"}},
 		"JSON": {
-			"main.tf.json", `{"resource": {"a": {"b": {"lifecycle": {"replace_triggered_by": ["c.d[0].id"]}, "provisioner": [{"x": {"when": "destroy"}}]}}}}`,
-			Lifecycle{Triggers: []string{"c.d"}, MayDeprovision: true},
+			"main.tf.json", `{"resource": {"a": {"b": {"lifecycle": {"replace_triggered_by": ["c.d[0].id"]}}}}}`,
+			[]string{"c.d"},
 		},
-		"at a destroy":     {"main.tf", block(`provisioner "x" { when = destroy }`), Lifecycle{MayDeprovision: true}},
-		"at a create":      {"main.tf", block("provisioner \"x\" { when = create }\nprovisioner \"x\" {}"), Lifecycle{}},
-		"another resource": {"main.tf", strings.Replace(block(`provisioner "x" { when = destroy }`), `"b"`, `"c"`, 1), Lifecycle{}},
-		"too large":        {"main.tf", strings.Repeat("#", hclfile.MaxSize+1), Lifecycle{MayDeprovision: true}},
+		"another resource": {"main.tf", strings.Replace(block("lifecycle { replace_triggered_by = [c.d] }"), `"b"`, `"c"`, 1), nil},
+		"too large":        {"main.tf", strings.Repeat("#", hclfile.MaxSize+1), nil},
 	} {
 		r, _ := installed(t, map[string]string{"root/" + tt.file: tt.text, "m/" + tt.file: tt.text})
 		for at, module := range map[string]string{"a.b[0]": "", `module.m["x.y"].a.b`: "module.m."} {
-			got := r.Lifecycle(at)
+			got := r.Triggers(at)
 			inModule := func(got, want string) bool { return got == module+want }
-			if !slices.EqualFunc(got.Triggers, tt.want.Triggers, inModule) || got.MayDeprovision != tt.want.MayDeprovision {
+			if !slices.EqualFunc(got, tt.want, inModule) {
 				t.Errorf("%s, %s: %+v, want %+v", name, at, got, tt.want)
 			}
 		}
@@ -59,7 +57,7 @@ func TestAnyListOfTriggersIsRead(t *testing.T) {
 			text += pieces[random.IntN(len(pieces))]
 		}
 		filetest.Put(t, filepath.Join(base, "root/main.tf"), text+"]\n}\n}\n")
-		if got := r.Lifecycle("a.b").Triggers; len(got) > 0 && got[0] != "e.f" {
+		if got := r.Triggers("a.b"); len(got) > 0 && got[0] != "e.f" {
 			t.Errorf("%s has the triggers %q", text, got)
 		}
 	}

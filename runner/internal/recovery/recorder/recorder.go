@@ -32,6 +32,7 @@ type Recorder struct {
 	warned bool
 
 	triggered map[string]bool // has a key for each address of [Recorder.ExpectTriggered], and isOwed as its value
+	doubted   []string        // the addresses of [Recorder.DoubtTriggered] that no warning has named
 
 	savesEach atomic.Bool // [journal.Run.SavesEach] for the step that is running
 }

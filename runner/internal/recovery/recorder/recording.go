@@ -95,7 +95,10 @@ func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.O
 	if r.ids == nil {
 		r.ids = map[string]string{}
 	}
-	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
+	c.Watch = append(c.Watch, func(e runtime.Event, sofar *runtime.Output) {
+		if e.EndsPlan() && !c.Quiet {
+			r.WarnOfDoubted(sofar.Planned)
+		}
 		if e.Refreshes() {
 			r.ids[e.Hook.Resource.Addr] = e.Hook.IDValue
 		}

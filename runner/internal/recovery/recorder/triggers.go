@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
@@ -26,6 +28,23 @@ func (r *Recorder) ExpectTriggered(at string, isOwed bool) {
 		r.triggered = map[string]bool{}
 	}
 	r.triggered[at] = r.triggered[at] || isOwed
+}
+
+// DoubtTriggered says that an earlier run was to make the replacement at an address, which may no longer be due.
+func (r *Recorder) DoubtTriggered(at string) { r.doubted = append(r.doubted, at) }
+
+// WarnOfDoubted names once those whose objects the run's plan keeps. planned is nil if the run ends without a plan.
+func (r *Recorder) WarnOfDoubted(planned []runtime.Change) {
+	kept := slices.DeleteFunc(r.doubted, func(at string) bool {
+		return slices.ContainsFunc(planned, func(c runtime.Change) bool {
+			return c.Resource.Addr == at && slices.Contains([]string{plan.Replace, plan.Create, plan.Delete}, c.Action)
+		})
+	})
+	r.doubted = nil
+	if len(kept) > 0 {
+		r.Steps.Console.Warn("an interrupted apply was to replace these for replace_triggered_by, and nothing shows that "+
+			"this is still due: if it is, give --replace", "resources", strings.Join(kept, ", "))
+	}
 }
 
 // Fingerprints returns the values for [journal.Run.Triggers] of all objects in a state.
