@@ -29,7 +29,13 @@ type Update struct {
 	Inputs string `json:"inputs,omitempty"`
 	// LastingInputs is that digest without the ephemeral variables, which each pod may get anew. It is empty if there are none.
 	LastingInputs string `json:"lastingInputs,omitempty"`
+	// Group has a salt, a colon, and a digest of the arguments that start the instance refresh of an autoscaling group,
+	// as the state had them before its first open update. It is [GroupChanged] once a run has seen others.
+	Group string `json:"group,omitempty"`
 }
+
+// GroupChanged is the [Update.Group] that fits no group. A revert needs an instance refresh too.
+const GroupChanged = "changed"
 
 // noApproval is the value of [Update.HeldUp] for an apply without an approval.
 const noApproval = "none"
@@ -75,6 +81,7 @@ func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs, lasting string)
 			delete(r.CutOff, at)
 		case steps.Update != Waiting && isNews:
 			update := Update{Stage: steps.Update, Began: steps.UpdateBegan, Unreported: steps.Update == Failed, Inputs: inputs, LastingInputs: lasting}
+			update.Group = known.Group
 			if known.InDoubt() {
 				update.Doubt = cmp.Or(known.Doubt, Unready)
 			}
@@ -116,6 +123,14 @@ func (r *Ledger) NoteRanOnce(at string) { r.put(at, Update{Stage: Failed, RanOnc
 func (r *Ledger) NoteReported(at string) {
 	if update, isCutOff := r.CutOff[at]; isCutOff {
 		update.Unreported = false
+		r.CutOff[at] = update
+	}
+}
+
+// NoteGroup sets [Update.Group], if there is an update at this address.
+func (r *Ledger) NoteGroup(at, digest string) {
+	if update, isCutOff := r.CutOff[at]; isCutOff {
+		update.Group = digest
 		r.CutOff[at] = update
 	}
 }

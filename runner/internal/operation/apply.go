@@ -4,14 +4,22 @@ import (
 	"context"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
+var instanceRefresh = lazyregexp.New(`\binstance_refresh\b`)
+
 // apply runs the command that applies, and names what an earlier, unfinished apply has left that no recovery repairs.
 func (o *Operation) apply(ctx context.Context, c step.Command) (step.Outcome, error) {
+	if o.Root.Mentions(instanceRefresh()) {
+		if err := o.Waits.NoteGroups(ctx); err != nil {
+			return step.Outcome{}, err
+		}
+	}
 	var before writeonly.Versions
 	if o.Root.Mentions(writeonly.Generator()) {
 		state, err := o.Recovery.Pull(ctx)

@@ -48,6 +48,9 @@ func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Acti
 // noteCutOff brings the cut-off updates and actions up to date with the command that is being watched.
 func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
 	r.NoteUpdates(steps, t.inputs, t.lasting)
+	for at, digest := range t.Groups {
+		r.NoteGroup(at, digest)
+	}
 	actions := t.actions.Progress()
 	r.DropActions(StoredActions(actions.Ended))
 	r.AddActions(StoredActions(actions.Due, actions.Failed))

@@ -42,6 +42,8 @@ type Tracker struct {
 	Once bool
 	// Revisions has the revisions of the Helm releases in the plan that the run applies, by address.
 	Revisions map[string]int
+	// Groups has the [approval.Update.Group] for each address that has no open update yet.
+	Groups map[string]string
 
 	record  approval.Ledger
 	unread  error  // why the run goes without the record

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -37,7 +38,7 @@ const leftOff = "the provider has switched the machine off for the update, and n
 const unfinishedRotation = "its rotation may be unfinished: check whether the temporary node pool is left"
 
 var laterSteps = map[string]LaterStep{
-	"aws_autoscaling_group": {
+	GroupType: {
 		option: "instance_refresh", repeated: true,
 		Advice: "its instance refresh may not have been started: check that, and start one if it is missing",
 	},
@@ -90,6 +91,7 @@ type Update struct {
 	Configured            map[string]bool // the arguments that the root sets, apart from dynamic blocks
 	IsPlanned             bool            // the plan has an update of the object
 	Status                Status
+	Group                 string // the [GroupDigest] from before the update, if one was recorded
 }
 
 // LaterStepOf returns the later step that an update of a resource with these arguments may have.
@@ -124,6 +126,9 @@ func (s LaterStep) ShowsInStatus() bool { return s.setsPower != nil }
 // MayBeMissing reports whether an update may have been cut off before the step, and no apply would make up for it.
 func (s LaterStep) MayBeMissing(u Update) bool {
 	switch {
+	case u.Group != "":
+		startsOne := !maps.Equal(refreshCauses(u.Read, u.Planned), refreshCauses(u.Planned, u.Planned))
+		return GroupDiffers(u.Group, u.Read, u.Planned) && !startsOne
 	case s.repeated && u.IsPlanned:
 		return false
 	case s.ShowsInStatus() && (u.Status.Phase == Ready || s.setsPower(u)):
@@ -152,12 +157,7 @@ func (s LaterStep) wasNeedless(u Update) bool {
 
 // isPlainTag reports whether an argument holds tags that start nothing. Those of an autoscaling group can trigger its refresh.
 func isPlainTag(name string, planned Attributes) bool {
-	for path, trigger := range planned {
-		if trigger == name && strings.HasPrefix(path, "instance_refresh.0.triggers.") {
-			return false
-		}
-	}
-	return name == "tags" || name == "tags_all" || name == "tag"
+	return (name == "tags" || name == "tags_all" || name == "tag") && !isRefreshTrigger(name, planned)
 }
 
 // volatile has the attributes of a database that change without any update.

@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/text/shell"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/naming"
 )
@@ -150,6 +151,9 @@ func (w *Waiter) recordDoubts(ctx context.Context, updates []*openStep) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for _, s := range updates {
 			known := r.CutOff[s.address]
+			if provider.GroupDiffers(known.Group, s.change.Before, s.change.After) {
+				r.NoteGroup(s.address, approval.GroupChanged)
+			}
 			switch {
 			case s.doubt() != "":
 				r.NoteDoubt(s.address, s.doubt())

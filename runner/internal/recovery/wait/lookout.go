@@ -162,6 +162,7 @@ func (l *lookout) missingStep(ctx context.Context, s *openStep) (_ *provider.Lat
 		Configured: s.change.Configured,
 		IsPlanned:  s.change.Actions.Update(),
 		Status:     s.status,
+		Group:      l.Resumption.CutOff()[s.address].Group,
 	}
 	if !later.MayBeMissing(update) {
 		return nil, nil
