@@ -106,6 +106,15 @@ func (d *Document) Set(attributes map[string]map[string]json.RawMessage) {
 	}
 }
 
+// MarkSensitive gives the objects at these addresses these sensitive paths, each as JSON.
+func (d *Document) MarkSensitive(paths map[string][]string) {
+	for at, i := range d.current() {
+		if len(paths[at]) > 0 {
+			i["sensitive_attributes"] = json.RawMessage("[" + strings.Join(paths[at], ",") + "]")
+		}
+	}
+}
+
 // withValue returns JSON with the value at a path. It changes nothing if what should contain the value is missing.
 func withValue(outer json.RawMessage, path []string, value json.RawMessage) json.RawMessage {
 	if len(path) == 0 {

@@ -14,6 +14,7 @@ type acceptedImports struct {
 	attempts     []*attempt
 	dependencies map[string][]string
 	settings     map[string]map[string]json.RawMessage
+	marks        map[string][]string
 	tainted      map[string]bool   // only a new create can finish them
 	replaced     map[string]string // the argument for which an apply will replace the object, if any
 	renamed      []*attempt        // the journal lacks the ID of their objects, or what is wrong with them
@@ -22,14 +23,14 @@ type acceptedImports struct {
 // accept notes that these attempts have their objects.
 func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 	in := acceptedImports{attempts: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}, replaced: map[string]string{}}
-	in.settings = map[string]map[string]json.RawMessage{}
+	in.settings, in.marks = map[string]map[string]json.RawMessage{}, map[string][]string{}
 	for _, a := range passed {
 		change := p.changes[a.address]
 		made := a.describe(change, p.statuses[a.address])
 		a.become(outcome{kind: imported, object: made})
 		in.dependencies[a.address] = a.parents
 		in.tainted[a.address] = made.tainted
-		in.settings[a.address] = change.Settings
+		in.settings[a.address], in.marks[a.address] = change.Settings, change.Marks
 		if len(change.Replacing) > 0 {
 			in.replaced[a.address] = change.Replacing[0]
 		}
@@ -86,6 +87,7 @@ func (in acceptedImports) recordIDs(j *journal.Journal) {
 func (in acceptedImports) mark(doc *tfstate.Document) {
 	doc.Depend(in.dependencies)
 	doc.Set(in.settings)
+	doc.MarkSensitive(in.marks)
 	doc.Taint(in.tainted)
 	doc.PutBack()
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/internal/recovery/helm"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
@@ -31,7 +33,8 @@ func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, stat
 	mayIgnore := r.Root.Mentions(ignoreChanges())
 	needsCreate := func(a *attempt) bool {
 		change := p.changes[a.address]
-		return change.Imports && a.origin.Create.Address == "" && (mayIgnore || len(change.Replacing) > 0)
+		mayTakePlanned := provider.CreatesAtOnce(a.kind()) && !change.Actions.NoOp() && w.hadPlannedValues(a, change.Before)
+		return change.Imports && a.origin.Create.Address == "" && (mayIgnore || mayTakePlanned || len(change.Replacing) > 0)
 	}
 	if !slices.ContainsFunc(offers, needsCreate) {
 		return nil
@@ -63,11 +66,16 @@ func sameData(saved, now []byte) map[string]bool {
 func (w *worklist) hadPlannedValues(a *attempt, o object.Attributes) bool {
 	hasReceipt := slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.run == a.run && !r.spent && r.names(a.kind(), o) })
 	isOurs := a.entry.ImportID == "" && (hasReceipt || a.isProvenByTags(o) || !a.cutOff())
+	return isOurs && w.plansAsBefore(a)
+}
+
+// plansAsBefore reports whether a plan shows the values that the killed run had planned for a resource.
+func (w *worklist) plansAsBefore(a *attempt) bool {
 	mayDiffer := func(parent string) bool {
 		mode := address.Type(parent)
 		return mode == "ephemeral" || (mode == "data" && (a.refreshed || !w.sameData[parent]))
 	}
-	return isOurs && a.sameInputs && w.sameFiles[a.run] && w.graph.IsRead() && !slices.ContainsFunc(a.parents, mayDiffer)
+	return a.sameInputs && w.sameFiles[a.run] && w.graph.IsRead() && !slices.ContainsFunc(a.parents, mayDiffer)
 }
 
 // mend makes the objects that a plan has imported what their creates would have saved.
@@ -77,6 +85,7 @@ func (r *Recovery) mend(offers []*attempt, p importPlan) {
 		if change := p.changes[a.address]; change.Imports {
 			from := a.origin
 			from.Proven, from.GeneratesSecrets, from.IsMentioned = r.worklist.hadPlannedValues(a, change.Before), generatesSecrets, r.mentions
+			from.IsInstalled = a.kind() == provider.HelmType && helm.IsInstalled(r.Dir.Root, from.Create, change.Before)
 			change.Mend(from)
 			p.changes[a.address] = change
 		}

@@ -21,6 +21,12 @@ func Changes(ctx context.Context, rt Runtime, file string, wanted func(at string
 		changes, err = object.ReadChanges(plan, wanted)
 		return err
 	})
+	for at, marks := range readMarks(file) {
+		if c, isWanted := changes[at]; isWanted {
+			c.Marks = marks
+			changes[at] = c
+		}
+	}
 	return changes, err
 }
 

@@ -55,7 +55,7 @@ func (in Install) WhyNotRepeat(inNewNamespace bool) string {
 	switch {
 	case release.Revision != 1 || !provider.CutOff(provider.HelmType, in.found):
 		return "its first install has ended, and nothing proves that the killed run made it"
-	case !namesChart(in.chart, release) || !hasVersion(release, in.planned.After["version"]):
+	case !in.hasPlannedChart(release):
 		return "nothing shows that it has the planned chart and version"
 	case !hasValues(in.found, in.planned):
 		return "nothing shows that it has the planned values"
@@ -71,6 +71,16 @@ func (in Install) WhyNotRepeat(inNewNamespace bool) string {
 		return "it has a volume, a namespace or a CRD that may have been there before, and an uninstall would delete its data"
 	}
 	return ""
+}
+
+// IsInstalled reports whether a release is the planned install, has succeeded, and was never upgraded.
+func IsInstalled(root string, planned object.Change, found object.Attributes) bool {
+	in, r := Install{planned: planned, chart: chartName(root, planned.After["chart"])}, provider.HelmReleaseOf(found)
+	return r.Status == "deployed" && r.Revision == 1 && in.hasPlannedChart(r) && hasValues(found, planned)
+}
+
+func (in Install) hasPlannedChart(r provider.HelmRelease) bool {
+	return namesChart(in.chart, r) && hasVersion(r, in.planned.After["version"])
 }
 
 func runsInReinstall(event string) bool {

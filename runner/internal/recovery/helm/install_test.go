@@ -111,3 +111,19 @@ func TestInstallThatMayHaveTakenOverDataIsNotRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyThePlannedFirstRevisionIsInstalled(t *testing.T) {
+	planned := object.Change{After: object.Attributes{"chart": "shop", "version": "1"}}
+	for path, value := range map[string]string{
+		"": "", "status": "failed", "metadata.revision": "2", "metadata.chart": "other", "metadata.version": "2",
+		"metadata.values": `{"a": 1}`,
+	} {
+		found := object.Attributes{
+			"status": "deployed", "metadata.revision": "1", "metadata.chart": "shop", "metadata.version": "1", "metadata.values": "{}",
+		}
+		found[path] = value
+		if got := IsInstalled(t.TempDir(), planned, found); got != (path == "") {
+			t.Errorf("%v: %t", found, got)
+		}
+	}
+}

@@ -27,6 +27,8 @@ type Change struct {
 	Provider      Provider
 	// Settings has the values that the state gets in place of those that an import has read, by path.
 	Settings map[string]json.RawMessage
+	// Marks has the sensitive paths of After, in the JSON of a state. It is nil if the saved plan cannot be read.
+	Marks []string
 
 	neverReturned map[string]json.RawMessage // the planned values of [provider.NeverReturned], by path
 	sensitive     []string                   // the paths of sensitive values, even if those are null or unknown

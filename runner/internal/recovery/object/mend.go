@@ -19,6 +19,8 @@ type Origin struct {
 	Create Change
 	// Proven is true if the object was made with the values that the plans show now.
 	Proven bool
+	// IsInstalled is true for a Helm release that shows the end of its planned install.
+	IsInstalled bool
 	// GeneratesSecrets is true if the root has an ephemeral resource that makes a new secret in every run.
 	GeneratesSecrets bool
 	// Dynamic has the arguments without a fixed type. A state has their values in another form than a plan, so they get none.
@@ -38,7 +40,9 @@ func (c *Change) Mend(from Origin) {
 	if from.Proven && from.Create.Address != "" {
 		c.takeIgnored(from)
 		c.takeUnread(from)
+		c.takePlanned(from)
 	}
+	c.Marks = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Marks, from.Create.Marks))))
 }
 
 // IsSpared reports whether the plan replaces an imported object, and no apply does once the object is mended.

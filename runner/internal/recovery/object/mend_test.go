@@ -18,7 +18,9 @@ type imported struct {
 	uses                   string // the attribute that an output refers to, or "*" for the whole resource
 	mentions               string // the attribute that the root's text names
 	unproven, generates    bool
-	dynamic                []string
+	dynamic, marks         []string
+	sensitive              string // in the create
+	installed              bool
 }
 
 func (i imported) mend(t *testing.T) Change {
@@ -41,9 +43,12 @@ func (i imported) mend(t *testing.T) Change {
 		actions = `"delete", "create"`
 	}
 	c := read(fmt.Sprintf(`"actions": [%s], "importing": {}, "before": {%s}, "after": {%s}, "after_unknown": {%s}, "replace_paths": [%s]`, actions, i.before, i.after, i.unknown, i.replacing))
-	create := read(fmt.Sprintf(`"actions": ["create"], "after": {%s}, "after_unknown": {%s}`, cmp.Or(i.create, i.after), i.createUnknown))
+	create := read(fmt.Sprintf(`"actions": ["create"], "after": {%s}, "after_unknown": {%s}, "after_sensitive": {%s}`,
+		cmp.Or(i.create, i.after), i.createUnknown, i.sensitive))
+	create.Marks = i.marks
 	before := fmt.Sprint(c.Before)
-	c.Mend(Origin{Create: create, Proven: !i.unproven, GeneratesSecrets: i.generates, Dynamic: i.dynamic, IsMentioned: func(name string) bool { return name == i.mentions }})
+	c.Mend(Origin{Create: create, Proven: !i.unproven, GeneratesSecrets: i.generates, Dynamic: i.dynamic,
+		IsInstalled: i.installed, IsMentioned: func(name string) bool { return name == i.mentions }})
 	if fmt.Sprint(c.Before) != before {
 		t.Errorf("the object no longer shows what was read: %v", c.Before)
 	}

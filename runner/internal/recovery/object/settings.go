@@ -54,9 +54,7 @@ func member(outer json.RawMessage, step string) json.RawMessage {
 	if err == nil && json.Unmarshal(outer, &list) == nil && index < len(list) {
 		return list[index]
 	}
-	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(outer, &fields) // anything else has no fields
-	return fields[step]
+	return fieldsOf(outer)[step]
 }
 
 // AssumePlanned gives an imported object the planned values of the arguments that its cloud never returns. An
