@@ -86,7 +86,7 @@ apply) exit 1 ;;` + printsVersion
 func TestLogOfAStackEndsWithItsSummary(t *testing.T) {
 	r := newRecordedRun(t)
 	r.options.Op = naming.Refresh
-	if out, _ := r.scripted(result.ExitDone, ""); !strings.HasSuffix(out, "\nrefresh prod: done\n") {
+	if out, _ := r.scripted(result.ExitDone, ""); !strings.HasSuffix(out, "\nrefresh prod: 0 changed outside, 0 forgotten\n") {
 		t.Errorf("the log is %q", out)
 	}
 	r.stack = nil

@@ -152,6 +152,8 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			if first := o.findMisreported(done[c.Name]); first != nil && o.misreported == nil {
 				return o.planOnceMore(ctx, first)
 			}
+		case c.Name == step.Refresh:
+			err = o.refresh(ctx, c)
 		case c.Name != step.StatePush || !o.noPush:
 			done[c.Name], err = o.run(ctx, c)
 		}
@@ -197,6 +199,9 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	recorded := o.Recorder.Record(ctx, &c)
 	watched := o.Resumption.Watch(ctx, &c)
 	out, err := o.Runtime.Run(ctx, c)
+	if err == nil && c.Confirm != nil {
+		out, err = c.Confirm(out)
+	}
 	ending := o.cleanUp(ctx, out)
 	err = orCutOff(o.Steps.Stop, c, err)
 	recorded(out, ending)
