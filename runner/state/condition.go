@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/captf/captf-runner/runner/result"
@@ -55,6 +56,8 @@ func (s *Summary) CheckInputs(today string) error {
 		return &Error{Reason: WithoutInputsHash, Err: fmt.Errorf("the state has no annotation %s: apply, to make it known", AnnotationInputsHash)}
 	case today:
 		return nil
+	case "partial": // launch.PartialInputs
+		return &Error{Reason: InputsChanged, Err: errors.New("no complete apply has succeeded since the last change")}
 	}
 	return &Error{Reason: InputsChanged, Err: fmt.Errorf("the state was made from inputs %s, but the current ones are %s: apply them", s.InputsHash, today)}
 }

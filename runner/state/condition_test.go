@@ -26,6 +26,7 @@ func TestReadable(t *testing.T) {
 		"inconsistent":     {readError(Source{Suffix: testSuffix, Chunks: []Chunk{{Name: "x"}}}), condition("False", "StateInconsistent"), "secret x"},
 		"corrupt":          {readError(source([]byte("x"))), condition("False", "StateCorrupt"), "gzip"},
 		"encrypted":        {readError(source(gz(testdata(t, "tofu-encrypted.json")))), condition("False", "StateEncrypted"), "OpenTofu"},
+		"after a kill":     {(&Summary{InputsHash: "partial"}).CheckInputs("h2:1"), condition("False", string(InputsChanged)), "no complete apply"},
 		"without a hash":   {(&Summary{}).CheckInputs("h2:1"), condition("False", "StateWithoutInputsHash"), AnnotationInputsHash},
 		"of today":         {sum.CheckInputs("h2:1"), condition("True", "StateRead"), ""},
 		"of other inputs":  {sum.CheckInputs("h2:2"), condition("False", "InputsChanged"), "h2:2"},

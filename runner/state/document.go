@@ -21,6 +21,7 @@ type document struct {
 	envelope.Envelope
 	outputs   map[string]Output
 	resources int
+	instances int
 }
 
 // read reads the whole state. The error is that of the reader, or has the reason [Corrupt].
@@ -38,7 +39,7 @@ func (d *document) member(key []byte) error {
 		d.outputs = map[string]Output{}
 		return d.s.Object(d.output)
 	case string(key) == "resources":
-		d.resources = 0
+		d.resources, d.instances = 0, 0
 		return d.s.Array(d.resource)
 	}
 	return d.s.Skip()
@@ -74,8 +75,11 @@ func (d *document) raw() (json.RawMessage, error) {
 
 // resource reads an element of resources and counts it if it is managed.
 func (d *document) resource() error {
-	managed := false
+	managed, instances := false, 0
 	err := d.s.Object(func(key []byte) error {
+		if string(key) == "instances" && d.s.Peek() == '[' {
+			return d.s.Array(func() error { instances++; return d.s.Skip() })
+		}
 		if string(key) != "mode" {
 			return d.s.Skip()
 		}
@@ -85,6 +89,7 @@ func (d *document) resource() error {
 	})
 	if managed {
 		d.resources++
+		d.instances += instances
 	}
 	return err
 }

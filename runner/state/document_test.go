@@ -52,10 +52,13 @@ func oracle(doc []byte) *Summary {
 	for _, r := range resources {
 		if string(r["mode"]) == `"managed"` {
 			sum.Resources++
+			var instances []json.RawMessage
+			_ = json.Unmarshal(r["instances"], &instances) // only a list has any
+			sum.Instances += len(instances)
 		}
 	}
 	if envelope.Encryption != "" {
-		sum.Outputs, sum.Resources = nil, 0
+		sum.Outputs, sum.Resources, sum.Instances = nil, 0, 0
 		return sum
 	}
 	if envelope.Version != 4 {

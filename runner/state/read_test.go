@@ -52,7 +52,7 @@ func TestReadRealStates(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				want.Resources = 4 // one, counted, each, module.sub's
+				want.Resources, want.Instances = 4, 7 // one, counted, each, module.sub's
 				want.Size, want.CompressedSize, want.Chunks = int64(len(doc)), int64(len(gz(doc))), n
 				want.InputsHash = "h2:0"
 				want.Outputs = got.Outputs

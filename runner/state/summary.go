@@ -19,6 +19,8 @@ type Summary struct {
 	// Resources is the number of managed resources. A resource with count or for_each counts once;
 	// data sources do not count.
 	Resources int
+	// Instances is the number of their objects.
+	Instances int
 	// Size is the size of the decompressed state in bytes.
 	Size int64
 	// CompressedSize is the size of the compressed state in bytes, without chunks left behind when
@@ -52,6 +54,6 @@ func ReadJSON(r io.Reader) (*Summary, error) {
 	if d.Encrypted() {
 		return sum, &Error{Reason: Encrypted, Err: errEncrypted}
 	}
-	sum.Outputs, sum.Resources = d.outputs, d.resources
+	sum.Outputs, sum.Resources, sum.Instances = d.outputs, d.resources, d.instances
 	return sum, nil
 }

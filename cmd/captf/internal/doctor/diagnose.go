@@ -162,10 +162,7 @@ func (s Observed) ofReading() []Finding {
 	}
 	switch verdict := s.verdict(); {
 	case v.Err == nil:
-		text := fmt.Sprintf("readable: serial %d, %d %s, lineage %s", v.Summary.Serial, v.Summary.Resources, plural.Of("resource", v.Summary.Resources), v.Summary.Lineage)
-		if v.Summary.Resources > 0 {
-			text += "; a resource with count or for_each counts once"
-		}
+		text := fmt.Sprintf("readable: serial %d, %d %s, lineage %s", v.Summary.Serial, v.Summary.Instances, plural.Of("resource", v.Summary.Instances), v.Summary.Lineage)
 		return []Finding{{Level: Fine, Text: text}}
 	case verdict == trust.Sound:
 		return []Finding{{Level: Fine, Text: fmt.Sprintf("encrypted by OpenTofu: serial %d, lineage %s; the rest needs the encryption key", v.Summary.Serial, v.Summary.Lineage)}}
