@@ -65,11 +65,18 @@ func (cl *cluster) orBare(ctx context.Context, suffix string, err error) error {
 func (a *app) noteBareStates(ctx context.Context, cl *cluster, isListed func(namespace, suffix string) bool) error {
 	selector := naming.LabelState + "=true," + naming.LabelWorkspace + "=default," + naming.LabelManaged + "!=true"
 	secrets, err := cl.inventory().Secrets(ctx, selector)
+	var all []string
+	var last bareState
 	for _, secret := range secrets {
 		b := bareState{cl.in(secret.Namespace), secret.Labels[naming.LabelStateSuffix]}
 		if secret.Name == naming.StateSecret(b.suffix, 0) && !isListed(secret.Namespace, b.suffix) {
-			fmt.Fprintln(a.streams.ErrOut, table.Printable(fmt.Sprintf("note: the state with the suffix %s belongs to no stack: `%s` names the commands for it", b.suffix, b.command("doctor"))))
+			all, last = append(all, b.name()+" -n "+secret.Namespace), b
 		}
+	}
+	if len(all) > 0 {
+		const note = "note: these states belong to no stack: %s. For each, run commands such as `%s`, and after a failed Job `%s` and `%s`"
+		fmt.Fprintln(a.streams.ErrOut, table.Printable(fmt.Sprintf(note, strings.Join(all, ", "),
+			last.command("state show"), last.command("lock show"), last.command("state rescue"))))
 	}
 	return err
 }

@@ -81,13 +81,20 @@ func TestBareStatesAreNamedOnStandardError(t *testing.T) {
 	staging := naming.BackendSelector("other", map[string]string{naming.LabelWorkspace: "staging"})
 	_, err := c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "tfstate-staging-other", Labels: staging}}, metav1.CreateOptions{})
 	check(t, err)
+	second := metav1.ObjectMeta{Name: naming.StateSecret("second", 0), Labels: naming.BackendSelector("second", nil)}
+	_, err = c.Secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: second}, metav1.CreateOptions{})
+	check(t, err)
 	c.Suffix = naming.Suffix(c.Object)
 	c.Put(t, statetest.Gzip([]byte(document(7))))
 	for _, command := range []string{"status", "status -o json", "state ls"} {
 		e := p.run(t, strings.Fields(command)...)
 		e.want(t, 0, "worker-0")
-		if strings.Count(e.err, "\n") != 1 || !strings.Contains(e.err, "captf doctor --suffix state -n "+c.Object.Namespace) || strings.Contains(e.out, "--suffix") {
+		if strings.Count(e.err, "\n") != 1 || !strings.Contains(e.err, "--suffix second -n "+c.Object.Namespace+", --suffix state") || strings.Contains(e.out, "--suffix") {
 			t.Errorf("%s prints:\n%s\nand on standard error:\n%s", command, e.out, e.err)
+		}
+		for _, advised := range strings.Split(e.err, "`captf ")[1:] {
+			words, _, _ := strings.Cut(advised, "`")
+			p.run(t, strings.Fields(words)...).want(t, 0)
 		}
 	}
 	admin(t).run(t, "status", "-A").want(t, 0, "--suffix state -n "+c.Object.Namespace)

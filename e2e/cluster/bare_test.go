@@ -83,8 +83,8 @@ func (o onCall) follows(text, words string, code int) string {
 	return o.types(found[1], code)
 }
 
-// asks goes from captf status to what the doctor says.
-func (o onCall) asks() string { return o.follows(o.types("captf status -n NAMESPACE", 0), "doctor", 1) }
+// asks returns what captf status advises.
+func (o onCall) asks() string { return o.types("captf status -n NAMESPACE", 0) }
 
 // again returns the next Job, with the variable that lock show names, if any.
 func (o onCall) again(lockShown string) onCall {
