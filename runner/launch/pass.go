@@ -223,6 +223,11 @@ func (p *pass) status(ctx context.Context) Status {
 	if p.nextStep.applied && p.seen.Desired.Op == naming.Fetch { // a fetch may keep failing
 		s.Conditions = append(s.Conditions, readyOnceApplied(p.seen))
 	}
+	for i, c := range s.Conditions {
+		if c.Type == ConditionReady {
+			s.Conditions[i] = newCondition(c.Type, c.Status, c.Reason, c.Message+p.outdatedRecord())
+		}
+	}
 	p.spec.noteStrayAnswers(s)
 	if len(p.seen.blocking()) > 0 { // no watch sees an answer by captf
 		s.After = sooner(s.After, answerAfter)

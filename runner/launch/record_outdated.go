@@ -1,0 +1,38 @@
+package launch
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/runner/launch/internal/rootstore"
+	"github.com/captf/captf-runner/runner/naming"
+)
+
+// outdatedRecord returns a clause for Ready if a destroy may be failing on a value that the spec has corrected since.
+func (p *pass) outdatedRecord() string {
+	r, t := p.root.record, p.spec.Template
+	hasAllValues := len(p.spec.values.Missing) == 0 // otherwise only the record has them
+	if r == nil || !hasAllValues || !p.seen.failsBeforeAnyDelete() {
+		return ""
+	}
+	sameRoot := gitsource.Pin(r.Root, "any") == gitsource.Pin(t.Root, "any") // a record has the commit of a branch
+	if sameRoot && r.Image == t.Image && slices.Equal(r.Vars, t.Vars) && maps.EqualFunc(r.Files, p.spec.Files, bytes.Equal) {
+		return ""
+	}
+	return fmt.Sprintf("; the destroy uses the record of the last apply, from which the spec differs: to use the spec, "+
+		"check that it names the same account and region, and delete the Secrets %s and %s",
+		p.roots.Name(rootstore.Applied), p.roots.Name(rootstore.Unfinished))
+}
+
+func (o Observed) failsBeforeAnyDelete() bool {
+	hasDeleted := func(r Run) bool {
+		res := r.result()
+		return r.Op == naming.Destroy && res != nil && res.Changes != nil && res.Changes.Destroy > 0
+	}
+	last := o.lastFailure()
+	hasError := last != nil && last.failure() != nil && !last.needsPerson()
+	return o.Desired.needsLastRoot() && hasError && !slices.ContainsFunc(o.Runs, hasDeleted)
+}
