@@ -109,6 +109,9 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 		Args:  oneArg("one STACK, such as prod"),
 		RunE:  e.command(options.Request),
 	}
+	if op == naming.Apply || op == naming.Destroy {
+		c.Long = text + "\n\n" + aboutAsking
+	}
 	if op == naming.Exec {
 		c.Use += " [flags] -- COMMAND..."
 		c.Long = aboutExec
@@ -123,6 +126,9 @@ func (e Env) newOp(op naming.Op, text string) *cobra.Command {
 	options.AddFlags(c.Flags())
 	return c
 }
+
+const aboutAsking = `Without a terminal, this command does not ask and goes ahead, even after "echo no |".
+To have the stack refuse such a run, give --require-approval.`
 
 const aboutExec = `Run a command of the runtime with the stack's root and lock, after a backup of the state: import, state rm,
 state mv, state replace-provider, taint, untaint, state list, providers or version. Any other is refused.
