@@ -26,7 +26,7 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 			Image: s.Image, RunnerImage: runnerImage, Root: s.Root, EnvFrom: s.envFrom(), ServiceAccount: s.ServiceAccount,
 			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Spot: s.Spot, Adjust: s.place,
 			Resources:  corev1.ResourceRequirements{Requests: resourceList(s.Resources.Requests), Limits: resourceList(s.Resources.Limits)},
-			OwnBackend: s.Root != "", BackendConfig: s.BackendConfig, Workspace: s.BackendWorkspace,
+			OwnBackend: s.Root != "", BackendConfig: s.BackendConfig, Workspace: s.BackendWorkspace, AdoptByName: s.AdoptByName,
 		},
 		Schedule: launch.Schedule{
 			Applied: w.Status.Applied, ApplyStarted: w.Status.ApplyStarted,

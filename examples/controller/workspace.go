@@ -83,6 +83,8 @@ type WorkspaceSpec struct {
 	// +listType=map
 	// +listMapKey=question
 	Answers []Answer `json:"answers,omitempty"`
+	// After a kill, let an apply without an approval take any object with the planned name, even an older one, and overwrite its values.
+	AdoptByName bool `json:"adoptByName,omitempty"`
 	// Start no Jobs.
 	Paused bool `json:"paused,omitempty"`
 	// Destroy at once (the default), destroy after an approved plan, or keep the resources and the state.

@@ -53,6 +53,11 @@ spec:
           spec:
             description: WorkspaceSpec is what a person asks for.
             properties:
+              adoptByName:
+                description: After a kill, let an apply without an approval take any
+                  object with the planned name, even an older one, and overwrite its
+                  values.
+                type: boolean
               answers:
                 description: Answers to status.questions. Each holds once, so one
                   that stays here never answers a later question.
