@@ -3,13 +3,16 @@ package runner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/state/home"
+	"github.com/captf/captf-runner/internal/text/shell"
 	"github.com/captf/captf-runner/runner/internal/local"
 	"github.com/captf/captf-runner/runner/internal/operation"
 	"github.com/captf/captf-runner/runner/internal/preparing/input"
@@ -101,6 +104,28 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 		err = h.CheckOwner()
 	}
 	return h, err
+}
+
+// withLocalAdvice replaces the advice in a refusal of exec, if that needs a cluster.
+func (o Options) withLocalAdvice(err error) error {
+	refused, isRefusal := errors.AsType[statecmd.Refusal](err)
+	if !isRefusal || !o.Local {
+		return err
+	}
+	o.DryRun = true // so that no folder is made
+	h, err := o.localDefaults(slog.New(slog.DiscardHandler))
+	state := shell.Join("--data", filepath.Dir(h.StateDir()), h.Name)
+	switch refused.Name {
+	case "output":
+		refused.Instead = "use `" + shell.Join(o.Bin...) + " output " + shell.Quote("-state="+h.StatePath()) + "`"
+	case "show", "state show", "state pull":
+		refused.Instead = "use `statesrv pull " + state + "`"
+	case "state push":
+		refused.Instead = "use `statesrv push " + state + " FILE`"
+	case "force-unlock":
+		refused.Instead = "give a run --force-unlock ID"
+	}
+	return errors.Join(refused, err)
 }
 
 // prepareModule prepares the root: the rendered one of --config, or else the module itself.

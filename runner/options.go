@@ -215,7 +215,7 @@ func (o Options) validateScope() error {
 		return failure.Usagef("--backed-up works with --op exec, not %s", o.Op)
 	}
 	if _, err := statecmd.Of(o.Op, &o.Scope); err != nil {
-		return failure.Usagef("%w", err)
+		return failure.Usagef("%w", o.withLocalAdvice(err))
 	}
 	if o.Parallelism < 0 {
 		return failure.Usagef("--parallelism %d is negative: leave it out for the runtime's default", o.Parallelism)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 func TestOnlyAnApplyWithoutAnApprovalAdoptsByName(t *testing.T) {
@@ -21,6 +22,20 @@ func TestOnlyAnApplyWithoutAnApprovalAdoptsByName(t *testing.T) {
 	} {
 		if got := tt.options.adoptsByName(); got != tt.want {
 			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestAdoptByNameIsAdvisedWhereItCanBeGiven(t *testing.T) {
+	for i, o := range []Options{
+		{Op: naming.Apply},
+		{Op: naming.Apply, AdoptByName: true},
+		{Op: naming.Apply, ExpectPlan: "p3:1"},
+		{Op: naming.Apply, Dialect: result.CAPTF},
+		{Op: naming.Destroy},
+	} {
+		if got := o.advisesByName(); got != (i == 0) {
+			t.Errorf("case %d: %t", i, got)
 		}
 	}
 }

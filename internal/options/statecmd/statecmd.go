@@ -67,6 +67,11 @@ var instead = map[string]string{
 	"-id":           "write -id=ID",
 }
 
+// Refusal is the error for a command that exec does not run.
+type Refusal struct{ Name, Instead string }
+
+func (r Refusal) Error() string { return fmt.Sprintf("exec does not run %q: %s", r.Name, r.Instead) }
+
 // Command is a command that may run.
 type Command struct {
 	Name     string
@@ -99,7 +104,7 @@ func parse(args []string) (Command, error) {
 	}
 	i := slices.IndexFunc(rules, func(r rule) bool { return r.name == name })
 	if i < 0 {
-		return Command{}, fmt.Errorf("exec does not run %q: %s", name, advice(name, allowed()))
+		return Command{}, Refusal{name, advice(name, allowed())}
 	}
 	return rules[i].parse(rest)
 }
