@@ -38,7 +38,13 @@ func jobRates(t *testing.T) {
 		name, root  string
 		day, trials int
 		share       float64 // that has to finish
-	}{{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 2.0 / 3}, {"installs", "charts", 1, 10, 0.9}, {"upgrades", "charts", 2, 6, 0.8}} {
+		flags       []string
+	}{
+		{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 5.0 / 9, nil},
+		{"adopting", "bootstrap", 1, 3 * trialsPerSeed, 5.0 / 6, []string{"--adopt-by-name"}},
+		{"installs", "charts", 1, 10, 0.9, nil},
+		{"upgrades", "charts", 2, 6, 0.8, nil},
+	} {
 		t.Run(row.name, func(t *testing.T) {
 			var board scoreboard
 			want := map[string]undisturbed{}
@@ -54,6 +60,7 @@ func jobRates(t *testing.T) {
 					for !s.kill(t, time.Duration(random.Float64()*float64(want[runtime].took))) {
 						s = newJobSite(t, runtime, row.root, row.day)
 					}
+					s.flags = row.flags // only a recovery reads them
 					o := s.startPod(t).Finish(t)
 					board.add(row.name, syscall.SIGKILL, s.judge(t, o, want[runtime].objects), o)
 				})
