@@ -226,6 +226,7 @@ func (sh *shift) wantScreens(name, screens string) {
 	screens = regexp.MustCompile(`\b(\d+[sm])+ ago`).ReplaceAllString(screens, "12m ago")
 	screens = regexp.MustCompile(`AKIA\w+`).ReplaceAllString(screens, "AKIAEXAMPLE")
 	screens = regexp.MustCompile(`(captf-c-prod-\w+-a\d+)-[0-9a-f]+`).ReplaceAllString(screens, "$1")
+	screens = regexp.MustCompile(`\d{4}-[\d-]+T[\d:]+Z`).ReplaceAllString(screens, "2026-01-01T12:00:00Z")
 	screens = plainName.ReplaceAllString(screens, "$1")
 	screens = lettered(screens, planHash, "p3:")
 	screens = lettered(screens, regexp.MustCompile(`commit [0-9a-f]{8}`), "commit ")

@@ -96,6 +96,7 @@ func (r *Recovery) askAsList(stuck []finding) (listed []cause.Object, others []f
 	if len(listed) < 2 {
 		return nil, stuck
 	}
+	slices.SortFunc(listed, func(a, b cause.Object) int { return cmp.Compare(a.Address, b.Address) })
 	text, flags := advice.List(listed)
 	r.Steps.Console.Print(text + "\n  " + advice.AcceptAll + ": " + r.Command(flags) + "\n  " + advice.RejectAny)
 	return listed, others
@@ -202,6 +203,9 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 		}
 	}
 	doubts := r.doubts(f)
+	if a := r.examined(f); a != nil && a.searched() && len(doubts) == 0 && a.difference() != "" {
+		doubts = append(doubts, a.difference()) // the log has it as the reason
+	}
 	if all := f.outcome.candidates; len(all) == 1 && all[0].age == olderThanCreate {
 		doubts = append(doubts, olderThanCreate)
 	}

@@ -75,8 +75,8 @@ func TestListHasOnlyObjectsThatLackAProof(t *testing.T) {
 				r.Steps.Args.Replace = []string{"pg_role.forced"}
 			}
 			s.kill()
-			third := map[bool]string{true: ` --import \S+`}[tt.isListed]
-			s.want(asks, s.objects(), `accept them: .* --import \S+=old/a --import \S+=old/b`+third+"\n  to reject one")
+			imports := map[bool]string{true: "{3}", false: "{2}"}[tt.isListed]
+			s.want(asks, s.objects(), `accept them: ( --import \S+)`+imports+"\n  to reject one")
 			stop := cause.Decode(s.want(asks, s.objects(), tt.log).Error.Cause)
 			if !stop.Objects[0].Listed || stop.Objects[2].Listed != tt.isListed {
 				s.t.Errorf("the cause is %+v", stop)
@@ -97,6 +97,16 @@ func TestTwoVersionsOfAKindShareAnObject(t *testing.T) {
 		s.configMap("b", "a").Address = "kubernetes_config_map_v1.b"
 		s.kill()
 		s.want(asks, "", "its ID also fits kubernetes_config_map.a")
+	})
+}
+
+func TestCauseSaysHowAnObjectInANewNamespaceDiffers(t *testing.T) {
+	withStack(t, "", func(s *stack) {
+		s.inNewNamespace("kubernetes_secret.a", "new/a", "metadata.0.namespace", "new", "metadata.0.name", "a").object["size"] = "2"
+		s.kill()
+		if text := string(s.want(asks, "n=new", "").Error.Cause); !strings.Contains(text, "planned size") {
+			t.Error(text)
+		}
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
@@ -114,8 +115,10 @@ func TestLogHasEachQuestionOnce(t *testing.T) {
 }
 
 func TestManualShowsARealQuestion(t *testing.T) {
-	withStack(t, "a VPC", func(s *stack) {
-		s.started("aws_vpc.main", "vpc-0a1b2c3d", "name", "vpc-0a1b2c3d")
+	withStack(t, "two VPCs", func(s *stack) {
+		s.started("aws_vpc.a", "vpc-0a", "name", "vpc-0a")
+		s.started("aws_vpc.b", "vpc-0b", "name", "vpc-0b")
+		s.killed.LastWrite = began.Add(time.Second)
 		s.configure = func(r *Recovery) { r.NameJournal("prod", "-n", "infra") }
 		s.kill()
 		page, err := os.ReadFile("../../../docs/recover.md")
