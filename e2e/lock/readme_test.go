@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -36,10 +37,16 @@ func TestCommandOfTheReadme(t *testing.T) {
 	k.Hold(t, harness.StaleID, "runner@gone")
 	here := strings.NewReplacer(
 		"bin/captf-runner run", tools.Build(t, "./cmd/captf-runner")+" run", "--bin tofu", "--bin "+tofu.Path, "examples/", tools.Root(t)+"/examples/",
-		"suffix=by-hand", "suffix="+k.Suffix, "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
+		"first-try", k.Suffix, "Secret captf/", "Secret "+k.Object.Namespace+"/", "namespace=captf", "namespace="+k.Object.Namespace, "$HOME/.kube/config", k.Kubeconfig)
 	shell := exec.CommandContext(t.Context(), "sh", "-c", here.Replace(command))
 	shell.Dir = f.Dir
 	shell.Env = []string{"LOCK_ID=" + harness.StaleID, "PATH=" + os.Getenv("PATH"), "HOME=" + filetest.Tree(t, map[string]string{".kube/config": "", ".gitconfig": ""})}
+	dry := exec.CommandContext(t.Context(), "sh", "-c", strings.TrimSpace(here.Replace(command))+" --dry-run")
+	dry.Dir, dry.Env = shell.Dir, shell.Env
+	shown := regexp.QuoteMeta(here.Replace(strings.TrimPrefix(strings.Split(rest, "```")[3], "text\n")))
+	if out, err := dry.Output(); err != nil || !regexp.MustCompile("^"+strings.ReplaceAll(shown, "…", ".*")+"$").Match(out) {
+		t.Errorf("the README shows another dry run: %v\n%s", err, out)
+	}
 	if out, err := shell.CombinedOutput(); err != nil || strings.Contains(string(out), "level=WARN") {
 		t.Fatalf("%v\n%s", err, out)
 	}
