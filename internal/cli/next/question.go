@@ -148,8 +148,8 @@ func (f Facts) ask(w Words, questions []question.Question, addresses []string) (
 	}
 	inLog := f.inJournal(f.isOnlyInLog)
 	asked = slices.DeleteFunc(asked, func(q question.Question) bool {
-return q.Name == q.Address && slices.Contains(inLog, q.Address)
-})
+		return q.Name == q.Address && slices.Contains(inLog, q.Address)
+	})
 	asked = asked[:min(len(asked), maxNamed)]
 	for _, q := range asked {
 		parts = append(parts, f.answers(w, q)...)

@@ -51,7 +51,8 @@ func Times(j journal.Journal, addresses ...string) (clauses []string) {
 			if began.IsZero() {
 				began, when = run.Started, "after "
 			}
-			if slices.Contains(addresses, e.Address) && (first.IsZero() || began.Before(first)) {
+			mayHaveBegun := e.Begun() || run.InDoubt(e)
+			if mayHaveBegun && slices.Contains(addresses, e.Address) && (first.IsZero() || began.Before(first)) {
 				first, text = began, "the killed run began creating "+when+stamp(began)
 			}
 		}

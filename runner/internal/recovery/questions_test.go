@@ -137,7 +137,10 @@ func TestQuestionAdvisesNoMaskedCommand(t *testing.T) {
 			r.Steps.Console.Secrets.Add("hunter2")
 		}
 		s.kill()
-		s.want(asks, "", ": captf doctor .*\n.*: captf state recover prod --dismiss aws_vpc.main")
+		res := s.want(asks, "", ": captf doctor .*\n.*: captf state recover prod --dismiss aws_vpc.main")
+		if !strings.Contains(res.Error.Tail, `--import aws_vpc.main="${IMPORT_ID?}"`) {
+			t.Errorf("the tail has no answer: %s", res.Error.Tail)
+		}
 	})
 }
 

@@ -18,6 +18,9 @@ const leastText = 100
 func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	mask := r.Steps.Console.Secrets.String // before any cut, because half a secret would not be recognised
 	first, q := stuck[0], r.questionAbout(stuck[0])
+	if slices.ContainsFunc(q.Candidates, func(id string) bool { return mask(id) != id }) {
+		q.Candidates = nil // so the command asks for the ID
+	}
 	why := r.whyStuck(first)
 	if candidates := first.outcome.candidates; len(candidates) == 1 && len(q.Candidates) == 1 {
 		why = r.reasonOf(first) // the command has its ID
