@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -103,6 +104,48 @@ apply|destroy) exit 1 ;;`
 				if !strings.Contains(message, text) {
 					t.Errorf("the error lacks %q: %s", text, message)
 				}
+			}
+		})
+	}
+}
+
+func TestDefaultBelowHomeCountsUnlessTheRunOverridesIt(t *testing.T) {
+	declared := func(more string) string { return "variable a {\n default = \"~/certs\"\n" + more + "\n}\n" }
+	const inJSON = `{"variable": {"a": {"default": "~/certs"}, "b": {}}}`
+	for name, row := range map[string]struct {
+		root, json, called, values, env string
+		isBlocked                       bool
+	}{
+		"no value":              {root: declared(""), isBlocked: true},
+		"a value":               {root: declared(""), values: `a = "/etc"`},
+		"a value below ~":       {root: declared(""), values: `a = "~/my key"`, isBlocked: true},
+		"the environment":       {root: declared(""), env: "TF_VAR_a=/etc"},
+		"an empty value there":  {root: declared("nullable = false"), env: "TF_VAR_a="},
+		"null":                  {root: declared(""), values: "a = null"},
+		"null is allowed":       {root: declared("nullable = true"), values: "a = null"},
+		"null is the default":   {root: declared("nullable = false"), values: "a = null", isBlocked: true},
+		"another use":           {root: declared("") + `locals { b = "~/certs" }`, values: `a = "/etc"`, isBlocked: true},
+		"a module's namesake":   {root: declared(""), called: declared(""), values: `a = "/etc"`, isBlocked: true},
+		"JSON":                  {json: inJSON, values: `a = "/etc"`},
+		"JSON, another's value": {json: inJSON, values: `b = "/etc"`, isBlocked: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newHomeRun(t, row.root)
+			r.write("src/more.tf.json", cmp.Or(row.json, "{}"))
+			r.write("src/called/main.tf", row.called)
+			r.write("src/terraform.tfvars", row.values)
+			r.environ, r.options.PassEnv = append(r.environ, strings.Fields(row.env)...), []string{"TF_VAR_*"}
+			code := result.ExitFailed // it has reached the apply
+			if row.isBlocked {
+				code = result.ExitPerson
+			}
+			_, message := r.scripted(code, `init) mkdir -p "$TF_DATA_DIR/modules"
+echo '{"Modules": [{"Key": "", "Dir": "."}, {"Key": "a", "Dir": "called"}]}' >"$TF_DATA_DIR/modules/modules.json" ;;
+show) echo '{"format_version": "1.2", "resource_changes": [{"address": "a.b", "mode": "managed", "change": {"actions": ["delete"]}}]}'; exit ;;
+plan) exit 2 ;;
+apply) exit 1 ;;`)
+			if strings.Contains(message, "apply: exit 1") == row.isBlocked {
+				t.Errorf("the error is: %s", message)
 			}
 		})
 	}

@@ -57,12 +57,21 @@ func (r *Root) warnOfSSH() {
 // warnOfNamedPaths warns of the paths below ~ that only the real home has, if the root, its variables or a known module names them.
 func (r *Root) warnOfNamedPaths() {
 	var named reach.Home
-	for _, dir := range slices.AppendSeq([]string{r.dir.Root}, maps.Values(r.tree)) {
-		named.AddModule(dir)
-	}
+	given, names := map[string][]string{}, r.values.Names()
 	for name := range r.Module.Variables {
-		for _, value := range r.values.Leaves(name) {
+		if slices.Contains(names, name) {
+			given[name] = r.values.Leaves(name)
+		} else if slices.Contains(r.runtime.Env.Vars, "TF_VAR_"+name+"=") {
+			given[name] = []string{""}
+		}
+		for _, value := range given[name] {
 			named.AddPath(value) // only a whole value is masked
+		}
+	}
+	named.AddModule(r.dir.Root, given)
+	for call, dir := range r.tree {
+		if call != "" {
+			named.AddModule(dir, nil)
 		}
 	}
 	r.namedInHome = named

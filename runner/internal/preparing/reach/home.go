@@ -26,22 +26,41 @@ type Home struct {
 }
 
 // AddModule adds what the module in dir names. It skips what it cannot read or parse, which the runtime reports.
-func (h *Home) AddModule(dir string) {
+// It also skips the defaults of the variables in given, which has the strings and numbers in their values.
+func (h *Home) AddModule(dir string, given map[string][]string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
 		if !root.IsConfig(entry.Name()) {
 			continue
 		}
 		src, err := hclfile.Read(filepath.Join(dir, entry.Name()))
-		switch {
-		case err != nil || !bytes.Contains(src, []byte("~")):
-		case hclfile.IsJSON(entry.Name()):
+		if err != nil || !bytes.Contains(src, []byte("~")) {
+			continue
+		}
+		blankDefaults(src, entry.Name(), given)
+		body, _ := hclfile.Parse(src, entry.Name())
+		if native, ok := body.(*hclsyntax.Body); ok {
+			h.addBody(native)
+		} else {
 			h.addJSON(src)
-		default:
-			body, _ := hclfile.Parse(src, entry.Name())
-			if native, ok := body.(*hclsyntax.Body); ok {
-				h.addBody(native)
-			}
+		}
+	}
+}
+
+// blankDefaults overwrites each ~ in the defaults that the given values replace.
+func blankDefaults(src []byte, file string, given map[string][]string) {
+	body, _ := hclfile.Parse(src, file)
+	top, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "variable", LabelNames: []string{"name"}}}})
+	for _, block := range top.Blocks {
+		declared, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "default"}, {Name: "nullable"}}})
+		leaves, isGiven := given[block.Labels[0]]
+		if a := declared.Attributes["nullable"]; a != nil && len(leaves) == 0 { // a null may stand for the default
+			nullable, _ := a.Expr.Value(nil)
+			isGiven = isGiven && nullable.RawEquals(cty.True)
+		}
+		if a := declared.Attributes["default"]; a != nil && isGiven {
+			text := a.Range.SliceBytes(src)
+			copy(text, bytes.ReplaceAll(text, []byte("~"), []byte(" ")))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func homeOf(t *testing.T, file, text string) (h Home) {
-	h.AddModule(filetest.Tree(t, map[string]string{file: text}))
+	h.AddModule(filetest.Tree(t, map[string]string{file: text}), nil)
 	return h
 }
 
@@ -69,11 +69,26 @@ func TestAnyTextNamesOnlyPathsBelowHome(t *testing.T) {
 		}
 		filetest.Put(t, filepath.Join(dir, "main.tf"), text+`, "*")`)
 		var h Home
-		h.AddModule(dir)
+		h.AddModule(dir, nil)
 		for _, name := range slices.Concat(h.Paths, h.Words, h.Listed) {
 			if !strings.HasPrefix(filepath.Clean(name), "~/") {
 				t.Errorf("%s names %q", text, name)
 			}
+		}
+	}
+}
+
+func TestAnyDefaultLeavesTheOtherPathsAlone(t *testing.T) {
+	values := []string{`"~/a"`, `["ä", "~/a"]`, `{ k = "cat ~/a" }`, "<<-E\n ~/a\nE\n", `"%{~ if true ~}~/a%{~ endif ~}"`, `("~/a")`, "null"}
+	random, dir := rand.New(rand.NewPCG(3, 4)), t.TempDir()
+	for range 100 {
+		blocks := []string{`locals { b = "~/b" }`, "# ü ~", "variable a {\n default = " + values[random.IntN(len(values))] + "\n}"}
+		random.Shuffle(len(blocks), func(i, j int) { blocks[i], blocks[j] = blocks[j], blocks[i] })
+		filetest.Put(t, filepath.Join(dir, "main.tf"), strings.Join(blocks, "\n"))
+		var h Home
+		h.AddModule(dir, map[string][]string{"a": {"x"}})
+		if got := slices.Compact(append(h.Paths, h.Words...)); !slices.Equal(got, []string{"~/b"}) {
+			t.Errorf("%q names %q", blocks, got)
 		}
 	}
 }
