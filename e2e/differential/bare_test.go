@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/test/tools"
@@ -70,10 +71,15 @@ func (b *bare) guardedApply() verdict {
 	return v
 }
 
+// objectGone knows the only provider in testdata whose objects are not logical.
+var objectGone = regexp.MustCompile(`kubernetes_\S+: Drift detected \(delete\)`)
+
 func (b *bare) drift() verdict {
 	stdout, ok := b.runtime("plan", "-json")
-	// A drift check also stores what it has read. The plan has the answer even if that fails.
-	b.runtime("apply", "-json", "-auto-approve", "-refresh-only")
+	// A drift check also stores what it has read, unless an object is gone. The plan has the answer even if that fails.
+	if !objectGone.Match(stdout) {
+		b.runtime("apply", "-json", "-auto-approve", "-refresh-only")
+	}
 	if !ok {
 		return verdict{}
 	}

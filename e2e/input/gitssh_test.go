@@ -43,7 +43,7 @@ func TestModuleFromGitWithTheSSHCommandOfTheJobPage(t *testing.T) {
 	if err := os.Chmod(filepath.Join(home, ".ssh/id_ed25519"), 0o600); err != nil { // ssh demands that of a file that its user owns
 		t.Fatal(err)
 	}
-	f.Env = append(f.Env, "HOME="+home, "GIT_SSH_COMMAND="+strings.ReplaceAll(string(shown[1]), "/home/runner", home))
+	f.Env = append(f.Env, "HOME="+home, "GIT_SSH_COMMAND="+strings.ReplaceAll(string(shown[1]), "/root", home))
 	f.Write(t, "lib.tf", `module "lib" { source = "git::ssh://git@`+address+`/lib" }`)
 	harness.CheckText(t, f.Must(t, 0, "apply", "--pass-env=HOME").Stdout, []string{"module.lib.terraform_data.lib: Creation complete"})
 }

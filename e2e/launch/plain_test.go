@@ -45,7 +45,7 @@ func TestPlainJobKeepsItsRecord(t *testing.T) {
 		sh.wantSaid("captf history prod -o wide", 0, hash[:11], "+1 ~0 -0", "plain-apply-")
 
 		sh.check(os.Remove(filepath.Join(sh.world, "page")))
-		if log := sh.plainJob(0, "drift"); !strings.HasSuffix(log, "drift prod: drift: probe_file.page (deleted outside)\n") {
+		if log := sh.plainJob(0, "drift"); !strings.HasSuffix(log, "drift prod: drift: probe_file.page (deleted outside); nothing was saved\n") {
 			sh.Errorf("the log does not end with the drift:\n%s", log)
 		}
 		sh.wantSaid("captf status", 0, "drift", "found")

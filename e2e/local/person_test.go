@@ -59,13 +59,14 @@ func TestDriftForPerson(t *testing.T) {
 				t.Errorf("the summary lacks %q\n%s", want, o)
 			}
 		}
-		// The first check has updated the state, so the file is missing from it now.
+		o = f.Must(t, 0, "refresh") // the check has left that to it
+		harness.CheckText(t, o.Stdout+o.Stderr, []string{": 1 changed outside, 1 forgotten\n", "did not find: probe_file.second[0]"})
 		o = f.Must(t, 0, "drift")
 		if !strings.Contains(o.Stdout, "probe_file.second[0] (missing)") {
 			t.Errorf("the second summary does not name what is missing\n%s", o)
 		}
 		o = f.Must(t, 0, "destroy")
-		if !regexp.MustCompile(`(?s)  destroy  \d+ bytes.*  drift  \d+ bytes`).MatchString(o.Stdout) {
+		if !regexp.MustCompile(`(?s)  destroy  \d+ bytes.*  refresh  \d+ bytes`).MatchString(o.Stdout) {
 			t.Errorf("the history does not name the operations\n%s", o)
 		}
 	})

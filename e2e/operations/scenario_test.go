@@ -55,13 +55,13 @@ var life = []row{
 		},
 	},
 	{
-		name: "drift", op: "drift", steps: "init plan apply-refresh-only", state: []string{"probe_file.first"},
+		name: "drift", op: "drift", steps: "init plan", state: harness.Both,
 		prepare: func(t *testing.T, f *harness.Fixture) {
 			harness.Overwrite(t, filepath.Join(f.Files, "first"), "changed by hand")
 			harness.Remove(t, filepath.Join(f.Files, "second"))
 		},
 		check: func(t *testing.T, o harness.Outcome) {
-			wantDrift(t, o, result.Drift{Detected: true, Create: 1, Update: 1, Resources: []result.Change{
+			wantDrift(t, o, result.Drift{Detected: true, Create: 1, Update: 1, SaveSkipped: true, Resources: []result.Change{
 				{Address: "probe_file.first", Action: "update"}, {Address: "probe_file.second[0]", Action: "create"},
 			}})
 		},
@@ -76,8 +76,8 @@ var life = []row{
 			harness.Overwrite(t, filepath.Join(f.Files, "first"), "by hand again")
 		},
 		check: func(t *testing.T, o harness.Outcome) {
-			if o.Result.Changes != nil {
-				t.Errorf("changes = %+v, want none", o.Result.Changes)
+			if o.Result.Changes != nil || strings.Contains(o.Stdout, "Apply complete!") {
+				t.Errorf("want no changes, and no summary of an apply\n%s", o)
 			}
 		},
 	},

@@ -20,7 +20,7 @@ func wantDrift(t *testing.T, o harness.Outcome, steps string, want ...result.Cha
 	if d := o.Result.Drift; d.Detected != (len(want) > 0) || !slices.Equal(d.Resources, want) || o.Steps() != steps {
 		t.Errorf("want %v after %s\n%s", want, steps, o)
 	}
-	if strings.Contains(o.Stdout, "Apply complete!") || strings.Contains(o.Stdout, "Plan: ") {
+	if strings.Contains(o.Stdout, "Apply complete!") || strings.Contains(o.Stdout, "Plan: ") || strings.Contains(o.Stdout, "Drift detected") {
 		t.Errorf("the log has a summary of the runtime\n%s", o)
 	}
 }
@@ -80,7 +80,7 @@ resource "terraform_data" "a" {
   lifecycle { prevent_destroy = true }
 }`, func(t *testing.T, f *harness.Fixture) {
 		f.Must(t, 0, "apply")
-		wantDrift(t, f.Must(t, 0, "drift", "--var", "generation=2"), refreshed, result.Change{Address: "terraform_data.a", Action: "replace"})
+		wantDrift(t, f.Must(t, 0, "drift", "--var", "generation=2"), onePlan, result.Change{Address: "terraform_data.a", Action: "replace"})
 		f.Must(t, 1, "plan", "--var", "generation=2")
 	})
 }

@@ -27,10 +27,10 @@ func (r Run) outputsHold() (value string, changes bool) {
 	case naming.Apply, naming.Refresh:
 		return "", sawEverything
 	case naming.Drift:
-		if sawEverything && foundNoDrift {
-			return "", true
+		if foundNoDrift { // without its save, the state may still have the outputs of an earlier check
+			return "", sawEverything && !res.Drift.SaveSkipped && !res.Drift.SaveRefused
 		}
-		return r.Name, !foundNoDrift && !r.Outcome.Untouched
+		return r.Name, !r.Outcome.Untouched
 	case naming.Restore: // the copy may be from after a check, and does not have its hold
 		return r.Name, !r.Outcome.Untouched
 	}
@@ -46,7 +46,7 @@ func (p *pass) publishOutputs(ctx context.Context, status Status) {
 	held := p.seen.State.outputsHeld
 	drifted := meta.FindStatusCondition(status.Conditions, ConditionDrifted)
 	if held && drifted != nil {
-		message := "Secret " + secret + " keeps its values until an apply, a refresh or a check without drift has succeeded"
+		message := "Secret " + secret + " keeps its values until an apply, a refresh or a check without drift has brought the state up to date"
 		*drifted = newCondition(ConditionDrifted, drifted.Status, drifted.Reason, drifted.Message+"; "+message)
 	}
 	ready := meta.FindStatusCondition(status.Conditions, ConditionReady)

@@ -163,7 +163,7 @@ func drifted(o Observed, d Decision) metav1.Condition {
 	case found.Detected:
 		return newCondition(ConditionDrifted, metav1.ConditionTrue, ReasonDrift, describe(found.Resources, found.Create, found.Update, found.Replace, found.Delete))
 	}
-	return newCondition(ConditionDrifted, metav1.ConditionFalse, ReasonNoDrift, "job "+check.Job+" found none")
+	return newCondition(ConditionDrifted, metav1.ConditionFalse, ReasonNoDrift, "job "+check.Job+" found none"+found.StateSummary())
 }
 
 // pending says why what is desired is not done. The cause of a failure stays while it is retried.

@@ -44,6 +44,14 @@ func TestDriftCheckLeavesTheOutputsAlone(t *testing.T) {
 		m.spec.Schedule.DriftEvery = 0
 		return job
 	}
+	unsaved := func(field string) func(*managed) {
+		return func(m *managed) {
+			m.endShrunk(check(m), drift)
+			m.endShrunk(check(m), reports(`"drift":{"detected":false,"`+field+`":true}`))
+			m.comesTo(ReasonDone)
+			m.shows(ConditionDrifted, "False NoDrift: nothing was saved")
+		}
+	}
 	for name, tt := range map[string]struct{ shrink, settle func(*managed) }{
 		"drift, and an apply": {
 			func(m *managed) { m.endShrunk(check(m), drift) },
@@ -56,6 +64,8 @@ func TestDriftCheckLeavesTheOutputsAlone(t *testing.T) {
 				m.endShrunk(m.starts(naming.Refresh), jobtest.Succeeded)
 			},
 		},
+		"a skipped save, and no drift": {unsaved("saveSkipped"), func(m *managed) { m.endShrunk(check(m), noDrift) }},
+		"a refused save, and no drift": {unsaved("saveRefused"), func(m *managed) { m.endShrunk(check(m), noDrift) }},
 		"a deleted Job, and no drift": {
 			func(m *managed) { m.endShrunk(check(m), drift); m.deleteJobs() },
 			func(m *managed) { m.endShrunk(check(m), noDrift) },

@@ -148,6 +148,10 @@ type Drift struct {
 	// resources. Neither is drift, but either may mean that the run has not found the state.
 	Import     int  `json:"import,omitempty"`
 	EmptyState bool `json:"emptyState,omitempty"`
+	// SaveSkipped and SaveRefused say that the state and its outputs may lack what the check has read: it has
+	// chosen not to save that, or the backend or the runtime has refused.
+	SaveSkipped bool `json:"saveSkipped,omitempty"`
+	SaveRefused bool `json:"saveRefused,omitempty"`
 	// Review names the Secret with the diff, in the Job's namespace.
 	Review string `json:"review,omitempty"`
 	// Resources may be shorter than the counts say; then Truncated is true.

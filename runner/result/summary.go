@@ -43,13 +43,16 @@ func (r *Result) ChecksSummary() string {
 	return "; " + listCounts([]count{of(r.FailedChecks, "check", "failed")})
 }
 
-// StateSummary returns a clause about pending imports and an empty state to append to a summary, or "" if there are none.
+// StateSummary returns a clause about pending imports, an empty state and an omitted save to append to a summary, or "".
 func (d Drift) StateSummary() (clause string) {
 	if d.Import > 0 {
 		clause = fmt.Sprintf("; %d to import", d.Import)
 	}
 	if d.EmptyState {
 		clause += "; the state is empty"
+	}
+	if d.SaveSkipped || d.SaveRefused {
+		clause += "; nothing was saved"
 	}
 	return clause
 }

@@ -6,21 +6,30 @@ import (
 	"reflect"
 )
 
+// DeposedMark follows the address of a deposed object in a message.
+const DeposedMark = " (deposed)"
+
 // SameValues reports whether a refresh has found every object and data source of a state as it was. A
 // data source that only one of the two has comes from a change to the root, and does not count.
-func SameValues(before, after []byte) bool {
+func SameValues(before, after []byte) (same bool, missing []string) {
 	old, errOld := Objects(before)
 	objects, errNow := Objects(after)
 	now := map[[2]string]json.RawMessage{}
 	for _, o := range objects {
 		now[[2]string{o.Address, o.Deposed}] = o.Attributes
 	}
+	same = errOld == nil && errNow == nil
 	for _, was := range old {
-		if is, there := now[[2]string{was.Address, was.Deposed}]; there && !sameJSON(was.Attributes, is) || !there && !was.Data {
-			return false
+		switch is, there := now[[2]string{was.Address, was.Deposed}]; {
+		case there:
+			same = same && sameJSON(was.Attributes, is)
+		case was.Deposed != "":
+			missing = append(missing, was.Address+DeposedMark)
+		case !was.Data:
+			missing = append(missing, was.Address)
 		}
 	}
-	return errOld == nil && errNow == nil
+	return same && missing == nil, missing
 }
 
 func sameJSON(a, b json.RawMessage) bool {

@@ -2,11 +2,8 @@ package operation
 
 import (
 	"context"
-	"maps"
-	"runtime/debug"
 	"slices"
 
-	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
@@ -18,9 +15,9 @@ import (
 // drift answers with one plan, and runs the refresh only if that has something to save.
 func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) error {
 	planning.Excused = func(out *runtime.Output) bool { return out.Protected() != nil }
-	refresh.Excused = func(out *runtime.Output) bool { return out.NothingToRefresh() || out.RefusedOwnRefresh() }
 	planning.NoSummary, refresh.NoSummary = true, true // they differ, and the refresh calls itself an apply
-	planned, err := o.run(ctx, planning)
+	planning.NoDrift, refresh.NoDrift = true, true
+	planned, err := o.runReading(ctx, planning)
 	if err != nil {
 		return err
 	}
@@ -33,36 +30,22 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 		d = plan.Drift(shown)
 	}
 	imports, isEmpty := o.lookAtState(ctx, planned.Output)
-	outside := planned.Output.Drifted
-	saves := o.outdated(planned.Output)
-	if saves && o.Custodian != nil {
-		saves, err = o.Custodian.MaySaveDrift(ctx)
-		if err != nil {
-			return err
-		}
-	}
-	if saves {
-		debug.FreeOSMemory() // the runtime needs the memory more
-		refreshed, err := o.run(ctx, refresh)
-		if err != nil {
-			return err
-		}
-		if refreshed.Output.RefusedOwnRefresh() {
-			o.Steps.Console.Warn("the state keeps its old values: " + step.RefreshBug(refreshed.Output))
-		} else {
-			outside = refreshed.Output.Drifted
-		}
-	}
-	o.Steps.Console.Info("drift check", "detected", len(d.Resources) > 0, "resources", len(d.Resources), "imports", imports, "emptyState", isEmpty)
 	found := result.Drift{
 		Detected: len(d.Resources) > 0, Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete, Resources: changesOf(d),
 		Import: imports, EmptyState: isEmpty,
 	}
-	o.Steps.Report.Drift(found, outside)
+	planned.compareStates(o.Dir.Plan())
+	if planned.outdated() {
+		if err := o.saveDrift(ctx, refresh, &planned, &found); err != nil {
+			return err
+		}
+	}
+	o.Steps.Console.Info("drift check", "detected", len(d.Resources) > 0, "resources", len(d.Resources), "imports", imports, "emptyState", isEmpty)
+	o.Steps.Report.Drift(found, planned.Output.Drifted)
 	_, inJob := o.Reviews.(Answers) // a local run keeps no diffs
 	if inJob && found.Detected && planned.Exit.Code == 2 {
-		found.Review = o.keepDrift(ctx, planned, found)
-		o.Steps.Report.Drift(found, outside)
+		found.Review = o.keepDrift(ctx, planned.Outcome, found)
+		o.Steps.Report.Drift(found, planned.Output.Drifted)
 	}
 	return nil
 }
@@ -110,22 +93,3 @@ func announcedDrift(out *runtime.Output) (d plan.Summary, complete bool) {
 	}
 	return d, counts.Add == d.Create+d.Replace && counts.Change == d.Update && counts.Remove == d.Delete+d.Replace
 }
-
-// outdated reports whether the state differs from what the saved plan has read. If that has not read
-// everything, or is encrypted, the answer is yes, unless a refresh would write a move that nobody has
-// approved.
-func (o *Operation) outdated(out *runtime.Output) bool {
-	before, after, err := runtime.PlannedStates(o.Dir.Plan())
-	isReadable := err == nil
-	if isReadable && !tfstate.SameValues(before, after) {
-		return true
-	}
-	if !isReadable && slices.ContainsFunc(slices.Collect(maps.Values(out.Drifted)), changesObject) {
-		return true
-	}
-	deferred := slices.ContainsFunc(out.Planned, func(c runtime.Change) bool { return c.Action == "read" })
-	mayHaveMissedSome := !isReadable || deferred || out.Protected() != nil
-	return mayHaveMissedSome && !slices.ContainsFunc(out.Planned, runtime.Change.Moves)
-}
-
-func changesObject(action string) bool { return action == plan.Update || action == plan.Delete }

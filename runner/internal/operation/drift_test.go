@@ -51,7 +51,7 @@ func TestDriftCheckSavesWhatHasChangedButNoMereMove(t *testing.T) {
 		"a deferred read":      {same, runtime.Output{Planned: []runtime.Change{{Action: "read"}}}, true},
 		"a move":               {nil, runtime.Output{Planned: move}, false},
 		"a move and an update": {nil, runtime.Output{Planned: move, Drifted: map[string]string{release: plan.Update}}, true},
-		"a move and a delete":  {nil, runtime.Output{Planned: move, Drifted: map[string]string{release: plan.Delete}}, true},
+		"a move and a delete":  {nil, runtime.Output{Planned: move, Drifted: map[string]string{"local_file.a": plan.Delete}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStack(t, "helm")
@@ -85,6 +85,7 @@ func TestDriftThatNoEventAnnouncesIsDetected(t *testing.T) {
 
 func TestReplacementOfAProtectedResourceIsDrift(t *testing.T) {
 	s := newStack(t, "helm")
+	s.adjust = func(o *Operation) { o.CheckMustSave = true } // no other check goes on to its refresh
 	s.Amend = func(out *step.Outcome) {
 		s.savePlanWith(s.State)
 		out.Output.Errors = []runtime.Diagnostic{{Detail: "Resource " + release + " has prevent_destroy set"}}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
 	"github.com/captf/captf-runner/runner/runtime"
@@ -14,50 +15,57 @@ import (
 // refresh runs the operation of that name, and sums it up. The runtime would call it an apply without changes.
 func (o *Operation) refresh(ctx context.Context, c step.Command) error {
 	c.NoSummary = true
-	out, forgotten, err := o.runReading(ctx, c)
-	if err != nil {
-		return err
+	r, err := o.runReading(ctx, c)
+	if err == nil {
+		o.Steps.Console.Info("refresh", "changed", r.changed, "forgotten", len(r.missing))
+		o.warnOfForgotten(r.missing)
+		o.Steps.Report.Refreshed(fmt.Sprintf("%d changed outside, %d forgotten", r.changed, len(r.missing)))
 	}
-	changed := 0
-	for _, action := range out.Output.Drifted {
-		if action == plan.Update {
-			changed++
-		}
-	}
-	o.Steps.Console.Info("refresh", "changed", changed, "forgotten", len(forgotten))
-	o.warnOfForgotten(forgotten)
-	o.Steps.Report.Refreshed(fmt.Sprintf("%d changed outside, %d forgotten", changed, len(forgotten)))
-	return nil
+	return err
 }
 
-// runReading runs a plan or a refresh, and returns the objects that it has not found, according to its events.
-func (o *Operation) runReading(ctx context.Context, c step.Command) (out step.Outcome, gone []string, err error) {
+// reading is what a plan or a refresh has found of the state's objects.
+type reading struct {
+	step.Outcome
+	changed int
+	missing []string
+	lacksID bool            // an object has none
+	isSame  bool            // as the state
+	version *tfstate.Header // of the state; nil without a readable plan
+}
+
+// runReading goes by the events of the command.
+func (o *Operation) runReading(ctx context.Context, c step.Command) (r reading, err error) {
 	lostIDs := map[string]int{} // a deposed object has no event of drift, but its read ends without its ID
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {
 		switch {
 		case e.Hook == nil || e.Hook.IDValue == "":
+			r.lacksID = r.lacksID || e.Refreshes()
 		case e.Refreshes():
 			lostIDs[e.Hook.Resource.Addr]++
 		case e.Type == "refresh_complete":
 			lostIDs[e.Hook.Resource.Addr]--
 		}
 	})
-	if out, err = o.run(ctx, c); err != nil {
-		return out, nil, err
+	if r.Outcome, err = o.run(ctx, c); err != nil {
+		return r, err
 	}
-	for address, action := range out.Output.Drifted {
-		if action == plan.Delete {
-			gone = append(gone, address)
+	for address, action := range r.Output.Drifted {
+		switch action {
+		case plan.Update:
+			r.changed++
+		case plan.Delete:
+			r.missing = append(r.missing, address)
 			lostIDs[address]--
 		}
 	}
 	for address, n := range lostIDs {
 		if n > 0 {
-			gone = append(gone, address+" (deposed)")
+			r.missing = append(r.missing, address+tfstate.DeposedMark)
 		}
 	}
-	slices.Sort(gone)
-	return out, gone, nil
+	slices.Sort(r.missing)
+	return r, nil
 }
 
 func (o *Operation) warnOfForgotten(addresses []string) {

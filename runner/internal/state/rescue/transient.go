@@ -39,7 +39,7 @@ func OnlySaveFailed(o step.Outcome) bool {
 	}
 	saveFailed := false
 	for _, d := range o.Output.Errors {
-		if d.Summary == "Failed to persist state to backend" { // it follows the error that has the cause
+		if followsFailedSave(d) {
 			continue
 		}
 		if !isTransient(d) {
@@ -48,6 +48,11 @@ func OnlySaveFailed(o step.Outcome) bool {
 		saveFailed = saveFailed || d.Summary != "Error releasing the state lock"
 	}
 	return saveFailed
+}
+
+// followsFailedSave is true for the error that follows the one with the cause.
+func followsFailedSave(d runtime.Diagnostic) bool {
+	return d.Summary == "Failed to persist state to backend"
 }
 
 // isTransient reports whether an error is a backend's, and may pass.

@@ -1,0 +1,41 @@
+package rescue
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/text/lazyregexp"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+var (
+	lacksRight = lazyregexp.New(`is forbidden: User .* cannot |\bUnauthorized\b|\bAccessDenied\b|` +
+		`(?i)\b(error|status ?(code)?)[:= ]+40[13]\b`)
+	overQuota = lazyregexp.New(`(?i)quota.*exceed|exceed.*quota`) // which is a 403 too
+)
+
+// SaveDenied reports whether all that has gone wrong in a command is that it lacks the right to save its state.
+func SaveDenied(out *runtime.Output) bool {
+	causes := slices.DeleteFunc(slices.Clone(out.Errors), followsFailedSave)
+	return len(causes) == 1 && causes[0].Summary == "Failed to save state" &&
+		lacksRight().MatchString(causes[0].Detail) && !overQuota().MatchString(causes[0].Detail)
+}
+
+// DropIfUnchanged gives up the state that a refresh could not save, if the backend still has the version that was read.
+// If that is nil, it must have an older one than the unsaved.
+func (s *Saver) DropIfUnchanged(ctx context.Context, read *tfstate.Header) bool {
+	unsaved, _ := os.ReadFile(s.dir.Errored())
+	stored := s.pull(ctx) // nil unless it is whole
+	next, now := tfstate.ReadHeader(bytes.NewReader(unsaved)), tfstate.ReadHeader(bytes.NewReader(stored))
+	isUnchanged := now.Lineage == next.Lineage && now.Serial < next.Serial
+	if read != nil {
+		isUnchanged = stored != nil && now == *read
+	}
+	if isUnchanged {
+		s.removeErrored() // or the next run in this directory would push it
+	}
+	return isUnchanged
+}
