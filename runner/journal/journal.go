@@ -119,6 +119,8 @@ type Entry struct {
 	Search bool `json:"search,omitempty"`
 	// Searched is true once a recovery has looked for it, and has found nothing that a run must stop for.
 	Searched bool `json:"searched,omitempty"`
+	// RepeatID is set once a recovery has let an apply repeat the create. The entry stays until the state has that ID.
+	RepeatID string `json:"repeatID,omitempty"`
 	// Undeletable says what a half-made object lacks, and which argument rules out its replacement. No run changes
 	// resources while the state has that object as tainted.
 	Undeletable string `json:"undeletable,omitempty"`

@@ -37,6 +37,9 @@ type attempt struct {
 	byTags         bool // its last offer has passed by CAPTF's tags
 	hasRivals      bool // the search has found further objects, which only lack some of the planned values
 
+	storedParent string // the address of [provider.ParentOf] its object, if the state has that
+	trustsParent bool   // nobody else attaches that parent to anything
+
 	isOwnObject func(naming.Object) bool // [Recovery.IsOwnObject]
 
 	arguments object.Attributes // that the root sets; nil until a plan has shown them
@@ -270,6 +273,8 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 		return verdict{why: p.doubt}
 	case a.receipt != nil:
 		return verdict{why: "the import yields another object than the cloud has accepted"}
+	case a.isProvenByParent():
+		return verdict{}
 	case a.isProvenByTags(o):
 		return verdict{byTags: true}
 	case a.inFlight() && a.restsOnName(o):

@@ -99,5 +99,5 @@ func (w *worklist) withOutcomes(found []finding) []finding {
 			}
 		}
 	}
-	return slices.DeleteFunc(found, func(f finding) bool { return f.fate() == "" })
+	return slices.DeleteFunc(found, func(f finding) bool { return f.fate() == "" && !f.awaitsSuccess() })
 }

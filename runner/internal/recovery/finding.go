@@ -88,6 +88,8 @@ func judgeUnsaved(known knowledge, run journal.Run, e journal.Entry, state tfsta
 	switch {
 	case e.DestroyOnly: // it has been destroyed
 		return outcome{}, false
+	case e.RepeatID != "" && state.Has(e.Address, e.RepeatID):
+		return outcome{}, false
 	case canBeRemade(e):
 		return outcome{kind: madeAgain}, known == exists
 	case known == notBegun:
@@ -104,7 +106,7 @@ func judgeUnsaved(known knowledge, run journal.Run, e journal.Entry, state tfsta
 func (f finding) encode() journal.Entry {
 	e, object := f.entry, f.outcome.object
 	switch {
-	case f.fate() == result.FateUnknown:
+	case f.fate() == result.FateUnknown, f.awaitsSuccess() && f.known == mayExist:
 		e.Status = journal.Unknown
 	case f.destroyOnly(), object.id != "":
 		e.Status = journal.Created
@@ -113,7 +115,8 @@ func (f finding) encode() journal.Entry {
 	}
 	e.Unseen = f.unseen && e.Status == journal.Unknown
 	e.Search = f.inSearch() && e.Status != journal.Created
-	e.Searched = e.Search && f.is(unknown) && !f.outcome.deferred
+	e.Searched = e.Search && (f.is(unknown) || f.awaitsSuccess()) && !f.outcome.deferred
+	e.RepeatID = cmp.Or(f.outcome.repeatID, e.RepeatID)
 
 	e.ID = cmp.Or(object.id, e.ID)
 	if e.ImportID == "" && object.adoptedAs != "" {
@@ -131,7 +134,8 @@ func (f finding) encode() journal.Entry {
 
 // staysInJournal reports whether the next run needs the entry. changes is true if this run goes on to change resources.
 func (f finding) staysInJournal(changes bool) bool {
-	return f.fate() == result.FateUnknown || f.destroyOnly() || f.awaitsTaint() || (!changes && !f.is(imported) && !f.outcome.askedOnce)
+	return f.fate() == result.FateUnknown || f.destroyOnly() || f.awaitsTaint() || f.awaitsSuccess() ||
+		(!changes && !f.is(imported) && !f.outcome.askedOnce)
 }
 
 // canBeRemade reports whether the object lives only in the state, and nobody has asked for its import.

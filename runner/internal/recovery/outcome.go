@@ -16,6 +16,7 @@ type outcome struct {
 	givenUp    bool          // for unknown: no later run looks for the object
 	deferred   bool          // for unknown: a run can look for the object once a question about a dependency is answered
 	guess      string        // for unknown: the import ID that was tried in vain, if any
+	repeatID   string        // for absent and madeAgain: [journal.Entry.RepeatID]
 	cause      questionCause // for asked
 	askedOnce  bool          // for asked: there may be nobody to answer, so the next run goes on
 	candidates []candidate   // for asked: the objects that a person may accept
@@ -26,13 +27,14 @@ type outcomeKind int
 
 // The first two kinds are open. No finding has them once a run has tried to recover it.
 const (
-	sought    outcomeKind = iota // it waits for a plan, a receipt or the search
-	offered                      // the next plan imports an object for it
-	imported                     // the state has its object
-	absent                       // it has no object
-	madeAgain                    // an apply repeats the create, and that leaves no second object
-	unknown                      // it may have an object, but nothing points to one
-	asked                        // the run stops, so that a person can answer
+	sought       outcomeKind = iota // it waits for a plan, a receipt or the search
+	offered                         // the next plan imports an object for it
+	imported                        // the state has its object
+	absent                          // it has no object
+	madeAgain                       // an apply repeats the create, and that leaves no second object
+	leftToParent                    // a destroy removes its object along with another
+	unknown                         // it may have an object, but nothing points to one
+	asked                           // the run stops, so that a person can answer
 )
 
 type questionCause int
@@ -105,6 +107,9 @@ func (f finding) awaitsTaint() bool { return f.known == unfinished && f.open() &
 // awaitsRemoval reports whether the state has to forget the object, so that its provisioners run again.
 func (f finding) awaitsRemoval() bool { return f.known == unfinished && f.fate() == result.FateRemade }
 
+// awaitsSuccess reports whether the run goes on, but the next one has to look again if this one fails.
+func (f finding) awaitsSuccess() bool { return f.outcome.repeatID != "" || f.is(leftToParent) }
+
 // destroyOnly reports whether the state has the object without its secret, which only a destroy does not need.
 func (f finding) destroyOnly() bool {
 	return f.outcome.object.lostSecret != "" && (f.inState() || f.known == unfinished)
@@ -122,7 +127,7 @@ func (f finding) fate() result.Fate {
 		return result.FateImported
 	case f.is(madeAgain) && f.entry.StateOnly():
 		return result.FateRemade
-	case f.is(madeAgain), f.is(absent):
+	case f.is(madeAgain), f.is(absent), f.is(leftToParent):
 		return ""
 	case f.is(unknown), !isProven:
 		return result.FateUnknown

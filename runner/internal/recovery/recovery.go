@@ -225,6 +225,7 @@ func (r *Recovery) Converged(ctx context.Context) {
 		return
 	}
 	r.forgetDestroyed(ctx)
+	r.closeAwaiting(ctx)
 	if !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() }) {
 		return
 	}

@@ -126,3 +126,57 @@ func TestQuestionSaysThatAnIDWasAGuess(t *testing.T) {
 		})
 	}
 }
+
+// payload adds the S3 object of this run's machine, whose create was in flight.
+func (s *stack) payload() *block {
+	s.configure = underCAPTF
+	return s.started("aws_s3_object.a", "b/k", "bucket", "b", "key", "k",
+		"tags.captf.io/kind", string(ourMachine.Kind), "tags.captf.io/namespace", ourMachine.Namespace, "tags.captf.io/name", ourMachine.Name)
+}
+
+func TestBootstrapDataIsWrittenAgainUnderCAPTF(t *testing.T) {
+	const again, name = "writes this again", "tags.captf.io/name"
+	version := func(s *stack, secret string) {
+		s.configure = underCAPTF
+		s.save("google_secret_manager_secret.s", "ours", "")
+		s.started("google_secret_manager_secret_version.a", "1", "secret", secret)
+	}
+	approved := func(r *Recovery) { underCAPTF(r); r.StopOnCutOff = true }
+	withMachine := func(s *stack) {
+		first := s.payload()
+		s.unseen(s.started("aws_instance.b", "i-1")).needs = first.Address
+	}
+	scenarios{
+		"a version":           {goesOn, "s=ours", again, func(s *stack) { version(s, "ours") }},
+		"its destroy":         {goesOn, "s=ours", "", func(s *stack) { version(s, "ours"); s.op = naming.Destroy }},
+		"a foreign secret":    {asks, "s=ours", wasCutOff, func(s *stack) { version(s, "theirs") }},
+		"an approved version": {asks, "s=ours", wasCutOff, func(s *stack) { version(s, "ours"); s.configure = approved }},
+		"a version elsewhere": {goesOn, "s=ours", orphans, func(s *stack) { version(s, "ours"); s.inOwnDialect() }},
+
+		"a payload":                     {goesOn, "", again, func(s *stack) { s.payload() }},
+		"new bootstrap data":            {goesOn, "", again, func(s *stack) { s.payload(); s.killed.Inputs = "other" }},
+		"a machine that had to wait":    {goesOn, "", again, func(s *stack) { withMachine(s); s.killed.SavesEach, s.killed.Inputs = true, "other" }},
+		"a machine that may have begun": {asks, "", noProof, withMachine},
+		"no tag":                        {asks, "", noProof, func(s *stack) { delete(s.payload().object, name) }},
+		"another machine's tag":         {asks, "", "", func(s *stack) { s.payload().object[name] = "other" }},
+		"planned for another machine":   {asks, "", noProof, func(s *stack) { b := s.payload(); b.object[name], b.arguments[name] = "other", "other" }},
+		"another key":                   {asks, "", wasCutOff, func(s *stack) { s.payload().arguments["key"], s.killed.Inputs = "new", "other" }},
+		"a failed create":               {asks, "", "had failed", func(s *stack) { s.payload().Failed = true }},
+		"an approval":                   {asks, "", noProof, func(s *stack) { s.payload(); s.configure = approved }},
+		"another dialect":               {asks, "", noProof, func(s *stack) { s.payload(); s.inOwnDialect() }},
+		"--on-unknown stop": {asks, "", noProof, func(s *stack) {
+			s.payload()
+			s.configure = func(r *Recovery) { underCAPTF(r); r.StopOnUnknown = true }
+		}},
+	}.check(t)
+
+	withStack(t, "a destroy before the repeat", func(s *stack) {
+		s.payload()
+		s.kill()
+		s.want(goesOn, "", again)
+		s.op = naming.Destroy
+		s.want(asks, "", noProof)
+		s.op = naming.Apply
+		s.succeeds()
+	})
+}

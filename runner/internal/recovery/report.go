@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 	"github.com/captf/captf-runner/runner/internal/reporting/console"
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/journal"
@@ -51,6 +52,7 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 // report puts the findings into the result, the log and events. The log leaves out those in questions, which
 // [Recovery.blocked] is about to print.
 func (r *Recovery) report(found []finding, changes bool, questions []finding) {
+	found = slices.DeleteFunc(slices.Clone(found), finding.awaitsSuccess)
 	r.findings = found
 	con := r.Steps.Console
 	names := r.reportResult(found, changes)
@@ -81,7 +83,10 @@ func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 	if len(missing) > 0 {
 		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
 	}
-	repeated := addresses(r.worklist.attempts, func(a *attempt) bool { return a.is(madeAgain) })
+	repeated := addresses(r.worklist.attempts, func(a *attempt) bool {
+		_, isBuiltIn := provider.BuiltInOf(a.kind())
+		return a.is(madeAgain) && isBuiltIn
+	})
 	if len(repeated) > 0 {
 		con.Warn("an apply repeats the creates of these, which take over what came with their new VPC: that removes any rule or route that was added by hand meanwhile",
 			"resources", strings.Join(slices.Sorted(maps.Keys(repeated)), ", "))

@@ -41,8 +41,10 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 	if err := r.importAll(ctx, state, run); err != nil {
 		return err
 	}
+	r.worklist.judgeMissing()
 	r.worklist.dropUnbegun(j, state)
 	r.worklist.conclude()
+	r.spareQuestions()
 	if !r.Destroys { // a destroy makes no second object
 		r.worklist.askAboutUnsearched()
 	}
@@ -69,6 +71,9 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 		}
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
 			finder.Types[builtIn.Parent] = true // so that the parents are read from the state
+		}
+		if parent, _ := provider.ParentOf(a.kind(), nil); parent != "" {
+			finder.Types[parent] = true
 		}
 		if w.graph.Lacks(a.address) {
 			a.refusal = "the root no longer declares it: put it back for one run"
@@ -129,6 +134,7 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 			continue
 		}
 		a.planned = change
+		r.findParent(a, stored)
 		if !a.useParent(stored, r.Resumption.HasCreated) {
 			creates = append(creates, search.Create{Change: change, ID: a.entry.ID})
 		}

@@ -14,11 +14,13 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 	claimed := map[string]bool{}
 	named := map[[2]string]int{}
 	newest := map[string]string{}
+	repeated := map[string]bool{}
 	var runs []journal.Run
 	for _, stored := range j.Runs {
 		run := withAcceptedReplacements(stored)
 		runs = append(runs, run)
 		for _, e := range run.Entries {
+			repeated[e.Address] = repeated[e.Address] || e.RepeatID != ""
 			mayBeNewest := run.InDoubt(e) && (e.Begun() || newest[e.Address] == "")
 			if e.Status == journal.Created || mayBeNewest {
 				newest[e.Address] = run.ID
@@ -33,6 +35,9 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 			}
 			isOutdated := newest[e.Address] != run.ID || claimed[e.Address] // an address has room for one object
 			if f.inSearch() && isOutdated {
+				if e.RepeatID != "" || (f.unseen && repeated[e.Address]) { // one entry stands for a create and its repeat
+					continue
+				}
 				f.become(outcome{kind: unknown, givenUp: true})
 			}
 			object := [2]string{e.Address, e.ID}

@@ -53,7 +53,8 @@ func (c Change) Identity() Attributes {
 func (c Change) Identified() bool {
 	needsTags := !provider.ImportsByName(c.Type, c.Unknown) || provider.RunsAndGoes(c.Type, c.After)
 	return !slices.ContainsFunc(c.Unknown, func(path string) bool {
-		return c.Configured[argument(path)] && c.identifies(path) && (needsTags || !c.isTag(path))
+		isKeyPair := c.Type == "aws_instance" && path == "key_name" // often null, which a plan shows as unknown
+		return c.Configured[argument(path)] && c.identifies(path) && !isKeyPair && (needsTags || !c.isTag(path))
 	})
 }
 

@@ -16,11 +16,40 @@ var azurerm = Provider{
 	untyped:   true,
 	keys:      []string{"id"},
 	likelyIDs: []string{"id"},
+	importID:  azureImportID,
+	isMissing: isAzureMachineMissing,
 	places:    []string{"resource_group_name"},
 
 	statuses:        map[string]statusRule{everyType: {}},
 	newStatusReader: func(s statuses) reader { return &azureStatusReader{statuses: s} },
 	statusKeys:      azureStatusKeys,
+}
+
+const azureMachine = "azurerm_linux_virtual_machine"
+
+// azureAssociations has what follows the interface's ID in the import ID of each.
+var azureAssociations = map[string]template{
+	"azurerm_network_interface_application_security_group_association": "|{application_security_group_id}",
+	"azurerm_network_interface_backend_address_pool_association":       "/ipConfigurations/{ip_configuration_name}|{backend_address_pool_id}",
+	"azurerm_network_interface_security_group_association":             "|{network_security_group_id}",
+}
+
+func azureImportID(kind string, a, _ Attributes) string {
+	if rest := azureAssociations[kind]; rest != "" {
+		return ("{network_interface_id}" + rest).fill(a, a)
+	}
+	// A machine has the subscription of its interface, but may be in another group.
+	subscription, _, found := strings.Cut(a["network_interface_ids.0"], "/resourceGroups/")
+	rest := template("/resourceGroups/{resource_group_name}/providers/Microsoft.Compute/virtualMachines/{name}").fill(a, a)
+	if kind != azureMachine || !found || rest == "" {
+		return ""
+	}
+	return subscription + rest
+}
+
+func isAzureMachineMissing(kind string, planned Attributes, message string) bool {
+	namesIt := strings.Contains(message, `Virtual Machine Name: "`+planned["name"]+`"`)
+	return kind == azureMachine && namesIt && strings.Contains(message, "unexpected status 404")
 }
 
 // azureIdentifiers returns those of the object at a path. For two types the provider has an ID of its own.

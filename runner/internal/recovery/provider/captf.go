@@ -2,8 +2,13 @@ package provider
 
 import "slices"
 
-// captfTags has, for each type of machine whose creation time can be read, how the paths of CAPTF's tags begin.
-var captfTags = map[string]string{"aws_instance": "tags.captf.io/", ociInstance: "freeform_tags.captf_io/"}
+// Payload is the type that holds the bootstrap data of an aws machine.
+const Payload = "aws_s3_object"
+
+// captfTags has, for that and for each machine whose creation time can be read, how the paths of CAPTF's tags begin.
+var captfTags = map[string]string{
+	"aws_instance": "tags.captf.io/", Payload: "tags.captf.io/", ociInstance: "freeform_tags.captf_io/",
+}
 
 // CAPTFTag returns one of the tags that CAPTF gives a machine, such as "template". It is empty for any other type.
 func CAPTFTag(kind string, a Attributes, name string) string {
@@ -20,20 +25,14 @@ var harmlessToRepeat = []string{
 	"aws_s3_bucket_server_side_encryption_configuration",
 	"google_project_iam_member",
 	"google_secret_manager_secret_iam_member",
-	"google_secret_manager_secret_version",
 	"google_service_account_iam_member",
-	"oci_core_network_security_group_security_rule",
 }
 
-// refusedIfRepeated has those whose second create fails.
+// refusedIfRepeated has those whose second create fails, as that of an attachment does.
 var refusedIfRepeated = []string{
 	"aws_vpc_security_group_egress_rule",
 	"aws_vpc_security_group_ingress_rule",
 	"azurerm_lb_probe",
-	"azurerm_network_interface_application_security_group_association",
-	"azurerm_network_interface_backend_address_pool_association",
-	"azurerm_network_interface_security_group_association",
-	"google_compute_instance_group_membership",
 	"oci_identity_dynamic_group",
 	"oci_identity_policy",
 	"oci_network_load_balancer_backend",
@@ -45,5 +44,5 @@ var refusedIfRepeated = []string{
 
 // CanBeRepeated reports whether an apply may repeat a create of this type without knowing what the first has left.
 func CanBeRepeated(kind string) bool {
-	return slices.Contains(harmlessToRepeat, kind) || slices.Contains(refusedIfRepeated, kind)
+	return slices.Contains(harmlessToRepeat, kind) || slices.Contains(refusedIfRepeated, kind) || IsAttachment(kind)
 }

@@ -20,12 +20,20 @@ var google = Provider{
 	sure:            isGoogleType,
 	keys:            []string{"self_link", "id"},
 	likelyIDs:       []string{"self_link", "id"},
+	importID:        func(kind string, a, _ Attributes) string { return googleIDs[kind].fill(a, a) },
 	tags:            "labels",
 	hiddenSteps: map[string]hiddenStep{
 		"google_compute_network":       {"deleted the default routes", func(a Attributes) bool { return a["delete_default_routes_on_create"] == "true" }},
 		"google_container_cluster":     {"deleted the default node pool", func(a Attributes) bool { return a["remove_default_node_pool"] == "true" }},
 		"google_sql_database_instance": {"deleted the user root", mayHaveRootUser},
 	},
+}
+
+const googleMachine, googleMembership = "google_compute_instance", "google_compute_instance_group_membership"
+
+var googleIDs = map[string]template{
+	googleMachine:    "projects/{project}/zones/{~zone}/instances/{name}",
+	googleMembership: "{project}/{~zone}/{~instance_group}/{instance}",
 }
 
 // mayHaveRootUser reports whether a Cloud SQL instance may start with MySQL's user root, which its create deletes.

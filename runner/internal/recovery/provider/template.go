@@ -12,7 +12,7 @@ import (
 //	{a=F}    the same, where the field is called F
 //	{a=plan} the planned argument a, which a call has in another form
 //	{a|b}    the first of these attributes that is set
-//	{~a}     only the name at the end of a, if a is an ARN
+//	{~a}     only the name at the end of a, if a is an ARN or a link of Google
 //	[-{a}]   text that is left out if a is not set
 type template string
 
@@ -88,7 +88,7 @@ func (p part) of(a, planned Attributes) string {
 	switch {
 	case p.field == fromPlan:
 		return planned[p.attribute]
-	case p.short && strings.HasPrefix(value, "arn:"):
+	case p.short && (strings.HasPrefix(value, "arn:") || projectLink().MatchString(value)):
 		return value[strings.LastIndexAny(value, "/:")+1:]
 	}
 	return value

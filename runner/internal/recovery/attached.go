@@ -1,0 +1,32 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// findParent looks in the state for [provider.ParentOf] a planned object. Under CAPTF, only its own module attaches a
+// machine to anything, so that parent need not be new.
+func (r *Recovery) findParent(a *attempt, stored []object.Stored) {
+	kind, id := provider.ParentOf(a.kind(), a.planned.After)
+	for _, s := range stored {
+		if id != "" && address.Type(s.Address) == kind && s.Attributes.ID() == id {
+			a.storedParent = s.Address
+			a.trustsParent = r.IsOwnObject != nil || a.made[s.Address] == id
+		}
+	}
+}
+
+func (a *attempt) isProvenByParent() bool {
+	return provider.IsAttachment(a.kind()) && a.trustsParent && a.derived() && !a.entry.Failed
+}
+
+// deletesParent reports whether this run removes the object, whether the state has it or not.
+func (r *Recovery) deletesParent(a *attempt) bool {
+	targets := r.Steps.Args.Targets
+	isTarget := slices.Contains(targets, a.storedParent) || slices.Contains(targets, address.WithoutKeys(a.storedParent))
+	return r.Destroys && a.storedParent != "" && (len(targets) == 0 || isTarget)
+}
