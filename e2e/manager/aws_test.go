@@ -54,9 +54,6 @@ func startAWS(t *testing.T) *cloud {
 		if strings.HasPrefix(call.Action, "PUT /bootstrap/") {
 			write = awsPayload
 		}
-		if write == "" {
-			return mototest.Fate{}
-		}
 		if arrives, answers := g.admit(write); !answers {
 			return mototest.Fate{Lost: !arrives, Held: make(chan struct{})}
 		}

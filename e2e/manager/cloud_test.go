@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -31,21 +32,38 @@ type cloud struct {
 	objects func() []string
 }
 
+// moment is the point of a write at which a provider gets no further.
+type moment int
+
+const (
+	beforeArrival moment = iota
+	beforeAnswer
+	duringWait
+)
+
+func (m moment) String() string { return []string{"arrival", "answer", "wait"}[m] }
+
 // gate keeps the writes that a cloud has carried out, and can hold one up.
 type gate struct {
-	mu      sync.Mutex
-	writes  []string
-	held    string // the write that gets no answer
-	arrives bool   // the cloud carries that one out
-	reached bool
+	// deliversLate lets a stand-in carry out a lost write, just after it has said that there is no such object.
+	deliversLate atomic.Bool
+
+	mu       sync.Mutex
+	writes   []string
+	held     string
+	at       moment
+	answered bool // the held write has got its answer, so no read gets one
+	reached  bool
 }
 
-// hold gives a write no answer, until the next call.
-func (g *gate) hold(write string, arrives bool) {
+// hold lets a write get no further than a moment, until the next call.
+func (g *gate) hold(write string, at moment) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.held, g.arrives, g.reached = write, arrives, false
+	g.held, g.at, g.answered, g.reached = write, at, false, false
 }
+
+func (g *gate) release() { g.hold("", beforeArrival) }
 
 func (g *gate) holds() bool {
 	g.mu.Lock()
@@ -53,14 +71,20 @@ func (g *gate) holds() bool {
 	return g.reached
 }
 
-// admit says whether the cloud carries a write out, and whether it answers.
+// admit says whether the cloud carries a request out, and whether it answers. write is empty for a read.
 func (g *gate) admit(write string) (arrives, answers bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	answers = write != g.held
-	arrives = answers || g.arrives
+	arrives, answers = true, true
+	switch write {
+	case "":
+		answers = !g.answered
+	case g.held:
+		arrives, answers = g.at != beforeArrival, g.at == duringWait
+		g.answered = answers
+	}
 	g.reached = g.reached || !answers
-	if arrives {
+	if arrives && write != "" {
 		g.writes = append(g.writes, write)
 	}
 	return arrives, answers
@@ -77,6 +101,14 @@ type fields map[string]any
 
 func (f fields) object(name string) fields { inner, _ := f[name].(map[string]any); return inner }
 
+// first returns the first object of a list, or nil.
+func (f fields) first(name string) (first fields) {
+	if list, _ := f[name].([]any); len(list) > 0 {
+		first, _ = list[0].(map[string]any)
+	}
+	return first
+}
+
 func (f fields) with(more fields) fields {
 	all := fields{}
 	maps.Copy(all, f)
@@ -90,29 +122,36 @@ const bootTime = 8 * time.Second
 // standIn serves a cloud's API on loopback. It is also the proxy of its provider, which so reaches no other host.
 type standIn struct {
 	gate
-	url  string
-	mux  *http.ServeMux
-	turn sync.Mutex        // guards the rest
-	made map[string]fields // by the type of the resource and the ID
-	born map[string]time.Time
+	t           *testing.T
+	refusedHost string // that the provider is known to ask its proxy for
+	url         string
+	mux         *http.ServeMux
+	turn        sync.Mutex        // guards the rest
+	made        map[string]fields // by the type of the resource and the ID
+	born        map[string]time.Time
+	lost        func() // carries out the write that has not arrived
 }
 
 // handler returns the status and the body of an answer.
 type handler func(r *http.Request, body fields) (int, any)
 
 func newStandIn(t *testing.T) *standIn {
-	s := &standIn{mux: http.NewServeMux(), made: map[string]fields{}, born: map[string]time.Time{}}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, pattern := s.mux.Handler(r); pattern == "" {
-			t.Errorf("the stand-in lacks %s %s", r.Method, r.RequestURI)
-			w.WriteHeader(http.StatusBadRequest)
-			return
-		}
-		s.mux.ServeHTTP(w, r)
-	}))
+	s := &standIn{t: t, mux: http.NewServeMux(), made: map[string]fields{}, born: map[string]time.Time{}}
+	server := httptest.NewServer(s)
 	t.Cleanup(func() { server.CloseClientConnections(); server.Close() })
 	s.url = server.URL
 	return s
+}
+
+func (s *standIn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if _, pattern := s.mux.Handler(r); pattern != "" {
+		s.mux.ServeHTTP(w, r)
+		return
+	}
+	if r.Host != s.refusedHost {
+		s.t.Errorf("the stand-in lacks %s %s", r.Method, r.RequestURI)
+	}
+	w.WriteHeader(http.StatusBadRequest)
 }
 
 func (s *standIn) cloud(mirror string, outputs map[string]string, env ...string) *cloud {
@@ -127,20 +166,27 @@ func (s *standIn) cloud(mirror string, outputs map[string]string, env ...string)
 
 // on adds a route. write is its name for the gate, or empty.
 func (s *standIn) on(pattern, write string, handle handler) {
+	s.onEach(pattern, func(fields) string { return write }, handle)
+}
+
+// onEach adds a route that serves several kinds of write.
+func (s *standIn) onEach(pattern string, writeOf func(body fields) string, handle handler) {
 	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		var body fields
 		_ = json.NewDecoder(r.Body).Decode(&body) // most requests have none
-		arrives, answers := true, true
 		s.turn.Lock()
-		if write != "" {
-			arrives, answers = s.admit(write)
-		}
+		arrives, answers := s.admit(writeOf(body))
 		var status int
 		var answer []byte
 		if arrives {
 			var doc any
 			status, doc = handle(r, body)
 			answer, _ = json.Marshal(doc) // it was read as JSON
+		} else {
+			s.lost = func() { s.admit(writeOf(body)); handle(r, body) }
+		}
+		if status == http.StatusNotFound && s.deliversLate.Swap(false) {
+			s.lost()
 		}
 		s.turn.Unlock()
 		if !answers {
@@ -174,6 +220,10 @@ func (s *standIn) all(kind string) (objects []fields) {
 	return objects
 }
 
+func (s *standIn) remove(kinds ...string) {
+	maps.DeleteFunc(s.made, func(key string, _ fields) bool { return slices.Contains(kinds, strings.Fields(key)[0]) })
+}
+
 // about returns the handler for the object with the ID in the request's path.
 func (s *standIn) about(kind string, handle func(o, body fields) (int, any)) handler {
 	return func(r *http.Request, body fields) (int, any) {
@@ -187,6 +237,8 @@ func (s *standIn) about(kind string, handle func(o, body fields) (int, any)) han
 		return handle(o, body)
 	}
 }
+
+func asItIs(o, _ fields) (int, any) { return http.StatusOK, o }
 
 func deleted(_, _ fields) (int, any) { return http.StatusNoContent, nil }
 

@@ -27,6 +27,8 @@ type machineCloud struct {
 
 var (
 	onAWS       = machineCloud{"aws", startAWS, 3}
+	onGoogle    = machineCloud{"google", startGoogle, 5}
+	onAzure     = machineCloud{"azure", startAzure, 6}
 	onOCI       = machineCloud{"oci", startOCI, 2}
 	onOpenStack = machineCloud{"openstack", startOpenStack, 3}
 )
@@ -40,7 +42,8 @@ func (c machineCloud) finishes(r *rendered) {
 	r.t.Helper()
 	r.waitsFor(nothing)
 	r.wantUntouched(1)
-	if objects := r.objects(); len(objects) != c.size || r.kube.Journal(r.t).Pending() {
+	size := c.size + max(r.count(googleVersion)-1, 0) // a repeat leaves the first version in the secret
+	if objects := r.objects(); len(objects) != size || r.kube.Journal(r.t).Pending() {
 		r.t.Fatalf("the cloud has %q, and the journal %+v\n%s", objects, r.kube.Journal(r.t), r.outcome)
 	}
 	if !r.destroy() {
@@ -56,44 +59,10 @@ func TestKillWhileAServerIsBuilt(t *testing.T) {
 	onOpenStack.finishes(r)
 }
 
-func TestKillBeforeTheAnswerToEachCreate(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct {
-		on    machineCloud
-		write string
-		shown string                 // empty if no person is needed
-		id    func(*rendered) string // that the person looks up, if the question lacks it
-	}{
-		{onAWS, awsPayload, "nothing proves", nil},
-		{onAWS, launch, "", nil},
-		{onAWS, awsAttachment, "nothing proves", nil},
-		{onOCI, launch, "", nil},
-		{onOCI, ociBackend, "may have made", func(r *rendered) string {
-			return "networkLoadBalancers/" + r.outputs["balancer"] + "/backendSets/kube-apiserver/backends/" + r.idOf(ociBackend)
-		}},
-		{onOpenStack, openstackPort, "nothing proves", nil},
-		{onOpenStack, openstackMember, "may have made", func(r *rendered) string { return "api/" + r.idOf(openstackMember) }},
-	} {
-		t.Run(tt.on.name+"/"+tt.write, func(t *testing.T) {
-			r := tt.on.newMachine(t)
-			r.killBeforeAnswer(tt.write, true)
-			if tt.shown != "" {
-				r.waitsFor(answer, tt.write, tt.shown)
-				var id string
-				if tt.id != nil {
-					id = tt.id(r)
-				}
-				r.follow("--import", id)
-			}
-			tt.on.finishes(r)
-		})
-	}
-}
-
 // Nothing can look up a server, so the person has to. The Machine is deleted before anybody does.
 func TestServerWithoutAnAnswerHoldsUpItsDestroy(t *testing.T) {
 	r := onOpenStack.newMachine(t)
-	r.killBeforeAnswer(launch, true)
+	r.killAt(launch, beforeAnswer)
 	r.waitsFor(answer, openstackServer, "may have left an object")
 	if r.destroy() {
 		t.Fatal("the destroy has not asked")
@@ -111,24 +80,17 @@ func TestDestroyAfterAKill(t *testing.T) {
 		on    machineCloud
 		write string
 		asks  bool
-	}{{onAWS, launch, false}, {onOCI, launch, false}, {onOCI, ociBackend, true}, {onOpenStack, openstackPort, true}} {
+	}{
+		{onAWS, launch, false}, {onAWS, awsPayload, true}, {onOCI, launch, false}, {onOCI, ociBackend, true}, {onOpenStack, openstackPort, true},
+		{onGoogle, googleVersion, false}, {onGoogle, launch, true}, {onGoogle, googleMembership, false},
+		{onAzure, azureSecurityGroup, false}, {onAzure, launch, true},
+	} {
 		t.Run(tt.on.name+"/"+tt.write, func(t *testing.T) {
 			r := tt.on.newMachine(t)
-			r.killBeforeAnswer(tt.write, true)
+			r.killAt(tt.write, beforeAnswer)
 			if r.destroy() == tt.asks {
 				t.Errorf("the destroy should ask: %t\n%s", tt.asks, r.outcome)
 			}
-		})
-	}
-}
-
-func TestLaunchThatNeverArrived(t *testing.T) {
-	t.Parallel()
-	for _, on := range []machineCloud{onAWS, onOCI} {
-		t.Run(on.name, func(t *testing.T) {
-			r := on.newMachine(t)
-			r.killBeforeAnswer(launch, false)
-			on.finishes(r)
 		})
 	}
 }
@@ -138,12 +100,12 @@ func TestTwinStaysAQuestion(t *testing.T) {
 	for _, on := range []machineCloud{onAWS, onOCI} {
 		t.Run(on.name+"/older", func(t *testing.T) {
 			r := on.newMachine(t)
-			r.killBeforeAnswer(launch, true)
+			r.killAt(launch, beforeAnswer)
 			for _, name := range []string{naming.StateSecret(r.kube.Suffix, 0), naming.JournalSecret(r.kube.Suffix)} { // the object is abandoned, and made again
 				r.must(r.kube.Server.Clientset().CoreV1().Secrets(r.kube.Object.Namespace).Delete(t.Context(), name, metav1.DeleteOptions{}))
 			}
 			time.Sleep(3 * time.Second) // more than the clocks may differ
-			r.killBeforeAnswer(launch, false)
+			r.killAt(launch, beforeArrival)
 			r.waitsFor(answer, "nothing proves", "older than the create", "--import", "--dismiss")
 			r.wantUntouched(1)
 		})
@@ -152,10 +114,10 @@ func TestTwinStaysAQuestion(t *testing.T) {
 			r := on.newMachine(t)
 			r.template = ""
 			r.render()
-			r.killBeforeAnswer(launch, true)
+			r.killAt(launch, beforeAnswer)
 			r.waitsFor(answer, "nothing proves", "--import", "--dismiss")
 			if on.name == onOCI.name {
-				r.waitsFor(answer, "accepting it leads to a replacement")
+				r.waitsFor(answer, replaces)
 			}
 			if r.destroy() {
 				t.Error("the destroy has not asked")
@@ -167,7 +129,7 @@ func TestTwinStaysAQuestion(t *testing.T) {
 
 func TestKilledPoolGoesOnWithNewBootstrapData(t *testing.T) {
 	r := newRendered(t, naming.MachinePool, "aws-pool.tf", startAWS)
-	r.killBeforeAnswer(awsPolicy, true)
+	r.killAt(awsPolicy, beforeAnswer)
 	r.renewals++
 	r.render()
 	r.waitsFor(nothing)
@@ -176,29 +138,37 @@ func TestKilledPoolGoesOnWithNewBootstrapData(t *testing.T) {
 	}
 }
 
-// Each kill comes after the plan, because an earlier one leaves nothing to recover.
+// Each signal comes after the plan, because an earlier one leaves nothing to recover.
 func TestKillAtRandomMoments(t *testing.T) {
-	const kills, leastUnattended = 12, 10
-	for _, on := range []machineCloud{onOpenStack, onOCI, onAWS} {
+	for _, on := range []machineCloud{onGoogle, onAzure, onOpenStack, onOCI, onAWS} {
 		t.Run(on.name, func(t *testing.T) {
 			var span time.Duration
 			t.Run("undisturbed", func(t *testing.T) {
 				t.Run("apply", func(t *testing.T) { span = on.newMachine(t).timeCreates() })
 			})
-			var unattended atomic.Int32
-			t.Run("killed", func(t *testing.T) {
-				for i := range kills {
-					t.Run(fmt.Sprint(i), func(t *testing.T) {
-						if on.survivesKillAfter(t, rand.N(span)) {
-							unattended.Add(1)
-						}
-					})
-				}
-			})
-			if t.Logf("%d of %d finish unattended", unattended.Load(), kills); unattended.Load() < leastUnattended {
-				t.Errorf("want %d", leastUnattended)
+			on.wantRate(t, syscall.SIGKILL, span, 10, 12)
+			if on.name == onGoogle.name || on.name == onAzure.name {
+				on.wantRate(t, syscall.SIGTERM, span, 6, 6)
 			}
 		})
+	}
+}
+
+// wantRate checks how many machines are finished without a person. Each gets the signal in its own part of the span,
+// so that a few stories cover all of it.
+func (c machineCloud) wantRate(t *testing.T, signal syscall.Signal, span time.Duration, least, all int32) {
+	var finished atomic.Int32
+	t.Run(signal.String(), func(t *testing.T) {
+		for i := range all {
+			t.Run(fmt.Sprint(i), func(t *testing.T) {
+				if part := span / time.Duration(all); c.survives(t, signal, time.Duration(i)*part+rand.N(part)) {
+					finished.Add(1)
+				}
+			})
+		}
+	})
+	if t.Logf("%s: %d of %d finish unattended", signal, finished.Load(), all); finished.Load() < least {
+		t.Errorf("want %d", least)
 	}
 }
 
@@ -231,14 +201,14 @@ func (r *rendered) timeCreates() time.Duration {
 	return span
 }
 
-// survivesKillAfter reports whether the machine is finished without a person.
-func (c machineCloud) survivesKillAfter(t *testing.T, delay time.Duration) bool {
+// survives reports whether the machine is finished without a person.
+func (c machineCloud) survives(t *testing.T, signal syscall.Signal, delay time.Duration) bool {
 	r := c.newMachine(t)
-	r.interrupt(syscall.SIGKILL, func(l *harness.Live) {
+	r.interrupt(signal, func(l *harness.Live) {
 		r.awaitPlan(l)
 		r.awaitCreates(l, delay)
 	})
-	t.Logf("killed after %s, with the writes %q", delay, r.writes)
+	t.Logf("%s after %s, with the writes %q", signal, delay, r.writes)
 	if r.rest() == nothing {
 		c.finishes(r)
 		return true

@@ -29,7 +29,10 @@ type rendered struct {
 	*cloud
 	template string // from which the object was cloned, if any
 	renewals int    // of the token in its bootstrap data
+	replaced int    // how often a person has accepted that the machine is replaced
 }
+
+const machineName = "prod-control-plane-x7k2p"
 
 // slots limits the stories at one time, because each command of these providers takes a core for seconds.
 var slots = make(chan struct{}, 2*runtime.NumCPU())
@@ -42,12 +45,12 @@ func newRendered(t *testing.T, kind naming.Kind, module string, start func(*test
 	pick := sha256.Sum256([]byte(t.Name()))
 	s := newStory(t, tools.Runtimes(t)[pick[0]%2], setup{newer: pick[1]%2 == 0, silent: pick[2]%2 == 0})
 	r := &rendered{story: s, cloud: start(t), template: "prod-control-plane"}
-	s.kube.Object.Kind, s.kube.Object.Name = kind, "prod-control-plane-x7k2p"
+	s.kube.Object.Kind, s.kube.Object.Name = kind, machineName
 	s.kube.Suffix = naming.Suffix(s.kube.Object)
 	s.Mirror, s.Env, s.Timeout = r.mirror, append(s.Env, r.env...), 10*time.Minute
 	s.Env = append(s.Env, "GOGC=800", "GOMEMLIMIT=2GiB") // these providers spend up to half of their time on collecting garbage
 	s.module = filepath.Join(s.Dir, "module")
-	for _, name := range []string{"contract.tf", module} {
+	for _, name := range []string{"contract.tf", "custom-data.tftpl", module} {
 		text, err := os.ReadFile(filepath.Join("testdata", name))
 		s.must(err)
 		filetest.Put(t, filepath.Join(s.module, name), string(text))
@@ -91,12 +94,26 @@ func (r *rendered) killWhen(what string, condition func(journal.Run) bool) {
 	})
 }
 
-// killBeforeAnswer kills the next apply while it waits for the answer to a write.
-func (r *rendered) killBeforeAnswer(write string, arrives bool) {
+// killAt kills the next apply at a moment of a write, once the journal has receipts of these types.
+func (r *rendered) killAt(write string, at moment, receipts ...string) {
 	r.t.Helper()
-	r.hold(write, arrives)
-	defer r.hold("", false)
-	r.killWhen("it waits for the answer to: "+write, func(run journal.Run) bool { return r.holds() && !run.Busy })
+	r.hold(write, at)
+	defer r.release()
+	isRecorded := func(run journal.Run) bool {
+		lacks := func(kind string) bool {
+			return !slices.ContainsFunc(run.Receipts, func(receipt journal.Receipt) bool { return receipt.Type == kind })
+		}
+		return !run.Busy && !slices.ContainsFunc(receipts, lacks)
+	}
+	r.interrupt(syscall.SIGKILL, func(l *harness.Live) {
+		l.AwaitLong(r.t, "the cloud holds up: "+write, func() bool { return r.holds() && slices.ContainsFunc(r.kube.Journal(r.t).Runs, isRecorded) })
+	})
+}
+
+// retry runs one more apply.
+func (r *rendered) retry() {
+	r.t.Helper()
+	r.run(job{op: "apply"})
 }
 
 // asks reports whether the last Job has stopped for a question.
@@ -118,11 +135,12 @@ func (r *rendered) destroy() bool {
 // follow runs the whole command with a flag that the person is shown. id is for a command that lacks the ID.
 func (r *rendered) follow(flag, id string) {
 	r.t.Helper()
-	printed := regexp.MustCompile("`captf (state recover [^`]* " + flag + " [^`]*)`").FindStringSubmatch(r.shown())
+	// If room is short, only the first answer has the start of the command.
+	printed := regexp.MustCompile(" " + flag + " [^`\n]*").FindStringSubmatch(r.shown())
 	if printed == nil {
 		r.t.Fatalf("the person is shown no whole command with %s: %s", flag, r.shown())
 	}
-	r.captf(strings.Replace(printed[1], "${IMPORT_ID?}", id, 1))
+	r.reply(strings.Replace(printed[0], "${IMPORT_ID?}", id, 1))
 }
 
 // idOf returns the ID of the one object of a type that a stand-in has.
@@ -135,10 +153,10 @@ func (r *rendered) idOf(kind string) string {
 	return strings.TrimPrefix(ids[0], kind+" ")
 }
 
-// wantUntouched checks that the cloud has launched so many machines, and has stopped or terminated none.
+// wantUntouched checks that the cloud has launched so many machines, and has stopped or terminated none unasked.
 func (r *rendered) wantUntouched(launched int) {
 	r.t.Helper()
-	if r.count(launch) != launched || r.count(stop)+r.count(terminate) > 0 {
+	if r.count(launch) != launched+r.replaced || r.count(stop) > 0 || r.count(terminate) != r.replaced {
 		r.t.Fatalf("the writes are %q, want %d launched machines and no other change of one\n%s", r.writes, launched, r.outcome)
 	}
 }

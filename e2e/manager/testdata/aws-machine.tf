@@ -22,11 +22,17 @@ resource "aws_instance" "node_instance" {
   ami                    = local.cluster.image
   instance_type          = "t3.large"
   availability_zone      = local.cluster.zone
+  key_name               = var.unset
+  iam_instance_profile   = var.unset
   subnet_id              = local.cluster.subnet
   vpc_security_group_ids = [local.cluster.group]
   user_data_base64       = base64encode("#include\ns3://${local.cluster.bucket}/${local.key}\n")
   tags                   = local.tags
   depends_on             = [aws_s3_object.payload]
+
+  root_block_device {
+    kms_key_id = var.unset
+  }
 
   lifecycle {
     ignore_changes = [ami, user_data_base64]

@@ -7,6 +7,9 @@ variable "bootstrap_data" {
   sensitive = true
 }
 
+# Modules pass null to the optional arguments that a user has not set.
+variable "unset" { default = null }
+
 locals {
   cluster = var.captf_cluster_outputs
 }

@@ -11,6 +11,8 @@ resource "oci_core_instance" "node_instance" {
   display_name                        = var.machine_name
   compartment_id                      = local.cluster.compartment
   availability_domain                 = local.cluster.zone
+  fault_domain                        = var.unset
+  defined_tags                        = var.unset
   shape                               = "VM.Standard2.2"
   freeform_tags                       = local.tags
   metadata                            = { user_data = var.bootstrap_data }
@@ -23,6 +25,7 @@ resource "oci_core_instance" "node_instance" {
   }
 
   source_details {
+    kms_key_id  = var.unset
     source_type = "image"
     source_id   = local.cluster.image
   }

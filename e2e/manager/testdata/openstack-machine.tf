@@ -33,6 +33,8 @@ resource "openstack_compute_instance_v2" "node_instance" {
   availability_zone = "nova"
   flavor_name       = "large"
   image_id          = local.cluster.image
+  image_name        = var.unset
+  key_pair          = var.unset
   config_drive      = false
   metadata          = local.tags
   user_data         = var.bootstrap_data

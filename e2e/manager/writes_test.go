@@ -1,0 +1,133 @@
+//go:build matrix
+
+package manager
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// ending is what it takes to finish a machine after a kill.
+type ending int
+
+const (
+	unattended ending = iota
+	dismissal         // a person says that there is no object
+	acceptance        // a person imports it
+	newMachine        // the same, after the warning that the apply then replaces the machine
+	noSuchMoment
+)
+
+const replaces = "the apply deletes it and makes another"
+
+func TestKillAtEachWrite(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		on      machineCloud
+		write   string
+		receipt string    // its type
+		endings [3]ending // by moment
+	}{
+		{onGoogle, googleSecret, "", [3]ending{dismissal, acceptance, acceptance}},
+		{onGoogle, googleVersion, "", [3]ending{}},
+		{onGoogle, googleReader, "", [3]ending{}},
+		{onGoogle, launch, "instances", [3]ending{beforeAnswer: acceptance}},
+		{onGoogle, googleMembership, "", [3]ending{}},
+		{onAzure, azureInterface, "networkInterfaces", [3]ending{dismissal, acceptance, unattended}},
+		{onAzure, azureSecurityGroup, "", [3]ending{}},
+		{onAzure, azureApplicationGroup, "", [3]ending{}},
+		{onAzure, azurePool, "", [3]ending{}},
+		{onAzure, launch, "virtualMachines", [3]ending{beforeAnswer: newMachine}},
+		{onAWS, awsPayload, awsPayload, [3]ending{}},
+		{onAWS, launch, "aws_instance", [3]ending{}},
+		{onAWS, awsAttachment, "", [3]ending{unattended, acceptance, noSuchMoment}},
+		{onOCI, launch, "", [3]ending{}},
+		{onOCI, ociBackend, "", [3]ending{unattended, acceptance, acceptance}},
+		{onOpenStack, openstackPort, openstackPort, [3]ending{dismissal, acceptance, unattended}},
+		{onOpenStack, openstackMember, "", [3]ending{unattended, acceptance, acceptance}},
+		{onOpenStack, launch, openstackServer, [3]ending{dismissal, newMachine, unattended}},
+	} {
+		for i, end := range tt.endings {
+			if end == noSuchMoment {
+				continue
+			}
+			at := moment(i)
+			t.Run(tt.on.name+"/"+tt.write+"/"+at.String(), func(t *testing.T) {
+				r := tt.on.newMachine(t)
+				if at == duringWait && tt.receipt != "" {
+					r.killAt(tt.write, at, tt.receipt)
+				} else {
+					r.killAt(tt.write, at)
+				}
+				r.help(end, tt.write)
+				tt.on.finishes(r)
+			})
+		}
+	}
+}
+
+// help lets a person give the printed answer to the question about a write.
+func (r *rendered) help(end ending, write string) {
+	r.t.Helper()
+	if end == unattended {
+		return
+	}
+	r.retry()
+	if strings.Contains(r.shown(), replaces) != (end == newMachine) && end != dismissal {
+		r.t.Fatalf("the person is misled about a replacement: %s", r.shown())
+	}
+	r.wantUntouched(min(r.count(launch), 1))
+	if end == dismissal {
+		r.follow("--dismiss", "")
+		return
+	}
+	r.follow("--import", r.lookUp(write))
+	if end == newMachine {
+		r.replaced++
+	}
+}
+
+// lookUp returns the import ID that a person finds in the cloud's console, if the question lacks it.
+func (r *rendered) lookUp(write string) string {
+	switch {
+	case !strings.Contains(r.shown(), "IMPORT_ID"):
+		return ""
+	case write == azureInterface:
+		return azureInterfaces + r.idOf(write)
+	case slices.Contains(r.objects(), azureMachine+" "+machineName):
+		return azureMachines + machineName
+	case write == ociBackend:
+		return "networkLoadBalancers/" + r.outputs["balancer"] + "/backendSets/kube-apiserver/backends/" + r.idOf(write)
+	case write == openstackMember:
+		return "api/" + r.idOf(write)
+	}
+	return r.idOf(openstackServer)
+}
+
+func TestPayloadIsWrittenAgainWithNewBootstrapData(t *testing.T) {
+	r := onAWS.newMachine(t)
+	r.killAt(awsPayload, beforeAnswer)
+	r.renewals++
+	r.render()
+	onAWS.finishes(r)
+	if r.count(awsPayload) != 2 {
+		t.Errorf("the writes are %q", r.writes)
+	}
+}
+
+func TestMachineThatAppearsAfterTheSearch(t *testing.T) {
+	t.Parallel()
+	for end, on := range map[ending]machineCloud{acceptance: onGoogle, newMachine: onAzure} {
+		t.Run(on.name, func(t *testing.T) {
+			r := on.newMachine(t)
+			r.killAt(launch, beforeArrival)
+			r.deliversLate.Store(true)
+			if r.retry(); !strings.Contains(r.outcome.String(), "already exists") {
+				t.Fatalf("the cloud has not refused a repeat\n%s", r.outcome)
+			}
+			r.help(end, launch)
+			on.finishes(r)
+		})
+	}
+}
