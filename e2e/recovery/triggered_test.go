@@ -3,9 +3,11 @@
 package recovery
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -104,19 +106,101 @@ func TestUpgradeThatIsRevertedBeforeItsSaveReplacesNothing(t *testing.T) {
 	})
 }
 
-func TestTriggeredReplacementWithADestroyTimeProvisionerAsks(t *testing.T) {
-	root := strings.Replace(triggeredRoot, "# more", `provisioner "local-exec" {
+func TestTaintSkipsNoDestroyTimeProvisioner(t *testing.T) {
+	root := strings.Replace(triggeredRoot, "# more", `input = var.files
+  provisioner "local-exec" {
     when    = destroy
-    command = "true"
+    command = "echo drained >> ${self.input}/pools"
   }`, 1)
 	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		u := interruptUpgrade(t, runtime, root, syscall.SIGTERM)
-		for range 2 {
-			if o := u.apply(result.ExitPerson, "", "--var", "release=two"); !strings.Contains(o.Stdout, "apply with --replace terraform_data.pool") {
-				t.Fatalf("the question does not say how to go on\n%s", o)
+		u.apply(0, "made", "--var", "release=two")
+		u.apply(0, "made made", "--var", "release=three") // an undisturbed replacement does not run it either
+	})
+}
+
+func TestTriggeredDeleteThatIsCutOffInItsProvisionerIsRepeated(t *testing.T) {
+	const root = interludeRoot + `
+resource "probe_file" "release" {
+  path    = "${var.files}/release"
+  content = var.release
+}
+resource "terraform_data" "node" {
+  input = var.files
+  provisioner "local-exec" {
+    when    = destroy
+    command = "cd ${self.input}; test -e begun && echo drained > log || { touch begun; cd -; exec sleep 600; }"
+  }
+  lifecycle { replace_triggered_by = [probe_file.release] }
+}`
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		for _, isKilled := range []bool{true, false} {
+			f, k := harness.ClusterFixture(t, runtime)
+			f.Write(t, "main.tf", root)
+			f.Must(t, 0, "apply", "--var", "release=one")
+			l := f.Start(t, "apply", secondRelease...)
+			l.Await(t, "the provisioner runs", func() bool { return harness.Exists(f.Files+"/begun") && k.Journal(t).Pending() })
+			if isKilled {
+				l.KillPod(t)
+			} else {
+				l.Signal(t, syscall.SIGTERM)
+				l.Finish(t)
+			}
+			o := f.Must(t, 0, "apply", append(secondRelease, "--keep-asking", "--force-unlock", k.Holder(t))...)
+			if harness.WantFile(t, f.Files+"/log", "drained\n"); strings.Contains(o.Stderr, "give --replace") {
+				t.Errorf("the run warns of a replacement that it makes\n%s", o)
 			}
 		}
-		u.apply(0, "made", "--var", "release=two", "--replace", "terraform_data.pool")
-		u.apply(0, "made", "--var", "release=two")
+	})
+}
+
+const triggeredSecret = `
+variable "release" { default = "one" }
+resource "kubernetes_config_map_v1" "release" {
+  metadata {
+    namespace = local.namespace
+    name      = "release"
+  }
+  data = { release = var.release }
+}
+resource "kubernetes_secret_v1" "login" {
+  metadata {
+    namespace = local.namespace
+    name      = "login"
+  }
+  lifecycle { replace_triggered_by = [kubernetes_config_map_v1.release] }
+}`
+
+func TestSecretOutlivesAKillAtItsTriggeredDelete(t *testing.T) {
+	harness.EachRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		for _, isReverted := range []bool{true, false} {
+			s := newSite(t, runtime, triggeredSecret)
+			var deletes atomic.Int32
+			s.intercept(t, func(w http.ResponseWriter, r *http.Request, server http.Handler) {
+				isDelete := r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/login")
+				switch {
+				case isDelete && deletes.Add(1) == 1:
+					<-t.Context().Done()
+				case isDelete && isReverted && deletes.Load() == 2:
+					w.WriteHeader(http.StatusForbidden)
+				default:
+					server.ServeHTTP(w, r)
+				}
+			})
+			s.Must(t, 0, "apply")
+			l := s.Start(t, "apply", secondRelease...)
+			l.AwaitLong(t, "the delete is sent", func() bool {
+				runs := s.kube.Journal(t).Runs
+				return deletes.Load() == 1 && len(runs) == 1 && !runs[0].Busy
+			})
+			l.KillPod(t)
+			if isReverted {
+				s.Must(t, 1, "apply", s.nextJob(t, secondRelease...)...)
+				harness.WantChanges(t, s.Must(t, 0, "apply"), result.Changes{})
+			} else {
+				s.finishByHand(t, secondRelease...)
+				harness.WantChanges(t, s.Must(t, 0, "apply", secondRelease...), result.Changes{})
+			}
+		}
 	})
 }

@@ -32,9 +32,10 @@ func (c Call) Reads() bool { return reads.MatchString(c.Action) }
 
 // Fate is what becomes of a call. The zero value passes it on, and answers it.
 type Fate struct {
-	Throttled bool // the cloud refuses it, and the provider tries again
-	Conflicts bool // the cloud answers as Lambda does for a function that exists
-	Lost      bool // it never arrives, and gets no answer
+	Throttled bool   // the cloud refuses it, and the provider tries again
+	Conflicts bool   // the cloud answers as Lambda does for a function that exists
+	Lost      bool   // it never arrives, and gets no answer
+	Answer    string // stands in for an action that moto lacks
 	// Held, unless it is nil, keeps the answer back until it is closed. The cloud carries the call out at once.
 	Held <-chan struct{}
 	// Edit, unless it is nil, changes the body of the answer.
@@ -96,7 +97,7 @@ func (c *Cloud) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	answer := httptest.NewRecorder()
-	if !fate.Lost {
+	if answer.Body.WriteString(fate.Answer); !fate.Lost && fate.Answer == "" {
 		c.forward(answer, r, call)
 	}
 	if fate.Lost || fate.Held != nil {
