@@ -168,9 +168,8 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 			r.Steps.Report.NoRecovery() // there may be nothing left to report
 		}
 	}
-	var aboutTriggers []finding
 	if changes {
-		if aboutTriggers, err = r.renewTriggered(ctx); err != nil {
+		if err := r.renewTriggered(ctx); err != nil {
 			return err
 		}
 	}
@@ -179,7 +178,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	found := findings(j)
 	r.leftToDestroy = addresses(found, func(f finding) bool { return f.destroyOnly() || f.awaitsTaint() })
 	found = r.inTheWay(found)
-	stuck := append(r.stuck(found), aboutTriggers...)
+	stuck := r.stuck(found)
 	changesNow := changes && len(stuck) == 0
 	mayStop := changes && !r.worklist.onlyRemakesSettings(r.Steps.Args.Targets)
 	var questions []finding

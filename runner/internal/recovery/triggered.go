@@ -74,13 +74,13 @@ func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bo
 }
 
 // renewTriggered taints the objects whose replacement is owed. It follows the imports, which may bring a successor.
-func (r *Recovery) renewTriggered(ctx context.Context) (questions []finding, err error) {
+func (r *Recovery) renewTriggered(ctx context.Context) error {
 	if len(r.triggered) == 0 || r.Destroys {
-		return nil, nil
+		return nil
 	}
 	state, err := r.Pull(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	tainted := map[string]bool{}
 	for _, t := range r.triggered {
@@ -103,12 +103,12 @@ func (r *Recovery) renewTriggered(ctx context.Context) (questions []finding, err
 		}
 	}
 	if len(tainted) == 0 {
-		return nil, nil
+		return nil
 	}
 	r.Steps.Console.Warn("an interrupted apply was to replace these for replace_triggered_by, so they are tainted, and an apply replaces them; "+
 		"to keep one as it is, run the command untaint with exec",
 		"resources", strings.Join(slices.Sorted(maps.Keys(tainted)), ", "))
-	return nil, r.edit(ctx, func(doc *tfstate.Document) { doc.Taint(tainted) })
+	return r.edit(ctx, func(doc *tfstate.Document) { doc.Taint(tainted) })
 }
 
 func (r *Recovery) resumes() bool {
