@@ -5,7 +5,7 @@
 set -euo pipefail
 dockerfile=$1
 shift
-read -ra packages <<<"dash coreutils findutils $(sed -n 's/^ARG PACKAGES="\(.*\)"$/\1/p' "$dockerfile")"
+read -ra packages <<<"dash coreutils findutils grep sed $(sed -n 's/^ARG PACKAGES="\(.*\)"$/\1/p' "$dockerfile")"
 
 # Not /etc, which has this machine's own settings.
 files=$(dpkg-query -L "${packages[@]}" | grep -E '^/(usr/)?(bin|lib)/.') || { echo "distribution: install ${packages[*]}" >&2; exit 1; }

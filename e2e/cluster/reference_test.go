@@ -80,6 +80,7 @@ func TestReferenceController(t *testing.T) {
 	}
 	w.change(`{"driftEvery":"5s"}`)
 	w.await("Drifted", `probe_file.named["a"]`)
+	w.captfSays(t, "state pull files", dataDir+"/a") // the check has not forgotten it
 	w.change(`{"driftEvery":"1h","remediate":true}`)
 	w.await("Ready", "Applied")
 	w.holds(map[string]string{"a": "two"})
