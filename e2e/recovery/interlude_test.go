@@ -73,7 +73,7 @@ var interludes = map[string][]string{
 
 var secondRelease = []string{"--var", "release=two"}
 
-// questions has the reason for each case in which the runner asks, by the start of its name.
+// questions has the reason for each case in which the runner asks, by its name. None asks.
 var questions = map[string]string{}
 
 var quickInterludes = []string{
@@ -121,10 +121,10 @@ func killSecondApply(t *testing.T, runtime tools.Runtime, root, point string) *s
 type ending struct {
 	deletes map[string]int    // by address
 	files   map[string]string // their contents, by path
-	isRight bool              // the state has all files, and no replacement is lost
+	isRight bool              // the state has just those files, and no replacement is lost
 }
 
-var deleted = regexp.MustCompile(`(\w+\.\w+)[^:\n]*: Destruction complete`)
+var deleted = regexp.MustCompile(`(\w+\.\w+)[^:\n]*: Destroying`)
 
 func (s *site) ending(t *testing.T, log string, state []byte, isReverted bool) ending {
 	e := ending{deletes: map[string]int{}, files: map[string]string{}}
@@ -135,6 +135,7 @@ func (s *site) ending(t *testing.T, log string, state []byte, isReverted bool) e
 	e.isRight = isReverted || !stored.Has("terraform_data.pool", "") || e.deletes["terraform_data.pool"] == 1
 	paths, err := filepath.Glob(filepath.Join(s.Files, "*"))
 	must(t, err)
+	e.isRight = e.isRight && len(paths) == strings.Count(string(state), `"path":`)
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		must(t, err)

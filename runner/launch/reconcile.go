@@ -32,7 +32,8 @@ type Spec struct {
 	VariablesFrom []VariableSource
 	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
 	// It has a key for each, with a string as it is and any other value as JSON. From the start of a drift check, and after
-	// a restore, an existing Secret keeps its values until an apply, a refresh or a check without drift has succeeded.
+	// a restore, an existing Secret keeps its values until an apply, a refresh or a check without drift has
+	// brought the state up to date.
 	OutputsTo string
 	// Answers settle [Status.Questions]. They are taken while no Job runs, and a new one ends the backoff.
 	Answers []Answer

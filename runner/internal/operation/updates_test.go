@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -323,4 +324,17 @@ func TestApplyGoesOnIfItsRecordCannotBeWritten(t *testing.T) {
 		s.apply(0, waiting, "could not be written", "could not be recorded")
 		s.wantApplied(database, dependent)
 	})
+}
+
+func TestOnlyARootWithAnInstanceRefreshRecordsItsGroups(t *testing.T) {
+	const group = "aws_autoscaling_group.dependent"
+	for _, root := range []string{"# instance_refresh", ""} {
+		s := newSmallStack(t)
+		s.State = []byte(strings.ReplaceAll(string(s.State), `"terraform_data"`, `"aws_autoscaling_group"`))
+		s.writeInRoot("group.tf", root)
+		s.cutOff(group)
+		if record, _ := s.record(); len(record.CutOff) != 1 || (record.CutOff[group].Group == "") != (root == "") {
+			t.Errorf("with %q, the record has %+v", root, record.CutOff)
+		}
+	}
 }

@@ -86,6 +86,7 @@ func (r *Recovery) mend(offers []*attempt, p importPlan) {
 			from := a.origin
 			from.Proven, from.GeneratesSecrets, from.IsMentioned = r.worklist.hadPlannedValues(a, change.Before), generatesSecrets, r.mentions
 			from.IsInstalled = a.kind() == provider.HelmType && helm.IsInstalled(r.Dir.Root, from.Create, change.Before)
+			from.SkipsRefresh = r.Steps.Args.SkipRefresh
 			change.Mend(from)
 			p.changes[a.address] = change
 		}

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/test/filetest"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -159,4 +161,28 @@ func TestObjectIsStillMendedAfterAWait(t *testing.T) {
 		s.kill()
 		s.want(goesOn, "a=db-1", "")
 	})
+}
+
+func TestPlannedValuesEnterTheStateOnlyIfARefreshFollows(t *testing.T) {
+	for _, skips := range []bool{false, true} {
+		withStack(t, fmt.Sprint(skips), func(s *stack) {
+			b := s.created("kubernetes_ingress_v1.a", "shop")
+			b.arguments["unread"], b.updates = "planned", true
+			s.configure = func(r *Recovery) { r.Steps.Args.SkipRefresh = skips }
+			s.kill()
+			if s.want(goesOn, "a=shop", ""); strings.Contains(string(s.state), "unread") == skips {
+				s.t.Errorf("the state is %s", s.state)
+			}
+		})
+	}
+}
+
+func TestImportGetsItsMarksWithItsValues(t *testing.T) {
+	const at, mark = "aws_vm.a", `[{"type":"get_attr","value":"key"}]`
+	p := importPlan{changes: map[string]object.Change{at: {Marks: []string{mark}}}}
+	in := new(worklist).accept([]*attempt{{finding: finding{address: at, known: exists}}}, p)
+	next, err := withImports(tfstate.File{}, stateOf(resourceOf(at, "", `{"id": "a"}`)), in)
+	if err != nil || !strings.Contains(string(next.Bytes), `"sensitive_attributes":[`+mark) {
+		t.Errorf("the state is %s: %v", next.Bytes, err)
+	}
 }

@@ -194,7 +194,7 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 		}
 	case halfMade:
 		o.Kind = cause.HalfMade
-		isSavedAsComplete := f.entry.Provisioning || f.entry.Triggered || provider.SucceedsAtStop(address.Type(f.address))
+		isSavedAsComplete := f.entry.Provisioning || provider.SucceedsAtStop(address.Type(f.address))
 		o.Tainted = made.undeletable != "" || !isSavedAsComplete
 	}
 	for _, c := range f.outcome.candidates {

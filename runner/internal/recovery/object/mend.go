@@ -21,6 +21,8 @@ type Origin struct {
 	Proven bool
 	// IsInstalled is true for a Helm release that shows the end of its planned install.
 	IsInstalled bool
+	// SkipsRefresh is true if the run takes the state for the truth.
+	SkipsRefresh bool
 	// GeneratesSecrets is true if the root has an ephemeral resource that makes a new secret in every run.
 	GeneratesSecrets bool
 	// Dynamic has the arguments without a fixed type. A state has their values in another form than a plan, so they get none.

@@ -14,7 +14,8 @@ import (
 func (c *Change) takePlanned(from Origin) {
 	create := from.Create
 	wouldShowSecret := create.Marks == nil && len(create.sensitive) > 0
-	if wouldShowSecret || !(provider.IsTypedKubernetes(c.Type) || from.IsInstalled) {
+	isReadAgain := provider.IsTypedKubernetes(c.Type) && !from.SkipsRefresh
+	if wouldShowSecret || !(isReadAgain || from.IsInstalled) {
 		return
 	}
 	for name, value := range fieldsOf(member(create.raw, "after")) {
