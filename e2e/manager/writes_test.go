@@ -6,6 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/captf/captf-runner/e2e/internal/harness"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 )
 
 // ending is what it takes to finish a machine after a kill.
@@ -114,6 +119,25 @@ func TestPayloadIsWrittenAgainWithNewBootstrapData(t *testing.T) {
 	if r.count(awsPayload) != 2 {
 		t.Errorf("the writes are %q", r.writes)
 	}
+}
+
+// The kill comes between the ends of these creates and their checkpoint.
+func TestUnsavedPartsOfAGoogleSecretAreImported(t *testing.T) {
+	r := onGoogle.newMachine(t)
+	r.killAt(launch, beforeArrival)
+	state, _ := tfstate.Parse(r.kube.State(t))
+	doc, err := tfstate.Edit(state.Bytes)
+	r.must(err)
+	doc.Remove(map[string]bool{"module.role." + googleVersion + ".payload[0]": true, "module.role." + googleReader + ".reader[0]": true})
+	secret := r.kube.Secret(t)
+	secret.Data["tfstate"] = harness.Zipped(t, doc.After(state).Bytes)
+	_, err = r.kube.Server.Clientset().CoreV1().Secrets(secret.Namespace).Update(t.Context(), secret, metav1.UpdateOptions{})
+	r.must(err)
+
+	if r.retry(); r.outcome.Code != 0 || r.count(googleVersion) != 1 || !strings.Contains(r.outcome.Raw, `"imported":1,`) {
+		t.Fatalf("the writes are %q\n%s", r.writes, r.outcome)
+	}
+	onGoogle.finishes(r)
 }
 
 func TestMachineThatAppearsAfterTheSearch(t *testing.T) {

@@ -26,6 +26,9 @@ func TestIDOfAMachineOrAnAttachmentNeedsEachPart(t *testing.T) {
 			provider.Attributes{"network_interface_ids.0": "/subscriptions/s/resourceGroups/net/nic", "resource_group_name": "own", "name": "n"},
 			"/subscriptions/s/resourceGroups/own/providers/Microsoft.Compute/virtualMachines/n",
 		},
+		"google_secret_manager_secret_iam_member": {
+			provider.Attributes{"id": "projects/p/secrets/s/roles/r/user:u", "role": "roles/r", "member": "user:u"}, "projects/p/secrets/s roles/r user:u",
+		},
 		"google_compute_instance": {provider.Attributes{"project": "p", "zone": "z", "name": "n"}, "projects/p/zones/z/instances/n"},
 		"google_compute_instance_group_membership": {
 			provider.Attributes{"project": "p", "zone": link, "instance_group": link + "/instanceGroups/g", "instance": link + "/instances/n"},
@@ -54,6 +57,15 @@ func TestOnlyA404SaysThatAnAzureMachineIsMissing(t *testing.T) {
 		message := "retrieving Virtual Machine (Subscription: \"s\"\nResource Group Name: \"g\"\nVirtual Machine Name: " + end
 		if provider.SaysMissing("azurerm_linux_virtual_machine", provider.Attributes{"name": "node"}, message) != want {
 			t.Errorf("%s: want %t", end, want)
+		}
+	}
+}
+
+func TestOnlyEqualSecretDataGetsItsEncodingBack(t *testing.T) {
+	planned := provider.Attributes{"secret_data": "b3Vycw==", "is_secret_data_base64": "true"}
+	for read, want := range map[string]int{"ours": 2, "theirs": 0} {
+		if got := provider.Shortened(provider.SecretVersion, provider.Attributes{"secret_data": read}, planned); len(got) != want {
+			t.Errorf("%s: got %q", read, got)
 		}
 	}
 }

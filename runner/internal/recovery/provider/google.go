@@ -2,6 +2,7 @@ package provider
 
 import (
 	"cmp"
+	"encoding/base64"
 	"path"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ var google = Provider{
 	sure:            isGoogleType,
 	keys:            []string{"self_link", "id"},
 	likelyIDs:       []string{"self_link", "id"},
-	importID:        func(kind string, a, _ Attributes) string { return googleIDs[kind].fill(a, a) },
+	importID:        googleImportID,
 	tags:            "labels",
 	hiddenSteps: map[string]hiddenStep{
 		"google_compute_network":       {"deleted the default routes", func(a Attributes) bool { return a["delete_default_routes_on_create"] == "true" }},
@@ -34,6 +35,14 @@ const googleMachine, googleMembership = "google_compute_instance", "google_compu
 var googleIDs = map[string]template{
 	googleMachine:    "projects/{project}/zones/{~zone}/instances/{name}",
 	googleMembership: "{project}/{~zone}/{~instance_group}/{instance}",
+}
+
+func googleImportID(kind string, a, _ Attributes) string {
+	// A finished IAM member reports the parts of its import ID, but with slashes between them.
+	if on, found := strings.CutSuffix(a["id"], "/"+a["role"]+"/"+a["member"]); found && strings.HasSuffix(kind, "_iam_member") {
+		return on + " " + a["role"] + " " + a["member"]
+	}
+	return googleIDs[kind].fill(a, a)
 }
 
 // mayHaveRootUser reports whether a Cloud SQL instance may start with MySQL's user root, which its create deletes.
@@ -187,10 +196,14 @@ func (g *googleReader) targetOf(operation *element) (service, link string) {
 }
 
 // Shortened returns the arguments that the root gives as a link, and that an import reads as only the name at
-// its end. The provider would replace the object for that.
+// its end, or that it reads without their encoding. The provider would replace the object for that.
 func Shortened(kind string, imported, planned Attributes) []string {
 	if kind == "google_container_node_pool" && strings.HasSuffix(planned["cluster"], "/clusters/"+imported["cluster"]) {
 		return []string{"cluster"}
+	}
+	const data, isEncoded = "secret_data", "is_secret_data_base64"
+	if kind == SecretVersion && planned[isEncoded] == "true" && planned[data] == base64.StdEncoding.EncodeToString([]byte(imported[data])) {
+		return []string{data, isEncoded}
 	}
 	return nil
 }
