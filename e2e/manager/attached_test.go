@@ -22,9 +22,13 @@ func TestAttachmentIsInterruptedTwice(t *testing.T) {
 		t.Run(on.name, func(t *testing.T) {
 			r := on.newMachine(t)
 			r.killAt(write, beforeArrival)
-			r.hold(write, duringWait)
-			r.interrupt(syscall.SIGTERM, func(l *harness.Live) { l.AwaitLong(t, "the repeat waits", r.holds) })
-			r.release()
+			if write == googleMembership { // an eviction does not end its wait
+				r.killAt(write, duringWait)
+			} else {
+				r.hold(write, duringWait)
+				r.interrupt(syscall.SIGTERM, func(l *harness.Live) { l.AwaitLong(t, "the repeat waits", r.holds) })
+				r.release()
+			}
 			on.finishes(r)
 			if left := r.kube.Journal(t); len(left.Runs) > 0 {
 				t.Errorf("the journal has %+v", left)

@@ -122,6 +122,7 @@ func (s *standIn) serveAzureCompute() {
 		properties := body.object("properties")
 		delete(properties.object("osProfile"), "customData")
 		properties.object("storageProfile").object("osDisk").object("managedDisk")["id"] = disk
+		delete(properties, "additionalCapabilities") // it is empty, and every plan would show it as drift
 		properties["vmId"], properties["instanceView"] = azureAccount, view
 		s.add(azureDisk, path.Base(disk), fields{"sku": fields{"name": "Premium_LRS"}, "properties": fields{"diskSizeGB": 128}})
 		return http.StatusCreated, shown(s.add(azureMachine, machineName, body))

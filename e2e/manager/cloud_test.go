@@ -4,6 +4,7 @@ package manager
 
 import (
 	"encoding/json"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -149,7 +150,8 @@ func (s *standIn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.Host != s.refusedHost {
-		s.t.Errorf("the stand-in lacks %s %s", r.Method, r.RequestURI)
+		body, _ := io.ReadAll(r.Body) // it is only for the message
+		s.t.Errorf("the stand-in lacks %s %s %s", r.Method, r.RequestURI, body)
 	}
 	w.WriteHeader(http.StatusBadRequest)
 }
