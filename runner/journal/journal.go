@@ -121,6 +121,8 @@ type Entry struct {
 	Searched bool `json:"searched,omitempty"`
 	// RepeatID is set once a recovery has let an apply repeat the create. The entry stays until the state has that ID.
 	RepeatID string `json:"repeatID,omitempty"`
+	// GoesWith is the address of a parent whose delete a destroy was about to send. That removes this object too.
+	GoesWith string `json:"goesWith,omitempty"`
 	// Undeletable says what a half-made object lacks, and which argument rules out its replacement. No run changes
 	// resources while the state has that object as tainted.
 	Undeletable string `json:"undeletable,omitempty"`

@@ -13,7 +13,8 @@ import (
 func (r *Recovery) findParent(a *attempt, stored []object.Stored) {
 	kind, id := provider.ParentOf(a.kind(), a.planned.After)
 	for _, s := range stored {
-		if id != "" && address.Type(s.Address) == kind && s.Attributes.ID() == id {
+		isIt := s.Attributes.ID() == id || (a.kind() == provider.SecretVersion && s.Attributes["name"] == id)
+		if id != "" && address.Type(s.Address) == kind && isIt {
 			a.storedParent = s.Address
 			a.trustsParent = r.IsOwnObject != nil || a.made[s.Address] == id
 		}

@@ -81,6 +81,14 @@ func TestDestroyOfItsParentDoesNotAskAboutAnAttachment(t *testing.T) {
 		"a foreign parent":           {asks, "", noProof, func(s *stack) { destroy(s); s.state = stateOf("") }},
 	}.check(t)
 
+	withStack(t, "a second destroy, once the parent is gone", func(s *stack) {
+		b := destroy(s)
+		b.Failed = true
+		s.kill()
+		s.want(goesOn, alone, "")
+		s.state, b.arguments["network_interface_id"] = stateOf(""), ""
+		s.succeeds()
+	})
 	withStack(t, "the entry stays until the destroy has succeeded", func(s *stack) {
 		destroy(s).Failed = true
 		s.kill()

@@ -86,7 +86,7 @@ func judgeSaved(run journal.Run, e journal.Entry, state tfstate.File) (outcome, 
 func judgeUnsaved(known knowledge, run journal.Run, e journal.Entry, state tfstate.File) (outcome, bool) {
 	isSearchable := run.Searchable(e) && vacant(run, e, state)
 	switch {
-	case e.DestroyOnly: // it has been destroyed
+	case e.DestroyOnly, e.GoesWith != "" && !state.Has(e.GoesWith, ""): // it has been destroyed
 		return outcome{}, false
 	case e.RepeatID != "" && state.Has(e.Address, e.RepeatID):
 		return outcome{}, false
@@ -117,6 +117,7 @@ func (f finding) encode() journal.Entry {
 	e.Search = f.inSearch() && e.Status != journal.Created
 	e.Searched = e.Search && (f.is(unknown) || f.awaitsSuccess()) && !f.outcome.deferred
 	e.RepeatID = cmp.Or(f.outcome.repeatID, e.RepeatID)
+	e.GoesWith = cmp.Or(f.outcome.parent, e.GoesWith)
 
 	e.ID = cmp.Or(object.id, e.ID)
 	if e.ImportID == "" && object.adoptedAs != "" {

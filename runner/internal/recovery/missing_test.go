@@ -81,13 +81,20 @@ func TestEntryOfAMissingMachineStaysUntilItsRepeatHasSucceeded(t *testing.T) {
 		}
 	}
 	for name, then := range map[string]func(*stack, *block){
-		"it appears":               func(s *stack, b *block) { b.cloud[instanceID] = b.object; s.want(asks, "", noProof) },
-		"the zone changes":         func(s *stack, b *block) { b.arguments["zone"] = "y"; s.want(asks, "", wasCutOff) },
-		"the repeat fails once":    func(s *stack, _ *block) { s.succeeds() },
-		"only the repeat succeeds": func(s *stack, b *block) { s.save(b.Address, instanceID, ""); s.succeeds() },
-		"a destroy follows":        func(s *stack, _ *block) { s.op = naming.Destroy; s.succeeds() },
-		"a kill before the repeat": killedAgain(journal.Planned),
-		"a kill during the repeat": killedAgain(journal.Started),
+		"it appears":                       func(s *stack, b *block) { b.cloud[instanceID] = b.object; s.want(asks, "", noProof) },
+		"the zone changes":                 func(s *stack, b *block) { b.arguments["zone"] = "y"; s.want(asks, "", wasCutOff) },
+		"the repeat fails once":            func(s *stack, _ *block) { s.succeeds() },
+		"only the repeat succeeds":         func(s *stack, b *block) { s.save(b.Address, instanceID, ""); s.succeeds() },
+		"a destroy follows":                func(s *stack, _ *block) { s.op = naming.Destroy; s.succeeds() },
+		"a kill before the repeat":         killedAgain(journal.Planned),
+		"a kill during the repeat":         killedAgain(journal.Started),
+		"its ID can no longer be composed": func(s *stack, b *block) { b.arguments["zone"], s.op = "", naming.Destroy; s.succeeds() },
+		"a kill after a refused repeat": func(s *stack, b *block) {
+			refused := journal.Entry{Address: b.Address, Status: journal.Started, Failed: true}
+			s.editJournal(func(j *journal.Journal) { j.Put(journal.Run{ID: "second", Entries: []journal.Entry{refused}}) })
+			b.cloud[instanceID], b.arguments["zone"] = b.object, "y"
+			s.want(asks, "", wasCutOff)
+		},
 		"a plan follows": func(s *stack, _ *block) {
 			if res, log := s.play(naming.Plan); res.Recovery.Due {
 				s.t.Errorf("nobody can apply the plan\n%s", log)

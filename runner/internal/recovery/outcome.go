@@ -17,6 +17,7 @@ type outcome struct {
 	deferred   bool          // for unknown: a run can look for the object once a question about a dependency is answered
 	guess      string        // for unknown: the import ID that was tried in vain, if any
 	repeatID   string        // for absent and madeAgain: [journal.Entry.RepeatID]
+	parent     string        // for leftToParent
 	cause      questionCause // for asked
 	askedOnce  bool          // for asked: there may be nobody to answer, so the next run goes on
 	candidates []candidate   // for asked: the objects that a person may accept

@@ -30,7 +30,7 @@ func (r *Recovery) stopsForSought(f finding) bool {
 // could make a second machine in another zone.
 func (w *worklist) judgeMissing() {
 	for _, a := range w.attempts {
-		id := provider.ImportID(a.kind(), a.planned.After)
+		id := cmp.Or(provider.ImportID(a.kind(), a.planned.After), a.entry.RepeatID)
 		switch {
 		case !provider.MayAppearLate(a.kind()) || !a.wasMissing || id == "" || id != a.outcome.guess:
 		case id == a.entry.RepeatID || w.plansAsBefore(a):
@@ -49,7 +49,7 @@ func (r *Recovery) spareQuestions() {
 		switch {
 		case a.isSettled():
 		case r.deletesParent(a):
-			a.become(outcome{kind: leftToParent})
+			a.become(outcome{kind: leftToParent, parent: a.storedParent})
 		case mayRepeat && a.isOwnPayload() && !w.hidesDependent(a):
 			next := outcome{kind: madeAgain}
 			if a.storedParent == "" { // a destroy would miss it

@@ -138,7 +138,7 @@ func TestBootstrapDataIsWrittenAgainUnderCAPTF(t *testing.T) {
 	const again, name = "writes this again", "tags.captf.io/name"
 	version := func(s *stack, secret string) {
 		s.configure = underCAPTF
-		s.save("google_secret_manager_secret.s", "ours", "")
+		s.state = s.withObject(s.state, "google_secret_manager_secret.s", "", attributes{"id": "ours", "name": "by number"})
 		s.started("google_secret_manager_secret_version.a", "1", "secret", secret)
 	}
 	approved := func(r *Recovery) { underCAPTF(r); r.StopOnCutOff = true }
@@ -149,6 +149,7 @@ func TestBootstrapDataIsWrittenAgainUnderCAPTF(t *testing.T) {
 	scenarios{
 		"a version":           {goesOn, "s=ours", again, func(s *stack) { version(s, "ours") }},
 		"its destroy":         {goesOn, "s=ours", "", func(s *stack) { version(s, "ours"); s.op = naming.Destroy }},
+		"the secret's name":   {goesOn, "s=ours", again, func(s *stack) { version(s, "by number") }},
 		"a foreign secret":    {asks, "s=ours", wasCutOff, func(s *stack) { version(s, "theirs") }},
 		"an approved version": {asks, "s=ours", wasCutOff, func(s *stack) { version(s, "ours"); s.configure = approved }},
 		"a version elsewhere": {goesOn, "s=ours", orphans, func(s *stack) { version(s, "ours"); s.inOwnDialect() }},

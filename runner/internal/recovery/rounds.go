@@ -135,7 +135,9 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 		}
 		a.planned = change
 		r.findParent(a, stored)
-		if !a.useParent(stored, r.Resumption.HasCreated) {
+		if a.entry.RepeatID != "" && provider.ImportID(a.kind(), change.After) == "" { // as after a destroy of its interface
+			a.choose(search.Answer{Candidates: []search.Candidate{{ImportID: a.entry.RepeatID}}})
+		} else if !a.useParent(stored, r.Resumption.HasCreated) {
 			creates = append(creates, search.Create{Change: change, ID: a.entry.ID})
 		}
 	}

@@ -21,7 +21,8 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 		runs = append(runs, run)
 		for _, e := range run.Entries {
 			repeated[e.Address] = repeated[e.Address] || e.RepeatID != ""
-			mayBeNewest := run.InDoubt(e) && (e.Begun() || newest[e.Address] == "")
+			isFailedRepeat := e.Failed && repeated[e.Address]
+			mayBeNewest := run.InDoubt(e) && ((e.Begun() && !isFailedRepeat) || newest[e.Address] == "")
 			if e.Status == journal.Created || mayBeNewest {
 				newest[e.Address] = run.ID
 			}
@@ -35,7 +36,7 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 			}
 			isOutdated := newest[e.Address] != run.ID || claimed[e.Address] // an address has room for one object
 			if f.inSearch() && isOutdated {
-				if e.RepeatID != "" || (f.unseen && repeated[e.Address]) { // one entry stands for a create and its repeat
+				if e.RepeatID != "" || (!f.wasSeenCutOff() && repeated[e.Address]) { // one entry stands for a create and its repeat
 					continue
 				}
 				f.become(outcome{kind: unknown, givenUp: true})
