@@ -61,10 +61,11 @@ func TestOnlyA404SaysThatAnAzureMachineIsMissing(t *testing.T) {
 	}
 }
 
-func TestOnlyEqualSecretDataGetsItsEncodingBack(t *testing.T) {
-	planned := provider.Attributes{"secret_data": "b3Vycw==", "is_secret_data_base64": "true"}
-	for read, want := range map[string]int{"ours": 2, "theirs": 0} {
-		if got := provider.Shortened(provider.SecretVersion, provider.Attributes{"secret_data": read}, planned); len(got) != want {
+func TestOnlyAnEqualSecretVersionGetsItsSpellingBack(t *testing.T) {
+	planned := provider.Attributes{"secret": "projects/p/secrets/s", "secret_data": "b3Vycw==", "is_secret_data_base64": "true"}
+	for read, want := range map[[2]string]int{{"s", "ours"}: 3, {"s", "theirs"}: 0, {"other", "ours"}: 0} {
+		imported := provider.Attributes{"secret": "projects/1/secrets/" + read[0], "secret_data": read[1]}
+		if got := provider.Shortened(provider.SecretVersion, imported, planned); len(got) != want {
 			t.Errorf("%s: got %q", read, got)
 		}
 	}

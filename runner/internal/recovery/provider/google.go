@@ -196,14 +196,18 @@ func (g *googleReader) targetOf(operation *element) (service, link string) {
 }
 
 // Shortened returns the arguments that the root gives as a link, and that an import reads as only the name at
-// its end, or that it reads without their encoding. The provider would replace the object for that.
+// its end, or in another spelling. The provider would replace the object for that.
 func Shortened(kind string, imported, planned Attributes) []string {
 	if kind == "google_container_node_pool" && strings.HasSuffix(planned["cluster"], "/clusters/"+imported["cluster"]) {
 		return []string{"cluster"}
 	}
-	const data, isEncoded = "secret_data", "is_secret_data_base64"
-	if kind == SecretVersion && planned[isEncoded] == "true" && planned[data] == base64.StdEncoding.EncodeToString([]byte(imported[data])) {
-		return []string{data, isEncoded}
+	data := imported["secret_data"]
+	if planned["is_secret_data_base64"] == "true" {
+		data = base64.StdEncoding.EncodeToString([]byte(data))
+	}
+	isSameSecret := path.Base(planned["secret"]) == path.Base(imported["secret"]) // an import has the project's number
+	if kind == SecretVersion && isSameSecret && data != "" && data == planned["secret_data"] {
+		return []string{"secret", "secret_data", "is_secret_data_base64"}
 	}
 	return nil
 }
