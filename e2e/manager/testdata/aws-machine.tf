@@ -31,7 +31,8 @@ resource "aws_instance" "node_instance" {
   depends_on             = [aws_s3_object.payload]
 
   root_block_device {
-    kms_key_id = var.unset
+    volume_size = 20
+    kms_key_id  = var.unset
   }
 
   lifecycle {
