@@ -96,7 +96,8 @@ func (e *recoverEdits) record(ctx context.Context, records question.Records) err
 	for _, pair := range e.imports { // both a key and an ID may contain an equals sign
 		i := slices.IndexFunc(all, func(q question.Question) bool { return q.IsCreate && strings.HasPrefix(pair, q.Address+"=") })
 		if i < 0 || pair == all[i].Address+"=" {
-			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed", pair)
+			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed "+
+				"(after a --dismiss, use an import block)", pair)
 		}
 		answers = append(answers, question.Answer{To: all[i], Import: strings.TrimPrefix(pair, all[i].Address+"=")})
 	}
@@ -141,7 +142,7 @@ func viewJournal(j journal.Journal) []entryView {
 func nextFor(run journal.Run, e journal.Entry) string {
 	switch {
 	case e.Triggered && e.Status == journal.Planned:
-		return "replace_triggered_by was to replace it: the next apply sees to that, or warns; --dismiss keeps it as it is"
+		return "replace_triggered_by was to replace it: the next apply sees to that, or warns; --dismiss leaves it to the plan"
 	case e.StateOnly() && e.ImportID == "":
 		return "made again, unless it was saved"
 	case e.Undeletable != "":

@@ -27,6 +27,7 @@ type attempt struct {
 	parents    []string          // the resources that it depends on
 	sameInputs bool              // the root and its variables are those of the killed run
 	refreshed  bool              // [journal.Run.Refreshed]
+	lock       string            // [journal.Run.Lock]
 	started    time.Time         // of the killed run
 	lastWrite  time.Time         // of that run to the journal; zero for an older runner
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/lock"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/runtime"
 )
@@ -28,6 +29,10 @@ func (s *stack) inZoneFromData(now string) *block {
 	s.blocks = append(s.blocks, &block{Entry: journal.Entry{Address: "data.zones.up"}})
 	b := s.neverArrived()
 	b.needs, b.arguments["zone"] = "data.zones.up", now
+	dialect := s.configure
+	s.afterUnlock("dead", lock.Released)
+	unlock := s.configure
+	s.killed.Lock, s.configure = "dead", func(r *Recovery) { dialect(r); unlock(r) }
 	return b
 }
 
@@ -50,6 +55,7 @@ func TestMissingMachineIsCreated(t *testing.T) {
 		"the same data":         {goesOn, "", isAbsent, func(s *stack) { s.inZoneFromData("z") }},
 		"other data":            {asks, "", wasCutOff, func(s *stack) { s.inZoneFromData("y") }},
 		"data that was renewed": {asks, "", wasCutOff, func(s *stack) { s.inZoneFromData("z"); s.killed.Refreshed = true }},
+		"data after an unlock":  {asks, "", wasCutOff, func(s *stack) { s.inZoneFromData("z"); s.killed.Lock = "other" }},
 		"other inputs":          {asks, "", wasCutOff, func(s *stack) { s.neverArrived(); s.killed.Inputs = "other" }},
 		"other files":           {asks, "", wasCutOff, func(s *stack) { s.neverArrived(); s.killed.Files = "other" }},
 		"an unknown zone":       {asks, "", wasCutOff, func(s *stack) { b := s.neverArrived(); b.arguments["zone"], b.unknown = "", "zone" }},

@@ -27,13 +27,16 @@ func (r *Recovery) stopsForSought(f finding) bool {
 }
 
 // judgeMissing decides on the composed IDs that have no object. If the killed run may have planned another ID, a repeat
-// could make a second machine in another zone.
-func (w *worklist) judgeMissing() {
+// could make a second machine in another zone. released is the dead run's lock, if this run has released it.
+func (w *worklist) judgeMissing(released string) {
+	isData := func(at string) bool { return address.Type(at) == "data" }
 	for _, a := range w.attempts {
 		id := cmp.Or(provider.ImportID(a.kind(), a.planned.After), a.entry.RepeatID)
+		isUntouched := a.lock != "" && a.lock == released // otherwise a bare refresh may have saved other data
+		mayHaveMoved := !provider.IsAttachment(a.kind()) && !isUntouched && slices.ContainsFunc(a.parents, isData)
 		switch {
 		case !provider.MayAppearLate(a.kind()) || !a.wasMissing || id == "" || id != a.outcome.guess:
-		case id == a.entry.RepeatID || w.plansAsBefore(a):
+		case id == a.entry.RepeatID || (w.plansAsBefore(a) && !mayHaveMoved):
 			a.become(outcome{kind: absent, repeatID: id})
 		default:
 			a.become(outcome{kind: unknown})

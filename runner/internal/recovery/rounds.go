@@ -41,7 +41,7 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 	if err := r.importAll(ctx, state, run); err != nil {
 		return err
 	}
-	r.worklist.judgeMissing()
+	r.worklist.judgeMissing(r.Locks.ReleasedStale())
 	r.worklist.dropUnbegun(j, state)
 	r.worklist.conclude()
 	r.spareQuestions()

@@ -105,8 +105,7 @@ func (r *Recovery) renewTriggered(ctx context.Context) error {
 	if len(tainted) == 0 {
 		return nil
 	}
-	r.Steps.Console.Warn("an interrupted apply was to replace these for replace_triggered_by, so they are tainted, and an apply replaces them; "+
-		"to keep one as it is, run the command untaint with exec",
+	r.Steps.Console.Warn("an interrupted apply was to replace these for replace_triggered_by, so they are tainted, and an apply replaces them",
 		"resources", strings.Join(slices.Sorted(maps.Keys(tainted)), ", "))
 	return r.edit(ctx, func(doc *tfstate.Document) { doc.Taint(tainted) })
 }

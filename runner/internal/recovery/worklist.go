@@ -71,7 +71,10 @@ func newWorklist(j journal.Journal, found []finding, state tfstate.File, inputs 
 				w.lost[resource] = append(w.lost[resource], f)
 			}
 			if needsAttempt {
-				w.add(&attempt{finding: f, made: made, sameInputs: sameInputs, refreshed: run.Refreshed, started: run.Started, lastWrite: run.LastWrite, tried: map[string]bool{}})
+				w.add(&attempt{
+					finding: f, made: made, sameInputs: sameInputs, refreshed: run.Refreshed, lock: run.Lock,
+					started: run.Started, lastWrite: run.LastWrite, tried: map[string]bool{},
+				})
 			}
 		}
 		if w.made[run.ID] != nil {
