@@ -106,7 +106,7 @@ func TestTwinStaysAQuestion(t *testing.T) {
 			}
 			time.Sleep(3 * time.Second) // more than the clocks may differ
 			r.killAt(launch, beforeArrival)
-			r.waitsFor(answer, "nothing proves", "older than the create", "--import", "--dismiss")
+			r.waitsFor(answer, "older than the create", "--import", "--dismiss")
 			r.wantUntouched(1)
 		})
 		// A twin's request is the same as ours, so the one that the cloud carries out stands for it.

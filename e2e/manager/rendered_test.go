@@ -103,7 +103,10 @@ func (r *rendered) killAt(write string, at moment, receipts ...string) {
 		lacks := func(kind string) bool {
 			return !slices.ContainsFunc(run.Receipts, func(receipt journal.Receipt) bool { return receipt.Type == kind })
 		}
-		return !run.Busy && !slices.ContainsFunc(receipts, lacks)
+		racesVersion := func(e journal.Entry) bool { // a destroy would ask about that member
+			return write == googleVersion && strings.Contains(e.Address, "_iam_member.") && e.Status != journal.Created
+		}
+		return !run.Busy && !slices.ContainsFunc(receipts, lacks) && !slices.ContainsFunc(run.Entries, racesVersion)
 	}
 	r.interrupt(syscall.SIGKILL, func(l *harness.Live) {
 		l.AwaitLong(r.t, "the cloud holds up: "+write, func() bool { return r.holds() && slices.ContainsFunc(r.kube.Journal(r.t).Runs, isRecorded) })

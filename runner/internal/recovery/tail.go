@@ -55,7 +55,7 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 		room, warnings := result.TailSize-len(end), warningsIn(text)
 		switch {
 		case room >= min(len(text), leastText) && warningsIn(result.Cut(text, room)) == warnings:
-		case warnings == acceptingReplaces && len(warnings) <= room: // the command has the address
+		case strings.HasPrefix(warnings, acceptingReplaces) && len(warnings) <= room: // the command has the address
 			text = warnings
 		default:
 			end = mask(onlyList + more)

@@ -80,7 +80,8 @@ func unproven(o step.Outcome, state tfstate.File) []runtime.Started {
 	changes, planned := o.Output.Changes, plannedActions(o)
 	return slices.DeleteFunc(slices.Clone(changes), func(c runtime.Started) bool {
 		if made(c) {
-			return c.ID != "" && isNew(c, changes, planned[c.Address]) && slices.Contains(state.Instances[c.Address], tfstate.Instance{ID: c.ID})
+			id, _ := state.Current(c.Address)
+			return c.ID != "" && isNew(c, changes, planned[c.Address]) && id == c.ID && !state.Tainted(c.Address)
 		}
 		return completed(c) && c.Action == plan.Delete && !state.Has(c.Address, c.ID)
 	})
