@@ -73,7 +73,7 @@ func TestTailWithTwoWarningsKeepsItsAnswers(t *testing.T) {
 	withStack(t, "", func(s *stack) {
 		b := s.tagged()
 		b.object["time_created"], b.triggered = began.Add(-time.Hour).String(), true
-		s.configure = func(r *Recovery) { underCAPTF(r); r.NameJournal(strings.Repeat("n", 170)) }
+		s.configure = func(r *Recovery) { underCAPTF(r); r.NameJournal(strings.Repeat("n", 220)) }
 		s.kill()
 		tail := s.want(asks, "", "").Error.Tail
 		if !strings.HasPrefix(tail, acceptingReplaces+"; "+olderThanCreate) || !strings.Contains(tail, "--dismiss") {
