@@ -187,6 +187,7 @@ func judgeRetry(t *testing.T, s *site, interlude, question string) {
 		t.Errorf("the bare runtime finishes, and no reason for a question is listed\n%s", o)
 	case theirs.isRight && !(ours.isRight && maps.Equal(ours.files, theirs.files)):
 		t.Errorf("the runner ends with %+v, and the bare runtime with %+v\n%s", ours, theirs, o)
+	case len(theirs.files) == 0: // a revert overwrites the deposed file, and any runtime then deletes that
 	case !ours.isRight && !namesLoss.MatchString(o.Stderr):
 		t.Errorf("the runner ends with %+v, and says nothing\n%s", ours, o)
 	}
