@@ -16,7 +16,10 @@ func (d Dialect) bites() []func(*Result) bool {
 	if d == CAPTF { // its older manager shows only the tail of a blocked apply, so the plan's list goes before that
 		first, dropStep = append(first, dropProvidersOfFailure, halvePlanResources), dropSpareStep
 	}
-	return append(first, dropChanges, dropProvidersOfFailure, dropCauseOfRecovery, halveErrorResources, cutTail,
+	// A list takes its room from the steps before it takes any from the questions.
+	const leastSteps = 4
+	fitList := func(r *Result) bool { return hasList(r) && len(r.Steps) > leastSteps && dropStep(r) }
+	return append(first, dropChanges, dropProvidersOfFailure, fitList, dropCauseOfRecovery, halveErrorResources, cutTail,
 		halvePlanResources, halveDriftResources, dropStep, halveEnv, dropProviders, dropObstacles, dropCause, halveUnsaved)
 }
 
@@ -45,7 +48,11 @@ func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProvi
 // It spares a list, which the doctor turns into one command.
 func dropCauseOfRecovery(r *Result) bool {
 	asks := r.Error != nil && r.Error.Reason == ReasonRecovery && len(r.Error.Resources) > 0
-	return asks && !bytes.Contains(r.Error.Cause, []byte(`"listed":true`)) && dropCause(r)
+	return asks && !hasList(r) && dropCause(r)
+}
+
+func hasList(r *Result) bool {
+	return r.Error != nil && bytes.Contains(r.Error.Cause, []byte(`"listed":true`))
 }
 
 func dropObstacles(r *Result) bool {
