@@ -91,7 +91,7 @@ func (a *attempt) holder(o object.Attributes, stored []object.Stored) string {
 	for _, s := range stored {
 		// A replacement may have the ID of the old object, but only once that is gone.
 		replaced := s.Address == a.address && (!a.inFlight() || a.entry.DeletesFirst)
-		if !replaced && address.Type(s.Address) == a.kind() && object.Same(a.kind(), s.Attributes, o) {
+		if !replaced && object.Same(a.kind(), s.Attributes, o) && provider.SameKind(address.Type(s.Address), a.kind()) {
 			return s.Address
 		}
 	}

@@ -24,6 +24,29 @@ func (s *stack) namesake(at string, arguments ...string) *block {
 	return s.started(at, "x", append(arguments, "name", "x")...)
 }
 
+// A root that moves to the _v1 type deletes the old resource, and with it an object that the new one had adopted.
+func TestNoObjectIsAdoptedFromAnotherVersionOfItsKind(t *testing.T) {
+	beside := func(kind, uid string) func(*stack) {
+		return func(s *stack) {
+			s.configure = adoptByName
+			s.configMap("a", "a").object["metadata.0.uid"] = "1"
+			s.state = s.withObject(s.state, kind+".b", "", attributes{"id": "old/a", "metadata.0.uid": uid})
+		}
+	}
+	const both = "a=old/a, b=old/a"
+	scenarios{
+		"in the state": {goesOn, "b=old/a", "", beside("kubernetes_config_map_v1", "1")},
+		"in flight too": {asks, "", "the same object also fits", func(s *stack) {
+			s.configure = adoptByName
+			s.configMap("a", "a")
+			s.configMap("b", "a").Address = "kubernetes_config_map_v1.b"
+		}},
+		"a deleted namesake": {goesOn, both, "", beside("kubernetes_config_map_v1", "2")},
+		"another kind":       {goesOn, both, "", beside("kubernetes_secret_v1", "")},
+		"an edit of it":      {goesOn, both, "", beside("kubernetes_config_map_v1_data", "")},
+	}.check(t)
+}
+
 func TestAdoptionByName(t *testing.T) {
 	const at, adopted, replaced = "pg_role.a", `WARN.*only because it has the planned name.*resource=pg_role.a id=x`, "an apply would replace it, because "
 	configMap := func(s *stack) *block { s.configure = adoptByName; return s.configMap("a", "a") }

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -107,7 +108,10 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 // readStored returns the objects of these types in a state, and offers the receipts that those leave over.
 func (w *worklist) readStored(state tfstate.File, types map[string]bool) (stored []object.Stored, err error) {
 	if state.Objects() > 0 {
-		stored, err = object.ReadState(state.Bytes, func(at string) bool { return types[address.Type(at)] })
+		kinds := slices.Collect(maps.Keys(types))
+		stored, err = object.ReadState(state.Bytes, func(at string) bool {
+			return slices.ContainsFunc(kinds, func(kind string) bool { return provider.SameKind(kind, address.Type(at)) })
+		})
 	}
 	w.spend(stored)
 	w.offerReceipts()

@@ -199,6 +199,12 @@ var versionSuffix = lazyregexp.New(`_v\d\w*$`)
 // unversioned returns a type without a suffix such as _v1.
 func unversioned(kind string) string { return versionSuffix().ReplaceAllString(kind, "") }
 
+// SameKind reports whether two types manage the same objects, as kubernetes_secret and kubernetes_secret_v1 do.
+func SameKind(a, b string) bool {
+	isWhole := func(kind string) bool { return IsTypedKubernetes(kind) && !strings.HasSuffix(kind, "_data") }
+	return a == b || (isWhole(a) && isWhole(b) && unversioned(a) == unversioned(b))
+}
+
 // squashed returns a name so that vpc_id, vpcId and VpcId are the same.
 func squashed(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
 
