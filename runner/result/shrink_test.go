@@ -2,6 +2,7 @@ package result
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -19,6 +20,23 @@ func TestCauseDisplacesNoQuestion(t *testing.T) {
 		keepsAll := len(short.Error.Resources) == len(r.Error.Resources)
 		if (short.Error.Cause != nil) != keepsCause || keepsAll == keepsCause {
 			t.Errorf("%s: %d resources are left, and %d bytes of the cause", reason, len(short.Error.Resources), len(short.Error.Cause))
+		}
+	}
+}
+
+func TestListTakesItsRoomFromTheSteps(t *testing.T) {
+	for mark, isList := range map[string]bool{`"listed":true`: true, `"tainted":true`: false} {
+		cause := `{"objects":[{` + mark + `,"address":"` + strings.Repeat("c", 900) + `"}]}`
+		r := &Result{Op: "apply", Steps: slices.Repeat([]Step{{Name: "recover"}}, 20)}
+		r.Error = &Error{Kind: KindStep, Reason: ReasonRecovery, Cause: json.RawMessage(cause)}
+		r.Error.Resources = slices.Repeat([]ErrorResource{{Address: "a.b", Summary: strings.Repeat("s", 250)}}, 9)
+		short, err := Decode(Encode(r))
+		if err != nil {
+			t.Fatal(err)
+		}
+		keepsCause, keepsSteps := short.Error.Cause != nil, len(short.Steps) == len(r.Steps)
+		if len(short.Error.Resources) != len(r.Error.Resources) || keepsCause != isList || keepsSteps == isList {
+			t.Errorf("%s: %s", mark, Encode(r))
 		}
 	}
 }
