@@ -162,7 +162,7 @@ func (p shownPlan) notes() (notes []string) {
 		notes = append(notes, "a later plan has failed, in job "+p.LaterFailure+", so this one may be out of date")
 	}
 	if p.Next != "" {
-		notes = append(notes, "this plan has no hash, because it lacks what a killed run has created: plan again after "+p.Next)
+		notes = append(notes, "this plan has no hash, because it lacks what a killed run has begun: plan again after "+p.Next)
 	}
 	return notes
 }

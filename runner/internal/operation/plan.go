@@ -47,9 +47,9 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 		doc.RestOf = o.Resumption.Summary()
 	}
 	if o.Op == naming.Plan && o.Recovery.Due() {
-		warning := "this plan cannot be approved, because it lacks what a killed run has created: run the operation recover, and then plan again"
+		warning := "this plan cannot be approved, because it lacks what a killed run has begun: run the operation recover, and then plan again"
 		if o.OffersNextPlan {
-			warning = "this plan lacks what a killed run has created, so its apply may ask for a second approval"
+			warning = "this plan lacks what a killed run has begun, so its apply may ask for a second approval"
 		}
 		o.Steps.Console.Warn(warning)
 		if !o.AlwaysHash {

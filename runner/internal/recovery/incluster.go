@@ -17,10 +17,11 @@ import (
 // whyUnprovenInNamespace is [attempt.whyUnproven] for a typed Kubernetes object in a namespace that the killed run has
 // made. That alone is not enough, because a colleague may have used the namespace since.
 func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
-	if argument := a.planned.Unconfirmed(imported); argument != "" {
+	switch argument := a.planned.Unconfirmed(imported); {
+	case argument == "id" && imported.Actions.Replace():
+		return "the plan of a replacement cannot confirm its values"
+	case argument != "":
 		return "nothing shows that it has the planned " + argument
-	}
-	switch {
 	case a.derived():
 		return ""
 	case !a.answer.Generated:

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
 	"github.com/captf/captf-runner/runner/internal/step"
 )
 
@@ -145,4 +146,13 @@ func TestQuestionsAreAboutWhatExists(t *testing.T) {
 		s.kill()
 		s.want(goesOn, "parent=other", "do not exist.*child")
 	})
+}
+
+func TestCandidateThatWouldBeReplacedIsNotSaidToLackItsID(t *testing.T) {
+	a := attempt{planned: object.Change{Type: "kubernetes_secret", Unknown: []string{"id"}}}
+	replaced := a.planned
+	replaced.Actions = append(replaced.Actions, "delete", "create")
+	if why := a.whyUnprovenInNamespace(replaced); !strings.Contains(why, "replacement") {
+		t.Errorf("the reason is %q", why)
+	}
 }

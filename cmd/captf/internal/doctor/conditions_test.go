@@ -17,7 +17,7 @@ func TestErrorOfAWorkspaceIsPrintedOnce(t *testing.T) {
 		s := Observed{Runs: runs, StateErr: errors.New("unread"), Conditions: []metav1.Condition{
 			{Type: launch.ConditionReady, Status: "False", Reason: launch.ReasonFailed, Message: "job a1: provider: no quota"},
 			{Type: launch.ConditionDrifted, Status: "Unknown", Reason: launch.ReasonFailed, Message: "job a1: provider: no quota"},
-			{Type: state.ConditionType, Status: "False", Reason: string(state.InputsChanged), Message: "made from inputs partial"},
+			{Type: state.ConditionType, Status: "False", Reason: string(state.InputsChanged), Message: "no complete apply"},
 		}}
 		screen := Screen(s.Diagnose(), 0)
 		if strings.Count(screen, "no quota") != 1 || strings.Contains(screen, state.ConditionType) || !strings.Contains(screen, "tries again") {

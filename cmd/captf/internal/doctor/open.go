@@ -46,7 +46,7 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.command("plan show"), Text: fmt.Sprintf(
 			"the plan of %s waits for approval: %s; hash %s", cause.Name(), cause.Plan.Summary(), cause.Plan.Hash)})
 	case s.Summary.Waits == history.Recovery && planned:
-		f := Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Name() + " has no hash, because it lacks what a killed run has created"}
+		f := Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Name() + " has no hash, because it lacks what a killed run has begun"}
 		if cause.Plain != nil {
 			f = f.with(do("run a Job with --op=recover, and plan again"))
 		}
