@@ -178,6 +178,9 @@ func judgeRetry(t *testing.T, s *site, interlude, question string) {
 			t.Errorf("%s is deleted %d times, and by the bare runtime %d times\n%s", at, n, theirs.deletes[at], o)
 		}
 	}
+	// A revert creates a file at the path of the deposed one, and any runtime then deletes that.
+	deletesDeposed := max(theirs.deletes["probe_file.a"], theirs.deletes["probe_file.t"]) == 2
+	isRuntimesLoss := interlude == "revert" && deletesDeposed && maps.Equal(ours.files, theirs.files)
 	switch {
 	case question != "":
 		if o.Code != result.ExitPerson {
@@ -187,8 +190,7 @@ func judgeRetry(t *testing.T, s *site, interlude, question string) {
 		t.Errorf("the bare runtime finishes, and no reason for a question is listed\n%s", o)
 	case theirs.isRight && !(ours.isRight && maps.Equal(ours.files, theirs.files)):
 		t.Errorf("the runner ends with %+v, and the bare runtime with %+v\n%s", ours, theirs, o)
-	case len(theirs.files) == 0: // a revert overwrites the deposed file, and any runtime then deletes that
-	case !ours.isRight && !namesLoss.MatchString(o.Stderr):
+	case !ours.isRight && !isRuntimesLoss && !namesLoss.MatchString(o.Stderr):
 		t.Errorf("the runner ends with %+v, and says nothing\n%s", ours, o)
 	}
 	t.Logf("ends right: bare %t, runner %t", theirs.isRight, ours.isRight)
