@@ -72,6 +72,13 @@ func (g *gate) holds() bool {
 	return g.reached
 }
 
+// spares reports whether a read belongs to the create beside the held one, whose end [rendered.killAt] awaits.
+func (g *gate) spares(r *http.Request) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.held == googleVersion && strings.HasSuffix(r.URL.Path, ":getIamPolicy")
+}
+
 // admit says whether the cloud carries a request out, and whether it answers. write is empty for a read.
 func (g *gate) admit(write string) (arrives, answers bool) {
 	g.mu.Lock()
@@ -177,7 +184,10 @@ func (s *standIn) onEach(pattern string, writeOf func(body fields) string, handl
 		var body fields
 		_ = json.NewDecoder(r.Body).Decode(&body) // most requests have none
 		s.turn.Lock()
-		arrives, answers := s.admit(writeOf(body))
+		arrives, answers := true, true
+		if !s.spares(r) {
+			arrives, answers = s.admit(writeOf(body))
+		}
 		var status int
 		var answer []byte
 		if arrives {
