@@ -88,10 +88,11 @@ func (a *attempt) isSettled() bool {
 
 // holder returns the address under which an object is already managed, or "" if it is not.
 func (a *attempt) holder(o object.Attributes, stored []object.Stored) string {
+	kind := provider.Canonical(a.kind())
 	for _, s := range stored {
 		// A replacement may have the ID of the old object, but only once that is gone.
 		replaced := s.Address == a.address && (!a.inFlight() || a.entry.DeletesFirst)
-		if !replaced && object.Same(a.kind(), s.Attributes, o) && provider.SameKind(address.Type(s.Address), a.kind()) {
+		if !replaced && object.Same(kind, s.Attributes, o) && provider.Canonical(address.Type(s.Address)) == kind {
 			return s.Address
 		}
 	}

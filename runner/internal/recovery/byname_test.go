@@ -47,6 +47,22 @@ func TestNoObjectIsAdoptedFromAnotherVersionOfItsKind(t *testing.T) {
 	}.check(t)
 }
 
+func TestNoObjectIsAdoptedFromAnAliasOfItsType(t *testing.T) {
+	beside := func(created, managed string) func(*stack) {
+		return func(s *stack) {
+			s.namesake(created + ".a")
+			s.state = s.withObject(s.state, managed+".b", "", attributes{"id": "x"})
+		}
+	}
+	scenarios{
+		"to the new name":  {goesOn, "b=x", "", beside("aws_lb", "aws_alb")},
+		"to the old name":  {goesOn, "b=x", "", beside("aws_alb_target_group", "aws_lb_target_group")},
+		"and to a version": {goesOn, "b=x", "", beside("kubernetes_daemon_set_v1", "kubernetes_daemonset")},
+		"another type":     {goesOn, "a=x, b=x", "", beside("aws_lb", "aws_alb_target_group")},
+		"another API":      {goesOn, "a=x, b=x", "", beside("pg_role_v2", "pg_role")},
+	}.check(t)
+}
+
 func TestAdoptionByName(t *testing.T) {
 	const at, adopted, replaced = "pg_role.a", `WARN.*only because it has the planned name.*resource=pg_role.a id=x`, "an apply would replace it, because "
 	configMap := func(s *stack) *block { s.configure = adoptByName; return s.configMap("a", "a") }

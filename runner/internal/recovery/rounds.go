@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"context"
-	"maps"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -108,10 +107,12 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 // readStored returns the objects of these types in a state, and offers the receipts that those leave over.
 func (w *worklist) readStored(state tfstate.File, types map[string]bool) (stored []object.Stored, err error) {
 	if state.Objects() > 0 {
-		kinds := slices.Collect(maps.Keys(types))
-		stored, err = object.ReadState(state.Bytes, func(at string) bool {
-			return slices.ContainsFunc(kinds, func(kind string) bool { return provider.SameKind(kind, address.Type(at)) })
-		})
+		kinds := map[string]bool{}
+		for kind := range types {
+			kinds[provider.Canonical(kind)] = true
+		}
+		isWanted := func(at string) bool { return kinds[provider.Canonical(address.Type(at))] }
+		stored, err = object.ReadState(state.Bytes, isWanted)
 	}
 	w.spend(stored)
 	w.offerReceipts()

@@ -11,6 +11,7 @@ import (
 
 var aws = Provider{
 	name:      "aws",
+	canonical: func(kind string) string { return strings.Replace(kind, "aws_alb", "aws_lb", 1) },
 	newReader: func(s *sink) reader { return &awsReader{sink: s, calls: waiting[*awsCall]{}} },
 	sure:      isSameType,
 	keys:      []string{"arn"},

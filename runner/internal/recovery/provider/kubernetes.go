@@ -20,6 +20,7 @@ const (
 
 var kubernetes = Provider{
 	name:      "kubernetes",
+	canonical: func(kind string) string { return strings.Replace(unversioned(kind), "_daemonset", "_daemon_set", 1) },
 	newReader: newTransport(kubernetesCreated),
 	sure: func(kind, collection string) bool {
 		noun := strings.TrimPrefix(squashed(unversioned(kind)), "kubernetes")

@@ -22,14 +22,11 @@ type Wait struct {
 	status   func(liveObject) Status
 }
 
-var daemonSetWait = Wait{
-	APIVersion: "apps/v1", Kind: "DaemonSet", InUpdates: true,
-	argument: "wait_for_rollout", timeout: 10 * time.Minute, status: daemonSetStatus,
-}
-
 var kubernetesWaits = map[string]Wait{
-	"kubernetes_daemon_set": daemonSetWait,
-	"kubernetes_daemonset":  daemonSetWait,
+	"kubernetes_daemon_set": {
+		APIVersion: "apps/v1", Kind: "DaemonSet", InUpdates: true,
+		argument: "wait_for_rollout", timeout: 10 * time.Minute, status: daemonSetStatus,
+	},
 	"kubernetes_deployment": {
 		APIVersion: "apps/v1", Kind: "Deployment", InUpdates: true,
 		argument: "wait_for_rollout", timeout: 10 * time.Minute, status: deploymentStatus,
@@ -59,7 +56,7 @@ var kubernetesWaits = map[string]Wait{
 
 // WaitOf returns the wait that a resource of this type can have.
 func WaitOf(kind string) (Wait, bool) {
-	w, listed := kubernetesWaits[unversioned(kind)]
+	w, listed := kubernetesWaits[Canonical(kind)]
 	return w, listed
 }
 

@@ -26,12 +26,14 @@ var withoutWait = []string{
 	"kubernetes_cluster_role",
 	"kubernetes_cluster_role_binding",
 	"kubernetes_config_map",
+	"kubernetes_config_map_v1_data",
 	"kubernetes_cron_job",
 	"kubernetes_namespace",
 	"kubernetes_network_policy",
 	"kubernetes_role",
 	"kubernetes_role_binding",
 	"kubernetes_secret",
+	"kubernetes_secret_v1_data",
 	"kubernetes_service_account",
 }
 

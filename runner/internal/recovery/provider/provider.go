@@ -20,6 +20,8 @@ type Attributes = map[string]string
 // Provider describes the resource types that start with its name. Every other field may be zero.
 type Provider struct {
 	name string
+	// canonical is [Canonical], for a provider that has several names for one type.
+	canonical func(kind string) string
 
 	// newReader returns what finds receipts in its log.
 	newReader func(*sink) reader
@@ -194,15 +196,17 @@ func ListingOf(kind string) (Listing, bool) {
 	return l, listed
 }
 
-var versionSuffix = lazyregexp.New(`_v\d\w*$`)
+var versionSuffix = lazyregexp.New(`_v\d[a-z\d]*$`)
 
 // unversioned returns a type without a suffix such as _v1.
 func unversioned(kind string) string { return versionSuffix().ReplaceAllString(kind, "") }
 
-// SameKind reports whether two types manage the same objects, as kubernetes_secret and kubernetes_secret_v1 do.
-func SameKind(a, b string) bool {
-	isWhole := func(kind string) bool { return IsTypedKubernetes(kind) && !strings.HasSuffix(kind, "_data") }
-	return a == b || (isWhole(a) && isWhole(b) && unversioned(a) == unversioned(b))
+// Canonical returns one name for the types that manage the same objects, such as aws_alb and aws_lb.
+func Canonical(kind string) string {
+	if p := Of(kind); p.canonical != nil {
+		return p.canonical(kind)
+	}
+	return kind
 }
 
 // squashed returns a name so that vpc_id, vpcId and VpcId are the same.

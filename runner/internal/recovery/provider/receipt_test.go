@@ -175,3 +175,17 @@ func TestAFunctionNeedsOnlyItsAnswer(t *testing.T) {
 		t.Errorf("want only the function:\n%s", got)
 	}
 }
+
+func TestAnEditTakesNoReceiptOfACreate(t *testing.T) {
+	r := provider.Receipt{Provider: "kubernetes", Type: "configmaps"}
+	for kind, want := range map[string]bool{
+		"kubernetes_config_map":         true,
+		"kubernetes_config_map_v1":      true,
+		"kubernetes_config_map_v2beta2": true,
+		"kubernetes_config_map_v1_data": false,
+	} {
+		if got := r.IsOf(kind, nil); got != want {
+			t.Errorf("the receipt of a ConfigMap is one of a %s: %t, want %t", kind, got, want)
+		}
+	}
+}
