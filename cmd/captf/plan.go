@@ -16,6 +16,7 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/wholediff"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -162,7 +163,7 @@ func (p shownPlan) notes() (notes []string) {
 		notes = append(notes, "a later plan has failed, in job "+p.LaterFailure+", so this one may be out of date")
 	}
 	if p.Next != "" {
-		notes = append(notes, "this plan has no hash, because it lacks what a killed run has begun: plan again after "+p.Next)
+		notes = append(notes, "this plan "+advice.NoHash+": plan again after "+p.Next)
 	}
 	return notes
 }

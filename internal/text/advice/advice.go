@@ -11,6 +11,12 @@ import (
 	"github.com/captf/captf-runner/internal/stored/handover"
 )
 
+// BeforeRecovery says what is wrong with a plan that was made while a recovery was due. The plan is its subject.
+const BeforeRecovery = "lacks what a killed run has begun"
+
+// NoHash says that such a plan cannot be approved.
+const NoHash = "has no hash, because it " + BeforeRecovery
+
 // Describe says what is wrong with an object. It is empty for a question, which has [Question.Statement].
 func Describe(o cause.Object) string {
 	switch o.Kind {

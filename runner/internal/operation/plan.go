@@ -8,6 +8,7 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/runner/internal/recovery/writeonly"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
@@ -47,9 +48,10 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 		doc.RestOf = o.Resumption.Summary()
 	}
 	if o.Op == naming.Plan && o.Recovery.Due() {
-		warning := "this plan cannot be approved, because it lacks what a killed run has begun: run the operation recover, and then plan again"
+		warning := "this plan cannot be approved, because it " + advice.BeforeRecovery +
+			": run the operation recover, and then plan again"
 		if o.OffersNextPlan {
-			warning = "this plan lacks what a killed run has begun, so its apply may ask for a second approval"
+			warning = "this plan " + advice.BeforeRecovery + ", so its apply may ask for a second approval"
 		}
 		o.Steps.Console.Warn(warning)
 		if !o.AlwaysHash {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
@@ -46,7 +47,7 @@ func (s Observed) ofOpenWork() (all []Finding) {
 		all = append(all, Finding{Level: Note, Next: s.command("plan show"), Text: fmt.Sprintf(
 			"the plan of %s waits for approval: %s; hash %s", cause.Name(), cause.Plan.Summary(), cause.Plan.Hash)})
 	case s.Summary.Waits == history.Recovery && planned:
-		f := Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Name() + " has no hash, because it lacks what a killed run has begun"}
+		f := Finding{Level: Note, Next: s.command("launch recover"), Text: "the plan of " + cause.Name() + " " + advice.NoHash}
 		if cause.Plain != nil {
 			f = f.with(do("run a Job with --op=recover, and plan again"))
 		}

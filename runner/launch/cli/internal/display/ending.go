@@ -124,7 +124,7 @@ func (s *Screen) printResult(e Ending, r *result.Result) {
 		s.printPlan(r.Plan)
 	}
 	if r.AwaitsRecovery() {
-		s.Say("this plan has no hash, because it lacks what a killed run has begun: run %s launch recover %s, and then plan again", s.Captf(), s.Target(e.Object))
+		s.Say("this plan %s: run %s launch recover %s, and then plan again", advice.NoHash, s.Captf(), s.Target(e.Object))
 	}
 	advice := adviceFor(o.Message)
 	if advice != "" {
