@@ -45,10 +45,8 @@ var kubernetes = Provider{
 	isMissing:  kubeIsMissing,
 	// The provider reads these only if the state has them. Once it does, a refresh shows a change by hand.
 	neverReturned: map[string][]string{
-		"kubernetes_secret":          {"binary_data"},
-		"kubernetes_secret_v1":       {"binary_data"},
-		"kubernetes_stateful_set":    {"spec.0.update_strategy"},
-		"kubernetes_stateful_set_v1": {"spec.0.update_strategy"},
+		"kubernetes_secret":       {"binary_data"},
+		"kubernetes_stateful_set": {"spec.0.update_strategy"},
 	},
 }
 

@@ -228,4 +228,6 @@ func (s Status) OfUpdate(kind string, age time.Duration) Status {
 
 // NeverReturned returns the paths of the arguments and blocks that an import cannot read, and for which it
 // makes up a value.
-func NeverReturned(kind string) []string { return slices.Clone(Of(kind).neverReturned[kind]) }
+func NeverReturned(kind string) []string {
+	return slices.Clone(Of(kind).neverReturned[Canonical(kind)])
+}
