@@ -17,6 +17,7 @@ releases=(
 	8065c67edba2507ce548ce19ef2d8cab83219e6e
 	7992064a254a268dd0cbcd8729fc00aa0c54f593
 	beb5a56eac5144957a2c91fb4c39f72e442b553f
+	8acafcebc294f7398277a5a1a0d44afdbf759d74
 )
 [ "${FULL:-0}" != 0 ] || releases=("${releases[-1]}")
 
