@@ -18,6 +18,7 @@ func (s *setup) prepare(ctx context.Context) error {
 		prepare = s.prepareLocal
 	}
 	err := prepare(ctx)
+	s.request.WantsOutputs = s.options.OutputsFile != ""
 	s.standalone.Open(ctx, &s.request, &s.stores)
 	if err == nil && !s.options.DryRun {
 		s.warnOfUnkept()

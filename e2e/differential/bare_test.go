@@ -71,19 +71,18 @@ func (b *bare) guardedApply() verdict {
 	return v
 }
 
-// objectGone knows the only provider in testdata whose objects are not logical.
-var objectGone = regexp.MustCompile(`kubernetes_\S+: Drift detected \(delete\)`)
+// realDrift knows the only provider in testdata whose objects are not logical.
+var realDrift = regexp.MustCompile(`kubernetes_\S+: (Drift detected \(delete\)|Plan to )`)
 
 func (b *bare) drift() verdict {
 	stdout, ok := b.runtime("plan", "-json")
-	// A drift check also stores what it has read, unless an object is gone. The plan has the answer even if that fails.
-	if !objectGone.Match(stdout) {
-		b.runtime("apply", "-json", "-auto-approve", "-refresh-only")
-	}
 	if !ok {
 		return verdict{}
 	}
 	c := b.parsePlan(stdout)
+	if c.Outputs > 0 && !realDrift.Match(stdout) { // a drift check also stores new outputs
+		b.runtime("apply", "-json", "-auto-approve", "-refresh-only")
+	}
 	c.Outputs = 0
 	return verdict{Succeeded: true, Planned: c, Drifted: len(c.Actions) > 0}
 }

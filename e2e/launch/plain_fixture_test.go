@@ -79,9 +79,12 @@ func (s *site) newPlainPod(op string) *corev1.Pod {
 	s.check(err)
 	s.ran = append(s.ran, *job)
 	s.ownSecrets = append(s.ownSecrets, naming.PlanSecret(job.Name)) // docs/reference/stored.md has it, with the name of a launcher's Job
-	owner := metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))
+	var owners []metav1.OwnerReference
+	if !s.podsLackJobs {
+		owners = append(owners, *metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job")))
+	}
 	pod, err := s.client.CoreV1().Pods(namespace).Create(s.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-pod", OwnerReferences: []metav1.OwnerReference{*owner}}, Spec: spec,
+		ObjectMeta: metav1.ObjectMeta{Name: job.Name + "-pod", OwnerReferences: owners}, Spec: spec,
 	}, metav1.CreateOptions{})
 	s.check(err)
 	return pod

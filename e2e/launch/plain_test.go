@@ -13,9 +13,11 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/captf/captf-runner/internal/test/s3test"
 	"github.com/captf/captf-runner/internal/test/statetest"
 	"github.com/captf/captf-runner/internal/test/tools"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
@@ -66,6 +68,34 @@ func TestPlainJobKeepsItsRecord(t *testing.T) {
 	})
 }
 
+// wantDiffOfDrift checks the log of a drift check, whose diff has this line.
+func (s *site) wantDiffOfDrift(line string, flags ...string) {
+	s.Helper()
+	if log := s.plainJob(0, "drift", flags...); !strings.Contains(log, line) {
+		s.Errorf("the log lacks %s:\n%s", line, log)
+	}
+}
+
+func TestPlainJobShowsDiffsOfAStateInS3(t *testing.T) {
+	eachRuntime(t, `resource "terraform_data" "a" { input = "one" }`, func(s *site) {
+		buckets := s.TempDir()
+		s.check(os.Mkdir(filepath.Join(buckets, "states"), 0o700))
+		s.write("backend.tf", "terraform {\n"+s3test.Backend(s3test.Start(s, buckets), "prod")+"\n}")
+		s.env = []string{"AWS_ACCESS_KEY_ID=" + s3test.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey, "AWS_EC2_METADATA_DISABLED=true"}
+		person := s.newPerson()
+		s.plainJob(0, "plan", "--own-backend")
+		person.wantSaid("captf plan show prod", 0, `"one"`, "1 to create")
+		s.plainJob(0, "apply", "--own-backend")
+
+		const line = `"one" -> "two"`
+		s.write("main.tf", `resource "terraform_data" "a" { input = "two" }`)
+		s.wantDiffOfDrift(line, "--own-backend")
+		person.wantSaid("captf plan show prod --drift", 0, line)
+		s.podsLackJobs = true
+		s.wantDiffOfDrift(line, "--own-backend")
+	})
+}
+
 const encryptedRoot = `
 terraform {
   encryption {
@@ -81,6 +111,10 @@ func TestPlainJobKeepsNoDiffBesideAnEncryptedState(t *testing.T) {
 	s.plainJob(0, "plan")
 	s.newPerson().wantSaid("captf plan show prod", 1, "no such plan")
 	s.plainJob(0, "apply")
+	s.write("main.tf", strings.Replace(encryptedRoot, "hidden-value", "other-value", 1))
+	if log := s.plainJob(result.ExitDrift, "drift", "--fail-on-drift"); strings.Contains(log, "-value") {
+		t.Errorf("the log has the diff:\n%s", log)
+	}
 	store, _ := s.backups()
 	if store.CheckMissing(t.Context(), s.object) == nil {
 		t.Error("no backup shows that the stack has resources")

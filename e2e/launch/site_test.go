@@ -51,6 +51,8 @@ type site struct {
 
 	// startsNoPods makes each pod vanish before its runner has started.
 	startsNoPods bool
+	// podsLackJobs gives the pod of a plain Job no owner, as under a workflow engine.
+	podsLackJobs bool
 	// losesPods makes a killed pod vanish with its result, as on a lost node.
 	losesPods bool
 	// disrupted is true if Kubernetes has taken away the pods that fail.

@@ -27,10 +27,10 @@ func wantDrift(t *testing.T, o harness.Outcome, steps string, want ...result.Cha
 
 const (
 	onePlan   = "init plan"
-	refreshed = "init plan apply-refresh-only"
+	refreshed = "init plan state-pull apply-refresh-only"
 )
 
-func TestDriftSavesWhatChangedOutside(t *testing.T) {
+func TestDriftSavesNewOutputs(t *testing.T) {
 	eachRelease(t, tools.CurrentReleases(t), `
 resource "local_file" "made" {
   filename = "made"
@@ -52,7 +52,9 @@ output "read" { value = upper(data.local_file.read.content) }
 			t.Fatal(err)
 		}
 		missing := result.Change{Address: "local_file.made", Action: "create"}
+		f.Write(t, "read", "later")
 		wantDrift(t, f.Must(t, 0, "drift"), refreshed, missing)
+		wantText(t, string(f.Backend.State(t)), `"LATER"`)
 		f.WantState(t)
 		wantDrift(t, f.Must(t, 0, "drift"), onePlan, missing)
 		f.Must(t, 0, "refresh")
@@ -92,7 +94,8 @@ ephemeral "random_password" "p" { length = 8 }
 resource "local_file" "made" {
   filename = "made"
   content  = "x"
-}`)
+}
+output "made" { value = local_file.made.id }`)
 	f.Must(t, 0, "apply")
 	wantDrift(t, f.Must(t, 0, "drift"), onePlan)
 	f.Write(t, "made", "changed")

@@ -18,7 +18,11 @@ terraform {
   }
 }
 variable "files" {}
+` + zoneOutput
+	// zoneOutput changes with the variable ZONE, which gives a check something to save.
+	zoneOutput = `
 data "probe_env" "zone" { values = ["ZONE"] }
+output "zone" { value = data.probe_env.zone.env }
 `
 	// undeletable leaves a deposed object once its name changes.
 	undeletable = `
@@ -43,14 +47,21 @@ terraform {
 }`
 )
 
-// wantNoSave runs a check that must leave the state's bytes, and say why.
-func wantNoSave(t *testing.T, f *harness.Fixture, why string, flags ...string) harness.Outcome {
+// wantSameState runs a check that must skip its save, and leave the state's bytes.
+func wantSameState(t *testing.T, f *harness.Fixture, flags ...string) harness.Outcome {
 	t.Helper()
 	before := f.Backend.State(t)
 	o := f.Must(t, 0, "drift", flags...)
 	if !bytes.Equal(f.Backend.State(t), before) || !o.Result.Drift.SaveSkipped {
 		t.Fatalf("the check has not skipped its save\n%s", o)
 	}
+	return o
+}
+
+// wantNoSave also wants the check to say why.
+func wantNoSave(t *testing.T, f *harness.Fixture, why string, flags ...string) harness.Outcome {
+	t.Helper()
+	o := wantSameState(t, f, flags...)
 	wantText(t, o.Stderr, "until a refresh or an apply", why)
 	return o
 }
@@ -76,9 +87,9 @@ func TestDriftKeepsWhatNoEventShowsToBeMissing(t *testing.T) {
 				}
 				f.Write(t, "main.tf", probeHead+block)
 				f.Env = append(f.Env, "ZONE=south") // so there is something to save
-				wantNoSave(t, f, map[string]string{"terraform": "removed block", "tofu": "not found"}[release.Name])
+				wantNoSave(t, f, map[string]string{"terraform": "forgets an object", "tofu": "not found"}[release.Name])
 				harness.Overwrite(t, f.Files+"/new", "x")
-				wantNoSave(t, f, "removed block")
+				wantNoSave(t, f, "forgets an object")
 			}
 		})
 	}
@@ -88,6 +99,8 @@ func TestDriftWithAnEncryptedPlanForgetsNothing(t *testing.T) {
 	f, faults := harness.Faulty(t, tools.Default(t, "tofu").Runtime)
 	f.Write(t, "main.tf", probeHead+undeletable+encryptedPlans)
 	f.Must(t, 0, "apply")
+	wantDrift(t, f.Must(t, 0, "drift"), onePlan)
+	f.Env = append(f.Env, "ZONE=north")
 	wantDrift(t, f.Must(t, 0, "drift"), refreshed)
 
 	f.Env = append(f.Env, "ZONE=south")
@@ -99,7 +112,8 @@ func TestDriftWithAnEncryptedPlanForgetsNothing(t *testing.T) {
 	wantNoSave(t, f, "login first): probe_file.a")
 	harness.Overwrite(t, f.Files+"/old", "x")
 	f.Must(t, 1, "apply", "--var=name=new")
-	wantNoSave(t, f, "deposed objects", "--var=name=new")
+	f.Env = append(f.Env, "ZONE=west")
+	wantSameState(t, f, "--var=name=new", "--outputs-file=outputs.json") // that flag would let it save in spite of the drift
 	harness.Remove(t, f.Files+"/old")
 	wantNoSave(t, f, "probe_file.a (deposed)", "--var=name=new")
 }

@@ -54,12 +54,14 @@ func TestDriftOnAReadOnlyServer(t *testing.T) {
 	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
 		f, faults := harness.Faulty(t, runtime)
 		rescueDir := "--rescue-dir=" + t.TempDir()
+		f.Write(t, "zone.tf", zoneOutput)
 		f.Must(t, 0, "apply", rescueDir)
-		harness.Overwrite(t, f.Files+"/first", "changed by hand")
+		f.Env = append(f.Env, "ZONE=south")
 		faults.Harms(harness.When(harness.WritesState, harness.Unauthorized))
 		harness.WantFree(t, f, wantReadOnly(t, f, rescueDir))
 		faults.Harms(harness.When(harness.WritesState, harness.Denied))
-		if o := f.Run(t, "drift", rescueDir, "--fail-on-drift"); o.Code != result.ExitDrift {
+		harness.Overwrite(t, f.Files+"/first", "changed by hand")
+		if o := f.Run(t, "drift", rescueDir, "--fail-on-drift", "--outputs-file=outputs.json"); o.Code != result.ExitDrift || !o.Result.Drift.SaveRefused {
 			t.Errorf("exit %d\n%s", o.Code, o)
 		}
 
@@ -94,11 +96,10 @@ func TestDriftOnAReadOnlyBucket(t *testing.T) {
 		f := harness.New(t, runtime, nil)
 		f.Env = append(f.Env, "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey, "AWS_EC2_METADATA_DISABLED=true")
 		f.Write(t, "backend.tf", "terraform {\n"+s3test.Backend(policy.URL, "prod")+"\n}")
+		f.Write(t, "zone.tf", zoneOutput)
 		f.Must(t, 0, "apply")
-		harness.Overwrite(t, f.Files+"/first", "changed by hand")
+		f.Env = append(f.Env, "ZONE=south")
 		readOnly.Store(true)
-		if o := wantReadOnly(t, f); o.Result.Drift.Update != 1 {
-			t.Errorf("want one update\n%s", o)
-		}
+		wantReadOnly(t, f)
 	})
 }

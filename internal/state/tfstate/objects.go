@@ -1,6 +1,10 @@
 package tfstate
 
-import "encoding/json"
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+)
 
 // Object is an object in a state, or what a data source has read.
 type Object struct {
@@ -10,6 +14,8 @@ type Object struct {
 	Attributes json.RawMessage
 	// ProviderInstance is the address of its provider, with the key. Only a provider with for_each has one.
 	ProviderInstance string
+
+	format string // its provider's address, and the versions of its schema and of its identity's
 }
 
 // Objects returns all that a state has, deposed ones included.
@@ -20,8 +26,23 @@ func Objects(state []byte) (all []Object, err error) {
 	}
 	for _, r := range d.resources {
 		for _, i := range r.instances {
-			all = append(all, Object{Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider")})
+			all = append(all, Object{
+				Address: r.addressOf(i), Deposed: i.text("deposed"), Data: r.mode == "data", Attributes: i["attributes"], ProviderInstance: i.text("provider"),
+				format: r.fields.text("provider") + i.text("provider") + string(i["schema_version"]) + "/" + cmp.Or(string(i["identity_schema_version"]), "0"),
+			})
 		}
 	}
 	return all, nil
+}
+
+// ChangesFormat reports whether an object of the stored state has another provider address or schema version in the next
+// one. The provider or runtime that wrote the stored state may fail on that. It is false if a state cannot be read.
+func ChangesFormat(stored, next []byte) bool {
+	old, _ := Objects(stored)
+	objects, _ := Objects(next)
+	formats := map[string]string{}
+	for _, o := range old {
+		formats[o.Address+o.Deposed] = o.format
+	}
+	return slices.ContainsFunc(objects, func(o Object) bool { return cmp.Or(formats[o.Address+o.Deposed], o.format) != o.format })
 }

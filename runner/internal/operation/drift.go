@@ -3,7 +3,9 @@ package operation
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/plan"
@@ -12,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// drift answers with one plan, and runs the refresh only if that has something to save.
+// drift answers with one plan, and runs the refresh only to save new outputs, or for [Request.CheckMustSave].
 func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) error {
 	planning.Excused = func(out *runtime.Output) bool { return out.Protected() != nil }
 	planning.NoSummary, refresh.NoSummary = true, true // they differ, and the refresh calls itself an apply
@@ -29,12 +31,15 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 		}
 		d = plan.Drift(shown)
 	}
+	planned.compareStates(o.Dir.Plan())
+	if planned.changesOutput() && !o.CheckMustSave {
+		addMissing(&d, planned.missing)
+	}
 	imports, isEmpty := o.lookAtState(ctx, planned.Output)
 	found := result.Drift{
 		Detected: len(d.Resources) > 0, Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete, Resources: changesOf(d),
 		Import: imports, EmptyState: isEmpty,
 	}
-	planned.compareStates(o.Dir.Plan())
 	if planned.outdated() {
 		if err := o.saveDrift(ctx, refresh, &planned, &found); err != nil {
 			return err
@@ -43,14 +48,27 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 	o.Steps.Console.Info("drift check", "detected", len(d.Resources) > 0, "resources", len(d.Resources), "imports", imports, "emptyState", isEmpty)
 	o.Steps.Report.Drift(found, planned.Output.Drifted)
 	_, inJob := o.Reviews.(Answers) // a local run keeps no diffs
-	if inJob && found.Detected && planned.Exit.Code == 2 {
+	onlyLogsDiff := o.PrintDiff && o.Reviews == nil
+	if (inJob || onlyLogsDiff) && found.Detected && planned.Exit.Code == 2 {
 		found.Review = o.keepDrift(ctx, planned.Outcome, found)
 		o.Steps.Report.Drift(found, planned.Output.Drifted)
 	}
 	return nil
 }
 
-// keepDrift stores the diff of a drift check, and returns its name. The check has its answer without it.
+// addMissing counts as a delete each missing object that the plan has no change for, such as one whose key has left a
+// for_each. No check saves the outputs that have changed with it, so only an apply or a refresh settles that.
+func addMissing(d *plan.Summary, missing []string) {
+	for _, at := range missing {
+		at = strings.TrimSuffix(at, tfstate.DeposedMark)
+		if !slices.ContainsFunc(d.Resources, func(c plan.Change) bool { return c.Address == at }) {
+			d.Delete++
+			d.Resources = append(d.Resources, plan.Change{Address: at, Action: plan.Delete})
+		}
+	}
+}
+
+// keepDrift prints and stores the diff of a drift check, and returns its name. The check has its answer without it.
 func (o *Operation) keepDrift(ctx context.Context, planned step.Outcome, d result.Drift) string {
 	shown, err := o.Steps.ShowPlan(ctx, o.Dir.Plan()) // which also finds the values to mask
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 
 func TestDriftCheckFailsWithItsPlanOrItsRefresh(t *testing.T) {
 	for _, failing := range []string{step.Plan, step.Refresh} {
-		s := newStack(t, "helm")
+		s := newOutdatedStack(t, func(*step.Outcome) {})
 		s.BeforeCommand = func(name string) {
 			s.PlanError = ""
 			if name == failing {
@@ -38,7 +38,7 @@ func (s *stack) savePlanWith(refreshed []byte) {
 	must(s.t, os.WriteFile(s.PlanFile, file.Bytes(), 0o600))
 }
 
-func TestDriftCheckSavesWhatHasChangedButNoMereMove(t *testing.T) {
+func TestDriftCheckUnderCAPTFSavesWhatHasChangedButNoMereMove(t *testing.T) {
 	same := replay.Load(t, "helm").State
 	move := []runtime.Change{{Action: "move", Previous: runtime.Resource{Addr: unrelated}}}
 	for name, tt := range map[string]struct {
@@ -55,6 +55,7 @@ func TestDriftCheckSavesWhatHasChangedButNoMereMove(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStack(t, "helm")
+			s.adjust = func(o *Operation) { o.CheckMustSave = true }
 			s.Amend = func(out *step.Outcome) {
 				out.Output = &tt.output
 				if tt.refreshed != nil {

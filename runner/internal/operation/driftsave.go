@@ -41,51 +41,68 @@ func (r *reading) plans(action string) bool {
 // encrypted, the answer is yes, unless a refresh would write a move that nobody has approved.
 func (r *reading) outdated() bool {
 	mayHaveMissedSome := r.version == nil || r.plans("read") || r.Output.Protected() != nil
-	return !r.isSame || (mayHaveMissedSome && !slices.ContainsFunc(r.Output.Planned, runtime.Change.Moves))
+	return !r.isSame || (mayHaveMissedSome && !r.moves())
 }
 
-// risk says why a refresh might forget an object, or "". The login of another account finds none, so the next
-// apply would make them all again.
-func (r *reading) risk() string {
+func (r *reading) moves() bool { return slices.ContainsFunc(r.Output.Planned, runtime.Change.Moves) }
+
+func (r *reading) changesOutput() bool { return r.Output.PlannedOutputs > 0 }
+
+// whyNoSave says why the plan rules out a save, or returns "". A save is only there to pass on new outputs, and must
+// not do a part of an apply. wantsOutputs is [Request.WantsOutputs].
+func (r *reading) whyNoSave(found *result.Drift, wantsOutputs bool) string {
+	isInTheWay := func(c result.Change) bool {
+		return c.Action == plan.ForgetCreate || !(wantsOutputs || isLogical(c.Address))
+	}
 	switch {
-	case len(r.missing) > 0:
+	case len(r.missing) > 0: // another account's login finds none, or only some, and the next apply would make them again
 		return "these objects were not found (if they should exist, check the login first): " + strings.Join(r.missing, ", ")
-	case r.Output.Protected() != nil:
-		return "prevent_destroy has ended the plan early"
-	case r.plans("remove"):
-		return "the plan has not read the objects of a removed block"
+	case !r.changesOutput() || r.Output.Protected() != nil || slices.ContainsFunc(found.Resources, isInTheWay):
+		return "the plan has no new outputs, or has drift"
+	case r.moves() || found.Import > 0 || r.plans("remove"):
+		return "the plan moves, imports or forgets an object"
 	}
 	return ""
 }
 
-// maySave decides whether a check runs its refresh, and says why not.
-func (o *Operation) maySave(ctx context.Context, r *reading) (bool, error) {
-	if risk := r.risk(); risk != "" && !o.CheckMustSave {
-		o.Steps.Console.Warn(stateStays + risk)
-		return false, nil
+// whyUnsaved says why a check does not run its refresh, or returns "". It reads the stored state last, which is slow.
+func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Drift) (string, error) {
+	if why := r.whyNoSave(found, o.WantsOutputs); why != "" && !o.CheckMustSave {
+		return why, nil
 	}
 	if o.Custodian != nil {
 		if saves, err := o.Custodian.MaySaveDrift(ctx); !saves {
-			return false, err
+			return "the state is a controller's", err
 		}
 	}
+	if o.CheckMustSave {
+		return "", nil
+	}
+	stored, err := o.Recovery.Pull(ctx) // both states in the plan are upgraded already
+	_, refreshed, _ := runtime.PlannedStates(o.Dir.Plan())
 	mayHideDeposed := r.version == nil && (r.lacksID || r.plans(plan.Delete)) // a plan deletes those that it finds
-	if !mayHideDeposed || o.CheckMustSave {
-		return true, nil
+	switch {
+	case mayHideDeposed && slices.ContainsFunc(slices.Collect(maps.Keys(stored.Instances)), stored.HasDeposed):
+		return "an encrypted plan does not show whether the state's deposed objects exist", nil
+	case tfstate.ChangesFormat(stored.Bytes, refreshed):
+		return "this run has another provider or runtime than the last apply, which might not read the state afterwards", nil
 	}
-	state, err := o.Recovery.Pull(ctx)
-	if slices.ContainsFunc(slices.Collect(maps.Keys(state.Instances)), state.HasDeposed) {
-		o.Steps.Console.Warn(stateStays + "an encrypted plan does not show whether the state's deposed objects exist")
-		return false, nil
-	}
-	return err == nil, err
+	return "", err
 }
 
 // saveDrift runs the refresh of a check, or notes in found that nothing was saved.
 func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *reading, found *result.Drift) error {
-	if saves, err := o.maySave(ctx, r); !saves {
-		found.SaveSkipped = true
+	why, err := o.whyUnsaved(ctx, r, found)
+	if err != nil {
 		return err
+	}
+	if why != "" {
+		// In any other case the stored outputs are the plan's, so a controller may pass them on.
+		found.SaveSkipped = r.changesOutput() || len(r.missing) > 0 || r.Output.Protected() != nil
+		if len(r.missing) > 0 || (r.changesOutput() && !found.Detected) {
+			o.Steps.Console.Warn(stateStays + why)
+		}
+		return nil
 	}
 	mayGoUnsaved := !o.CheckMustSave
 	isDenied := func(out *runtime.Output) bool { return mayGoUnsaved && rescue.SaveDenied(out) }

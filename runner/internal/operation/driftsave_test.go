@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,48 +33,130 @@ func stateOfVPC(vpc, others string) []byte {
 		{"module": "module.m", "mode": "managed", "type": "local_file", "name": "a", "instances": [%[2]s]}]}`, vpc, others)
 }
 
-func TestDriftCheckSavesNothingThatMayForgetAnObject(t *testing.T) {
+// planOf returns the output of a plan that changes one output, and announces this action for these addresses.
+func planOf(action string, addresses ...string) runtime.Output {
+	out := runtime.Output{PlannedOutputs: 1}
+	for _, at := range addresses {
+		out.Planned = append(out.Planned, runtime.Change{Action: action, Resource: runtime.Resource{Addr: at}})
+	}
+	return out
+}
+
+// custodianOfAController lets a drift check save nothing.
+type custodianOfAController struct{}
+
+func (custodianOfAController) Admit(context.Context) error                { return nil }
+func (custodianOfAController) Take(context.Context) error                 { return nil }
+func (custodianOfAController) MaySaveDrift(context.Context) (bool, error) { return false, nil }
+
+func TestDriftCheckSavesOnlyNewOutputs(t *testing.T) {
+	const vpc, file = "aws_vpc.a", "module.m.local_file.a"
 	whole, withDeposed := stateOfVPC(asApplied, asApplied), stateOfVPC(asApplied+andDeposed, asApplied)
-	changed := stateOfVPC(relabelled, asApplied)
-	deleted := func(at string) runtime.Output { return runtime.Output{Drifted: map[string]string{at: plan.Delete}} }
-	deletes := runtime.Output{Planned: []runtime.Change{{Action: plan.Delete}}}
-	protected := runtime.Output{Errors: []runtime.Diagnostic{{Detail: "Resource aws_vpc.a has prevent_destroy set"}}}
+	changed, emptied := stateOfVPC(relabelled, asApplied), stateOfVPC("", asApplied)
+	upgraded := stateOfVPC(`{"schema_version": 1, "attributes": {"id": "1", "label": "new"}}`, asApplied)
+
+	newOutput := planOf("")
+	onlyUpdate, moves, imports, protected := planOf(plan.Update, vpc), planOf("move", file), planOf("import", vpc), planOf("")
+	onlyUpdate.PlannedOutputs = 0
+	moves.Planned[0].Previous.Addr = "local_file.a"
+	imports.PlannedCounts = &runtime.Counts{Import: 1}
+	protected.Errors = []runtime.Diagnostic{{Detail: "Resource " + file + " has prevent_destroy set"}}
+	deleted := func(at string) runtime.Output {
+		return runtime.Output{PlannedOutputs: 1, Drifted: map[string]string{at: plan.Delete}}
+	}
+	toFile := func(o *Operation) { o.WantsOutputs = true }
+
+	const saves, skips, staysQuiet = "saves", "sets saveSkipped", "does neither"
 	for name, row := range map[string]struct {
 		before, after []byte // after is nil if the plan is encrypted
 		output        runtime.Output
-		why           string // it saves nothing
+		adjust        func(*Operation)
+		want, warning string
 	}{
-		"a missing object":         {before: whole, after: stateOfVPC("", asApplied), why: `: aws_vpc.a"`},
-		"a changed object":         {before: whole, after: changed},
-		"a file and a data source": {before: whole, after: stateOfVPC(asApplied, "")},
-		"a missing deposed object": {before: withDeposed, after: whole, why: ": aws_vpc.a (deposed)"},
-		"a deposed one exists":     {before: withDeposed, after: stateOfVPC(relabelled+andDeposed, asApplied)},
-		"prevent_destroy":          {whole, changed, protected, "prevent_destroy has ended"},
-		"a removed block":          {whole, changed, runtime.Output{Planned: []runtime.Change{{Action: "remove"}}}, "removed block"},
-		"a planned delete":         {whole, changed, deletes, ""},
-		"encrypted":                {before: whole},
-		"encrypted, missing":       {whole, nil, deleted("aws_vpc.a"), `: aws_vpc.a"`},
-		"encrypted, a file":        {whole, nil, deleted("module.m.local_file.a"), ""},
-		"encrypted, deposed":       {withDeposed, nil, deletes, "deposed objects"},
-		"encrypted, a delete":      {whole, nil, deletes, ""},
+		"a new output":                {whole, changed, newOutput, nil, saves, ""},
+		"a new output of the root":    {whole, whole, newOutput, nil, staysQuiet, ""},
+		"no new output":               {whole, changed, runtime.Output{}, nil, staysQuiet, ""},
+		"a deferred read":             {whole, whole, planOf("read", "data.aws_ami.a"), nil, saves, ""},
+		"drift":                       {whole, changed, onlyUpdate, nil, staysQuiet, ""},
+		"drift, for a file":           {whole, changed, onlyUpdate, toFile, staysQuiet, ""},
+		"drift and an output":         {whole, changed, planOf(plan.Update, vpc), nil, skips, ""},
+		"the same, for a file":        {whole, changed, planOf(plan.Update, vpc), toFile, saves, ""},
+		"a local_file":                {whole, stateOfVPC(asApplied, ""), planOf(plan.Create, file), nil, saves, ""},
+		"a move":                      {whole, changed, moves, toFile, skips, "moves, imports or forgets"},
+		"an import":                   {whole, changed, imports, toFile, skips, "moves, imports or forgets"},
+		"a removed block":             {whole, changed, planOf("remove", file), toFile, skips, "moves, imports or forgets"},
+		"prevent_destroy":             {whole, changed, protected, toFile, skips, ""},
+		"prevent_destroy, no output":  {whole, whole, runtime.Output{Errors: protected.Errors}, nil, skips, ""},
+		"a newer provider":            {whole, upgraded, newOutput, toFile, skips, "another provider or runtime"},
+		"a newer provider, no output": {whole, upgraded, runtime.Output{}, nil, staysQuiet, ""},
+		"a missing object":            {whole, emptied, newOutput, toFile, skips, `: aws_vpc.a"`},
+		"a missing object, no output": {whole, emptied, runtime.Output{}, nil, skips, `: aws_vpc.a"`},
+		"a missing deposed object":    {withDeposed, whole, newOutput, nil, skips, ": aws_vpc.a (deposed)"},
+		"a deposed one exists":        {withDeposed, stateOfVPC(relabelled+andDeposed, asApplied), planOf(plan.Delete, vpc), toFile, saves, ""},
+		"encrypted":                   {whole, nil, newOutput, nil, saves, ""},
+		"encrypted, no output":        {whole, nil, runtime.Output{}, nil, staysQuiet, ""},
+		"encrypted, missing":          {whole, nil, deleted(vpc), nil, skips, `: aws_vpc.a"`},
+		"encrypted, a local_file":     {whole, nil, deleted(file), nil, saves, ""},
+		"encrypted, deposed":          {withDeposed, nil, planOf(plan.Delete, vpc), toFile, skips, ""},
+		"encrypted, a delete":         {whole, nil, planOf(plan.Delete, vpc), toFile, saves, ""},
+		"a controller's state": {
+			whole, changed, newOutput, func(o *Operation) { o.Custodian = custodianOfAController{} }, skips, "a controller's",
+		},
 	} {
-		for _, mustSave := range []bool{false, true} {
-			t.Run(fmt.Sprint(name, "/", mustSave), func(t *testing.T) {
-				s := newStack(t, "helm")
-				s.State, s.adjust = row.before, func(o *Operation) { o.CheckMustSave = mustSave }
-				s.Amend = func(out *step.Outcome) {
-					if out.Output = new(row.output); row.after != nil {
-						s.savePlanWith(row.after)
-					}
+		check := func(t *testing.T, adjust func(*Operation)) (*stack, outcome) {
+			s := newStack(t, "helm")
+			s.State, s.adjust = row.before, adjust
+			s.Amend = func(out *step.Outcome) {
+				if out.Output = new(row.output); row.after != nil {
+					s.savePlanWith(row.after)
 				}
-				skips := row.why != "" && !mustSave
-				out := s.run(naming.Drift, 0)
-				s.wantStep(step.Refresh, !skips)
-				explains := strings.Contains(out.log, stateStays) && strings.Contains(out.log, row.why)
-				if out.Drift.SaveSkipped != skips || out.Drift.SaveRefused || explains != skips {
-					t.Errorf("the drift is %+v:\n%s", out.Drift, out.log)
-				}
-			})
+			}
+			return s, s.run(naming.Drift, 0, row.warning)
+		}
+		t.Run(name, func(t *testing.T) {
+			s, out := check(t, row.adjust)
+			s.wantStep(step.Refresh, row.want == saves)
+			warns := strings.Contains(out.log, "level=WARN")
+			if out.Drift.SaveSkipped != (row.want == skips) || out.Drift.SaveRefused || warns != (row.warning != "") {
+				t.Errorf("want a check that %s, got %+v:\n%s", row.want, out.Drift, out.log)
+			}
+		})
+		t.Run(name+", under CAPTF", func(t *testing.T) {
+			row.warning = ""
+			s, out := check(t, func(o *Operation) { o.CheckMustSave = true })
+			s.wantStep(step.Refresh, name != "a new output of the root")
+			if out.Drift.SaveSkipped || strings.Contains(out.log, stateStays) {
+				t.Errorf("the drift is %+v:\n%s", out.Drift, out.log)
+			}
+		})
+	}
+}
+
+func TestMissingObjectIsDriftIfAnOutputChanges(t *testing.T) {
+	whole, emptied := stateOfVPC(asApplied, asApplied), stateOfVPC("", asApplied)
+	as := func(action string) []result.Change { return []result.Change{{Address: "aws_vpc.a", Action: action}} }
+	for name, row := range map[string]struct {
+		before, after []byte
+		output        runtime.Output
+		mustSave      bool
+		want          []result.Change
+	}{
+		"the root has given it up": {whole, emptied, planOf(""), false, as(plan.Delete)},
+		"the root still has it":    {whole, emptied, planOf(plan.Create, "aws_vpc.a"), false, as(plan.Create)},
+		"it is deposed":            {stateOfVPC(asApplied+andDeposed, asApplied), whole, planOf(""), false, as(plan.Delete)},
+		"no output changes":        {whole, emptied, runtime.Output{}, false, nil},
+		"it is logical":            {whole, stateOfVPC(asApplied, ""), planOf(""), false, nil},
+		"CAPTF saves its loss":     {whole, emptied, planOf(""), true, nil},
+	} {
+		s := newStack(t, "helm")
+		s.State, s.adjust = row.before, func(o *Operation) { o.CheckMustSave = row.mustSave }
+		s.Amend = func(out *step.Outcome) {
+			out.Output = new(row.output)
+			s.savePlanWith(row.after)
+		}
+		d := s.run(naming.Drift, 0).Drift
+		if d.Detected != (row.want != nil) || !slices.Equal(d.Resources, row.want) || d.Create+d.Delete != len(row.want) {
+			t.Errorf("%s: the drift is %+v", name, d)
 		}
 	}
 }
@@ -83,6 +166,7 @@ func TestEncryptedCheckLooksForADeposedObjectWithoutAnID(t *testing.T) {
 		s := newStack(t, "helm")
 		s.State = stateOfVPC(instances, "")
 		s.Amend = func(out *step.Outcome) {
+			out.Output.PlannedOutputs = 1
 			for _, watch := range out.Watch {
 				watch(runtime.Event{Type: "refresh_start", Hook: &runtime.Hook{}}, out.Output)
 			}
@@ -97,6 +181,7 @@ func newOutdatedStack(t *testing.T, refresh func(*step.Outcome)) *stack {
 	s := newStack(t, "helm")
 	s.State = stateOfVPC(asApplied, "")
 	s.Amend = func(out *step.Outcome) {
+		out.Output.PlannedOutputs = 1
 		s.savePlanWith(stateOfVPC(relabelled, ""))
 		if out.Name == step.Refresh {
 			refresh(out)
@@ -188,6 +273,8 @@ func TestDriftCheckThatMayNotNoteItsRefreshInAnApproval(t *testing.T) {
 			s.evict()
 			s.stores.Record = unwritableStore{s.stores.Record, reason}
 			s.programPrints(string(s.Before))
+			s.Amend = func(out *step.Outcome) { out.Output.PlannedOutputs = 1 }
+			s.adjust = func(o *Operation) { o.WantsOutputs = true }
 			if out := s.run(naming.Drift, code, "forbidden"); code == 0 && !out.Drift.SaveRefused {
 				t.Errorf("the drift is %+v", out.Drift)
 			}

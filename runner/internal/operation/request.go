@@ -28,8 +28,10 @@ type Request struct {
 	AlwaysHash bool
 	// MarksNoChanges gives the hash [noChanges] to a plan that nobody has to look at.
 	MarksNoChanges bool
-	// CheckMustSave is true if a drift check saves even the loss of an object, and fails if it may not save.
+	// CheckMustSave is true if a drift check saves all that has changed, even the loss of an object, and fails if it may not save.
 	CheckMustSave bool
+	// WantsOutputs is true if the outputs go to a file, so that a drift check saves new ones even if it finds drift.
+	WantsOutputs bool
 	// OffersNextPlan is true if an approved apply is repeated until it reports the hash of another plan.
 	OffersNextPlan   bool
 	RestoreResources int

@@ -102,7 +102,6 @@ func (j *Job) MaySaveDrift(ctx context.Context) (bool, error) {
 	refresh.Op = naming.Refresh
 	_, refusal, err := j.judge(ctx, refresh)
 	if refusal != nil && refusal.Rule == preflight.ControllersState {
-		j.steps.Console.Info("the state is a controller's, so this check saves nothing")
 		return false, nil
 	}
 	return err == nil, err

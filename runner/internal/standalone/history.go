@@ -38,7 +38,7 @@ func (j *Job) findOwner(ctx context.Context, pod string) metav1.OwnerReference {
 	defer cancel()
 	owner, err := j.place.Cluster.JobOf(ctx, pod)
 	if err != nil {
-		j.steps.Console.Warn("the run does not know its Job, and keeps no diff", "error", err)
+		j.steps.Console.Warn("the run does not know its Job, and keeps no diff for captf plan show", "error", err)
 	}
 	return owner
 }

@@ -96,7 +96,7 @@ func (j *Job) Open(ctx context.Context, request *operation.Request, stores *oper
 	request.PrintDiff = true // no launcher prints it
 	stores.Records.Flags = []string{stack.Name, "-n", stack.Namespace}
 	owner := j.newEntry(ctx, request.Commit)
-	if stores.Reviews == nil && j.place.InSecrets() && owner.Name != "" {
+	if stores.Reviews == nil && owner.Name != "" {
 		stores.Reviews = j.place.Cluster.Reviews(owner.Name, string(owner.UID))
 		j.ownersDiff = true
 	}

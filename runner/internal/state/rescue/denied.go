@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	lacksRight = lazyregexp.New(`is forbidden: User .* cannot |\bUnauthorized\b|\bAccessDenied\b|` +
+	lacksRight = lazyregexp.New(`is forbidden: User .* cannot |\bUnauthorized\b|\bAccessDenied\b|permission denied for table|` +
 		`(?i)\b(error|status ?(code)?)[:= ]+40[13]\b`)
-	overQuota = lazyregexp.New(`(?i)quota.*exceed|exceed.*quota`) // which is a 403 too
+	overQuota = lazyregexp.New(`(?i)quota.*exceed|exceed.*quota|cap exceeded`) // which is a 403 too; a cap is Backblaze's quota
 )
 
 // SaveDenied reports whether all that has gone wrong in a command is that it lacks the right to save its state.

@@ -18,9 +18,12 @@ func TestOnlyALackOfRightsIsADeniedSave(t *testing.T) {
 		"HTTP error: 409": false,
 		"HTTP error: 500": false,
 
-		"failed to upload state: AccessDenied: Access Denied":       true,
-		"StatusCode: 403, api error QuotaExceeded":                  false,
-		"dial tcp 127.0.0.1:403: connection refused, request 4031a": false,
+		"failed to upload state: AccessDenied: Access Denied":                                true,
+		"pq: permission denied for table states":                                             true,
+		"pq: permission denied to create role":                                               false,
+		"StatusCode: 403, api error AccessDenied: Cannot upload files, storage cap exceeded": false,
+		"StatusCode: 403, api error QuotaExceeded":                                           false,
+		"dial tcp 127.0.0.1:403: connection refused, request 4031a":                          false,
 	} {
 		failed := runtime.Diagnostic{Summary: "Failed to save state", Detail: "Error saving state: " + text}
 		out := &runtime.Output{Errors: []runtime.Diagnostic{failed, {Summary: "Failed to persist state to backend"}}}
