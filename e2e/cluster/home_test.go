@@ -108,8 +108,8 @@ func TestConvertedJobKeepsItsHome(t *testing.T) {
 	if d := s.succeeds(t, s.applyExample(t, "no-home", check, noHome)).result.Drift; d.Delete != 2 || d.Replace != 1 {
 		t.Errorf("the flag alone gives the drift %+v, want three losses", d)
 	}
-	if d := s.succeeds(t, s.applyExample(t, "check", check)).result.Drift; d.Detected {
-		t.Errorf("the converted Job finds the drift %+v", d)
+	if p := s.succeeds(t, s.applyExample(t, "plan", asTheGuideSays(t, "--op=plan"))).result.Plan; !p.Empty() {
+		t.Errorf("the converted Job plans %+v", p)
 	}
 	if e := s.succeeds(t, s.applyExample(t, "apply", asTheGuideSays(t, "--var=caches=1"))); *e.result.Changes != (result.Changes{Add: 1}) {
 		t.Errorf("want only the resource that writes into the home: %s", e)
