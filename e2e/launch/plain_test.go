@@ -99,7 +99,10 @@ func TestPlainJobShowsDiffsOfAStateInS3(t *testing.T) {
 const encryptedRoot = `
 terraform {
   encryption {
-    key_provider "pbkdf2" "k" { passphrase = "a passphrase of some length" }
+    key_provider "pbkdf2" "k" {
+      passphrase = "a passphrase of some length"
+      iterations = 200000
+    }
     method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
     state { method = method.aes_gcm.m }
   }
