@@ -85,6 +85,7 @@ type Options struct {
 	AllowDeletesHash string // allows deletes despite GuardDeletes if it equals InputsHash
 	ExpectPlan       string // hash of the only plan that may be applied
 	ApproveOnce      bool   // a hash approves nothing more once its apply has succeeded
+	Policy           string // absolute path of a program that may refuse the plan of a plan or an apply
 	PlanKeyFile      string // file with the key for plan hashes
 	P3Prefix         bool   // the plan hash starts with p3 even if there is a JobName
 	RestoreChunks    int    // number of chunks in the directory restore of Config
@@ -180,6 +181,14 @@ func (o Options) canAdoptByName() bool { return o.Op == naming.Apply && !o.isRev
 // advisesByName is false under CAPTF, to whose Jobs nobody can add a flag.
 func (o Options) advisesByName() bool {
 	return o.canAdoptByName() && !o.AdoptByName && o.Dialect != result.CAPTF
+}
+
+// policy returns the program that checks the run's plan, or "". One image may name it for all operations.
+func (o Options) policy() string {
+	if !runflag.TakesPolicy(o.Op, &o.Scope) {
+		return ""
+	}
+	return o.Policy
 }
 
 func (o Options) validateApprovals() error {

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -54,6 +55,21 @@ func (o Options) checkOverlap() error {
 		case work.InTree(source.path):
 			return failure.Usagef("%s %s is in %s, which every run empties: name an empty folder with --workdir", source.flag, source.path, work.Tree())
 		}
+	}
+	return nil
+}
+
+// checkPolicy refuses a policy that cannot be started. A relative path could lead to a file of the root.
+func (o Options) checkPolicy() error {
+	program := o.policy()
+	if program == "" {
+		return nil
+	}
+	if !filepath.IsAbs(program) {
+		return failure.Usagef("--policy %s is not an absolute path: name the program as it is in this container", program)
+	}
+	if _, err := exec.LookPath(program); err != nil {
+		return failure.Usagef("--policy: %w: put the program into the image, or mount it as an executable file", err)
 	}
 	return nil
 }

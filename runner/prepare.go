@@ -51,7 +51,7 @@ func (s *setup) readOptions() (err error) {
 			return err
 		}
 	}
-	if err := o.checkOutputs(); err != nil {
+	if err := cmp.Or(o.checkPolicy(), o.checkOutputs()); err != nil {
 		return err
 	}
 	if o.DebugLog != "" && !o.DryRun { // a launch remembers the Secret with CAPTF_DEBUG_LOG
@@ -65,7 +65,7 @@ func (s *setup) readOptions() (err error) {
 		AdoptByName: o.adoptsByName(), AdvisesByName: o.advisesByName(), StopOnSought: s.profile.stopsOnSought,
 		Approval: operation.Approval{
 			GuardDeletes: o.GuardDeletes, ExpectPlan: o.ExpectPlan, InputsHash: o.InputsHash, AllowDeletesHash: o.AllowDeletesHash, Await: o.AwaitApproval,
-			KeepDiff: o.KeepDiff && o.Op == naming.Apply, NamesDeletes: s.profile.namesDeletes,
+			KeepDiff: o.KeepDiff && o.Op == naming.Apply, NamesDeletes: s.profile.namesDeletes, Policy: o.policy(),
 		},
 	}
 	if o.AdoptByName && !o.adoptsByName() {

@@ -35,6 +35,7 @@ var guards = map[runflag.Flag][]naming.Op{
 	runflag.GuardDeletes:     {naming.Apply},
 	runflag.KeepAsking:       {naming.Apply, naming.Destroy},
 	runflag.OnUnknown:        {naming.Apply, naming.Destroy},
+	runflag.Policy:           {naming.Plan, naming.Apply},
 	runflag.RestoreResources: {naming.Restore},
 }
 

@@ -60,6 +60,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 	f.BoolVar(&o.GuardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
 	f.StringVar(&o.AllowDeletesHash, "allow-deletes-hash", "", "the inputs `hash` for which --guard-deletes allows deletes")
 	f.StringVar(&o.ExpectPlan, "expect-plan", "", "apply or destroy only by the plan with this `hash`")
+	f.StringVar(&o.Policy, "policy", "", "the absolute path of a `program` that reads the JSON of a plan with changes, and refuses it unless it exits with 0; only for --op plan and apply, and not for a destroy")
 	f.BoolVar(&o.Scope.Destroy, "destroy", false, "with --op plan: show what a destroy would do")
 	seconds(f, &o.AwaitApproval, "await-approval", 0, "the `time` that an apply or destroy waits for an answer to its plan, in the Secret <job name>-plan; no answer means no")
 	f.BoolVar(&o.FailOnDrift, "fail-on-drift", false, "with --op drift: exit with 5 if there is drift")

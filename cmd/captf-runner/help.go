@@ -27,7 +27,7 @@ var flagGroups = []struct{ title, names string }{
 	{"The state and its lock", "stack own-backend backend backend-config workspace local state unlock-stale force-unlock backed-up"},
 	{"After a kill", "on-unknown adopt-by-name keep-asking checkpoint receipts search-delay rescue-dir"},
 	{"Time limits", "lock-timeout deadline stop-timeout init-retries"},
-	{"Plans and approvals", "expect-plan plan-key-file approve-once destroy guard-deletes fail-on-drift"},
+	{"Plans and approvals", "expect-plan plan-key-file approve-once destroy policy guard-deletes fail-on-drift"},
 	{"What a run leaves", "result outputs-file plan-json keep-diff keep-log debug-log"},
 	{"What launchers and controllers set", "config job-name job-uid image event-object await-approval keep-handover " +
 		"attach-plan-json p3-prefix inputs-hash allow-deletes-hash restore-chunks restore-resources dialect"},

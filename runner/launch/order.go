@@ -224,6 +224,9 @@ func (o Order) args() ([]string, error) {
 	if t.AdoptByName && d.Op == naming.Apply && !o.needsApproval() {
 		args = append(args, runflag.AdoptByName.String())
 	}
+	if runflag.TakesPolicy(d.Op, d.Scope) {
+		add(runflag.Policy, t.Policy) // not as a variable, which an older runner would ignore and then not check
+	}
 	if s := d.Scope; s != nil {
 		add(runflag.Target, s.Targets...)
 		add(runflag.Replace, s.Replace...)

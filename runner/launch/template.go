@@ -118,6 +118,9 @@ type Template struct {
 	// root. After a kill, an apply without an approval then takes any object with the planned name, even an old one,
 	// and overwrites its values and passwords. No other Job gets the flag.
 	AdoptByName bool `json:",omitempty"` // an older captf does not follow up a Job whose Template has a field that it lacks
+	// Policy is the runner's --policy: the absolute path of a program in the Job's container that may refuse a plan.
+	// Only plans and applies get it, and not the plan of a destroy. An older runner refuses such a Job.
+	Policy string `json:",omitempty"`
 	// OwnBackend lets a root that declares another backend than kubernetes keep its state there. It is
 	// implied once a Job has done so.
 	OwnBackend bool
@@ -192,6 +195,8 @@ func (t Template) Validate() error {
 		return fmt.Errorf("job template: root and module are both set: a root names its modules itself")
 	case t.Root != "" && !path.IsAbs(t.Root) && !t.uploaded() && !gitsource.Is(t.Root):
 		return fmt.Errorf("job template: root %q is not a path in the image from its top, such as %s", t.Root, naming.ModulePath)
+	case t.Policy != "" && !path.IsAbs(t.Policy):
+		return fmt.Errorf("job template: policy %q is not an absolute path in the Job's container", t.Policy)
 	case t.ProviderCache != "" && len(validation.IsDNS1123Subdomain(t.ProviderCache)) > 0:
 		return fmt.Errorf("job template: provider cache %q is not the name of a PersistentVolumeClaim", t.ProviderCache)
 	case t.Parallelism < 0:

@@ -63,6 +63,8 @@ const (
 	ReasonDisk Reason = "disk"
 	// ReasonDeclined: the run waited for an approval of its plan, and got a no or no answer.
 	ReasonDeclined Reason = "declined"
+	// ReasonPolicy: the program of --policy has refused the plan, which was not applied.
+	ReasonPolicy Reason = "policy"
 	// ReasonCopy: the pod or its Job is a copy of one that a launcher has created, so the run changed nothing.
 	ReasonCopy Reason = "copy"
 	// ReasonUsage: a flag, an operation or a value is invalid.

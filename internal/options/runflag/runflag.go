@@ -2,7 +2,11 @@
 // Job: the launcher, which makes its arguments, and captf debug, which repeats them.
 package runflag
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/captf/captf-runner/runner/naming"
+)
 
 // Role says what becomes of a flag when a later run is made from a Job.
 type Role int
@@ -82,6 +86,7 @@ var (
 	P3Prefix         = define("p3-prefix", Duty)
 	PlanJSON         = define("plan-json", Duty)
 	PlanKeyFile      = define("plan-key-file", Duty)
+	Policy           = define("policy", Duty)
 	ProviderCache    = define("provider-cache", Duty)
 	Receipts         = define("receipts", Duty)
 	RescueDir        = define("rescue-dir", Duty)
@@ -124,6 +129,13 @@ func NameOfEnv(variable string) (string, bool) {
 func IsPlanHash(text string) bool {
 	version, digits, _ := strings.Cut(text, ":")
 	return (version == "p3" || version == "p2") && len(digits) == 64 && strings.Trim(digits, "0123456789abcdef") == ""
+}
+
+// TakesPolicy reports whether [Policy] checks a run, whose scope may be nil. Ordinary rules fail on a destroy and on its
+// plan, and would block a deletion for ever.
+func TakesPolicy(op naming.Op, scope *naming.Scope) bool {
+	plansDestroy := scope != nil && scope.Destroy
+	return op == naming.Apply || (op == naming.Plan && !plansDestroy)
 }
 
 // AssignmentExt ends the name of a [VarFile] that holds one NAME=VALUE, as [Var] takes it. It keeps a

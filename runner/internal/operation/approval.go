@@ -21,6 +21,8 @@ type Approval struct {
 	NamesDeletes bool
 	// MissedPaths lists the paths below ~ that the root names, and that the runtime does not see. Any guards the deletes.
 	MissedPaths string
+	// Policy is the program that each plan with changes has to pass, or empty.
+	Policy string
 
 	plansFirst bool // no option asks for a saved plan, but what an earlier run has left does
 }
@@ -30,7 +32,7 @@ func (a Approval) needsPlan() bool { return a.judgesPlan() || a.KeepDiff || a.pl
 
 // judgesPlan reports whether the plan's content decides if it is applied.
 func (a Approval) judgesPlan() bool {
-	return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 || a.MissedPaths != ""
+	return a.GuardDeletes || a.ExpectPlan != "" || a.Await > 0 || a.MissedPaths != "" || a.Policy != ""
 }
 
 func (a Approval) allowsDeletes() bool {
@@ -85,7 +87,8 @@ func blockedLosses(s plan.Summary) (f *failure.Error, names []string) {
 func (a Approval) orStale(err error) error {
 	f, failed := errors.AsType[*failure.Error](err)
 	showsPlan := a.Await > 0 || a.KeepDiff
-	if !failed || (!showsPlan && !a.plansFirst) {
+	checksPlan := a.plansFirst || a.Policy != ""
+	if !failed || (!showsPlan && !checksPlan) {
 		return err
 	}
 	if !strings.HasPrefix(f.Tail, "Saved plan is stale") && !strings.HasPrefix(f.Tail, "Saved plan does not match the given state") {
@@ -93,7 +96,7 @@ func (a Approval) orStale(err error) error {
 	}
 	if !showsPlan {
 		return &failure.Error{Kind: result.KindInterrupted, Step: f.Step,
-			Err: errors.New("someone has written the state while the run was checking a Helm release: repeat this command")}
+			Err: errors.New("someone has written the state while the run was checking its plan: repeat this command")}
 	}
 	return &failure.Error{Kind: result.KindPlanChanged, Step: f.Step,
 		Err: errors.New("someone has written the state since the plan was made: nothing was changed; plan again")}

@@ -25,6 +25,9 @@ func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 		}
 		fmt.Fprintln(w, shell.Join(words...))
 	}
+	if c.Approval.Policy != "" {
+		fmt.Fprintln(w, "a plan with changes has to pass", c.Approval.Policy)
+	}
 	for _, path := range c.Root.Private {
 		fmt.Fprintln(w, "every step reads", actual(path))
 	}

@@ -42,8 +42,10 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	o.seeHelmReleases(ctx, saved.hashed())
 	verdict, err := o.judge(ctx, saved)
 	doc := saved.result()
-	doc.Hash = verdict.hash
-	doc.P2 = verdict.p2
+	if saved.refusal == nil { // nobody may approve what the policy has refused
+		doc.Hash = verdict.hash
+		doc.P2 = verdict.p2
+	}
 	if verdict.coverage == restOfPlan {
 		doc.RestOf = o.Resumption.Summary()
 	}
@@ -80,7 +82,7 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 
 // obtainApproval keeps the plan for the people who need to read it, and returns an error unless it may be applied.
 func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdict, doc result.Plan) error {
-	refusal := cmp.Or(o.checkHome(ctx, saved), o.Approval.check(saved.summary, v.coverage != uncovered))
+	refusal := cmp.Or(saved.refusal, o.checkHome(ctx, saved), o.Approval.check(saved.summary, v.coverage != uncovered))
 	asks := refusal == nil && o.Approval.Await > 0 && saved.hasChanges
 	wantsDiff := o.Op == naming.Plan || asks || (o.Approval.KeepDiff && saved.hasChanges)
 	if refusal == nil && !wantsDiff {
@@ -94,8 +96,11 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	}
 	diff := o.diff(ctx, saved.planning)
 	if v.coverage == restOfPlan && !asks { // the hash has to lead to what the reviewer saw
-		diff = "This is what an earlier run has left of the approved plan " + r.Hash + ".\n\n" + diff
+		diff = "This is what an earlier run has left of the approved plan " + o.Approval.ExpectPlan + ".\n\n" + diff
 		r.Hash = ""
+	}
+	if saved.refusal != nil { // a reviewer may never see the log
+		diff = "The policy has refused this plan.\n\n" + diff
 	}
 	r.Diff = withLosses(o.Waits.Notes()+diff, r.Changes)
 	doc.Review = o.publish(ctx, r)

@@ -75,7 +75,7 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	if r.Approval.Await > 0 || r.Approval.KeepDiff {
 		plan = readable // a person is going to read it
 	}
-	if r.Approval.needsPlan() {
+	if r.Approval.needsPlan() && r.Op != naming.Plan { // a plan may have a policy too
 		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.
 		return []step.Command{plan, show, change(string(r.Op), func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}
 	}

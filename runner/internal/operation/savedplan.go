@@ -20,7 +20,8 @@ type savedPlan struct {
 	hasChanges bool
 	shown      *tfjson.Plan // nil if it has no changes, and nothing else needs it
 	summary    plan.Summary
-	jsonDigest string // of the JSON that was kept, if any
+	jsonDigest string         // of the JSON that was kept, if any
+	refusal    *failure.Error // of the policy, if any
 }
 
 // hashed returns the plan as its hash sees it. Without changes it counts as empty.
@@ -40,7 +41,7 @@ func (p savedPlan) result() result.Plan {
 	}
 }
 
-// readPlan reads the plan that a command has saved, and keeps its JSON if that is asked for.
+// readPlan reads the plan that a command has saved, gives its JSON to the policy, and keeps that if it is asked for.
 func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p savedPlan, err error) {
 	file := planjson.Beside(o.Dir.Plan())
 	defer os.Remove(file) // it contains every input
@@ -55,6 +56,12 @@ func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p save
 	p.summary = plan.Summarise(p.hashed())
 	o.seeTriggered(p.hashed())
 	o.invocations = plannedActions(p.hashed())
+	if p.hasChanges && o.Approval.Policy != "" {
+		p.refusal, err = o.Steps.CheckPolicy(ctx, o.Approval.Policy, file, o.Dir.Temp())
+		if p.refusal != nil || err != nil { // a run that fails leaves no JSON
+			return p, err
+		}
+	}
 	if len(o.PlanJSON) > 0 {
 		p.jsonDigest, err = o.keepJSON(ctx, file)
 	}

@@ -52,7 +52,7 @@ var flagGroups = []struct {
 	{"Common flags", "backup file image var var-file env-from-secret approve auto-approve destroy fail-on-drift"},
 	{"What to run", `target replace refresh parallelism include folder-name root module output-name sensitive-output
 		pass-env backend-config workspace cli-config lineage`},
-	{"Safety", `require-approval guard-deletes plan-json diff answer-timeout on-unknown adopt-by-name retries checkpoint receipts
+	{"Safety", `require-approval policy guard-deletes plan-json diff answer-timeout on-unknown adopt-by-name retries checkpoint receipts
 		lock-timeout deadline grace wait-for-lock runtime`},
 	{"The Job", `service-account memory cpu spot job-patch provider-cache runner-image image-pull-policy image-pull-secret
 		keep-root note dry-run detach output cluster-name help`},

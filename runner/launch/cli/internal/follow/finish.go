@@ -137,7 +137,8 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 	case r != nil && r.Drift != nil:
 		name = r.Drift.Review
 	}
-	hidesErrors := run.Outcome.Verdict == launch.Failed // they are at the end of the log
+	byPolicy := run.Outcome.Reason == string(result.ReasonPolicy)
+	hidesErrors := run.Outcome.Verdict == launch.Failed && !byPolicy // they are at the end of the log
 	if f.asked == run.Name || name == "" || hidesErrors {
 		return
 	}
@@ -155,7 +156,7 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 		return
 	}
 	switch { // the log has come first
-	case run.Outcome.Verdict == launch.Blocked, run.Outcome.Verdict == launch.PlanChanged:
+	case run.Outcome.Verdict == launch.Blocked, run.Outcome.Verdict == launch.PlanChanged, byPolicy:
 		f.Screen.Say("this plan was not applied:")
 	case run.Op == naming.Apply:
 		f.Screen.Say("this was the plan of the apply:")

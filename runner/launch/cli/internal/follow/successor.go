@@ -37,7 +37,8 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	if hadNoPod {
 		f.startProblem = ""
 	}
-	isRefused := run.Outcome.Verdict == launch.PlanChanged || run.Outcome.Verdict == launch.Blocked
+	isRefused := run.Outcome.Verdict == launch.PlanChanged || run.Outcome.Verdict == launch.Blocked ||
+		run.Outcome.Reason == string(result.ReasonPolicy)
 	if isRefused && run.Owner.UID == "" {
 		return true, f.finishRefused(ctx, run)
 	}

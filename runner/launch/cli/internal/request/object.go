@@ -152,6 +152,9 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	if o.adoptByName && (await > 0 || o.approve != "") {
 		e.Say("warning: --adopt-by-name has no effect, because this apply asks for an approval or has one")
 	}
+	if o.policy != "" && (o.op == naming.Destroy || o.planDestroy) {
+		e.Say("warning: --policy does not check a destroy or its plan")
+	}
 	found.given.Deadline += await
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(), AttachPlanJSON: o.planJSON != "",

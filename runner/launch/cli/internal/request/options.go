@@ -89,6 +89,7 @@ type Options struct {
 	planDestroy   bool
 	failOnDrift   bool
 	guardDeletes  bool
+	policy        string
 	checkpoint    bool
 	stopOnUnknown bool
 	adoptByName   bool
@@ -147,6 +148,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.deadline, "deadline", launch.DefaultDeadline, "how long the Job may take")
 	f.DurationVar(&o.grace, "grace", launch.DefaultGrace, "how long a Job that is told to stop may take to save its state")
 	f.BoolVar(&o.spot, "spot", false, "let autoscalers evict the pod, so that it gets the notice of a spot node; the default of --grace is then 90s")
+	f.StringVar(&o.policy, "policy", "", "apply and plan: the absolute `path` of a program in the Job that may refuse the plan; give it with each launch")
 	f.BoolVar(&o.waitForLock, "wait-for-lock", false, "while somebody else holds the lock, wait before starting the Job")
 	f.StringVar(&o.note, "note", "", "a `text` for the history, such as the URL of the pipeline")
 	f.BoolVar(&o.detach, "detach", false, "return when the Job exists: attach follows it later")
@@ -237,6 +239,8 @@ func (o *Options) validate() error {
 		return errOwnOutputs
 	case o.changes() && o.answerTimeout <= 0:
 		return cmdline.Usagef("--answer-timeout %s: want more than 0; --auto-approve does not ask", o.answerTimeout)
+	case o.isGiven("policy") && o.policy == "": // as after a script has failed to set it
+		return cmdline.Usagef("--policy is empty: give it a value, or leave the flag out")
 	case o.retries < 0:
 		return cmdline.Usagef("--retries %d: want 0 or more", o.retries)
 	case o.failOnDrift && (o.detach || o.dryRun):
@@ -280,6 +284,7 @@ func (o *Options) template() (launch.Template, error) {
 		Env:     o.runnerEnv(),
 		PassEnv: o.passEnv, Parallelism: o.parallelism, NoCheckpoint: !o.checkpoint, NoReceipts: !o.receipts, KeepRoot: o.keepRoot,
 		KeepApplied: !o.keepNothing, StopOnUnknown: o.stopOnUnknown, AdoptByName: o.adoptByName, Root: o.root, Module: o.module,
+		Policy: o.policy,
 	}
 	if o.cliConfig != "" {
 		t.CLIConfig = launch.TransientCLIConfig
