@@ -26,8 +26,8 @@ finish() {
 }
 
 rm -rf .tools/layout
+scripts/cluster.sh packages # the stock images get this machine's jq
 scripts/images.sh all .tools/layout
-scripts/cluster.sh packages
 scripts/docker.sh packages
 # These need the packages, but no cluster, and mostly wait. Their failure must not hide the results of the cluster's tests.
 pipelines=0

@@ -28,7 +28,7 @@ terraform {
   }
 }
 resource "terraform_data" "shell" {
-  provisioner "local-exec" { command = "echo $(id -un) of $(cat /team/name) >said" }
+  provisioner "local-exec" { command = "echo $(id -un) of $(jq -Rr . /team/name) >said" }
 }
 resource "probe_file" "said" {
   path       = "/captf/work/said"

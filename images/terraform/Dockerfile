@@ -1,4 +1,4 @@
-# Terraform and the runner, on Debian with sh, git and ssh: it runs a root as it is, and is a base for module images.
+# Terraform and the runner, on Debian with sh, git, jq and ssh: it runs a root as it is, and is a base for module images.
 # The target bare has only the two programs, so its runtime and providers must be static.
 # Terraform after 1.5.7 is under the BUSL: read its terms before you hand this image to others.
 #
@@ -14,7 +14,7 @@ FROM ${RUNTIME_IMAGE} AS runtime
 WORKDIR /usr/share/doc/terraform
 
 FROM ${DISTRIBUTION} AS distribution
-ARG PACKAGES="ca-certificates git openssh-client"
+ARG PACKAGES="ca-certificates git jq openssh-client"
 RUN [ -z "$PACKAGES" ] || { apt-get update && apt-get install -y --no-install-recommends $PACKAGES && rm -rf /var/lib/apt/lists/*; }
 # ssh refuses to run as a user without an entry.
 RUN echo captf:x:65532:65532::/captf/work:/bin/sh >>/etc/passwd && echo captf:x:65532: >>/etc/group
