@@ -27,6 +27,7 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 			PullSecrets: s.PullSecrets, ProviderCache: s.ProviderCache, Spot: s.Spot, Adjust: s.place,
 			Resources:  corev1.ResourceRequirements{Requests: resourceList(s.Resources.Requests), Limits: resourceList(s.Resources.Limits)},
 			OwnBackend: s.Root != "", BackendConfig: s.BackendConfig, Workspace: s.BackendWorkspace, AdoptByName: s.AdoptByName,
+			PassEnv: s.PassEnv, Policy: s.Policy,
 		},
 		Schedule: launch.Schedule{
 			Applied: w.Status.Applied, ApplyStarted: w.Status.ApplyStarted,

@@ -79,6 +79,10 @@ type WorkspaceSpec struct {
 	Review launch.Review `json:"review,omitempty"`
 	// The hash of the plan that is approved. captf approve copies it from status.plan.
 	ApprovedPlan string `json:"approvedPlan,omitempty"`
+	// The absolute path of a program in the Job's container. It reads the JSON of each plan with changes, and refuses
+	// the plan unless it exits with 0. A destroy is not checked.
+	// +kubebuilder:validation:Pattern=`^/`
+	Policy string `json:"policy,omitempty"`
 	// Answers to status.questions. Each holds once, so one that stays here never answers a later question.
 	// +listType=map
 	// +listMapKey=question
@@ -93,6 +97,8 @@ type WorkspaceSpec struct {
 
 	// A Secret with environment variables for the providers.
 	EnvSecret string `json:"envSecret,omitempty"`
+	// The TF_ and KUBE_ variables of envSecret that Terraform gets, as with --pass-env: names, or prefixes such as TF_TOKEN_*.
+	PassEnv []string `json:"passEnv,omitempty"`
 	// A PersistentVolumeClaim to mount at /captf/data.
 	VolumeClaim string `json:"volumeClaim,omitempty"`
 	// A PersistentVolumeClaim on which Jobs share their providers.

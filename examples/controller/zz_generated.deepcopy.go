@@ -211,6 +211,11 @@ func (in *WorkspaceSpec) DeepCopyInto(out *WorkspaceSpec) {
 		*out = make([]Answer, len(*in))
 		copy(*out, *in)
 	}
+	if in.PassEnv != nil {
+		in, out := &in.PassEnv, &out.PassEnv
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.PullSecrets != nil {
 		in, out := &in.PullSecrets, &out.PullSecrets
 		*out = make([]string, len(*in))

@@ -141,9 +141,21 @@ spec:
               outputsSecret:
                 description: A Secret to write the outputs into, sensitive ones too.
                 type: string
+              passEnv:
+                description: 'The TF_ and KUBE_ variables of envSecret that Terraform
+                  gets, as with --pass-env: names, or prefixes such as TF_TOKEN_*.'
+                items:
+                  type: string
+                type: array
               paused:
                 description: Start no Jobs.
                 type: boolean
+              policy:
+                description: |-
+                  The absolute path of a program in the Job's container. It reads the JSON of each plan with changes, and refuses
+                  the plan unless it exits with 0. A destroy is not checked.
+                pattern: ^/
+                type: string
               providerCache:
                 description: A PersistentVolumeClaim on which Jobs share their providers.
                 type: string
