@@ -48,7 +48,7 @@ integration: tools ## the tests on real runtimes, etcd, kube-apiserver and S3
 	scripts/test.sh integration
 
 matrix-tools:
-	scripts/tools/conda.sh tofu terraform k8s providers aws clouds openstack $(if $(filter-out 0,$(FULL)),oci services)
+	scripts/tools/conda.sh tofu terraform k8s providers aws clouds openstack $(if $(filter-out 0,$(FULL)),oci services conftest)
 	scripts/tools/build.sh probe image
 
 matrix: matrix-tools ## the tests on every supported runtime version, with real providers (needs micromamba)
