@@ -56,7 +56,7 @@ func (f fleet) awaitReady(reason string) (message string) {
 		check(f.t, err)
 		conditions := decode[struct {
 			Status struct{ Conditions []metav1.Condition }
-		}](f.t, encode(f.t, w.Object)).Status.Conditions
+		}](f.t, []byte(encode(f.t, w.Object))).Status.Conditions
 		return slices.ContainsFunc(conditions, func(c metav1.Condition) bool {
 			message = c.Message
 			return c.Type == "Ready" && c.Reason == reason
