@@ -1,6 +1,7 @@
 package image
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -37,11 +38,12 @@ type Finding struct {
 func (i *Image) Check(ctx context.Context, run bool) (all []Finding) {
 	version, findings := i.checkRuntime(ctx, run)
 	all = append(all, findings...)
-	module := i.checkModule()
+	kind := cmp.Or(version.kind, i.Labels[LabelRuntime])
+	module := i.checkModule(kind)
 	all = append(all, module...)
 	all = append(all, i.checkLinks()...)
 	if i.hasModule() && !Failed(module) {
-		all = append(all, i.checkProviders(version.kind)...)
+		all = append(all, i.checkProviders(kind)...)
 	}
 	all = append(all, i.checkProviderLoaders()...)
 	all = append(all, i.checkReadable()...)
@@ -76,7 +78,7 @@ func (i *Image) hasModule() bool {
 }
 
 // checkModule makes the same checks as the runner before its first step.
-func (i *Image) checkModule() []Finding {
+func (i *Image) checkModule(kind string) []Finding {
 	if !i.hasModule() {
 		return []Finding{good("module", "there is none at %s, so each Job has to bring its own root", naming.ModulePath)}
 	}
@@ -87,7 +89,7 @@ func (i *Image) checkModule() []Finding {
 	if found, err := root.HasConfig(dir); err != nil || !found {
 		return []Finding{bad("module", "%s has no .tf, .tf.json, .tofu or .tofu.json file at its top level", naming.ModulePath)}
 	}
-	module, err := root.Scan(dir)
+	module, err := scan(dir, kind)
 	if err != nil {
 		return []Finding{bad("module", "%s cannot be read: %v", naming.ModulePath, err)}
 	}

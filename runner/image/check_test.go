@@ -118,3 +118,53 @@ func TestModuleIsOptional(t *testing.T) {
 		}
 	}
 }
+
+// The mirror has version 0.1.0 of probe, and no other provider.
+func TestModuleIsReadAsByItsRuntime(t *testing.T) {
+	pin := func(version string) string {
+		return "terraform {\n required_providers {\n  probe = { source = \"example.test/captf/probe\", version = \"" + version + "\" }\n }\n}\n"
+	}
+	const jsonPin = `{"terraform": {"required_providers": {"probe": {"source": "example.test/captf/probe", "version": "0.1.0"}}}}`
+	const vpc, call = `resource "aws_vpc" "a" {}`, `module "m" { source = "./old" }`
+	right, wrong := pin("0.1.0"), pin("9.0.0")
+	type files = map[string]string
+	for name, tt := range map[string]struct {
+		runtime string
+		files   files
+		fails   string
+	}{
+		"a twin replaces the pin":        {OpenTofu, files{"versions.tf": wrong, "versions.tofu": right}, ""},
+		"a twin with a wrong pin":        {OpenTofu, files{"versions.tf": right, "versions.tofu": wrong}, "9.0.0"},
+		"Terraform ignores a twin":       {Terraform, files{"versions.tf": right, "versions.tofu": wrong}, ""},
+		"Terraform reads the original":   {Terraform, files{"versions.tf": wrong, "versions.tofu": right}, "9.0.0"},
+		"Terraform ignores a broken one": {Terraform, files{"a.tofu": "resource {"}, ""},
+		"an override":                    {Terraform, files{"versions.tf": wrong, "override.tf": right}, ""},
+		"an override in JSON":            {OpenTofu, files{"versions.tf": wrong, "a_override.tf.json": jsonPin}, ""},
+		"the last override wins":         {OpenTofu, files{"a_override.tf": right, "b_override.tf": wrong}, "9.0.0"},
+		"only the name of an override":   {OpenTofu, files{"versions.tf": wrong, "override.old.tf": right}, "9.0.0"},
+		"an override of a provider":      {OpenTofu, files{"vpc.tf": vpc, "override.tf": `resource "aws_vpc" "a" { provider = probe }`}, ""},
+		"an override keeps a provider":   {OpenTofu, files{"vpc.tf": `resource "aws_vpc" "a" { provider = probe }`, "override.tf": vpc}, ""},
+		"an override of a source":        {OpenTofu, files{"z.tf": call, "old/a.tf": vpc, "new/a.tf": right, "override.tf": `module "m" { source = "./new" }`}, ""},
+		"an override keeps a source":     {OpenTofu, files{"z.tf": call, "old/a.tf": vpc, "override.tf": `module "m" { n = 1 }`}, "hashicorp/aws"},
+		"an override is for one module":  {OpenTofu, files{"z.tf": call, "old/a.tf": wrong, "override.tf": right}, "9.0.0"},
+		"a twin in a called module":      {OpenTofu, files{"z.tf": call, "old/a.tf": wrong, "old/a.tofu": right}, ""},
+		"a broken called module":         {OpenTofu, files{"z.tf": call, "old/a.tf": "resource {"}, "read: old/a.tf:1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := complete()
+			c.labels[LabelRuntime] = tt.runtime
+			for file, text := range tt.files {
+				c.add("captf/module/"+file, text)
+			}
+			var errors string
+			for _, f := range looked(t, c).Check(t.Context(), false) {
+				if f.Level == Bad {
+					errors += f.Message + "\n"
+				}
+			}
+			if (errors == "") != (tt.fails == "") || !strings.Contains(errors, tt.fails) {
+				t.Errorf("errors = %q, want %q", errors, tt.fails)
+			}
+		})
+	}
+}

@@ -15,9 +15,6 @@ import (
 // checkProviders compares the providers that the module needs with those that the mirror has for
 // the image's platform.
 func (i *Image) checkProviders(kind string) (found []Finding) {
-	if kind == "" {
-		kind = i.Labels[LabelRuntime]
-	}
 	needs, err := requirements(filepath.Join(i.dir, naming.ModulePath), kind)
 	if err != nil {
 		return []Finding{bad("providers", "the module's requirements cannot be read: %v", err)}

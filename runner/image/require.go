@@ -1,17 +1,19 @@
 package image
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
-	"os"
+	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclparse"
-	"github.com/zclconf/go-cty/cty"
 
+	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/runner/root"
 )
 
@@ -35,7 +37,7 @@ func requirements(dir, kind string) ([]requirement, error) {
 	if err := r.module(dir, dir); err != nil {
 		return nil, err
 	}
-	if err := r.lockFile(filepath.Join(dir, ".terraform.lock.hcl")); err != nil {
+	if err := r.lockFile(filepath.Join(dir, root.LockFile)); err != nil {
 		return nil, err
 	}
 	var all []requirement
@@ -69,11 +71,7 @@ func (r *reader) full(source string) string {
 		parts = append([]string{"hashicorp"}, parts...)
 	}
 	if len(parts) == 2 {
-		host := registries[r.kind]
-		if host == "" {
-			host = registries[OpenTofu]
-		}
-		parts = append([]string{host}, parts...)
+		parts = append([]string{cmp.Or(registries[r.kind], registries[OpenTofu])}, parts...)
 	}
 	return strings.Join(parts, "/")
 }
@@ -85,9 +83,15 @@ var (
 		{Type: "ephemeral", LabelNames: []string{"type", "name"}},
 	}}
 	terraformSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "required_providers"}}}
-	callSchema      = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "source"}}}
-	resourceSchema  = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "provider"}}}
 )
+
+// scan reads a module as this kind of runtime does.
+func scan(dir, kind string) (*root.Module, error) {
+	if kind == Terraform {
+		return root.ScanTerraform(dir)
+	}
+	return root.Scan(dir)
+}
 
 // module reads a module and the local modules that it calls. Their paths must not leave top.
 func (r *reader) module(dir, top string) error {
@@ -95,37 +99,71 @@ func (r *reader) module(dir, top string) error {
 		return nil
 	}
 	r.seen[dir] = true
-	bodies, err := parseModule(dir)
+	m, err := scan(dir, r.kind)
 	if err != nil {
 		return err
 	}
-	locals := map[string]bool{} // local names declared in required_providers
-	var used []string
-	for _, body := range bodies {
-		content, _, _ := body.PartialContent(moduleSchema)
-		for _, block := range content.Blocks {
-			switch block.Type {
-			case "terraform":
-				r.required(block.Body, locals)
-			case "module":
-				if source := text(block.Body, callSchema, "source"); strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../") {
-					if err := r.call(filepath.Join(dir, source), top); err != nil {
-						return err
-					}
-				}
-			case "provider":
-				used = append(used, block.Labels[0])
-			default:
-				used = append(used, usedBy(block))
-			}
+	d := declared{required: map[string][]hcl.Expression{}, calls: map[string]string{}, users: map[string]string{}}
+	for _, name := range hclfile.OverridesLast(m.Files) {
+		blocks, err := hclfile.Blocks(filepath.Join(dir, name), moduleSchema)
+		if err != nil && !errors.Is(err, hclfile.ErrTooLarge) { // a runtime has no such limit
+			return errors.New(strings.TrimPrefix(err.Error(), top+string(filepath.Separator)))
+		}
+		for _, block := range blocks {
+			d.add(block, hclfile.IsOverride(name))
 		}
 	}
-	for _, name := range used {
-		if !locals[name] && name != builtIn {
+	for name, entries := range d.required {
+		for _, entry := range entries {
+			r.require(name, entry)
+		}
+	}
+	for _, name := range d.users {
+		if d.required[name] == nil && name != builtIn {
 			r.add(name)
 		}
 	}
+	for _, source := range slices.Sorted(maps.Values(d.calls)) {
+		if strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../") {
+			if err := r.call(filepath.Join(dir, source), top); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
+}
+
+// declared is what the files of one module say about providers.
+type declared struct {
+	required map[string][]hcl.Expression // the entries of required_providers, by local name
+	calls    map[string]string           // the source of each module call
+	users    map[string]string           // the local name of the provider of each other block
+}
+
+// add takes in a block. An override replaces a whole entry of required_providers, and of other blocks only the
+// arguments that it has.
+func (d declared) add(block *hcl.Block, overrides bool) {
+	at := block.Type + "." + strings.Join(block.Labels, ".")
+	switch block.Type {
+	case "terraform":
+		content, _, _ := block.Body.PartialContent(terraformSchema)
+		for _, required := range content.Blocks {
+			entries, _ := required.Body.JustAttributes()
+			for name, entry := range entries {
+				if overrides {
+					delete(d.required, name)
+				}
+				d.required[name] = append(d.required[name], entry.Expr)
+			}
+		}
+	case "module":
+		d.calls[at] = cmp.Or(hclfile.Literal(hclfile.Argument(block.Body, "source")), d.calls[at])
+	case "provider":
+		d.users[at] = block.Labels[0]
+	default:
+		implied, _, _ := strings.Cut(block.Labels[0], "_")
+		d.users[at] = cmp.Or(namedProvider(block), d.users[at], implied)
+	}
 }
 
 func (r *reader) call(dir, top string) error {
@@ -135,108 +173,42 @@ func (r *reader) call(dir, top string) error {
 	return r.module(dir, top)
 }
 
-// usedBy returns the local name of the provider of a resource.
-func usedBy(block *hcl.Block) string {
-	content, _, _ := block.Body.PartialContent(resourceSchema)
-	if attr := content.Attributes["provider"]; attr != nil {
-		if traversal, diags := hcl.AbsTraversalForExpr(attr.Expr); !diags.HasErrors() {
+// namedProvider returns the local name in the argument provider of a resource, if it has one.
+func namedProvider(block *hcl.Block) string {
+	if e := hclfile.Argument(block.Body, "provider"); e != nil {
+		if traversal, diags := hcl.AbsTraversalForExpr(e); !diags.HasErrors() {
 			return traversal.RootName()
 		}
 	}
-	name, _, _ := strings.Cut(block.Labels[0], "_")
-	return name
+	return ""
 }
 
-// required reads a terraform block's required_providers.
-func (r *reader) required(body hcl.Body, locals map[string]bool) {
-	content, _, _ := body.PartialContent(terraformSchema)
-	for _, block := range content.Blocks {
-		attributes, _ := block.Body.JustAttributes()
-		for name, attr := range attributes {
-			locals[name] = true
-			source, constraint := name, ""
-			pairs, diags := hcl.ExprMap(attr.Expr)
-			if diags.HasErrors() { // the old form: only a version
-				constraint = literal(attr.Expr)
-			}
-			for _, pair := range pairs {
-				switch key := hcl.ExprAsKeyword(pair.Key); {
-				case key == "source" || literal(pair.Key) == "source":
-					source = literal(pair.Value)
-				case key == "version" || literal(pair.Key) == "version":
-					constraint = literal(pair.Value)
-				}
-			}
-			if strings.HasPrefix(source, "terraform.io/builtin/") {
-				continue
-			}
-			one := r.add(source)
-			if constraint != "" {
-				one.constraints = append(one.constraints, constraint)
-			}
-		}
+// require adds an entry of required_providers.
+func (r *reader) require(name string, entry hcl.Expression) {
+	settings := map[string]string{"source": name, "version": hclfile.Literal(entry)} // the old form is only a version
+	pairs, _ := hcl.ExprMap(entry)
+	for _, pair := range pairs {
+		settings[hclfile.Literal(pair.Key)] = hclfile.Literal(pair.Value)
+	}
+	if strings.HasPrefix(settings["source"], "terraform.io/builtin/") {
+		return
+	}
+	one := r.add(settings["source"])
+	if constraint := settings["version"]; constraint != "" {
+		one.constraints = append(one.constraints, constraint)
 	}
 }
 
 // lockFile adds the versions from the module's lock file, if there is one.
 func (r *reader) lockFile(path string) error {
-	if _, err := os.Stat(path); err != nil {
+	blocks, err := hclfile.Blocks(path, moduleSchema) // its blocks are named provider too
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	file, diags := hclparse.NewParser().ParseHCLFile(path)
-	if diags.HasErrors() {
-		return diags
-	}
-	content, _, _ := file.Body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "provider", LabelNames: []string{"source"}}}})
-	for _, block := range content.Blocks {
-		version := text(block.Body, &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "version"}}}, "version")
+	for _, block := range blocks.OfType("provider") {
 		if one := r.found[r.full(block.Labels[0])]; one != nil {
-			one.locked = version
+			one.locked = hclfile.Literal(hclfile.Argument(block.Body, "version"))
 		}
 	}
-	return nil
-}
-
-// parseModule parses the configuration files at the top level of a directory.
-func parseModule(dir string) (bodies []hcl.Body, err error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	parser := hclparse.NewParser()
-	for _, e := range entries {
-		name := filepath.Join(dir, e.Name())
-		var file *hcl.File
-		var diags hcl.Diagnostics
-		switch {
-		case e.IsDir() || !root.IsConfig(e.Name()):
-			continue
-		case strings.HasSuffix(name, ".json"):
-			file, diags = parser.ParseJSONFile(name)
-		default:
-			file, diags = parser.ParseHCLFile(name)
-		}
-		if diags.HasErrors() {
-			return nil, fmt.Errorf("parse %s: %w", e.Name(), diags)
-		}
-		bodies = append(bodies, file.Body)
-	}
-	return bodies, nil
-}
-
-// text returns the value of an attribute if it is a plain string, else an empty string.
-func text(body hcl.Body, schema *hcl.BodySchema, name string) string {
-	content, _, _ := body.PartialContent(schema)
-	if attr := content.Attributes[name]; attr != nil {
-		return literal(attr.Expr)
-	}
-	return ""
-}
-
-func literal(e hcl.Expression) string {
-	value, diags := e.Value(nil)
-	if diags.HasErrors() || value.IsNull() || !value.IsWhollyKnown() || value.Type() != cty.String {
-		return ""
-	}
-	return value.AsString()
+	return err
 }

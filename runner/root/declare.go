@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 )
@@ -72,7 +71,7 @@ func (d *declarations) addSettings(body hcl.Body, file string) hcl.Diagnostics {
 		switch {
 		case block.Type == "backend" && d.backend == nil:
 			d.settings = block.Body
-			d.backend = &Backend{Type: block.Labels[0], Path: literal(block.Body, "path"), Location: where}
+			d.backend = &Backend{Type: block.Labels[0], Path: hclfile.Literal(hclfile.Argument(block.Body, "path")), Location: where}
 		case block.Type == "cloud" && d.cloud == nil:
 			d.cloud = &where
 		case block.Type == "required_providers":
@@ -81,20 +80,6 @@ func (d *declarations) addSettings(body hcl.Body, file string) hcl.Diagnostics {
 		}
 	}
 	return diags
-}
-
-// literal returns the value of an attribute if it is a plain string, else an empty string.
-func literal(body hcl.Body, name string) string {
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: name}}})
-	a := content.Attributes[name]
-	if a == nil {
-		return ""
-	}
-	v, diags := a.Expr.Value(nil)
-	if diags.HasErrors() || !v.IsWhollyKnown() || v.IsNull() || v.Type() != cty.String {
-		return ""
-	}
-	return v.AsString()
 }
 
 func (d *declarations) addVariable(block *hcl.Block, src []byte) hcl.Diagnostics {

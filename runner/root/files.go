@@ -42,7 +42,7 @@ type dialect func(names []string) []string
 
 func openTofu(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		base, ext := split(name)
+		base, ext := hclfile.Split(name)
 		twin, isTF := map[string]string{".tf": ".tofu", ".tf.json": ".tofu.json"}[ext]
 		return isTF && slices.Contains(names, base+twin)
 	})
@@ -50,7 +50,7 @@ func openTofu(names []string) []string {
 
 func terraform(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		_, ext := split(name)
+		_, ext := hclfile.Split(name)
 		return strings.HasPrefix(ext, ".tofu")
 	})
 }
@@ -73,22 +73,6 @@ func list(dir string) ([]string, error) {
 
 // IsConfig reports whether OpenTofu or Terraform reads a file of this name as configuration.
 func IsConfig(name string) bool {
-	_, ext := split(name)
+	_, ext := hclfile.Split(name)
 	return ext != "" && !strings.HasPrefix(name, ".")
-}
-
-// split splits the name of a configuration file into base and extension. For any other name ext is
-// empty.
-func split(name string) (base, ext string) {
-	for _, ext := range []string{".tf", ".tf.json", ".tofu", ".tofu.json"} {
-		if base, ok := strings.CutSuffix(name, ext); ok {
-			return base, ext
-		}
-	}
-	return name, ""
-}
-
-func isOverride(name string) bool {
-	base, _ := split(name)
-	return base == "override" || strings.HasSuffix(base, "_override")
 }

@@ -49,9 +49,7 @@ func ReadOutline(dir string) (Outline, error) {
 	if err != nil {
 		return o, fmt.Errorf("module: %w", err)
 	}
-	ordinary := slices.DeleteFunc(slices.Clone(names), isOverride)
-	overrides := slices.DeleteFunc(names, func(name string) bool { return !isOverride(name) })
-	for _, name := range append(ordinary, overrides...) {
+	for _, name := range hclfile.OverridesLast(names) {
 		src, err := hclfile.Read(filepath.Join(dir, name))
 		if unknown(err) {
 			return o, fmt.Errorf("module: %w", err)
@@ -74,7 +72,8 @@ func (o *Outline) add(block *hcl.Block, file string, src []byte) {
 		o.Resources = append(o.Resources, strings.Join(block.Labels, "."))
 	case "module":
 		name := block.Labels[0]
-		o.Calls[name] = cmp.Or(literal(block.Body, "source"), o.Calls[name]) // an override may leave it as it is
+		source := hclfile.Literal(hclfile.Argument(block.Body, "source"))
+		o.Calls[name] = cmp.Or(source, o.Calls[name]) // an override may leave it as it is
 	case "output":
 		output := o.Outputs[block.Labels[0]]
 		content, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "value"}, {Name: "sensitive"}}})

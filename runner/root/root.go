@@ -15,6 +15,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // Module is what the top-level configuration files of a directory declare.
@@ -91,12 +93,12 @@ func scan(dir string, reads dialect) (*Module, error) {
 		}
 	}
 	for _, name := range names {
-		if !isOverride(name) {
+		if !hclfile.IsOverride(name) {
 			m.add(found[name])
 		}
 	}
 	for _, name := range names {
-		if isOverride(name) {
+		if hclfile.IsOverride(name) {
 			m.override(found[name])
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/captf/captf-runner/internal/files/hclfile"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -298,7 +300,7 @@ func TestOverride(t *testing.T) {
 	if got, want := string(Override("kubernetes")), `{"terraform":{"backend":{"kubernetes":{}}}}`+"\n"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if !isOverride(OverrideName) {
+	if !hclfile.IsOverride(OverrideName) {
 		t.Errorf("%s is no override file", OverrideName)
 	}
 }

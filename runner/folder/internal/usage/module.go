@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	hcljson "github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 	"github.com/captf/captf-runner/runner/root"
 )
@@ -55,7 +55,7 @@ func (w *walker) module(dir string) (*module, error) {
 		w.Programs = w.Programs || runsProgram().Match(onlySleeps().ReplaceAll(src, nil))
 		var body hcl.Body = hcl.EmptyBody()
 		if !slices.Contains(unsafe, name) {
-			body = parse(src, path)
+			body, _ = hclfile.Parse(src, path)
 		}
 		m.add(body)
 		native, isNative := body.(*hclsyntax.Body)
@@ -85,15 +85,10 @@ func configFiles(dir string) (names, unsafe []string, err error) {
 	if err != nil {
 		return nil, nil, nil
 	}
-	var overrides []string
 	for _, entry := range entries {
 		name := entry.Name()
 		info, err := os.Stat(filepath.Join(dir, name))
-		switch {
-		case err != nil || !info.Mode().IsRegular() || !root.IsConfig(name):
-		case strings.HasPrefix(name, "override.") || strings.Contains(name, "_override."):
-			overrides = append(overrides, name)
-		default:
+		if err == nil && info.Mode().IsRegular() && root.IsConfig(name) {
 			names = append(names, name)
 		}
 	}
@@ -104,21 +99,7 @@ func configFiles(dir string) (names, unsafe []string, err error) {
 		}
 		unsafe = append(unsafe, scanned.Broken...)
 	}
-	return append(names, overrides...), unsafe, nil
-}
-
-// parse returns as much of a file as is valid.
-func parse(src []byte, name string) hcl.Body {
-	var file *hcl.File
-	if strings.HasSuffix(name, ".json") {
-		file, _ = hcljson.Parse(src, name)
-	} else {
-		file, _ = hclsyntax.ParseConfig(src, name, hcl.InitialPos)
-	}
-	if file == nil || file.Body == nil {
-		return hcl.EmptyBody()
-	}
-	return file.Body
+	return hclfile.OverridesLast(names), unsafe, nil
 }
 
 func (m *module) add(body hcl.Body) {
@@ -166,7 +147,8 @@ func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) 
 	for _, file := range slices.Concat(first, auto, given) {
 		parts, _ := file.Split() // it refuses what the parser must not get, and the runtime reports the error
 		for name, part := range parts {
-			attributes, _ := parse(part.Content, part.Name).JustAttributes()
+			body, _ := hclfile.Parse(part.Content, part.Name)
+			attributes, _ := body.JustAttributes()
 			if a := attributes[name]; a != nil {
 				values[name], _ = a.Expr.Value(nil)
 			}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/internal/state/address"
@@ -15,7 +14,6 @@ import (
 var (
 	resourceBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "resource", LabelNames: []string{"type", "name"}}}}
 	metaBlocks     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "lifecycle"}}}
-	metaArguments  = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "replace_triggered_by"}}}
 )
 
 // Triggers returns the resources in the replace_triggered_by at an address, without keys. It follows init.
@@ -26,13 +24,8 @@ func (r *Root) Triggers(at string) (triggers []string) {
 		calls, module = append(calls, names[1]), module+"module."+names[1]+"."
 	}
 	for _, file := range configFiles(r.moduleDirs()[strings.Join(calls, ".")]) {
-		src, err := hclfile.Read(file)
-		if err != nil {
-			continue
-		}
-		body, _ := hclfile.Parse(src, file) // the runtime reports an error
-		content, _, _ := body.PartialContent(resourceBlocks)
-		for _, resource := range content.Blocks {
+		resources, _ := hclfile.Blocks(file, resourceBlocks) // the runtime reports an error
+		for _, resource := range resources {
 			if slices.Equal(resource.Labels, names) {
 				triggers = append(triggers, triggersIn(module, resource.Body)...)
 			}
@@ -44,9 +37,8 @@ func (r *Root) Triggers(at string) (triggers []string) {
 func triggersIn(module string, resource hcl.Body) (triggers []string) {
 	content, _, _ := resource.PartialContent(metaBlocks)
 	for _, block := range content.Blocks {
-		inner, _, _ := block.Body.PartialContent(metaArguments)
-		if list := inner.Attributes["replace_triggered_by"]; list != nil {
-			items, _ := hcl.ExprList(list.Expr)
+		if list := hclfile.Argument(block.Body, "replace_triggered_by"); list != nil {
+			items, _ := hcl.ExprList(list)
 			for _, item := range items {
 				triggers = append(triggers, module+resourceIn(item))
 			}
@@ -57,8 +49,8 @@ func triggersIn(module string, resource hcl.Body) (triggers []string) {
 
 // resourceIn returns the type and the name with which a reference starts.
 func resourceIn(reference hcl.Expression) string {
-	if text, diags := reference.Value(nil); !diags.HasErrors() && text.Type() == cty.String && text.IsKnown() && !text.IsNull() { // JSON has it as a string
-		return resourceStart().FindString(text.AsString())
+	if text := hclfile.Literal(reference); text != "" { // JSON has it as a string
+		return resourceStart().FindString(text)
 	}
 	for _, traversal := range reference.Variables() {
 		if name, isAttribute := traversal[min(1, len(traversal)-1)].(hcl.TraverseAttr); isAttribute {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/captf/captf-runner/internal/files/atomicfile"
+	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
 // lockFile is a root's .terraform.lock.hcl.
@@ -62,24 +62,17 @@ func parseLockFile(text []byte) lockFile {
 
 func parsePin(attributes hclsyntax.Attributes) (p pin) {
 	if version := attributes["version"]; version != nil {
-		p.version = literal(version.Expr)
+		p.version = hclfile.Literal(version.Expr)
 	}
 	if hashes := attributes["hashes"]; hashes != nil {
 		if list, ok := hashes.Expr.(*hclsyntax.TupleConsExpr); ok {
 			p.list = list.OpenRange.End.Byte
 			for _, hash := range list.Exprs {
-				p.hashes = append(p.hashes, literal(hash))
+				p.hashes = append(p.hashes, hclfile.Literal(hash))
 			}
 		}
 	}
 	return p
-}
-
-func literal(e hclsyntax.Expression) string {
-	if v, diagnostics := e.Value(nil); !diagnostics.HasErrors() && v.Type() == cty.String && v.IsKnown() && !v.IsNull() {
-		return v.AsString()
-	}
-	return ""
 }
 
 // add gives providers one more checksum each, as the runtime does once it has checked a download.

@@ -2,13 +2,10 @@ package search
 
 import (
 	"context"
-	"encoding/json"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
@@ -52,27 +49,16 @@ func (s *Search) moduleDir(module string) string {
 	if module == "" {
 		return s.Dir.Root
 	}
-	var installed struct{ Modules []struct{ Key, Dir string } }
-	text, err := os.ReadFile(filepath.Join(s.Dir.Data(), "modules", "modules.json"))
-	if err != nil || json.Unmarshal(text, &installed) != nil {
-		return ""
-	}
-	for _, m := range installed.Modules {
-		if module != "module."+strings.ReplaceAll(m.Key, ".", ".module.") {
-			continue
+	installed, _ := root.Installed(s.Dir.Root, s.Dir.Data())
+	for key, dir := range installed {
+		if module == "module."+strings.ReplaceAll(key, ".", ".module.") {
+			return dir
 		}
-		if filepath.IsAbs(m.Dir) {
-			return m.Dir
-		}
-		return filepath.Join(s.Dir.Root, m.Dir)
 	}
 	return ""
 }
 
-var (
-	providerBlocks    = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "provider", LabelNames: []string{"name"}}}}
-	providerArguments = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "alias"}, {Name: "for_each"}}}
-)
+var providerBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "provider", LabelNames: []string{"name"}}}}
 
 // declaresForEach reports whether a readable file of the module in dir gives a provider for_each. It looks for no
 // errors in the files, since the runtime has already made a plan from them.
@@ -82,18 +68,10 @@ func declaresForEach(dir string, p object.Provider) bool {
 		return false
 	}
 	for _, name := range module.Files {
-		src, err := hclfile.Read(filepath.Join(dir, name))
-		if err != nil {
-			continue
-		}
-		file, _ := hclfile.Parse(src, name)
-		content, _, _ := file.PartialContent(providerBlocks)
-		for _, b := range content.Blocks {
-			args, _, _ := b.Body.PartialContent(providerArguments)
-			if b.Labels[0] != p.Name || len(args.Attributes) < len(providerArguments.Attributes) {
-				continue
-			}
-			if alias, _ := args.Attributes["alias"].Expr.Value(nil); alias.RawEquals(cty.StringVal(p.Alias)) {
+		blocks, _ := hclfile.Blocks(filepath.Join(dir, name), providerBlocks)
+		for _, b := range blocks {
+			isIt := b.Labels[0] == p.Name && hclfile.Literal(hclfile.Argument(b.Body, "alias")) == p.Alias
+			if isIt && hclfile.Argument(b.Body, "for_each") != nil {
 				return true
 			}
 		}

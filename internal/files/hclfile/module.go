@@ -1,0 +1,66 @@
+package hclfile
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+)
+
+// Split splits the name of a configuration file into base and extension. For any other name ext is empty.
+func Split(name string) (base, ext string) {
+	for _, ext := range []string{".tf", ".tf.json", ".tofu", ".tofu.json"} {
+		if base, ok := strings.CutSuffix(name, ext); ok {
+			return base, ext
+		}
+	}
+	return name, ""
+}
+
+// IsOverride reports whether the file of this name changes the blocks of the other files in its module.
+func IsOverride(name string) bool {
+	base, _ := Split(name)
+	return base == "override" || strings.HasSuffix(base, "_override")
+}
+
+// OverridesLast puts the sorted names of a module's files into the order in which a runtime merges them.
+func OverridesLast(names []string) []string {
+	ordinary := slices.DeleteFunc(slices.Clone(names), IsOverride)
+	return append(ordinary, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !IsOverride(name) })...)
+}
+
+// Blocks returns those that a schema names in the file at path, as far as the file is valid.
+func Blocks(path string, schema *hcl.BodySchema) (hcl.Blocks, error) {
+	src, err := Read(path)
+	if err != nil {
+		return nil, err
+	}
+	body, diags := Parse(src, path)
+	if diags.HasErrors() {
+		err = SyntaxError(path, diags)
+	}
+	content, _, _ := body.PartialContent(schema)
+	return content.Blocks, err
+}
+
+// Argument returns the expression of an argument, or nil if the body lacks it.
+func Argument(body hcl.Body, name string) hcl.Expression {
+	content, _, _ := body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: name}}})
+	if a := content.Attributes[name]; a != nil {
+		return a.Expr
+	}
+	return nil
+}
+
+// Literal returns the value of an expression if it is a plain string, else an empty string. e may be nil.
+func Literal(e hcl.Expression) string {
+	if e == nil {
+		return ""
+	}
+	v, diags := e.Value(nil)
+	if diags.HasErrors() || !v.IsKnown() || v.IsNull() || v.Type() != cty.String {
+		return ""
+	}
+	return v.AsString()
+}
