@@ -21,7 +21,9 @@ spec:
     spec:
       nodeSelector: {pool: infra}
       tolerations: [{key: dedicated, operator: Exists}]
-      initContainers: [{name: proxy, image: proxy, restartPolicy: Always}]
+      initContainers:
+        - {name: proxy, image: proxy, restartPolicy: Always}
+        - {name: fetch, image: fetch, restartPolicy: Never, restartPolicyRules: [{action: Restart, exitCodes: {operator: In, values: [75]}}]}
       containers:
         - name: runner
           env: [{name: A, value: b}]
@@ -79,7 +81,8 @@ func TestPatchRefused(t *testing.T) {
 		runner("image: other"):                             "container runner",
 		runner("env: [{name: POD_NAME, value: a}]"):        "container runner",
 		runner("volumeMounts: [{name: a, mountPath: /a}]"): `mounts volume "a"`,
-		runner("volumeMounts: [{name: bin, mountPath: /captf/config}]"): "container runner",
+		runner("volumeMounts: [{name: bin, mountPath: /captf/config}]"):                                                           "container runner",
+		pod("initContainers: [{name: a, image: a, restartPolicy: Always, restartPolicyRules: [{action: RestartAllContainers}]}]"): `"a" the action RestartAllContainers`,
 		"spec: {backoffLimit: 3}":                            "the Job's spec",
 		"metadata: {labels: {captf.io/op: plan}}":            "labels of the Job",
 		"spec: {template: {metadata: {labels: null}}}":       "labels of the pod",

@@ -125,6 +125,11 @@ func checkPod(was, is *corev1.PodSpec) error {
 		if c.Image == "" {
 			return fmt.Errorf("left container %q without an image: the launcher's own are %q and %q", c.Name, was.InitContainers[0].Name, RunnerContainer)
 		}
+		for _, rule := range c.RestartPolicyRules {
+			if rule.Action == corev1.ContainerRestartRuleActionRestartAllContainers {
+				return fmt.Errorf("gave container %q the action %s, which would restart the runner in its pod: use Restart", c.Name, rule.Action)
+			}
+		}
 		for _, mount := range c.VolumeMounts {
 			if !slices.ContainsFunc(is.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name }) {
 				return fmt.Errorf("mounts volume %q, which the pod does not have", mount.Name)
