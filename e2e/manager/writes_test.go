@@ -3,6 +3,8 @@
 package manager
 
 import (
+	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
 // ending is what it takes to finish a machine after a kill.
@@ -123,7 +126,18 @@ func TestPayloadIsWrittenAgainWithNewBootstrapData(t *testing.T) {
 
 // The kill comes between the ends of these creates and their checkpoint.
 func TestUnsavedPartsOfAGoogleSecretAreImported(t *testing.T) {
-	r := onGoogle.newMachine(t)
+	t.Parallel()
+	for name, data := range map[string]string{"text": "var.bootstrap_data", "gzipped": "base64gzip(var.bootstrap_data)"} {
+		t.Run(name, func(t *testing.T) {
+			r := onGoogle.newMachine(t)
+			filetest.Put(t, filepath.Join(r.module, "override.tf"), fmt.Sprintf("resource %q payload { secret_data = %s }", googleVersion, data))
+			r.importsUnsavedParts()
+		})
+	}
+}
+
+func (r *rendered) importsUnsavedParts() {
+	t := r.t
 	r.killAt(launch, beforeArrival)
 	state, _ := tfstate.Parse(r.kube.State(t))
 	doc, err := tfstate.Edit(state.Bytes)

@@ -70,3 +70,14 @@ func TestOnlyAnEqualSecretVersionGetsItsSpellingBack(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretVersionThatIsNoTextIsNotCompared(t *testing.T) {
+	const gzipped, garbled = "H4sIAAAAAAAAAwMAAAAAAAAAAAA=", "\x1f\ufffd\b"
+	planned := provider.Attributes{"secret": "projects/p/secrets/s", "secret_data": gzipped, "is_secret_data_base64": "true"}
+	for read, want := range map[[2]string]int{{"s", garbled}: 3, {"s", ""}: 0, {"other", garbled}: 0} {
+		imported := provider.Attributes{"secret": "projects/1/secrets/" + read[0], "secret_data": read[1]}
+		if got := provider.Shortened(provider.SecretVersion, imported, planned); len(got) != want {
+			t.Errorf("%q: got %q", read, got)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
@@ -202,11 +203,14 @@ func Shortened(kind string, imported, planned Attributes) []string {
 		return []string{"cluster"}
 	}
 	data := imported["secret_data"]
+	var isGarbled bool // an import reads the data as text, and so loses the bytes of a gzip
 	if planned["is_secret_data_base64"] == "true" {
 		data = base64.StdEncoding.EncodeToString([]byte(data))
+		decoded, _ := base64.StdEncoding.DecodeString(planned["secret_data"])
+		isGarbled = !utf8.Valid(decoded)
 	}
 	isSameSecret := path.Base(planned["secret"]) == path.Base(imported["secret"]) // an import has the project's number
-	if kind == SecretVersion && isSameSecret && data != "" && data == planned["secret_data"] {
+	if kind == SecretVersion && isSameSecret && data != "" && (isGarbled || data == planned["secret_data"]) {
 		return []string{"secret", "secret_data", "is_secret_data_base64"}
 	}
 	return nil
