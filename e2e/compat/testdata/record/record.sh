@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # record.sh RELEASE PATTERN writes fixtures, with the tests in record_test.go and RELEASE_test.go that match PATTERN. They
 # are compiled in a copy of the released commit, so every command and package that they use is the released one.
+# The tests in RELEASE/PACKAGE join that package of e2e, for its simulators, and write to $FIXTURES.
 # It needs the tools of `make matrix`. Use it to add a fixture, never to make a test pass.
 set -euo pipefail
 cd "$(dirname "$0")/../../../.."
@@ -19,3 +20,9 @@ cp "$compat"/shared*_test.go "$compat"/testdata/record/{record,"$RELEASE"}_test.
 [ -d "$tmp/internal/test" ] || sed -i 's,/internal/test/,/internal/,' "$tmp"/compat/*.go
 ln -s "$compat/testdata" "$tmp/compat/testdata"
 go -C "$tmp" test -tags integration -timeout 30m -run "$pattern" -v ./compat
+if [ -d "$compat/testdata/record/$RELEASE" ]; then
+	cd "$compat/testdata/record/$RELEASE"
+	cp -r . "$tmp/e2e"
+	FIXTURES=$compat/testdata go -C "$tmp/e2e" test -tags matrix -p 1 -timeout 30m -run "$pattern" -v ./*
+	sed -i "s|$tmp/||g" "$compat"/testdata/results/*.json # the path of the runtime
+fi
