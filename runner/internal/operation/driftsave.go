@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"runtime/debug"
@@ -23,8 +22,9 @@ const stateStays = "the state and its outputs stay as they are until a refresh o
 // compareStates goes by the two states of a saved plan in place of its events, if it can be read.
 func (r *reading) compareStates(file string) {
 	r.isSame = r.changed == 0 && r.missing == nil
-	if before, after, err := runtime.PlannedStates(file); err == nil {
-		r.version = new(tfstate.ReadHeader(bytes.NewReader(after)))
+	before, after, err := runtime.PlannedStates(file)
+	r.isOpaque = err != nil
+	if err == nil {
 		r.isSame, r.missing = tfstate.SameValues(before, after)
 	}
 	r.missing = slices.DeleteFunc(r.missing, isLogical)
@@ -40,7 +40,7 @@ func (r *reading) plans(action string) bool {
 // outdated reports whether the state differs from what the plan has read. If that has not read everything, or is
 // encrypted, the answer is yes, unless a refresh would write a move that nobody has approved.
 func (r *reading) outdated() bool {
-	mayHaveMissedSome := r.version == nil || r.plans("read") || r.Output.Protected() != nil
+	mayHaveMissedSome := r.isOpaque || r.plans("read") || r.Output.Protected() != nil
 	return !r.isSame || (mayHaveMissedSome && !r.moves())
 }
 
@@ -79,8 +79,9 @@ func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Dr
 		return "", nil
 	}
 	stored, err := o.Recovery.Pull(ctx) // both states in the plan are upgraded already
+	r.version = tfstate.Header{Serial: stored.Serial, Lineage: stored.Lineage}
 	_, refreshed, _ := runtime.PlannedStates(o.Dir.Plan())
-	mayHideDeposed := r.version == nil && (r.lacksID || r.plans(plan.Delete)) // a plan deletes those that it finds
+	mayHideDeposed := r.isOpaque && (r.lacksID || r.plans(plan.Delete)) // a plan deletes those that it finds
 	switch {
 	case mayHideDeposed && slices.ContainsFunc(slices.Collect(maps.Keys(stored.Instances)), stored.HasDeposed):
 		return "an encrypted plan does not show whether the state's deposed objects exist", nil

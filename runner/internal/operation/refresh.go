@@ -27,11 +27,12 @@ func (o *Operation) refresh(ctx context.Context, c step.Command) error {
 // reading is what a plan or a refresh has found of the state's objects.
 type reading struct {
 	step.Outcome
-	changed int
-	missing []string
-	lacksID bool            // an object has none
-	isSame  bool            // as the state
-	version *tfstate.Header // of the state; nil without a readable plan
+	changed  int
+	missing  []string
+	lacksID  bool           // an object has none
+	isSame   bool           // as the state
+	isOpaque bool           // the saved plan cannot be read, for example because it is encrypted
+	version  tfstate.Header // of the stored state, right before a drift check saves
 }
 
 // runReading goes by the events of the command.

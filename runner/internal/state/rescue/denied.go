@@ -3,7 +3,6 @@ package rescue
 import (
 	"bytes"
 	"context"
-	"os"
 	"slices"
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
@@ -25,15 +24,9 @@ func SaveDenied(out *runtime.Output) bool {
 }
 
 // DropIfUnchanged gives up the state that a refresh could not save, if the backend still has the version that was read.
-// If that is nil, it must have an older one than the unsaved.
-func (s *Saver) DropIfUnchanged(ctx context.Context, read *tfstate.Header) bool {
-	unsaved, _ := os.ReadFile(s.dir.Errored())
+func (s *Saver) DropIfUnchanged(ctx context.Context, read tfstate.Header) bool {
 	stored := s.pull(ctx) // nil unless it is whole
-	next, now := tfstate.ReadHeader(bytes.NewReader(unsaved)), tfstate.ReadHeader(bytes.NewReader(stored))
-	isUnchanged := now.Lineage == next.Lineage && now.Serial < next.Serial
-	if read != nil {
-		isUnchanged = stored != nil && now == *read
-	}
+	isUnchanged := stored != nil && tfstate.ReadHeader(bytes.NewReader(stored)) == read
 	if isUnchanged {
 		s.removeErrored() // or the next run in this directory would push it
 	}
