@@ -36,6 +36,9 @@ type Run struct {
 	// Lineage and Lock are those of the state while the run worked, as far as it could see them.
 	Lineage string `json:"lineage,omitempty"`
 	Lock    string `json:"lock,omitempty"`
+	// Trusted is the version of the state while nobody can have applied since this run died. The run that releases Lock
+	// sets it, and recoveries and refreshes keep it current. An older program drops it, and a recovery then only asks more.
+	Trusted StateVersion `json:"trusted,omitzero"`
 	// Busy is true if further changes were being batched, so a Planned entry may be out of date.
 	Busy bool `json:"busy,omitempty"`
 	// SavesEach is true while the runtime saves its state after every resource, and so before a dependent begins. An
@@ -63,6 +66,12 @@ type Run struct {
 	Made map[string]string `json:"made,omitempty"`
 	// Receipts prove that creates without an ID have made their objects. They are kept as long as Made.
 	Receipts []Receipt `json:"receipts,omitempty"`
+}
+
+// StateVersion identifies one version of a state.
+type StateVersion struct {
+	Serial  uint64 `json:"serial"`
+	Lineage string `json:"lineage"`
 }
 
 // Receipt is a call that a cloud has accepted, and that creates an object. It comes from a provider's log,

@@ -10,13 +10,22 @@ import (
 // run can put the object back.
 const asidePrefix = "captf-replaced:"
 
+// deletedSuffix ends that key if the object was to be deleted before its successor was created. It is a space, so that
+// an older runner still finds valid JSON in the key, and can put the object back.
+const deletedSuffix = " "
+
 // SetAside gives the objects at these addresses keys that no configuration has, to make room for the import
-// of their successors. A deposed object would still be in the way.
-func (d *Document) SetAside(addresses map[string]bool) {
+// of their successors. A deposed object would still be in the way. deleted has those of the addresses whose
+// replacement deletes first.
+func (d *Document) SetAside(addresses, deleted map[string]bool) {
 	for _, r := range d.resources {
 		for _, i := range r.instances {
-			if addresses[r.addressOf(i)] {
-				i["index_key"] = encode(asidePrefix + string(i["index_key"]))
+			at, key := r.addressOf(i), asidePrefix+cmp.Or(string(i["index_key"]), "null")
+			switch {
+			case deleted[at] && i["deposed"] == nil:
+				i["index_key"] = encode(key + deletedSuffix)
+			case addresses[at]:
+				i["index_key"] = encode(key)
 				i["create_before_destroy"] = encode(true)
 			}
 		}
@@ -24,20 +33,26 @@ func (d *Document) SetAside(addresses map[string]bool) {
 }
 
 // PutBack gives all such objects their keys again. One whose successor has been imported is deposed, so that
-// an apply deletes it only once the successor is complete.
+// an apply deletes it only once the successor is complete. If its replacement deletes first, it is dropped instead: it
+// may have the successor's name, and then the delete of the deposed object would remove the successor.
 func (d *Document) PutBack() {
 	successors := d.current()
 	for _, r := range d.resources {
+		kept := r.instances[:0]
 		for _, i := range r.instances {
-			key, isAside := strings.CutPrefix(i.text("index_key"), asidePrefix)
-			if !isAside {
-				continue
+			if key, isAside := strings.CutPrefix(i.text("index_key"), asidePrefix); isAside {
+				key, wasDeleted := strings.CutSuffix(key, deletedSuffix)
+				i["index_key"] = json.RawMessage(cmp.Or(key, "null")) // an older runner leaves the key null out
+				if i["deposed"] == nil && successors[r.addressOf(i)] != nil {
+					if wasDeleted {
+						continue
+					}
+					i["deposed"] = encode(NewUUID()[:8])
+				}
 			}
-			i["index_key"] = json.RawMessage(cmp.Or(key, "null"))
-			if i["deposed"] == nil && successors[r.addressOf(i)] != nil {
-				i["deposed"] = encode(NewUUID()[:8])
-			}
+			kept = append(kept, i)
 		}
+		r.instances = kept
 	}
 }
 

@@ -13,7 +13,7 @@ func TestALaterRunPutsBackWhatWasSetAside(t *testing.T) {
 			change(doc)
 			state = doc.After(state)
 		}
-		edit(func(d *Document) { d.SetAside(map[string]bool{at: true}) })
+		edit(func(d *Document) { d.SetAside(map[string]bool{at: true}, nil) })
 		if !state.HasAside() || state.Has(at, "") {
 			t.Errorf("%s is not free: %s", at, state.Bytes)
 		}

@@ -196,6 +196,9 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	if err != nil {
 		return step.Outcome{}, err
 	}
+	if c.Name == step.Refresh || c.Name == step.Import {
+		defer o.Recovery.KeepTrust(ctx)()
+	}
 	recorded := o.Recorder.Record(ctx, &c)
 	watched := o.Resumption.Watch(ctx, &c)
 	out, err := o.Runtime.Run(ctx, c)
@@ -210,6 +213,7 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	o.Waits.WarnOfFailedUpdates(out)
 	if c.Changes {
 		o.Waits.NoteEnd(ctx, out, ending.Stored())
+		o.Recovery.NoteChanges(out)
 	}
 	if err != nil || out.TooLarge() {
 		return out, err
@@ -254,6 +258,7 @@ func (o *Operation) cleanUp(ctx context.Context, out step.Outcome) (ending recor
 		return ending
 	}
 	damage := o.Locks.Reopen(ctx)
+	ending.ReleasedLock = o.Locks.ReleasedOwn()
 	if out.Name != step.StatePush { // the state of a restore is still in the backup
 		ending.State = o.Saver.Save(ctx, out)
 	}

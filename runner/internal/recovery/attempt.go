@@ -57,6 +57,7 @@ type attempt struct {
 
 	shown  object.Change // by the plan that has judged the offer
 	status provider.Status
+	stored object.Attributes // of the object that the state had at its address before that plan, if any
 }
 
 func (a *attempt) kind() string { return address.Type(a.address) }

@@ -33,10 +33,10 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 	return a.untimely(a.created(imported.Before))
 }
 
-// whyReplaced says why an apply would replace an object that was taken by its name or its tags, or nothing. forced
-// has the addresses of --replace.
+// whyReplaced says why an apply would replace an imported object that may be in use, or nothing. That is an object that
+// was taken by its name or its tags, or that somebody may have finished by hand. forced has the addresses of --replace.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
-	if !a.byName && !a.byTags {
+	if !a.byName && !a.byTags && !a.mayBeFinishedByHand(imported.Before) {
 		return ""
 	}
 	why := a.defect(imported, status)

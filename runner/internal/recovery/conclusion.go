@@ -37,6 +37,8 @@ func (w *worklist) askAboutUnsearched() {
 func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {
 	ambiguity, choices := w.ambiguity(a)
 	switch {
+	case a.keepsStoredObject():
+		return outcome{kind: madeAgain}
 	case a.is(imported) && a.outcome.object.undeletable != "":
 		return askAboutUndeletable(a.address, a.outcome.object)
 	case a.is(madeAgain), a.outcome.cause == secretLost, accepted == nil && !a.open():

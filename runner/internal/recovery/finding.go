@@ -28,6 +28,7 @@ type finding struct {
 	entry        journal.Entry // as it was read; what the recovery learns is in outcome
 	known        knowledge
 	outcome      outcome
+	trust        trust // in the record of its run
 
 	unseen         bool // the object may exist although its create was not seen to begin
 	occupied       bool // the state has an object at the address that has to give way

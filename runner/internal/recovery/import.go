@@ -21,7 +21,7 @@ import (
 // returns what the plan has shown, and the resources with an offer that has failed.
 //
 // A runtime ignores an import to an address in use, so the objects that the offers replace are set aside
-// first. They are put back if nothing is imported.
+// first. They are put back if nothing is imported. Only an object that is known to be deleted leaves the state at once.
 func (r *Recovery) importOffers(ctx context.Context, finder *search.Search, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
 	offers := r.worklist.offers()
@@ -29,8 +29,8 @@ func (r *Recovery) importOffers(ctx context.Context, finder *search.Search, stat
 	occupied := addresses(offers, func(a *attempt) bool { return a.occupied })
 	if len(occupied) > 0 {
 		err = r.edit(ctx, func(doc *tfstate.Document) {
-			doc.Remove(addresses(offers, func(a *attempt) bool { return a.entry.DeletesFirst }))
-			doc.SetAside(occupied)
+			doc.Remove(addresses(offers, func(a *attempt) bool { return a.entry.DeletesFirst && a.trust == trusted }))
+			doc.SetAside(occupied, addresses(offers, (*attempt).mayHoldLiveObject))
 		})
 		if err == nil {
 			state, err = r.Pull(ctx) // a push picks its own serial
@@ -125,12 +125,11 @@ func withImports(stored tfstate.File, inPlan []byte, in acceptedImports) (next t
 		delete(unwanted, a.address)
 	}
 	doc.Remove(unwanted)
-	in.mark(doc)
-	next = doc.After(stored)
-	if next.Objects() != stored.Objects()+len(in.attempts) {
+	if doc.After(stored).Objects() != stored.Objects()+len(in.attempts) {
 		return next, errors.New("the plan changes the state in other ways too: run again with the root of the killed run")
 	}
-	return next, nil
+	in.mark(doc) // this may drop the objects that the imports replace
+	return doc.After(stored), nil
 }
 
 // added returns the addresses of the objects in a later state that have not just moved there.

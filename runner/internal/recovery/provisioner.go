@@ -49,7 +49,8 @@ func (r *Recovery) taintUnprovisioned(ctx context.Context, state tfstate.File) (
 		stored[o.Address] = o.Attributes
 	}
 	for _, u := range all {
-		isUntouched := u.lock != "" && u.lock == r.Locks.ReleasedStale()
+		// A later run asks even if it trusts the journal: a person may have finished a machine without writing the state.
+		isUntouched := u.trust == trusted && u.lock == r.Locks.ReleasedStale()
 		next := u.judge(stored[u.address], isUntouched, state.Tainted(u.address))
 		next.askedOnce = !r.Waits.KeepAsking && !next.object.tainted
 		u.become(next)

@@ -15,7 +15,8 @@
 //
 // An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
 // One that a checkpoint has saved before its provisioners had ended gets a taint (provisioner.go). So does the old object of a
-// replacement that a trigger has asked for (triggered.go).
+// replacement that a trigger has asked for (triggered.go). No object leaves the state on the journal's word if somebody
+// may have applied since the kill (trust.go).
 //
 // The cloud may also still be working on an update or a delete that was cut off. Package wait deals with that.
 package recovery
@@ -87,9 +88,11 @@ type Recovery struct {
 	// Cluster reads the Secrets of Helm releases. It may be nil.
 	Cluster helm.Cluster
 
-	command  string          // with which a person edits the journal
-	done     result.Recovery // without the resources
-	dead     map[string]bool // the runs that were in the journal while the lock was free
+	command  string           // with which a person edits the journal
+	done     result.Recovery  // without the resources
+	dead     map[string]bool  // the runs that were in the journal while the lock was free
+	trust    map[string]trust // in each of those runs, by its ID; empty unless a recovery was pending
+	erased   []journal.Run    // as they were before this run erased the digests of their inputs
 	worklist worklist
 	refusals []string  // what the runtime said about imports that failed
 	findings []finding // as last reported
@@ -139,6 +142,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		return r.blocked(j, questions)
 	}
 	defer r.Dir.TrustProviders()()
+	r.judgeTrust(ctx, j)
 	if err := r.pushRescued(ctx, j); err != nil {
 		return err
 	}
@@ -152,7 +156,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 	}
 	r.triggered = unfinishedTriggered(j, state)
 	if changes && !r.leavesAllToApproval(j) {
-		found := triage(j, state)
+		found := r.triage(j, state)
 		r.worklist = newWorklist(j, found, state, r.Root.Digest)
 		sought := addresses(r.worklist.attempts, func(*attempt) bool { return true })
 		if err := r.Resumption.Recovering(ctx, j, sought); err != nil {
@@ -174,7 +178,7 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		}
 	}
 	state = r.worklist.withoutReplaced(state)
-	findings := func(j journal.Journal) []finding { return r.worklist.withOutcomes(triage(j, state)) }
+	findings := func(j journal.Journal) []finding { return r.worklist.withOutcomes(r.triage(j, state)) }
 	found := findings(j)
 	r.leftToDestroy = addresses(found, func(f finding) bool { return f.destroyOnly() || f.awaitsTaint() })
 	found = r.inTheWay(found)
@@ -329,8 +333,37 @@ func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []
 		found := findings(*j)
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
+				if changes {
+					r.erased = append(r.erased, run)
+				}
 				j.Runs[i] = withTriggered(settled(r.worklist.withoutSpent(run), found, changes), run, r.triggered)
 				j.Runs[i].Refreshed = run.Refreshed || r.Op != naming.Plan
+			}
+		}
+	})
+}
+
+// NoteChanges takes in the end of a command that may change resources. If the command has begun a change, or was killed
+// and so may have, [Recovery.RestoreInputs] no longer restores anything.
+func (r *Recovery) NoteChanges(out step.Outcome) {
+	if out.Output != nil && (len(out.Output.Changes) > 0 || !out.Concluded()) {
+		r.erased = nil
+	}
+}
+
+// RestoreInputs is for a run that has failed. Before it applies, a run erases the digests of the dead runs' inputs,
+// because what it creates can change the values that a later plan shows. If it has then begun no change, as with an
+// expired login, the digests are still true. Without them the next run would claim that the root module has changed.
+func (r *Recovery) RestoreInputs(ctx context.Context) {
+	if len(r.erased) == 0 {
+		return
+	}
+	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run only asks more
+		for _, before := range r.erased {
+			for i, run := range j.Runs {
+				if run.ID == before.ID && before.Inputs != "" {
+					j.Runs[i].Inputs, j.Runs[i].Files = before.Inputs, before.Files
+				}
 			}
 		}
 	})

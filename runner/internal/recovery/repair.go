@@ -51,6 +51,7 @@ func (r *Recovery) withStateCopy(ctx context.Context, write func() error) error 
 			return err
 		}
 	}
+	defer r.KeepTrust(ctx)()
 	return write()
 }
 

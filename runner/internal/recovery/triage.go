@@ -98,7 +98,10 @@ func abandoned(found []finding) []finding {
 // settled returns what is left of a dead run once the state is known to be intact. changes is true if
 // this run goes on to change resources. It loses [journal.Run.SavesEach], because others write the state from now on.
 func settled(run journal.Run, found []finding, changes bool) journal.Run {
-	left := journal.Run{ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock, Inputs: run.Inputs, Files: run.Files}
+	left := journal.Run{
+		ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock,
+		Trusted: run.Trusted, Inputs: run.Inputs, Files: run.Files,
+	}
 	for _, f := range found {
 		if f.run == run.ID && f.staysInJournal(changes) {
 			left.Entries = append(left.Entries, f.encode())

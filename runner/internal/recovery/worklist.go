@@ -158,7 +158,7 @@ func (w *worklist) toSearch() []*attempt {
 	notInState := w.resources(func(a *attempt) bool {
 		resource := address.WithoutKeys(a.address)
 		isPartlyMade := a.is(absent) && provider.CreatesAtOnce(a.kind()) && (w.saved[resource] || recovered[resource])
-		return !a.inState() && !isPartlyMade
+		return !a.inState() && !isPartlyMade && !a.keepsStoredObject()
 	})
 	return slices.DeleteFunc(slices.Clone(w.attempts), func(a *attempt) bool {
 		if !a.is(sought) || w.hasReceiptToTry(a) || w.lostSetting(a) != nil {
@@ -223,6 +223,11 @@ func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored
 		if !w.dependsOn(a.address, failed) {
 			a.shown, a.status = p.changes[a.address], p.statuses[a.address]
 			a.conclude(v)
+		}
+	}
+	for _, s := range stored {
+		if a := w.byAddress[s.Address]; a != nil {
+			a.stored = s.Attributes
 		}
 	}
 	w.preview(p, offers, failed)

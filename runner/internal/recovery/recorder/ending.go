@@ -10,6 +10,8 @@ import (
 type Ending struct {
 	State result.State // zero if the runtime had no trouble saving it
 	Torn  bool
+	// ReleasedLock is true if the runtime has died with the lock, and the runner has just released that lock.
+	ReleasedLock bool
 }
 
 // Stored reports whether the backend has the last state that the runtime wrote.

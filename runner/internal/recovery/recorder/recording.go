@@ -370,6 +370,10 @@ func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 		run.Made = nil
 		run.Receipts = nil
 	}
+	if ending.ReleasedLock {
+		header, _ := r.Backend.Peek(ctx) // without it, the next run only asks more
+		run.Trusted = journal.StateVersion(header)
+	}
 	if saved != result.SavedLost && !o.Overtaken() && r.Saver.CanLoad(ending.State.Where) {
 		run.Rescue = ending.State.Where
 	}

@@ -108,6 +108,9 @@ func (t *Tracker) Settle(ctx context.Context, o step.Outcome, pushed bool) {
 	t.saw(holder)
 }
 
+// ReleasedOwn reports whether [Tracker.Reopen] has released the lock of this run's own child.
+func (t *Tracker) ReleasedOwn() bool { return t.released }
+
 // Left says what to do about the lock that this run leaves behind, or nothing if it leaves none.
 func (t *Tracker) Left() string {
 	if !t.holdsOwn() {

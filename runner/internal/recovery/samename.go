@@ -1,0 +1,31 @@
+package recovery
+
+import (
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+)
+
+// A replacement that deletes first often keeps the object's name, and so its ID. If the kill came before the delete was
+// saved, the state still has an object with that ID. It is the deleted one if the journal is trusted (trust.go).
+// Otherwise an apply by hand, or a failed retry, may have saved the live object there, and the state must not lose it.
+
+// mayHoldLiveObject reports whether the object at the attempt's address may be live, although the journal calls it deleted.
+func (a *attempt) mayHoldLiveObject() bool {
+	return a.occupied && a.entry.DeletesFirst && a.trust != trusted
+}
+
+// keepsStoredObject reports whether the recovery ends without an import and without a question, because the state
+// already points to the only candidate. The apply then refreshes that object, as plain Terraform does, and creates no
+// second one. A candidate with another ID still needs a proof or an answer.
+func (a *attempt) keepsStoredObject() bool {
+	id := a.shown.Before.ID()
+	// A type without an ID, such as kubernetes_manifest, is read by its name.
+	pointsToCandidate := a.shown.Imports && id == a.entry.OldID && (id != "" || a.shown.HasName(a.stored)) &&
+		a.shown.Misplaced(a.stored) == ""
+	return a.mayHoldLiveObject() && a.inFlight() && !a.open() && !a.inState() && pointsToCandidate
+}
+
+// mayBeFinishedByHand reports whether somebody may have completed the imported object since the kill. The recovery
+// must not taint that object, even if a receipt has its name.
+func (a *attempt) mayBeFinishedByHand(imported object.Attributes) bool {
+	return a.mayHoldLiveObject() && a.trust == doubted && object.Same(a.kind(), a.stored, imported)
+}

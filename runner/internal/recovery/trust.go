@@ -1,0 +1,106 @@
+package recovery
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/captf/captf-runner/internal/state/tfstate"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+	"github.com/captf/captf-runner/runner/journal"
+)
+
+// The journal describes the moment of a kill. Since then a person may have released the lock, and finished the apply
+// with plain Terraform. An object that the journal calls deleted or unfinished may then be live and complete.
+//
+// So a recovery takes an object out of the state on the journal's word only if it *trusts* the dead run's record: nobody
+// can have written the state since the kill. The run that releases the dead run's lock knows that. It records the
+// state's lineage and serial in [journal.Run.Trusted], and later runs trust the record while both are unchanged.
+
+// trust says whether the state is still as a dead run has left it.
+type trust int
+
+const (
+	// untracked is for a run whose lock had no visible ID, as with S3. No later run can tell who has released that lock.
+	untracked trust = iota
+	// trusted means that only recoveries and refreshes have written the state since.
+	trusted
+	// doubted means that somebody may have applied since.
+	doubted
+)
+
+// trustIn judges a dead run's record. now is the present version of the state, and released is the ID of the dead run's
+// lock if this run has released it.
+func trustIn(run journal.Run, now journal.StateVersion, released string) trust {
+	isRecorded := run.Trusted != journal.StateVersion{}
+	switch {
+	case run.Lock == "":
+		return untracked
+	case isRecorded && run.Trusted == now, !isRecorded && run.Lock == released:
+		return trusted
+	}
+	return doubted
+}
+
+// judgeTrust comes before the recovery's first write to the state.
+func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) {
+	r.trust = map[string]trust{}
+	now := r.stateVersion(ctx)
+	for _, run := range j.Runs {
+		r.trust[run.ID] = trustIn(run, now, r.Locks.ReleasedStale())
+	}
+}
+
+// triage is the function [triage], corrected by the trust in each run. A logical resource that somebody may have
+// finished is not removed from the state. It gets the question that a real resource gets (provisioner.go).
+func (r *Recovery) triage(j journal.Journal, state tfstate.File) []finding {
+	found := triage(j, state)
+	for i, f := range found {
+		found[i].trust = r.trust[f.run]
+		if f.awaitsRemoval() && found[i].trust == doubted {
+			found[i].become(outcome{kind: sought})
+		}
+	}
+	return found
+}
+
+// TrustReleased records the state's version for the dead run whose lock this run has just released. Call it at once,
+// because somebody may be waiting for that lock.
+func (r *Recovery) TrustReleased(ctx context.Context) {
+	if released := r.Locks.ReleasedStale(); released != "" && r.Recorder.Journal != nil {
+		r.recordTrust(ctx, func(run journal.Run) bool { return run.Lock == released })
+	}
+}
+
+// KeepTrust is for a write to the state that creates and finishes nothing, such as a refresh or an import by a
+// recovery. Call it before the write, and call written afterwards. A record that was trusted before then stays trusted.
+func (r *Recovery) KeepTrust(ctx context.Context) (written func()) {
+	if !slices.Contains(slices.Collect(maps.Values(r.trust)), trusted) {
+		return func() {}
+	}
+	before, waited := r.stateVersion(ctx), r.Steps.Budget.Used
+	return func() {
+		if r.Steps.Budget.Used == waited { // otherwise somebody else has had the lock in between
+			r.recordTrust(ctx, func(run journal.Run) bool { return trustIn(run, before, "") == trusted })
+		}
+	}
+}
+
+func (r *Recovery) recordTrust(ctx context.Context, isTrusted func(journal.Run) bool) {
+	now := r.stateVersion(ctx)
+	_ = r.update(ctx, func(j *journal.Journal) { // without the record, a later run only asks more
+		for i, run := range j.Runs {
+			if isTrusted(run) {
+				j.Runs[i].Trusted = now
+			}
+		}
+	})
+}
+
+// stateVersion returns zero if the version cannot be read. That equals no record.
+func (r *Recovery) stateVersion(ctx context.Context) journal.StateVersion {
+	ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
+	defer cancel()
+	header, _ := r.Backend.Peek(ctx)
+	return journal.StateVersion(header)
+}
