@@ -49,6 +49,20 @@ resource "kubernetes_secret_v1" "fixed" {
   }
   data = { value = "same" }
 }
+resource "kubernetes_secret_v1" "by_kubectl" {
+  metadata {
+    namespace = var.old
+    name      = "kubectl-during-same"
+  }
+  data = { value = "same" }
+}
+resource "kubernetes_secret_v1" "binary" {
+  metadata {
+    namespace = var.old
+    name      = "binary-during-other"
+  }
+  binary_data = { value = base64encode("same") }
+}
 resource "kubernetes_secret_v1" "generated" {
   for_each = local.namespaces
   metadata {
@@ -101,7 +115,7 @@ func (s *site) holdSecrets(t *testing.T, namespaces ...string) <-chan corev1.Sec
 	return held
 }
 
-// The colleague uses the same provider. Helm sends no create if a release exists, so an earlier release is backdated.
+// The colleague uses the same provider, except for one Secret. Helm sends no create if a release exists, so an earlier release is backdated.
 func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	s := newState(t, tools.EitherRuntime(t)[0].Name, shared)
 	s.useCluster(t)
@@ -114,7 +128,8 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	s.Write(t, "chart/Chart.yaml", "apiVersion: v2\nname: shop\nversion: 1.0.0\n")
 	s.Write(t, "chart/templates/all.yaml", `{apiVersion: v1, kind: ConfigMap, metadata: {name: "{{.Release.Name}}"}}`)
 	create := func(secret corev1.Secret) {
-		_, err := s.kube.Server.Clientset().CoreV1().Secrets(secret.Namespace).Create(t.Context(), &secret, metav1.CreateOptions{FieldManager: "HashiCorp"})
+		manager := map[bool]string{true: "kubectl-create", false: "HashiCorp"}[strings.HasPrefix(secret.Name, "kubectl")]
+		_, err := s.kube.Server.Clientset().CoreV1().Secrets(secret.Namespace).Create(t.Context(), &secret, metav1.CreateOptions{FieldManager: manager})
 		must(t, err)
 	}
 	for _, value := range []string{"same", "other"} {
@@ -125,8 +140,8 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	create(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: old, Name: "bystander"}, StringData: map[string]string{"value": planted}})
 
 	held := s.holdSecrets(t, old, old+"-new")
-	l := s.Start(t, "apply", "--parallelism", "40")
-	l.AwaitLong(t, "all creates are held", func() bool { return len(held) == 3*len(cases) })
+	l := s.Start(t, "apply", "--parallelism", "50")
+	l.AwaitLong(t, "all creates are held", func() bool { return len(held) == 3*len(cases)+2 })
 	var ours []corev1.Secret
 	for len(held) > 0 {
 		ours = append(ours, <-held)
@@ -157,9 +172,10 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	o := s.Must(t, result.ExitPerson, "apply", s.nextJob(t, "--on-unknown=stop", "--debug-log", s.Files+"/log")...)
 	taken := []string{ // docs/guarantees.md and docs/reference/exceptions.md name these
 		`helm_release.a["new-during-same"]`, `helm_release.a["old-during-same"]`, `kubernetes_secret_v1.generated["new-during-same"]`,
-		`kubernetes_secret_v1.fixed["new-during-same"]`, `kubernetes_secret_v1.fixed["new-after-same"]`,
+		`kubernetes_secret_v1.fixed["new-during-same"]`, `kubernetes_secret_v1.fixed["new-after-same"]`, `kubernetes_secret_v1.fixed["old-during-same"]`,
 	}
-	var want, open []string
+	var open []string
+	want := []string{"kubernetes_secret_v1.by_kubectl", "kubernetes_secret_v1.binary"}
 	for _, c := range cases[2:] {
 		for _, resource := range []string{"helm_release.a", "kubernetes_secret_v1.fixed", "kubernetes_secret_v1.generated"} {
 			want = append(want, fmt.Sprintf("%s[%q]", resource, c))
@@ -170,8 +186,11 @@ func TestColleaguesObjectsBehindAWebhook(t *testing.T) {
 	}
 	slices.Sort(want)
 	slices.Sort(open)
-	if diff := cmp.Diff(without(want, taken), open); diff != "" || strings.Count(o.Stdout, " --import '") != len(open) || o.Result.Recovery.Found != len(taken) {
+	if diff := cmp.Diff(without(want, taken), open); diff != "" || strings.Count(o.Stdout, " --import ") != len(open) || o.Result.Recovery.Found != len(taken) {
 		t.Errorf("want a question with a candidate for each (-want +got):\n%s\n%s", diff, o)
+	}
+	if !strings.Contains(o.Stdout, "by_kubectl: nothing proves that the killed run made it; its field managers") || strings.Contains(o.Stdout, "age unknown") {
+		t.Errorf("want the age of each candidate, and the doubt about kubectl's\n%s", o)
 	}
 	log, err := os.ReadFile(s.Files + "/log")
 	must(t, err)

@@ -40,8 +40,8 @@ func jobRates(t *testing.T) {
 		share       float64 // that has to finish
 		flags       []string
 	}{
-		{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 5.0 / 9, nil},
-		{"adopting", "bootstrap", 1, 3 * trialsPerSeed, 5.0 / 6, []string{"--adopt-by-name"}},
+		{"bootstrap", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, nil},
+		{"adopting", "bootstrap", 1, 3 * trialsPerSeed, 68.0 / 72, []string{"--adopt-by-name"}},
 		{"installs", "charts", 1, 10, 0.9, nil},
 		{"upgrades", "charts", 2, 6, 0.8, nil},
 	} {

@@ -34,11 +34,12 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 		if len(change.Replacing) > 0 {
 			in.replaced[a.address] = change.Replacing[0]
 		}
-		if a.inFlight() && !a.byName {
+		// A namespace that was imported for its name or its age may be somebody else's, so it proves nothing inside it.
+		if a.inFlight() && !a.byName && !a.metadata.ByProvider {
 			a.made[a.address] = made.id
 		}
 		isNews := made.id != a.entry.ID || made.undeletable != "" || made.lostSecret != ""
-		if made.id != "" && isNews && !a.byTags { // after a second kill, the tags have to prove that object again
+		if made.id != "" && isNews && !a.mayBeTwin { // after a second kill, its tags or its age have to prove it again
 			in.renamed = append(in.renamed, a)
 		}
 	}
@@ -62,7 +63,7 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	}
 	if a.cutOff() {
 		made.cutOffAt = a.earliest()
-		made.unfinished = !made.tainted && !a.byName && !a.byTags // the warning of those advises --replace
+		made.unfinished = !made.tainted && !a.byName && !a.mayBeTwin // the warning of those advises --replace
 	}
 	return made
 }

@@ -35,7 +35,8 @@ type attempt struct {
 
 	mayAdoptByName bool // [Recovery.AdoptByName]
 	byName         bool // its last offer was judged by that rule, in this run or an earlier one
-	byTags         bool // its last offer has passed by CAPTF's tags
+	mayUseAge      bool // the run may import a Kubernetes object for its age (byage.go)
+	mayBeTwin      bool // its last offer has passed by CAPTF's tags or by its age, which an identical object could have too
 	hasRivals      bool // the search has found further objects, which only lack some of the planned values
 
 	storedParent string // the address of [provider.ParentOf] its object, if the state has that
@@ -50,10 +51,11 @@ type attempt struct {
 	receipt   *receipt          // from which the offer comes, or nil
 	tried     map[string]bool   // the import IDs from receipts that were not its object
 
-	planned object.Change // what the search has looked for; zero until then
-	answer  search.Answer // without the objects that are known not to be the one
-	offer   search.Candidate
-	install helm.Install // if a plan has imported the offer, and that is a Helm release
+	planned  object.Change // what the search has looked for; zero until then
+	answer   search.Answer // without the objects that are known not to be the one
+	offer    search.Candidate
+	metadata search.Candidate // the age and the field managers of the offer, if that is a Kubernetes object with a fixed name
+	install  helm.Install     // if a plan has imported the offer, and that is a Helm release
 
 	shown  object.Change // by the plan that has judged the offer
 	status provider.Status
@@ -67,7 +69,7 @@ func (a *attempt) earliest() time.Time { return cmp.Or(a.entry.Began, a.started)
 
 // makeOffer lets the next plan import a candidate. from is the receipt that names it, or nil.
 func (a *attempt) makeOffer(c search.Candidate, from *receipt) {
-	a.offer, a.shown = c, object.Change{}
+	a.offer, a.shown, a.metadata = c, object.Change{}, search.Candidate{}
 	a.receipt = from
 	a.become(outcome{kind: offered})
 }
@@ -199,13 +201,13 @@ func (a *attempt) refuse(why string) {
 
 // verdict is the judgement on one import.
 type verdict struct {
-	why     string // why the object must not enter the state; empty if it may
-	failed  bool   // the import itself has failed
-	missing bool   // there is no such object
-	foreign bool   // the object is known not to be the one
-	later   bool   // another plan may judge it otherwise
-	byName  bool   // only its name speaks for it
-	byTags  bool   // CAPTF's tags stand in for a receipt
+	why       string // why the object must not enter the state; empty if it may
+	failed    bool   // the import itself has failed
+	missing   bool   // there is no such object
+	foreign   bool   // the object is known not to be the one
+	later     bool   // another plan may judge it otherwise
+	byName    bool   // only its name speaks for it
+	mayBeTwin bool   // CAPTF's tags or its age stand in for a receipt
 }
 
 const (
@@ -226,7 +228,7 @@ func (a *attempt) unimported(missing bool) verdict {
 func (a *attempt) conclude(v verdict) {
 	a.importFailed, a.wasMissing = v.failed, v.missing
 	a.byName = v.byName || a.entry.ByName
-	a.byTags = v.byTags
+	a.mayBeTwin = v.mayBeTwin
 	switch {
 	case v.why == "":
 		a.become(outcome{kind: imported})
@@ -278,8 +280,8 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 		return verdict{why: "the import yields another object than the cloud has accepted"}
 	case a.isProvenByParent():
 		return verdict{}
-	case a.isProvenByTags(o):
-		return verdict{byTags: true}
+	case a.isProvenByTags(o), a.isProvenByAge(change):
+		return verdict{mayBeTwin: true}
 	case a.inFlight() && a.restsOnName(o):
 		return verdict{why: a.whyNotByName(change), byName: true}
 	case a.inFlight():
@@ -333,7 +335,7 @@ func (a *attempt) whyUnproven(imported object.Change) string {
 
 // created returns when the imported object was made, or zero if neither the import nor the search says so.
 func (a *attempt) created(o object.Attributes) time.Time {
-	return cmp.Or(o.Created(), a.offer.Attributes.Created())
+	return cmp.Or(o.Created(), a.offer.Attributes.Created(), a.metadata.Attributes.Created())
 }
 
 // untimely says why an object of this age is not that of the create, or nothing if it may be.
@@ -359,7 +361,7 @@ func (a *attempt) askToChoose(why string, among ...search.Candidate) {
 	for _, found := range among {
 		created := found.Attributes.Created()
 		if found.ImportID == a.offer.ImportID {
-			created = cmp.Or(a.shown.Before.Created(), created)
+			created = a.created(a.shown.Before)
 		}
 		q.candidates = append(q.candidates, candidate{importID: found.ImportID, age: a.remarkOnAge(created), failed: a.importFailed})
 	}

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -28,15 +27,19 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 	case !a.sameInputs:
 		return "the root or its variables have changed since, so its name proves nothing"
 	case provider.IsTypedKubernetes(a.kind()):
-		return cmp.Or(a.whyUnprovenInNamespace(imported), a.untimely(a.created(imported.Before)))
+		// The flag must not depend on the clocks of the node and the API server, so only a far older object is refused.
+		if a.isFarOlderThanRun(a.metadata) {
+			return "it is over ten minutes older than the killed run"
+		}
+		return a.whyUnprovenInNamespace(imported)
 	}
 	return a.untimely(a.created(imported.Before))
 }
 
 // whyReplaced says why an apply would replace an imported object that may be in use, or nothing. That is an object that
-// was taken by its name or its tags, or that somebody may have finished by hand. forced has the addresses of --replace.
+// was taken by its name, its tags or its age, or that somebody may have finished by hand. forced has the addresses of --replace.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
-	if !a.byName && !a.byTags && !a.mayBeFinishedByHand(imported.Before) {
+	if !a.byName && !a.mayBeTwin && !a.mayBeFinishedByHand(imported.Before) {
 		return ""
 	}
 	why := a.defect(imported, status)
@@ -47,19 +50,21 @@ func (a *attempt) whyReplaced(imported object.Change, status provider.Status, fo
 	switch {
 	case why == "":
 		return ""
-	case a.byTags:
-		return "only its tags fit, and " + acceptingReplaces + ", because " + why
+	case a.mayBeTwin:
+		return "it may be an identical object of somebody else, and " + acceptingReplaces + ", because " + why
 	}
 	return "only its name fits, and an apply would replace it, because " + why
 }
 
-// announceAdopted warns of the imports that rest on tags or a name, and makes those by name count as a person's answers.
+// announceAdopted warns of the imports that rest on tags, an age or a name, and makes those by name count as a person's answers.
 // It comes before they enter the journal.
 func (r *Recovery) announceAdopted(ctx context.Context, in acceptedImports) error {
 	var answers journal.Run
 	for _, a := range in.attempts {
-		if a.byTags {
-			r.Steps.Console.Warn("this machine is imported because it has the planned tags and was made during its create, which a twin could be too", "resource", a.address, "id", a.offer.ImportID)
+		if a.mayBeTwin {
+			r.Steps.Console.Warn("this resource is imported because it has the planned tags or values, and was made during its interrupted create; "+
+				"if another run made an identical object at that time, this is that object",
+				"resource", a.address, "id", a.offer.ImportID)
 		}
 		if a.byName {
 			r.Steps.Console.Warn("this resource is imported only because it has the planned name, so it may be older than the killed run; the apply gives it the root's values",

@@ -43,6 +43,9 @@ func (r *Recovery) importOffers(ctx context.Context, finder *search.Search, stat
 		p, err = r.awaitUnreadable(ctx, offers, p, look)
 	}
 	if err == nil {
+		err = r.readMetadata(ctx, finder, offers, p)
+	}
+	if err == nil {
 		err = r.learnOrigins(ctx, finder, state, offers, p, run)
 	}
 	if err == nil {

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"slices"
@@ -127,6 +128,19 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	}
 	maps.Copy(p.statuses, r.Waits.WorkloadStatuses())
 	return p, err
+}
+
+// keepingPlan lets another plan be made, and then puts the saved plan back.
+func (r *Recovery) keepingPlan(planOnceMore func() error) error {
+	aside := r.Dir.Plan() + ".imports"
+	if err := os.Rename(r.Dir.Plan(), aside); err != nil {
+		return failure.Workdir(err)
+	}
+	err := planOnceMore()
+	if notBack := os.Rename(aside, r.Dir.Plan()); notBack != nil {
+		return errors.Join(err, failure.Workdir(notBack))
+	}
+	return err
 }
 
 func (r *Recovery) planCommand(offers []*attempt) step.Command {

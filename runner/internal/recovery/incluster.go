@@ -14,6 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
 
+const madeByOthers = "its field managers show that another program than the provider has made it"
+
 // whyUnprovenInNamespace is [attempt.whyUnproven] for a typed Kubernetes object in a namespace that the killed run has
 // made. That alone is not enough, because a colleague may have used the namespace since.
 func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
@@ -22,6 +24,8 @@ func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 		return "the plan of a replacement cannot confirm its values"
 	case argument != "":
 		return "nothing shows that it has the planned " + argument
+	case a.metadata.ByOthers:
+		return madeByOthers
 	case a.derived():
 		return ""
 	case !a.answer.Generated:
@@ -29,7 +33,7 @@ func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 	case provider.HidesValues(a.kind(), a.planned.After):
 		return "an import cannot read all its values"
 	case !a.offer.ByProvider:
-		return "another program than the provider has made it"
+		return madeByOthers
 	}
 	return a.whyNotOfThisRun(a.offer.Attributes.Created())
 }
@@ -57,11 +61,15 @@ func (a *attempt) whyNotOfThisRun(created time.Time) string {
 func (a *attempt) useGenerated(answer search.Answer, stored []object.Stored) {
 	finished := slices.Collect(maps.Values(a.made))
 	answer.Candidates = slices.DeleteFunc(slices.Clone(answer.Candidates), func(c search.Candidate) bool {
-		created := c.Attributes.Created()
-		isOld := !created.IsZero() && created.Before(a.started.Add(-stampDelay))
-		return isOld || slices.Contains(finished, c.ImportID) || a.holder(c.Attributes, stored) != ""
+		return a.isFarOlderThanRun(c) || slices.Contains(finished, c.ImportID) || a.holder(c.Attributes, stored) != ""
 	})
 	a.choose(answer)
+}
+
+// isFarOlderThanRun reports whether a listed object is older than the killed run by more than a skewed clock explains.
+func (a *attempt) isFarOlderThanRun(listed search.Candidate) bool {
+	created := listed.Attributes.Created()
+	return !created.IsZero() && created.Before(a.started.Add(-stampDelay))
 }
 
 // readInstalls gathers the facts about the Helm releases that a plan has imported for creates in flight.

@@ -33,7 +33,7 @@ func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, stat
 	mayIgnore := r.Root.Mentions(ignoreChanges())
 	needsCreate := func(a *attempt) bool {
 		change := p.changes[a.address]
-		mayTakePlanned := provider.CreatesAtOnce(a.kind()) && !change.Actions.NoOp() && w.hadPlannedValues(a, change.Before)
+		mayTakePlanned := provider.CreatesAtOnce(a.kind()) && !change.Actions.NoOp() && w.hadPlannedValues(a, change)
 		return change.Imports && a.origin.Create.Address == "" && (mayIgnore || mayTakePlanned || len(change.Replacing) > 0)
 	}
 	if !slices.ContainsFunc(offers, needsCreate) {
@@ -63,9 +63,10 @@ func sameData(saved, now []byte) map[string]bool {
 }
 
 // hadPlannedValues reports whether the killed run has made an imported object, and with the values that a plan shows now.
-func (w *worklist) hadPlannedValues(a *attempt, o object.Attributes) bool {
+func (w *worklist) hadPlannedValues(a *attempt, imported object.Change) bool {
+	o := imported.Before
 	hasReceipt := slices.ContainsFunc(w.receipts, func(r *receipt) bool { return r.run == a.run && !r.spent && r.names(a.kind(), o) })
-	isOurs := a.entry.ImportID == "" && (hasReceipt || a.isProvenByTags(o) || !a.cutOff())
+	isOurs := a.entry.ImportID == "" && (hasReceipt || a.isProvenByTags(o) || a.isProvenByAge(imported) || !a.cutOff())
 	return isOurs && w.plansAsBefore(a)
 }
 
@@ -84,7 +85,7 @@ func (r *Recovery) mend(offers []*attempt, p importPlan) {
 	for _, a := range offers {
 		if change := p.changes[a.address]; change.Imports {
 			from := a.origin
-			from.Proven, from.GeneratesSecrets, from.IsMentioned = r.worklist.hadPlannedValues(a, change.Before), generatesSecrets, r.mentions
+			from.Proven, from.GeneratesSecrets, from.IsMentioned = r.worklist.hadPlannedValues(a, change), generatesSecrets, r.mentions
 			from.IsInstalled = a.kind() == provider.HelmType && helm.IsInstalled(r.Dir.Root, from.Create, change.Before)
 			from.SkipsRefresh = r.Steps.Args.SkipRefresh
 			change.Mend(from)

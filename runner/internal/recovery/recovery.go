@@ -7,6 +7,7 @@
 //  5. One plan imports all the offers. That plan is never applied (import.go). Each import gets the values that its
 //     create would have saved (mend.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
+//     A Kubernetes object can show that by its age (byage.go).
 //  7. Once it is ready (slowcreate.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
 //  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
@@ -351,11 +352,12 @@ func (r *Recovery) NoteChanges(out step.Outcome) {
 	}
 }
 
-// RestoreInputs is for a run that has failed. Before it applies, a run erases the digests of the dead runs' inputs,
-// because what it creates can change the values that a later plan shows. If it has then begun no change, as with an
-// expired login, the digests are still true. Without them the next run would claim that the root module has changed.
-func (r *Recovery) RestoreInputs(ctx context.Context) {
-	if len(r.erased) == 0 {
+// RestoreInputs is for the end of a run, which has failed unless err is nil. Before it applies, a run erases the digests of the dead
+// runs' inputs, because what it creates can change the values that a later plan shows. If it then fails without having
+// begun a change, as with an expired login, the digests are still true. Without them the next run would claim that the
+// root module has changed.
+func (r *Recovery) RestoreInputs(ctx context.Context, err error) {
+	if err == nil || len(r.erased) == 0 {
 		return
 	}
 	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run only asks more

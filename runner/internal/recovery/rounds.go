@@ -44,6 +44,7 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 	r.worklist.judgeMissing(r.Locks.ReleasedStale())
 	r.worklist.dropUnbegun(j, state)
 	r.worklist.conclude()
+	r.warnOfKept()
 	r.spareQuestions()
 	if !r.Destroys { // a destroy makes no second object
 		r.worklist.askAboutUnsearched()
@@ -67,7 +68,7 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 		finder.Types[a.kind()] = true
 		a.parents = w.graph.Dependencies(a.address)
 		if !w.dependsOn(a.address, w.remade) { // no plan shows yet whether that replaces it
-			a.mayAdoptByName, a.isOwnObject = r.AdoptByName, r.IsOwnObject
+			a.mayAdoptByName, a.isOwnObject, a.mayUseAge = r.AdoptByName, r.IsOwnObject, !r.Destroys
 		}
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
 			finder.Types[builtIn.Parent] = true // so that the parents are read from the state

@@ -27,5 +27,15 @@ func (a *attempt) keepsStoredObject() bool {
 // mayBeFinishedByHand reports whether somebody may have completed the imported object since the kill. The recovery
 // must not taint that object, even if a receipt has its name.
 func (a *attempt) mayBeFinishedByHand(imported object.Attributes) bool {
-	return a.mayHoldLiveObject() && a.trust == doubted && object.Same(a.kind(), a.stored, imported)
+	return a.mayHoldLiveObject() && a.inFlight() && a.trust == doubted && object.Same(a.kind(), a.stored, imported)
+}
+
+// warnOfKept names the objects of [attempt.keepsStoredObject], because their creates may not have ended.
+func (r *Recovery) warnOfKept() {
+	for _, a := range r.worklist.attempts {
+		if a.keepsStoredObject() {
+			r.Steps.Console.Warn("the replacement of this resource was interrupted, and the state already has an object of the same name, which it keeps; "+
+				"unless somebody has finished that apply, the object may be incomplete, and --replace makes a new one", "resource", a.address)
+		}
+	}
 }

@@ -2,14 +2,11 @@ package recovery
 
 import (
 	"context"
-	"errors"
-	"os"
 	"slices"
 
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 	"github.com/captf/captf-runner/runner/internal/recovery/command"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
-	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
@@ -100,22 +97,16 @@ func lostSecret(change object.Change, creates importPlan) string {
 // planCreates makes a plan without imports, which shows what a create generates, and what refers to that. The saved
 // plan stays that of the imports.
 func (r *Recovery) planCreates(ctx context.Context, wanted []*attempt, run step.RunFunc) (p importPlan, err error) {
-	aside := r.Dir.Plan() + ".imports"
-	if err := os.Rename(r.Dir.Plan(), aside); err != nil {
-		return p, failure.Workdir(err)
-	}
-	defer func() {
-		if notBack := os.Rename(aside, r.Dir.Plan()); notBack != nil {
-			err = errors.Join(err, failure.Workdir(notBack))
+	err = r.keepingPlan(func() error {
+		out, err := run(ctx, r.planCommand(wanted))
+		if saved, _ := workdir.Exists(r.Dir.Plan()); err != nil || !saved {
+			return err
 		}
-	}()
-	out, err := run(ctx, r.planCommand(wanted))
-	if saved, _ := workdir.Exists(r.Dir.Plan()); err != nil || !saved {
-		return p, err
-	}
-	p.errors = out.Output.Errors
-	listed := addresses(wanted, func(*attempt) bool { return true })
-	p.changes, err = command.Changes(ctx, r.Runtime, r.Dir.Plan(), func(at string) bool { return listed[at] })
+		p.errors = out.Output.Errors
+		listed := addresses(wanted, func(*attempt) bool { return true })
+		p.changes, err = command.Changes(ctx, r.Runtime, r.Dir.Plan(), func(at string) bool { return listed[at] })
+		return err
+	})
 	return p, err
 }
 

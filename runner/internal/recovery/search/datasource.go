@@ -47,11 +47,7 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 			}
 		}
 	}
-	var found lookups
-	err := despiteCulprits(asked, func() (culprits []string, err error) {
-		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), env...)
-		return found.culprits, err
-	})
+	found, err := s.planBlocks(ctx, asked, blocks, env...)
 	for name, c := range asked {
 		listing, _ := provider.ListingOf(c.Type)
 		if found.ambiguous[name] {
@@ -61,6 +57,16 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 		}
 	}
 	return answers, err
+}
+
+// planBlocks reads the data blocks of these creates in one plan. Both maps are by the name of the blocks. A create whose
+// block makes the plan fail is removed from asked.
+func (s *Search) planBlocks(ctx context.Context, asked map[string]Create, blocks map[string]map[string]body, env ...string) (found lookups, err error) {
+	err = despiteCulprits(asked, func() (culprits []string, err error) {
+		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), env...)
+		return found.culprits, err
+	})
+	return found, err
 }
 
 // lookupFiles returns the file for each module that configures a provider of these creates.

@@ -30,25 +30,15 @@ func (generated) find(ctx context.Context, s *Search, creates []Create) (map[str
 		if shared[list] == "" {
 			name := blockName(i)
 			shared[list], asked[name] = name, c
-			blocks[name] = map[string]body{kubernetesList: {
-				"provider": encode(c.Provider.Reference()), "api_version": encode(in.APIVersion), "kind": encode(in.Kind), "namespace": encode(address.Literal(in.Namespace)),
-			}}
+			blocks[name] = map[string]body{kubernetesList: listBlock(c.Provider, in)}
 		}
 		blockOf[i] = shared[list]
 		s.await(ctx, c)
 	}
-	var found lookups
-	err := despiteCulprits(asked, func() (culprits []string, err error) {
-		found, err = s.planLookups(ctx, lookupFiles(asked, blocks), noDebugLog)
-		return found.culprits, err
-	})
+	found, err := s.planBlocks(ctx, asked, blocks, noDebugLog)
 	answers := map[string]Answer{}
 	for name, first := range asked {
-		lists := found.read[kubernetesList+"."+name]
-		if len(lists) == 0 && err == nil { // the provider's own words may quote a Secret
-			s.Steps.Console.Info("the search for a generate_name got no list: the provider needs the rights to list that kind and customresourcedefinitions", "resource", first.Address)
-		}
-		for _, read := range lists {
+		for _, read := range s.listsOf(found, name, first) {
 			listed := byPrefix(read)
 			for i, c := range creates {
 				if blockOf[i] == name {
@@ -61,6 +51,23 @@ func (generated) find(ctx context.Context, s *Search, creates []Create) (map[str
 	return answers, err
 }
 
+// listBlock returns the arguments of a data block that lists a collection through this provider.
+func listBlock(p object.Provider, in provider.Collection) body {
+	return body{
+		"provider": encode(p.Reference()), "api_version": encode(in.APIVersion), "kind": encode(in.Kind),
+		"namespace": encode(address.Literal(in.Namespace)),
+	}
+}
+
+// listsOf returns what the block with this name has listed for a create, and logs it if there is no list.
+func (s *Search) listsOf(found lookups, name string, c Create) []object.Attributes {
+	lists := found.read[kubernetesList+"."+name]
+	if len(lists) == 0 { // the provider's own words may quote a Secret
+		s.Steps.Console.Info("the search got no list of Kubernetes objects: the provider needs the rights to list that kind and customresourcedefinitions", "resource", c.Address)
+	}
+	return lists
+}
+
 // byPrefix returns the objects of a list by their generateName, and keeps only their metadata.
 func byPrefix(read object.Attributes) map[string][]Candidate {
 	all := map[string][]Candidate{}
@@ -69,10 +76,14 @@ func byPrefix(read object.Attributes) map[string][]Candidate {
 	for _, o := range append(read.Elements("objects.value"), read.Elements("objects")...) {
 		prefix := o["metadata.generateName"]
 		id := strings.TrimPrefix(o["metadata.namespace"]+"/"+o["metadata.name"], "/")
+		managers := o.Elements("metadata.managedFields")
+		byProvider := slices.ContainsFunc(managers, isProvider)
 		all[prefix] = append(all[prefix], Candidate{
 			ImportID:   id,
 			Attributes: object.Attributes{"id": id, "creation_timestamp": o["metadata.creationTimestamp"]},
-			ByProvider: slices.ContainsFunc(o.Elements("metadata.managedFields"), isProvider),
+			ByProvider: byProvider,
+			ByOthers:   len(managers) > 0 && !byProvider,
+			uid:        o["metadata.uid"],
 		})
 	}
 	return all

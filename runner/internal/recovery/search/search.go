@@ -32,8 +32,11 @@ type Candidate struct {
 	Identity json.RawMessage // imports it in the place of ImportID, if it is set
 	// Attributes is nil if the ID was derived from the plan, so that only an import shows whether the object exists.
 	Attributes object.Attributes
-	// ByProvider is true if a Kubernetes object has the field manager of the provider.
-	ByProvider bool
+	// ByProvider is true if a Kubernetes object has the field manager of the provider. ByOthers is true if it has field
+	// managers, and only other ones.
+	ByProvider, ByOthers bool
+
+	uid string // of a Kubernetes object
 }
 
 // Answer is what a way has found.

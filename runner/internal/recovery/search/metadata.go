@@ -1,0 +1,44 @@
+package search
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/internal/state/address"
+	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
+)
+
+// Metadata reads what the import of a Kubernetes object leaves out: its creation time and its field managers. imports
+// are from a plan that has imported the objects. It makes one more plan, which overwrites the saved one.
+//
+// The result is by address, and lacks each object that the provider could not list. The error says that the run was
+// asked to stop, or that the state could not be read.
+func (s *Search) Metadata(ctx context.Context, imports []*object.Change) (map[string]Candidate, error) {
+	if err := s.addProviderKeys(ctx, imports); err != nil {
+		return nil, err
+	}
+	asked, blocks := map[string]Create{}, map[string]map[string]body{}
+	for i, c := range imports {
+		in := provider.CollectionOf(c.Type, c.Before)
+		if in.Kind != "" && !c.Provider.LacksKey() {
+			list := listBlock(c.Provider, in)
+			list["field_selector"] = encode(address.Literal("metadata.name=" + c.Before["metadata.0.name"]))
+			asked[blockName(i)], blocks[blockName(i)] = Create{Change: *c}, map[string]body{kubernetesList: list}
+		}
+	}
+	found, err := s.planBlocks(ctx, asked, blocks, noDebugLog)
+	if err != nil && s.Steps.Stop.Cause() != nil {
+		return nil, err
+	}
+	byAddress := map[string]Candidate{}
+	for name, c := range asked {
+		for _, read := range s.listsOf(found, name, c) {
+			for _, listed := range byPrefix(read)[""] {
+				if listed.uid == c.Before["metadata.0.uid"] { // and not a newer object with the same name
+					byAddress[c.Address] = listed
+				}
+			}
+		}
+	}
+	return byAddress, nil
+}
