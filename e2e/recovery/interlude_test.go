@@ -31,6 +31,16 @@ variable "other" { default = "first" }
 resource "terraform_data" "other" { input = var.other }
 `
 
+// gatedSetup has a provisioner that waits at the point in-setup, as the test provider does at its own points.
+const gatedSetup = `
+resource "terraform_data" "setup" {
+  triggers_replace = var.release
+  provisioner "local-exec" {
+    command = "gate=$PROBE_GATES/in-setup; while [ -e $gate ]; do touch $gate.reached; sleep 0.1; done"
+  }
+}
+`
+
 // secondApply is a root that a second release changes, and the points of the test provider at which that is killed.
 type secondApply struct{ root, points string }
 
@@ -45,6 +55,7 @@ func secondApplies() map[string]secondApply {
 		"create first": {
 			file("a", renamed, "lifecycle { create_before_destroy = true }"), "after-create-a-two before-delete-a-one",
 		},
+		"provisioner": {gatedSetup + file("a", "", "lifecycle { replace_triggered_by = [terraform_data.setup] }"), "in-setup"},
 	}
 	for kind, trigger := range map[string]struct{ root, reference, points string }{
 		"logical":   {`resource "terraform_data" "t" { input = var.release }` + "\n", "terraform_data.t", ""},
@@ -73,8 +84,10 @@ var interludes = map[string][]string{
 
 var secondRelease = []string{"--var", "release=two"}
 
-// questions has the reason for each case in which the runner asks, by its name. None asks.
-var questions = map[string]string{}
+// questions has the reason for each case in which the runner asks, by its name.
+var questions = map[string]string{
+	"provisioner/in-setup/by hand": "nothing shows whether the apply by hand has run the provisioner",
+}
 
 var quickInterludes = []string{
 	"updated trigger, delete first/before-delete-a/by hand", "updated trigger, create first/before-update-t/revert",

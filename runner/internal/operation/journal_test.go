@@ -12,6 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/runner/internal/recovery/recorder"
 	"github.com/captf/captf-runner/runner/internal/recovery/replay"
+	"github.com/captf/captf-runner/runner/internal/step"
 	"github.com/captf/captf-runner/runner/journal"
 	"github.com/captf/captf-runner/runner/naming"
 	"github.com/captf/captf-runner/runner/plan"
@@ -114,5 +115,18 @@ func TestApplyMakesCheckpoints(t *testing.T) {
 	s.adjust = func(o *Operation) { o.Checkpoints = recorder.CheckpointsAlways }
 	if got := s.apply(0).Checkpoint; got != result.CheckpointOn {
 		t.Errorf("checkpoints are %q", got)
+	}
+}
+
+func TestRetryKeepsTheDigestOfTheKilledRunOnlyIfItBeginsNoChange(t *testing.T) {
+	for want, events := range map[string][]runtime.Event{"digest": nil, "": replay.Update(release, "apply_start", "apply_errored")} {
+		s := newStack(t, "helm", release)
+		s.leave(journal.Run{ID: "1", Inputs: "digest", Entries: []journal.Entry{{Address: "aws_vpc.lost", Status: journal.Started}}})
+		s.NextApply = func() ([]runtime.Event, runtime.Exit) { return events, runtime.Exit{Code: 1} }
+		s.failStep(step.Apply, "the login has expired")
+		s.apply(result.ExitFailed)
+		if runs := s.journalRuns(); len(runs) == 0 || runs[0].Inputs != want {
+			t.Errorf("want the digest %q in %+v", want, runs)
+		}
 	}
 }

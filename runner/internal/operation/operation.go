@@ -96,6 +96,7 @@ func (o *Operation) Recover(ctx context.Context) error {
 	imports := o.Op == naming.Apply || o.Op == naming.Destroy || o.Op == naming.Recover
 	if err := o.Recovery.Recover(ctx, imports, o.run); err != nil {
 		o.Recorder.WarnOfDoubted(nil)
+		o.Recovery.RestoreInputs(ctx, err)
 		o.endStuckApproval(ctx, err)
 		return err
 	}
@@ -113,6 +114,7 @@ func (o *Operation) admit(ctx context.Context) error {
 // Run runs the commands that follow init and force-unlock.
 func (o *Operation) Run(ctx context.Context) (err error) {
 	defer o.Recorder.WarnOfDoubted(nil)
+	defer func() { o.Recovery.RestoreInputs(ctx, err) }()
 	o.started = time.Now()
 	commands := o.commands(o.Dir)
 	switch o.Op {

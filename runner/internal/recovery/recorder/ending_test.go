@@ -65,3 +65,18 @@ func TestCancelledCreateStaysInTheJournal(t *testing.T) {
 		})
 	}
 }
+
+func TestRunThatReleasesTheLockOfItsKilledChildRecordsTheStatesVersion(t *testing.T) {
+	for _, released := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startStep(t)
+			s.recording.Backend = &secrets{}
+			s.create("apply_start", "terraform_data.a")
+			output := &runtime.Output{Changes: []runtime.Started{{Address: "terraform_data.a", Action: plan.Create}}}
+			s.end(step.Outcome{Exit: runtime.Exit{Signal: syscall.SIGKILL}, Output: output}, Ending{ReleasedLock: released})
+			if run, _ := s.stored(t); (run.Trusted.Lineage == "ours") != released {
+				t.Errorf("released %t: the journal has %+v", released, run)
+			}
+		})
+	}
+}

@@ -56,6 +56,7 @@ func (p *Place) initAndConfirm(ctx context.Context, op *operation.Operation) err
 
 // ForceUnlock releases the stale lock, if there is one.
 func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error {
+	defer op.Recovery.TrustReleased(ctx)
 	if p.IsOwnBackend() {
 		return p.proxy.ForceUnlock(ctx)
 	}
