@@ -109,7 +109,8 @@ func TestStackOnlyReadsTheStateOfAController(t *testing.T) {
 }
 
 func TestDriftCheckSavesNothingInTheStateOfAController(t *testing.T) {
-	const refreshFails = "apply) exit 1 ;;" // a plan that cannot be read is followed by a refresh
+	// A plan that cannot be read, and that changes an output, is followed by a refresh.
+	const refreshFails = `plan) echo '{"type": "outputs", "outputs": {"a": {"action": "update"}}}' ;; state) exit ;; apply) exit 1 ;;`
 	r := newRecordedRun(t)
 	r.options.Op = naming.Drift
 	r.state(r.suffix, "prod", resourceInState)
