@@ -51,6 +51,9 @@ func TestPolicyChecksOnlyPlansAndAppliesWithChanges(t *testing.T) {
 				t.Errorf("want the diff, and no secret\n%s", o)
 			}
 		}
+		if o := f.Run(t, "apply", "--dry-run"); !strings.Contains(o.Stdout, "has to pass "+f.Dir+"/policy") {
+			t.Errorf("the dry run does not name the policy\n%s", o)
+		}
 		harness.WantGone(t, f.Dir+"/plan.json")
 		harness.WantGone(t, f.Files+"/first")
 
