@@ -18,7 +18,6 @@ func (s *setup) prepare(ctx context.Context) error {
 		prepare = s.prepareLocal
 	}
 	err := prepare(ctx)
-	s.request.WantsOutputs = s.options.OutputsFile != ""
 	s.standalone.Open(ctx, &s.request, &s.stores)
 	if err == nil && !s.options.DryRun {
 		s.warnOfUnkept()
@@ -93,6 +92,7 @@ func (s *setup) runOperation(ctx context.Context) error {
 	if err := s.place.Run(ctx, s.operation, s.profile.copiesOutputs); err != nil {
 		return err
 	}
+	s.place.WarnOfEmptyDestroy(ctx, s.operation)
 	return s.writeOutputsFile(ctx)
 }
 

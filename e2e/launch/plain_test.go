@@ -68,6 +68,31 @@ func TestPlainJobKeepsItsRecord(t *testing.T) {
 	})
 }
 
+// The login of another account finds no object, which the test imitates by removing it.
+func TestDestroyThatFindsNoObjectNamesTheBackup(t *testing.T) {
+	for name, run := range map[string]func(sh *shift, op string) (summary string){
+		"a plain Job": func(sh *shift, op string) string { return sh.plainJob(0, op) },
+		"a launch": func(sh *shift, op string) string {
+			return sh.wantSaid("captf launch "+op+" prod --image stock -f envs/shop", 0)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			eachRuntime(t, "", func(s *site) {
+				sh := s.newShift()
+				sh.commit(page(`content = "one"`))
+				run(sh, "apply")
+				sh.check(os.Remove(filepath.Join(sh.world, "page")))
+				summary := run(sh, "destroy")
+				named := regexp.MustCompile(`check the login, and restore the backup ([\w-]+)`).FindStringSubmatch(sh.log)
+				if named == nil || !strings.Contains(summary, "0 destroyed") {
+					sh.Fatalf("want the count and the backup:\n%s\n%s", summary, sh.log)
+				}
+				sh.wantSaid("captf state pull prod@"+named[1], 0, `"one"`)
+			})
+		})
+	}
+}
+
 // wantDiffOfDrift checks the log of a drift check, whose diff has this line.
 func (s *site) wantDiffOfDrift(line string, flags ...string) {
 	s.Helper()

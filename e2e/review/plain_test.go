@@ -5,6 +5,7 @@ package review
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -126,5 +127,42 @@ output "homes" { value = keys(probe_file.home) }`)
 		if o := f.Must(t, 0, "drift"); o.Result.Drift.Detected || o.Result.Drift.SaveSkipped {
 			t.Errorf("the apply has not settled it\n%s", o)
 		}
+	})
+}
+
+// The login of another account finds no object, which the test imitates by moving them away.
+func TestDestroyThatFindsNoObject(t *testing.T) {
+	const warning = "the destroy has found none of its objects"
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, inStateFile)
+		f.Write(t, "logical.tf", `resource "terraform_data" "a" {}`)
+		f.Must(t, 0, "apply")
+		applied := string(f.Backend.State(t))
+		harness.Remove(t, f.Files+"/first")
+		o := f.Must(t, 0, "destroy")
+		if harness.WantChanges(t, o, result.Changes{Destroy: 2, NotFound: 1}); strings.Contains(o.Stderr, warning) {
+			t.Errorf("it warns although it has found an object\n%s", o)
+		}
+
+		harness.Overwrite(t, f.Backend.(stateFile).path, applied)
+		wantText(t, wantPlainPlan(t, f, hasChanges), "Plan: 2 to add")
+		key := "--plan-key-file=" + f.PlanKey(t)
+		hash := f.Must(t, 0, "plan", "--destroy", key).Result.Plan.Hash
+		for _, flags := range [][]string{nil, {"--expect-plan", hash, key}} {
+			harness.Overwrite(t, f.Backend.(stateFile).path, applied)
+			o = f.Must(t, 0, "destroy", flags...)
+			harness.WantChanges(t, o, result.Changes{Destroy: 1, NotFound: 2})
+			wantText(t, o.Stderr, warning)
+		}
+	})
+}
+
+func TestLocalDestroyThatFindsNoObjectNamesTheVersionBefore(t *testing.T) {
+	harness.EitherRuntime(t, func(t *testing.T, runtime tools.Runtime) {
+		f := harness.New(t, runtime, harness.NewLocal)
+		newest := regexp.MustCompile(`version \d+`).FindString(f.Must(t, 0, "apply", "--var=second=false").Stdout)
+		harness.Remove(t, f.Files+"/first")
+		o := f.Must(t, 0, "destroy")
+		wantText(t, o.Stdout+o.Stderr, "restore the backup "+newest+": statesrv restore")
 	})
 }

@@ -349,7 +349,7 @@ func random(text string, steps, failed, planned, drifted, dropped uint16, parts 
 		r.Error.Resources = slices.Repeat([]ErrorResource{{item, item}}, int(failed%300))
 	}
 	if has(1) {
-		r.Changes = &Changes{n, n, n, n, n, n, n, n}
+		r.Changes = &Changes{n, n, n, n, n, n, n, n, n}
 		r.Journal, r.Recovery = text, &Recovery{true, true, n, n, n, n, n, 6, slices.Repeat([]RecoveredResource{{item, item, FatePending, true, true}}, int(failed%300)), true}
 		r.Receipts = ReceiptsMissed
 	}

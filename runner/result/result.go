@@ -109,6 +109,8 @@ type Changes struct {
 	Forget        int `json:"forget,omitempty"`
 	OutputChanges int `json:"outputChanges,omitempty"`
 	Actions       int `json:"actions,omitempty"` // of Terraform that were invoked
+	// NotFound counts the real objects that a destroy has only removed from the state, because it did not find them.
+	NotFound int `json:"notFound,omitempty"`
 }
 
 // Plan describes what a saved plan would do.

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -50,10 +51,7 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 		return nil
 	}
 	isLater := func(a, b *Run) bool { return a != nil && indexOf(runs, a) > indexOf(runs, b) }
-	in := &Incident{Run: unfinished}
-	if mark := newest(runs, leftMark); mark != nil && mark.Op == naming.Destroy && mark.Outcome != succeeded {
-		in.Run = mark
-	}
+	in := &Incident{Run: cmp.Or(UnfinishedDestroy(runs), unfinished)}
 	latest := newest(runs, isAttempt)
 	recovery := newest(runs, hasOp(naming.Recover))
 	if isLater(recovery, latest) && recovery.Reason == string(result.ReasonRecovery) {
@@ -86,6 +84,14 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 		in.Superseded = isLater(newest(runs, supersedes), cutOff)
 	}
 	return in
+}
+
+// UnfinishedDestroy returns the last run that may have changed resources if that is a destroy without success, and otherwise nil.
+func UnfinishedDestroy(runs []Run) *Run {
+	if mark := newest(runs, leftMark); mark != nil && mark.Op == naming.Destroy && mark.Outcome != succeeded {
+		return mark
+	}
+	return nil
 }
 
 // indexOf returns -1 for nil.

@@ -48,6 +48,11 @@ type Operation struct {
 	Custodian Custodian  // nil if a launcher has decided that
 	Relay     step.Relay // nil unless the plan and the apply reach the state through the runner
 
+	// FoundNone is true if a destroy has missed real objects, and has found no other. StateBefore is what Backup said before it.
+	FoundNone   bool
+	StateBefore string
+	notFound    int // counts the objects that it has missed
+
 	handover     handover.Facts
 	handoverErr  error    // of the last write of that record
 	secretWrites []string // the resources to which the saved plan sends write-only arguments
@@ -154,6 +159,8 @@ func (o *Operation) Run(ctx context.Context) (err error) {
 			if first := o.findMisreported(done[c.Name]); first != nil && o.misreported == nil {
 				return o.planOnceMore(ctx, first)
 			}
+		case o.Op == naming.Destroy:
+			done[c.Name], err = o.destroy(ctx, c)
 		case c.Name == step.Refresh:
 			err = o.refresh(ctx, c)
 		case c.Name != step.StatePush || !o.noPush:

@@ -1,0 +1,31 @@
+package operation
+
+import (
+	"context"
+	"slices"
+
+	"github.com/captf/captf-runner/runner/internal/step"
+	"github.com/captf/captf-runner/runner/runtime"
+)
+
+// destroy runs the plan or the apply of a destroy, and counts the real objects that were not there. With the login of
+// another account that is all of them, and the runtime still empties the state and succeeds.
+func (o *Operation) destroy(ctx context.Context, c step.Command) (step.Outcome, error) {
+	if o.Backup != nil { // only a local run has that for a destroy, and it reads and copies nothing
+		o.StateBefore, _ = o.Backup(ctx, nil)
+	}
+	r, err := o.runReading(ctx, c)
+	if err != nil {
+		return r.Outcome, err
+	}
+	if !c.Changes {
+		r.compareStates(o.Dir.Plan())
+	}
+	o.notFound += len(slices.DeleteFunc(r.missing, isLogical))
+	if made := changesMade(r.Output, o.approved); made != nil {
+		made.NotFound = o.notFound
+		o.Steps.Report.Changed(made, nil)
+		o.FoundNone = o.notFound > 0 && !slices.ContainsFunc(r.Output.Changes, func(c runtime.Started) bool { return !isLogical(c.Address) })
+	}
+	return r.Outcome, nil
+}

@@ -1,0 +1,35 @@
+package place
+
+import (
+	"context"
+
+	"github.com/captf/captf-runner/internal/stored/history"
+	"github.com/captf/captf-runner/runner/internal/operation"
+	"github.com/captf/captf-runner/runner/internal/step/timeout"
+)
+
+// WarnOfEmptyDestroy warns if a destroy has found none of its real objects, unless an earlier one may have deleted
+// them. A history or a list of backups that cannot be read counts as empty.
+func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation) {
+	if !op.FoundNone || op.Locks.HasStale() {
+		return
+	}
+	backup := op.StateBefore
+	if p.Cluster != nil {
+		ctx, cancel := timeout.AfterStep(ctx, p.steps.Stop)
+		defer cancel()
+		past, _ := p.Cluster.Histories().Read(ctx, p.Suffix())
+		if history.UnfinishedDestroy(past.Runs) != nil {
+			return
+		}
+		copies, _ := p.Cluster.Copies().ListBySuffix(ctx, p.Suffix()) // the emptied state is not among them yet
+		if len(copies) > 0 && p.InSecrets() {
+			backup = copies[0].Name
+		}
+	}
+	warning := "the destroy has found none of its objects, and the state has forgotten them: if they should exist, check the login"
+	if backup != "" {
+		warning += ", and restore the backup " + backup
+	}
+	p.steps.Console.Warn(warning)
+}
