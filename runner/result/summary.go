@@ -6,15 +6,24 @@ import (
 	"strings"
 )
 
-// Summary returns the counts in one line for people.
+// Summary says in one line for people what has become of the resources of an earlier run.
 func (r Recovery) Summary() string {
-	withoutCounts := "its state is saved"
+	var clauses []string
+	add := func(n int, before, after string) {
+		if n > 0 {
+			clauses = append(clauses, before+" "+listCounts([]count{of(n, "resource", after)}))
+		}
+	}
+	add(r.Imported+r.Found, "the state now has", "that an earlier run had created but not saved")
+	add(r.Pending, "the state lacks", "that an earlier run has created")
+	add(r.Unknown, "an earlier run may have left", "outside the state")
+	add(r.Remade, "an earlier run has lost", "that lived only in its unsaved state")
+	add(r.NotBegun, "an earlier run had planned", "that it did not begin")
+	withoutCounts := "the state of an earlier run is saved"
 	if r.Due {
 		withoutCounts = "a replacement waits for the next apply or recover"
 	}
-	return cmp.Or(listCounts([]count{
-		{r.Imported, "imported"}, {r.Found, "found"}, {r.Remade, "remade"}, {r.Pending, "pending"}, {r.Unknown, "unknown"}, {r.NotBegun, "not begun"},
-	}), withoutCounts)
+	return cmp.Or(strings.Join(clauses, "; "), withoutCounts)
 }
 
 // Summary returns the counts in one line for people.

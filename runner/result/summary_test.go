@@ -38,3 +38,15 @@ func TestRecoveryWithOnlyATriggeredReplacementSaysSo(t *testing.T) {
 		t.Errorf("the summary is %q", got)
 	}
 }
+
+func TestRecoveryIsSummedUpInWords(t *testing.T) {
+	for want, r := range map[string]result.Recovery{
+		"the state now has 10 resources that an earlier run had created but not saved":                                           {Found: 9, Imported: 1},
+		"the state of an earlier run is saved":                                                                                   {Pushed: true},
+		"the state lacks 1 resource that an earlier run has created; an earlier run may have left 2 resources outside the state": {Pending: 1, Unknown: 2},
+	} {
+		if got := r.Summary(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -81,7 +81,8 @@ func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.outcome.object.unfinished })
 	missing := addresses(r.worklist.attempts, func(c *attempt) bool { return c.is(absent) })
 	if len(missing) > 0 {
-		con.Info("an earlier run may have begun to create these, and the recovery shows that they do not exist", "resources", strings.Join(slices.Sorted(maps.Keys(missing)), ", "))
+		con.Info("an earlier run may have begun to create some resources, and the recovery shows that they do not exist",
+			"count", len(missing), "resources", console.Some(slices.Sorted(maps.Keys(missing))))
 	}
 	repeated := addresses(r.worklist.attempts, func(a *attempt) bool {
 		_, isBuiltIn := provider.BuiltInOf(a.kind())

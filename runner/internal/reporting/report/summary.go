@@ -25,7 +25,7 @@ func (r *Report) Summarise(w io.Writer, state string, stored *result.State) {
 	fmt.Fprintf(w, "\n%s %s: %s\n", r.doc.Op, state, r.outcome())
 	r.printOutputs(w)
 	if d := r.doc.Recovery; d != nil {
-		fmt.Fprintln(w, "of an earlier run:", d.Summary())
+		fmt.Fprintln(w, d.Summary())
 	}
 	if u := r.cleaned().Unsaved; u != nil {
 		hint := "find what was created, and import or delete it"

@@ -139,10 +139,12 @@ func (s *Screen) printResult(e Ending, r *result.Result) {
 	if l := r.Lock; l != nil && l.Who != "" && o.Verdict != launch.Succeeded {
 		s.printLock(o, l)
 	}
-	if d := r.Recovery; d != nil && d.Pending+d.Unknown > 0 {
-		s.Say("of an earlier run: %s; see %s state recover %s", d.Summary(), s.Captf(), s.Target(e.Object))
-	} else if d != nil {
-		s.Say("of an earlier run: %s", d.Summary())
+	switch d := r.Recovery; {
+	case d == nil || o.Reason == string(result.ReasonRecovery): // its question says more
+	case d.Pending+d.Unknown > 0:
+		s.Say("%s; see %s state recover %s", d.Summary(), s.Captf(), s.Target(e.Object))
+	default:
+		s.Say("%s", d.Summary())
 	}
 	if r.Unsaved != nil {
 		s.printUnsaved(e, *r.Unsaved, r.Journal != "")
