@@ -13,10 +13,13 @@ import (
 
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 	"github.com/captf/captf-runner/internal/stored/approval"
+	"github.com/captf/captf-runner/internal/stored/cause"
+	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/stored/history/store"
 	"github.com/captf/captf-runner/internal/stored/question"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // recoverEdits are a person's answers to what a journal leaves open.
@@ -39,7 +42,7 @@ from it. The updates and actions that were cut off follow. This command never ch
 			return which.args(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			records, err := a.recordsOf(c.Context(), file, which, args)
+			records, stop, err := a.recordsOf(c.Context(), file, which, args)
 			if err == nil && (len(edits.imports)+len(edits.dismiss) > 0 || edits.dismissUnknown) {
 				if err = edits.record(c.Context(), records); err == nil {
 					fmt.Fprintln(a.streams.ErrOut, "Your answer is recorded.")
@@ -57,8 +60,12 @@ from it. The updates and actions that were cut off follow. This command never ch
 				fmt.Fprintln(a.streams.ErrOut, "warning: no updates or actions are listed:", err)
 			}
 			views := viewJournal(j)
-			for _, q := range (question.Facts{Approvals: ledger}).All() {
-				views = append(views, entryView{Address: q.Address, Status: string(q.Kind), Since: q.Since, Next: q.Text})
+			for _, q := range (question.Facts{Journal: j, Approvals: ledger, Error: stop}).All() {
+				if !q.IsCreate {
+					views = append(views, entryView{Address: q.Address, Status: string(q.Kind), Since: q.Since, Next: q.Text})
+				} else if q.Blocks && q.Kind == cause.Question {
+					markAsked(views, q)
+				}
 			}
 			return a.print(out, views, func() error { return a.journalTable(out, views, records.Journal.Store.String()) })
 		},
@@ -72,16 +79,22 @@ from it. The updates and actions that were cut off follow. This command never ch
 	return c
 }
 
-func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (question.Records, error) {
+// recordsOf also returns why the last run has stopped, if the history has that.
+func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (_ question.Records, stop *result.Error, _ error) {
 	if file != "" {
 		beside := journal.File(approval.FileName(strings.TrimSuffix(file, ".journal")))
-		return question.Records{Journal: &journal.Handle{Store: journal.File(file)}, Approvals: approval.Handle{Store: beside}}, nil
+		return question.Records{Journal: &journal.Handle{Store: journal.File(file)}, Approvals: approval.Handle{Store: beside}}, nil, nil
 	}
 	cl, suffix, err := a.suffix(ctx, which, args)
 	if err != nil {
-		return question.Records{}, err
+		return question.Records{}, nil, err
 	}
-	return question.Records{Journal: cl.Journal(suffix), Approvals: store.Store{Secrets: cl.Secrets}.Approvals(suffix)}, nil
+	stored := store.Store{Secrets: cl.Secrets}
+	h, _ := stored.Read(ctx, suffix) // without it, the list refers to the run's log
+	if in := history.Summarize(h.Runs, nil).Incident; in != nil && in.Latest().Cause.IsUnderstood() {
+		stop = &result.Error{Reason: result.ReasonRecovery, Cause: in.Latest().Cause.Encode()}
+	}
+	return question.Records{Journal: cl.Journal(suffix), Approvals: stored.Approvals(suffix)}, stop, nil
 }
 
 // record stores the answers, unless one of them is wrong.
@@ -124,6 +137,18 @@ type entryView struct {
 	ID      string    `json:"id,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
 	Next    string    `json:"next"`
+	// Candidates has the import IDs that the last run has asked about. Nothing proves that one is the object.
+	Candidates []string `json:"candidates,omitempty"`
+}
+
+// markAsked notes that the last run has stopped with a question about an address.
+func markAsked(views []entryView, q question.Question) {
+	for i := range views {
+		if views[i].Address == q.Address {
+			views[i].Candidates = q.Candidates
+			views[i].Next = "the last run asks about it: --import or --dismiss it; captf doctor STACK shows the question"
+		}
+	}
 }
 
 func viewJournal(j journal.Journal) []entryView {
@@ -149,6 +174,8 @@ func nextFor(run journal.Run, e journal.Entry) string {
 		return e.Undeletable + ": finish it by hand, and untaint it"
 	case e.LostSecret != "" && !e.WithoutSecret:
 		return "an import leaves its " + e.LostSecret + " empty: delete the object and --dismiss it, or --import it all the same"
+	case run.Searchable(e) && e.Status == journal.Unknown: // a recovery has seen it
+		return "if the last run has asked about it, its log has the question and the answers; each apply or destroy looks for it again"
 	case run.Searchable(e):
 		return "unless the state has it, the next apply or destroy searches for it; if that stops with candidates, --import one or --dismiss"
 	case !e.Begun() && run.InDoubt(e):
@@ -171,6 +198,9 @@ func (a *app) journalTable(out *output, views []entryView, where string) error {
 		age := "-"
 		if !v.Since.IsZero() {
 			age = duration.HumanDuration(a.now().Sub(v.Since))
+		}
+		if v.ID == "" && v.Candidates != nil {
+			v.ID = "maybe " + strings.Join(v.Candidates, " or ")
 		}
 		rows = append(rows, []string{table.OrDash(v.Address), v.Status, table.OrDash(v.ID), age, v.Next})
 	}

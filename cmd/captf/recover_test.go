@@ -79,3 +79,13 @@ func recoverIn(t *testing.T, file string, flags ...string) (string, error) {
 	err := c.ExecuteContext(t.Context())
 	return out.String(), err
 }
+
+func TestRecoverWithoutAHistoryRefersToTheLog(t *testing.T) {
+	for status, want := range map[journal.Status]string{journal.Unknown: "its log has the question", journal.Started: "searches for it"} {
+		j := journal.Journal{Runs: []journal.Run{{Entries: []journal.Entry{{Address: "vm.a", Status: status, Search: true}}}}}
+		file := filepath.Join(filetest.Tree(t, map[string]string{"default.journal": string(journal.Encode(j))}), "default.journal")
+		if out, err := recoverIn(t, file); err != nil || !strings.Contains(out, want) {
+			t.Errorf("%s: %v\n%s", status, err, out)
+		}
+	}
+}
