@@ -41,6 +41,9 @@ func Age(made time.Time) string {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
+// TimesPrefix begins each clause of [Times], and so a runner's question. A launch looks for it in the log.
+const TimesPrefix = "the killed run began creating "
+
 // Times says when the objects at these addresses can have been made, with a clause for each run.
 func Times(j journal.Journal, addresses ...string) (clauses []string) {
 	for _, run := range j.Runs {
@@ -53,7 +56,7 @@ func Times(j journal.Journal, addresses ...string) (clauses []string) {
 			}
 			mayHaveBegun := e.Begun() || run.InDoubt(e)
 			if mayHaveBegun && slices.Contains(addresses, e.Address) && (first.IsZero() || began.Before(first)) {
-				first, text = began, "the killed run began creating "+when+stamp(began)
+				first, text = began, TimesPrefix+when+stamp(began)
 			}
 		}
 		if !run.LastWrite.IsZero() {

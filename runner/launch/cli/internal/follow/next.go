@@ -2,6 +2,7 @@ package follow
 
 import (
 	"context"
+	"slices"
 
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
@@ -22,9 +23,9 @@ func (f *follower) incidentOf(ctx context.Context, run launch.Run) *history.Inci
 	return summary.Incident
 }
 
-// printNext says how to go on after a run that has stopped. in is nil if the run stands alone, and overtaken names a
-// later Job that has changed the stack, if any.
-func (f *follower) printNext(ctx context.Context, run launch.Run, in *history.Incident, overtaken string) {
+// wayOn returns the lines that say how to go on after a run that has stopped. in is nil if the run stands alone, and overtaken names a
+// later Job that has changed the stack, if any. The run's own copy of a question in those lines is not shown afterwards.
+func (f *follower) wayOn(ctx context.Context, run launch.Run, in *history.Incident, overtaken string) (lines []string) {
 	ctx, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 	defer cancel()
 	if in == nil {
@@ -40,11 +41,24 @@ func (f *follower) printNext(ctx context.Context, run launch.Run, in *history.In
 	job := facts.Jobs[string(run.UID)]
 	job.Command = f.request.Command() // its paths are right in this shell
 	facts.Jobs[string(run.UID)] = job
-	for _, p := range facts.Step(next.Words{Captf: f.Screen.Captf(), Stack: f.Screen.Target(f.id)}).Parts {
-		f.Screen.Say("%s", p.Text)
+	step := facts.Step(next.Words{Captf: f.Screen.Captf(), Stack: f.Screen.Target(f.id)})
+	for _, p := range step.Parts {
+		lines = append(lines, p.Text)
 		for _, command := range p.Commands {
-			f.Screen.Say("  -> %s", command)
+			lines = append(lines, "  -> "+command)
 		}
+	}
+	f.log.dropQuestion(lines)
+	stop, isLatest := in.Latest().Cause, in.Latest().UID == string(run.UID)
+	if isLatest && stop.IsUnderstood() && slices.Contains(step.Asks, stop.Objects[0].Address) {
+		f.log.replaceExcerpt(run.Outcome.Message, lines)
+	}
+	return lines
+}
+
+func (f *follower) sayAll(lines []string) {
+	for _, line := range lines {
+		f.Screen.Say("%s", line)
 	}
 }
 
@@ -53,7 +67,7 @@ func (f *follower) finishRefused(ctx context.Context, run launch.Run) error {
 	exit := f.finish(ctx, run)
 	if in := f.incidentOf(ctx, run); in != nil {
 		f.log.close()
-		f.printNext(ctx, run, in, "")
+		f.sayAll(f.wayOn(ctx, run, in, ""))
 	}
 	return exit
 }

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/captf/captf-runner/internal/text/advice"
 	"github.com/captf/captf-runner/internal/text/fold"
 	"github.com/captf/captf-runner/internal/text/table"
 	"github.com/captf/captf-runner/runner/launch"
@@ -29,9 +30,11 @@ type podLog struct {
 	lines int // number of lines shown
 	// finalLine is the line in which the runner sums up a failure. It is kept for the end of the command.
 	finalLine string
-	ended     chan struct{}
-	cancel    context.CancelFunc
-	mu        sync.Mutex
+	// question has the lines from the runner's question on, which are held back.
+	question []string
+	ended    chan struct{}
+	cancel   context.CancelFunc
+	mu       sync.Mutex
 }
 
 func newPodLog(pods typedcorev1.PodInterface, out io.Writer) *podLog {
@@ -80,6 +83,7 @@ func (l *podLog) open(ctx context.Context, pod string) {
 
 func (l *podLog) turnTo(pod string) {
 	l.unfold()
+	l.showQuestion()
 	l.pod = pod
 	l.lines = 0
 }
@@ -141,7 +145,7 @@ func (l *podLog) show(n int, line string) {
 	l.print(l.folded.Line(line)...)
 }
 
-// print keeps the runner's last line back.
+// print keeps the runner's question and its last line back.
 func (l *podLog) print(lines ...string) {
 	for _, line := range lines {
 		if strings.HasPrefix(line, finalLinePrefix) {
@@ -150,16 +154,22 @@ func (l *podLog) print(lines ...string) {
 				continue
 			}
 		}
+		if l.question != nil || strings.HasPrefix(line, advice.TimesPrefix) {
+			l.question = append(l.question, line)
+			continue
+		}
 		fmt.Fprintln(l.out, table.Printable(line))
 	}
 }
 
 const finalLinePrefix = "captf-runner: "
 
-// takeFinalLine returns the runner's own account of its failure, or "" if the log had none.
+// takeFinalLine returns the runner's own account of its failure, or "" if the log had none. It first prints the
+// question, to which that account refers.
 func (l *podLog) takeFinalLine() (text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.showQuestion()
 	text = strings.TrimPrefix(l.finalLine, finalLinePrefix)
 	l.finalLine = ""
 	return text

@@ -107,11 +107,15 @@ func refusalOf(cause error) successor.Refusal {
 
 // finishWithoutSuccessor reports how a run ended, why no Job follows it, and which command goes on.
 func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, cause error) error {
+	refusal := refusalOf(cause)
+	way := f.wayOn(ctx, run, f.incidentOf(ctx, run), refusal.Later)
 	exit := f.finish(ctx, run)
 	f.log.close()
-	refusal := refusalOf(cause)
-	f.Screen.Say("the launch does not go on by itself, because %s", refusal.Why)
-	f.printNext(ctx, run, f.incidentOf(ctx, run), refusal.Later)
+	waitsForAnswer := run.Outcome.Reason == string(result.ReasonRecovery) && refusal.Later == ""
+	if !waitsForAnswer { // the question says that
+		f.Screen.Say("the launch does not go on by itself, because %s", refusal.Why)
+	}
+	f.sayAll(way)
 	return exit
 }
 
