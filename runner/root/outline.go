@@ -87,10 +87,9 @@ func (o *Outline) add(block *hcl.Block, file string, src []byte) {
 	case "import":
 		o.Imports = append(o.Imports, Location{File: file, Line: block.DefRange.Start.Line})
 	default:
-		content, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "from"}, {Name: "to"}}})
 		for _, name := range []string{"from", "to"} {
-			if a := content.Attributes[name]; a != nil {
-				o.Moved = append(o.Moved, typeText(a.Expr, src))
+			if e := hclfile.Argument(block.Body, name); e != nil {
+				o.Moved = append(o.Moved, typeText(e, src))
 			}
 		}
 	}

@@ -52,14 +52,13 @@ func blankDefaults(src []byte, file string, given map[string][]string) {
 	body, _ := hclfile.Parse(src, file)
 	top, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "variable", LabelNames: []string{"name"}}}})
 	for _, block := range top.Blocks {
-		declared, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "default"}, {Name: "nullable"}}})
 		leaves, isGiven := given[block.Labels[0]]
-		if a := declared.Attributes["nullable"]; a != nil && len(leaves) == 0 { // a null may stand for the default
-			nullable, _ := a.Expr.Value(nil)
+		if a := hclfile.Argument(block.Body, "nullable"); a != nil && len(leaves) == 0 { // a null may stand for the default
+			nullable, _ := a.Value(nil)
 			isGiven = isGiven && nullable.RawEquals(cty.True)
 		}
-		if a := declared.Attributes["default"]; a != nil && isGiven {
-			text := a.Range.SliceBytes(src)
+		if a := hclfile.Argument(block.Body, "default"); a != nil && isGiven {
+			text := a.Range().SliceBytes(src)
 			copy(text, bytes.ReplaceAll(text, []byte("~"), []byte(" ")))
 		}
 	}
