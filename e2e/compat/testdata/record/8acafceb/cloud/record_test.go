@@ -10,7 +10,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-func save(t *testing.T, name, text string) { harness.Overwrite(t, os.Getenv("FIXTURES")+"/"+name, text) }
+func save(t *testing.T, name, text string) {
+	harness.Overwrite(t, os.Getenv("FIXTURES")+"/"+name, text)
+}
 
 // TestRecordGroup leaves the record of an autoscaling group's killed update, and the state from before it.
 func TestRecordGroup(t *testing.T) {
