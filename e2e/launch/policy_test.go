@@ -5,12 +5,16 @@ package launch
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/captf/captf-runner/e2e/internal/harness"
 	"github.com/captf/captf-runner/internal/test/filetest"
 	"github.com/captf/captf-runner/internal/test/tools"
+	"github.com/captf/captf-runner/runner/launch"
+	"github.com/captf/captf-runner/runner/naming"
 )
 
 const (
@@ -98,6 +102,29 @@ func TestPolicyStopsAPlainJob(t *testing.T) {
 		s.write("main.tf", privateBucket)
 		s.plainJob(0, "apply", policy)
 		s.wantResources(1)
+	})
+}
+
+// These are the steps of "Plan and approve" in docs/job.md.
+func TestPlainJobsPlanAndApproveAfterAKill(t *testing.T) {
+	eachRuntime(t, "", func(s *site) {
+		world := s.newWorld(strings.Replace(twoFiles, `"8s"`, `"0s"`, 1))
+		s.env = append(s.env, "CAPTF_POLICY="+s.program(noPublic), "CAPTF_SEARCH_DELAY=1ms")
+		hash := regexp.MustCompile(`p3:[0-9a-f]{64}`)
+		s.plainJob(0, "recover") // it is harmless on a new stack
+		approved := "--expect-plan=" + hash.FindString(s.plainJob(0, "plan"))
+		s.loseNextPodAt(world+"/before-create-slow", func() bool {
+			j, err := launch.NewClients(s.client, s.object.Namespace).Journal(naming.Suffix(s.object)).Read(s.Context())
+			return err == nil && harness.RestsAt(j, "probe_file.slow")
+		})
+		s.plainJob(-1, "apply", approved)
+		s.check(os.RemoveAll(world + "/before-create-slow"))
+		if log := s.plainJob(0, "plan"); hash.MatchString(log) {
+			s.Fatalf("a plan before the recovery has a hash:\n%s", log)
+		}
+		s.plainJob(0, "recover")
+		s.plainJob(0, "apply", "--expect-plan="+hash.FindString(s.plainJob(0, "plan")))
+		s.wantResources(3)
 	})
 }
 
