@@ -84,7 +84,7 @@ func TestDestroyThatFindsNoObjectNamesTheBackup(t *testing.T) {
 				sh.check(os.Remove(filepath.Join(sh.world, "page")))
 				summary := run(sh, "destroy")
 				named := regexp.MustCompile(`check the login, and restore the backup ([\w-]+)`).FindStringSubmatch(sh.log)
-				if named == nil || !strings.Contains(summary, "0 destroyed") {
+				if named == nil || !strings.Contains(summary, "0 destroyed, 1 not found") {
 					sh.Fatalf("want the count and the backup:\n%s\n%s", summary, sh.log)
 				}
 				sh.wantSaid("captf state pull prod@"+named[1], 0, `"one"`)

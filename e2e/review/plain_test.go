@@ -163,6 +163,6 @@ func TestLocalDestroyThatFindsNoObjectNamesTheVersionBefore(t *testing.T) {
 		newest := regexp.MustCompile(`version \d+`).FindString(f.Must(t, 0, "apply", "--var=second=false").Stdout)
 		harness.Remove(t, f.Files+"/first")
 		o := f.Must(t, 0, "destroy")
-		wantText(t, o.Stdout+o.Stderr, "restore the backup "+newest+": statesrv restore")
+		wantText(t, o.Stdout+o.Stderr, "0 destroyed, 1 not found", "restore the backup "+newest+": statesrv restore")
 	})
 }

@@ -40,7 +40,8 @@ func (c Changes) Summary() string {
 		return "no changes"
 	}
 	return strings.TrimSuffix(fmt.Sprintf("%d added, %d changed, %d destroyed, ", c.Add, c.Change, c.Destroy)+listCounts([]count{
-		{c.Import, "imported"}, {c.Move, "moved"}, {c.Forget, "forgotten"}, of(c.OutputChanges, "output", "changed"), of(c.Actions, "action", "invoked"),
+		{c.Import, "imported"}, {c.Move, "moved"}, {c.Forget, "forgotten"}, {c.NotFound, "not found"},
+		of(c.OutputChanges, "output", "changed"), of(c.Actions, "action", "invoked"),
 	}), ", ")
 }
 

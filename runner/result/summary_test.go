@@ -50,3 +50,9 @@ func TestRecoveryIsSummedUpInWords(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryOfADestroyCountsWhatItDidNotFind(t *testing.T) {
+	if got := (result.Changes{NotFound: 2}).Summary(); got != "0 added, 0 changed, 0 destroyed, 2 not found" {
+		t.Errorf("the summary is %q", got)
+	}
+}
