@@ -33,7 +33,7 @@ func (a *app) newRecoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover STACK", Short: "Show what killed runs have left outside the state; give an import ID, or dismiss it",
 		Long: `Show the journal: what runs have created, or may have, that is in no saved state. The next apply or destroy recovers
-from it. The updates and actions that were cut off follow. This command never changes the state or a resource.`,
+from it. The updates and actions that were interrupted follow. This command never changes the state or a resource.`,
 		ValidArgsFunction: a.completeObject,
 		Args: func(c *cobra.Command, args []string) error {
 			if file != "" {
@@ -183,7 +183,7 @@ func nextFor(run journal.Run, e journal.Entry) string {
 	case e.Status == journal.Planned:
 		return "not seen to begin"
 	case e.Status != journal.Created && e.Provisioning:
-		return "its provisioner was cut off, or its action has failed: --import has it replaced; if the state has it, taint it, or --dismiss to keep it"
+		return "its provisioner was interrupted, or its action has failed: --import has it replaced; if the state has it, taint it, or --dismiss to keep it"
 	case e.Status != journal.Created:
 		return "if one exists that the state lacks, --import it, or delete it if an apply has made another; else --dismiss"
 	case e.ID == "" && e.ImportID == "":

@@ -21,8 +21,8 @@ func TestStopped(t *testing.T) {
 
 	p.finish(0, p.detach("plan cut -f root --var n=1 --refresh=false"))
 	notes, _, _ := strings.Cut(p.run(0, "captf plan show cut -n launched"), "\n\n")
-	if !strings.Contains(notes, "cut off") || !strings.Contains(notes, "probe_file.updated") {
-		t.Errorf("the plan does not name the update that was cut off:\n%s", notes)
+	if !strings.Contains(notes, "interrupted") || !strings.Contains(notes, "probe_file.updated") {
+		t.Errorf("the plan does not name the update that was interrupted:\n%s", notes)
 	}
 
 	p.detach("apply old --image stock -f root --var n=0") // without its mark, the backup would stand for a lost state

@@ -38,7 +38,7 @@ func TestUnfinished(t *testing.T) {
 		_, err = secrets.Update(t.Context(), handover, metav1.UpdateOptions{})
 		check(t, err)
 		out, _ := in(t).command("captf launch attach -n launched " + evicted.Name).CombinedOutput()
-		if !strings.Contains(string(out), "a provisioner of terraform_data.cut[0] may have been cut off") {
+		if !strings.Contains(string(out), "a provisioner of terraform_data.cut[0] may have been interrupted") {
 			t.Errorf("attach does not name the provisioner:\n%s", out)
 		}
 	})

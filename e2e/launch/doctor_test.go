@@ -104,7 +104,7 @@ func TestDoctorsAdviceFinishesTheApply(t *testing.T) {
 		slow        bool
 	}{
 		"deleted pod": {signal: syscall.SIGTERM, waits: "apply", says: "A provisioner of terraform_data.script"},
-		"lost node":   {signal: syscall.SIGKILL, evicted: true, waits: "apply", says: "may have been cut off"},
+		"lost node":   {signal: syscall.SIGKILL, evicted: true, waits: "apply", says: "may have been interrupted"},
 		"cancel":      {signal: syscall.SIGTERM, meanwhile: "captf launch cancel prod", waits: "plan", says: "was ended by a cancel"},
 		"eviction":    {signal: syscall.SIGTERM, evicted: true, waits: "apply", says: "Launch it again", slow: true},
 		"kill":        {signal: syscall.SIGKILL, waits: "apply", says: "Launch it again", slow: true},

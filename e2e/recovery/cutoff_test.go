@@ -23,7 +23,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-const mayNotBeReady = "was cut off while it was updating these"
+const mayNotBeReady = "was interrupted while it was updating these"
 
 // killApproved kills an approved apply once a change has reached the cluster, and the run has recorded its start.
 // It waits until the journal is at rest, because the next run would doubt that the later creates have not begun.

@@ -41,7 +41,7 @@ resource "kubernetes_config_map_v1" "a" {
 	r.world.delete(left["taken"])
 	r.world.create(left["taken"])
 	o := r.Must(t, result.ExitPerson, "apply", approved...)
-	harness.CheckText(t, o.LastLine(), []string{`changed: kubernetes_config_map_v1.a["taken"]: its create was cut off, and nothing shows`})
+	harness.CheckText(t, o.LastLine(), []string{`changed: kubernetes_config_map_v1.a["taken"]: its create was interrupted, and nothing shows`})
 
 	r.world.delete(left["taken"])
 	r.Must(t, result.ExitFailed, "apply", approved...)

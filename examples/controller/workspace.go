@@ -172,11 +172,11 @@ type WorkspaceStatus struct {
 	ApplyStarted bool `json:"applyStarted,omitempty"`
 	// The hash of the plan that waits for approval.
 	Plan string `json:"plan,omitempty"`
-	// What only a person can settle after a run was cut off. Answer in spec.answers.
+	// What only a person can settle after a run was interrupted. Answer in spec.answers.
 	Questions []Question `json:"questions,omitempty"`
 }
 
-// Question is about a create, an update, an action or a provisioner that was cut off.
+// Question is about a create, an update, an action or a provisioner that was interrupted.
 type Question struct {
 	// The name of the question in an answer. No later question has the same.
 	ID string `json:"id"`

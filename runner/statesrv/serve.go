@@ -41,7 +41,7 @@ func Serve(ctx context.Context, l net.Listener, h http.Handler, log *slog.Logger
 	defer cancel()
 	err := server.Shutdown(end)
 	if errors.Is(err, context.DeadlineExceeded) {
-		log.Warn("requests that had not ended were cut off: their clients repeat them, or keep errored.tfstate", "after", shutdownTime)
+		log.Warn("requests that had not ended were interrupted: their clients repeat them, or keep errored.tfstate", "after", shutdownTime)
 		return server.Close()
 	}
 	return err

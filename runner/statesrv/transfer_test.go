@@ -222,7 +222,7 @@ func TestServeCutsOffWhatDoesNotEnd(t *testing.T) {
 	if err := <-served; err != nil {
 		t.Errorf("serve: %v", err)
 	}
-	if !strings.Contains(log.String(), "cut off") {
+	if !strings.Contains(log.String(), "interrupted") {
 		t.Errorf("the log says %q", &log)
 	}
 }

@@ -319,11 +319,11 @@ spec:
                 description: The hash of the plan that waits for approval.
                 type: string
               questions:
-                description: What only a person can settle after a run was cut off.
+                description: What only a person can settle after a run was interrupted.
                   Answer in spec.answers.
                 items:
                   description: Question is about a create, an update, an action or
-                    a provisioner that was cut off.
+                    a provisioner that was interrupted.
                   properties:
                     address:
                       description: The resource or the action.

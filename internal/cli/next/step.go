@@ -167,7 +167,7 @@ func (f Facts) whyNewPlan() string {
 	case replaces && run.Approved == "" && f.Run.Unfinished:
 		return "Without an approval, --replace could replace an object twice."
 	case f.goesBack():
-		return "The rollback needs a new plan. If you still want the upgrade that was cut off, skip the rollback and the plan, and repeat its " + f.attempt() + "."
+		return "The rollback needs a new plan. If you still want the upgrade that was interrupted, skip the rollback and the plan, and repeat its " + f.attempt() + "."
 	}
 	return ""
 }

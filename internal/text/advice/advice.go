@@ -38,7 +38,7 @@ func Describe(o cause.Object) string {
 	case cause.StaleSecret:
 		return o.Address + " keeps its old " + o.Attribute + ", although " + o.Source + " is made again"
 	case cause.Action:
-		return o.Address + " was cut off or has failed, and no plan invokes it again"
+		return o.Address + " was interrupted or has failed, and no plan invokes it again"
 	}
 	return ""
 }
@@ -46,10 +46,10 @@ func Describe(o cause.Object) string {
 // Checks says what a person has to look at before a run with these hazards is repeated.
 func Checks(h handover.Hazards) (checks []string) {
 	if h.Actions != "" {
-		checks = append(checks, "first check what "+h.Actions+" has done: it may have been cut off, and the next apply may skip it")
+		checks = append(checks, "first check what "+h.Actions+" has done: it may have been interrupted, and the next apply may skip it")
 	}
 	if h.HasProvisioners() {
-		checks = append(checks, "a provisioner of "+h.Provisioners+" may have been cut off, so first check that it can run again")
+		checks = append(checks, "a provisioner of "+h.Provisioners+" may have been interrupted, so first check that it can run again")
 	}
 	if h.WriteOnly != "" {
 		checks = append(checks, "only some of "+h.WriteOnly+" may have got the secret that they share, so first raise the version of that write-only argument in all of them")

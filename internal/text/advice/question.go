@@ -38,13 +38,13 @@ func (q Question) Statement(why string) string {
 	case q.NoImport:
 		return "the provider cannot import " + q.Address + ". " + dismissingCreates
 	case q.Kind == cause.HalfMade:
-		return "the create of " + q.Address + " was cut off, and the state has the object" + why
+		return "the create of " + q.Address + " was interrupted, and the state has the object" + why
 	case q.Kind == cause.LostSecret:
 		return "a secret of " + q.Address + " was lost" + why
 	case q.Exists:
 		return "an earlier run has created " + q.Address + ", and the state lacks it" + why
 	}
-	return "the create of " + q.Address + " was cut off, so look for its object" + why
+	return "the create of " + q.Address + " was interrupted, so look for its object" + why
 }
 
 // dismissingCreates advises a delete only if there would be two objects. Creating a grant or a label again does no

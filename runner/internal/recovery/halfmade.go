@@ -51,4 +51,4 @@ func (f finding) endangersPredecessor(change object.Change, status provider.Stat
 	return f.hasPredecessor && !works && !isVouchedFor && f.defect(change, status) == ""
 }
 
-const unconfirmedSuccessor = "its create was cut off, and nothing shows that the new object is ready, so the old object is kept too: check that the new one works"
+const unconfirmedSuccessor = "its create was interrupted, and nothing shows that the new object is ready, so the old object is kept too: check that the new one works"

@@ -156,7 +156,7 @@ func (r *Recovery) reasonOf(f finding) string {
 	case r.cannotImport(f):
 		return "its provider cannot import this type"
 	case !f.is(asked) && !r.StopOnUnknown && (r.StopOnCutOff || r.StopOnSought):
-		why = "its create was cut off, and may have left an object"
+		why = "its create was interrupted, and may have left an object"
 	case !f.is(asked):
 		why = "it may exist, and --on-unknown is stop"
 	case f.outcome.askedOnce:

@@ -59,7 +59,7 @@ func (r *Recovery) spareQuestions() {
 				next.repeatID = a.shown.Before.ID()
 			}
 			a.become(next)
-			r.Steps.Console.Info("the apply writes this again, because its create was cut off", "resource", a.address)
+			r.Steps.Console.Info("the apply writes this again, because its create was interrupted", "resource", a.address)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 		}
 	}
 	warn("only a new create can finish these, so they are tainted, and an apply replaces them; to keep one as it is, run the command untaint with exec", func(f finding) bool { return f.outcome.object.tainted })
-	warn("the creates of these were cut off, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.outcome.object.unfinished })
+	warn("the creates of these were interrupted, so they may be unfinished; an apply corrects what its plan shows, and --replace makes one anew", func(f finding) bool { return f.outcome.object.unfinished })
 	missing := addresses(r.worklist.attempts, func(c *attempt) bool { return c.is(absent) })
 	if len(missing) > 0 {
 		con.Info("an earlier run may have begun to create some resources, and the recovery shows that they do not exist",

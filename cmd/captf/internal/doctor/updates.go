@@ -21,7 +21,7 @@ func (s Observed) ofUpdates() (all []Finding) {
 		all = append(all, s.ofWait(next.Some(awaited)))
 	}
 	for _, at := range s.Approvals.Updates(approval.Update.InDoubt) {
-		f := Finding{Level: Note, Text: "the update of " + at + " was cut off, and nothing shows that it has succeeded"}
+		f := Finding{Level: Note, Text: "the update of " + at + " was interrupted, and nothing shows that it has succeeded"}
 		if !s.hasIncident() { // which has the one way on
 			f = f.with(do("once you have checked it:", s.command("state recover", "--dismiss", shell.Quote(at))))
 		}
@@ -44,7 +44,7 @@ func (s Observed) ofActions() (all []Finding) {
 }
 
 func (s Observed) ofWait(resources string) Finding {
-	const why = ", whose update was cut off"
+	const why = ", whose update was interrupted"
 	i := slices.IndexFunc(s.Runs, func(r launch.Run) bool { return !r.Finished && r.Op == naming.Apply })
 	if i < 0 { // it is no launcher's Job, or has been evicted since
 		return Finding{Level: Note, Text: "an apply has begun to wait for " + resources + why}

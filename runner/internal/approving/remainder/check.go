@@ -26,7 +26,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 	for name, rc := range objects {
 		if now.InDoubt[rc.Address] {
 			question := cause.Object{Kind: cause.Question, Address: rc.Address}
-			inFlight = append(inFlight, Difference{Text: name + ": its create was cut off, and may have left an object", Cause: question})
+			inFlight = append(inFlight, Difference{Text: name + ": its create was interrupted, and may have left an object", Cause: question})
 			continue
 		}
 		c := comparison{key: now.Key, plan: now, now: rc, steps: progress.Resources[rc.Address], progress: progress}

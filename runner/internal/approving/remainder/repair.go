@@ -44,7 +44,7 @@ func (c comparison) checkHalfMade() string {
 	showsIt := c.steps.Recovered && provider.CutOff(c.kind(), o)
 	isOurs := c.stateOnly() || isRecorded || showsIt
 	if !isOurs {
-		return "its create was cut off, and nothing shows that the object to replace is still the one that it left"
+		return "its create was interrupted, and nothing shows that the object to replace is still the one that it left"
 	}
 	// In most clouds a half-made object lacks values anyway, so a difference does not show a fix.
 	fixed := slices.DeleteFunc(c.undone(), func(name string) bool { return !provider.ImportReads(c.kind(), name) })

@@ -116,7 +116,7 @@ func (t *Tracker) watchActions(c *step.Command, w *watcher) {
 }
 
 func (t *Tracker) warnOfUnrecorded(err error) {
-	t.Steps.Console.Warn("the open updates and actions could not be recorded: if one is cut off, the next apply may not notice", "error", err)
+	t.Steps.Console.Warn("the open updates and actions could not be recorded: if one is interrupted, the next apply may not notice", "error", err)
 }
 
 // hasGivenUp reports whether an update of the unfinished apply has stopped a run, or has outlasted a wait.

@@ -67,7 +67,7 @@ func (w *Waiter) failureOfSkipped(skipped []approval.Action) error {
 		f.Cause.NeedsPlan = true
 		next += "; what is left needs a new plan and its approval"
 	}
-	f.Err = fmt.Errorf("no resource was changed, because an action of an earlier run was cut off or has failed, and the plan does not invoke it again: %s; %s",
+	f.Err = fmt.Errorf("no resource was changed, because an action of an earlier run was interrupted or has failed, and the plan does not invoke it again: %s; %s",
 		console.Some(describe(skipped)), next)
 	if w.KeepAsking {
 		w.leadWithAnswer(f, addresses)

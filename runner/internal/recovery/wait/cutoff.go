@@ -109,7 +109,7 @@ func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) ([]*openStep, erro
 	hasNeverWorked := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0
 	switch {
 	case hasNeverWorked && w.Steps.Args.SkipRefresh && !w.Resumption.Resumes(w.ExpectPlan): // the flag may be there because of that failure
-		w.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were cut off")
+		w.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were interrupted")
 		return nil, nil
 	case hasNeverWorked:
 		return nil, l.failure // the run's own plan would fail in the same way

@@ -141,7 +141,7 @@ func withAdvice(err error, advice string) error {
 func (w *Waiter) record(ctx context.Context, edit func(*approval.Ledger)) (recorded bool) {
 	err := w.Resumption.EditCutOff(ctx, edit)
 	if err != nil {
-		w.Steps.Console.Warn("the record of cut-off updates could not be written, so the next apply may wait, stop or warn again", "error", err)
+		w.Steps.Console.Warn("the record of interrupted updates could not be written, so the next apply may wait, stop or warn again", "error", err)
 	}
 	return err == nil
 }

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	cutOffText  = "an apply was cut off while it was updating these, and nothing shows that they are ready, so check them"
+	cutOffText  = "an apply was interrupted while it was updating these, and nothing shows that they are ready, so check them"
 	dismissText = "; `captf state recover` with --dismiss ends this warning"
 	unsentText  = "the updates of these were cancelled or have failed, so the state may have arguments that were never sent; " +
 		"if the next plan lacks the change of a value that the cloud does not return, such as a password, change that value again or set it by hand"

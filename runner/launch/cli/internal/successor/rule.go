@@ -150,9 +150,9 @@ func refuseHazards(f facts) *Refusal {
 	case f.handover.WriteOnly != "":
 		return &Refusal{Why: f.handover.WriteOnly + " share a generated secret in write-only arguments"}
 	case f.handover.Actions != "":
-		return &Refusal{Why: f.handover.Actions + " may have been cut off"}
+		return &Refusal{Why: f.handover.Actions + " may have been interrupted"}
 	case f.handover.Provisioners != "":
-		return &Refusal{Why: "a provisioner of " + f.handover.Provisioners + " may have been cut off"}
+		return &Refusal{Why: "a provisioner of " + f.handover.Provisioners + " may have been interrupted"}
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func TestDecideAfterAnEviction(t *testing.T) {
 		"declined":               {func(f *facts) { f.declined = true }, "declined"},
 		"copy":                   {func(f *facts) { f.copied = true }, "is a copy"},
 		"older launcher":         {func(f *facts) { f.launch = nil }, "does not record its settings"},
-		"action":                 {func(f *facts) { f.handover.Actions = "action.a.b" }, "action.a.b may have been cut off"},
+		"action":                 {func(f *facts) { f.handover.Actions = "action.a.b" }, "action.a.b may have been interrupted"},
 		"write-only":             {func(f *facts) { f.handover.WriteOnly = "a.b, a.c" }, "a.b, a.c share a generated secret"},
 	} {
 		t.Run(name, func(t *testing.T) {
