@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/captf/captf-runner/internal/files/hclfile"
 	"github.com/captf/captf-runner/runner/event"
 )
 
@@ -41,10 +40,10 @@ func (s Spec) checkDeclared() error {
 func declaresBeside(files map[string][]byte, variable string) bool {
 	block := regexp.MustCompile(`\bvariable\s+"?` + regexp.QuoteMeta(variable) + `"?\s*\{`)
 	for name, content := range files {
-		if _, ext := hclfile.Split(name); ext == "" {
+		stem, isJSON := strings.CutSuffix(name, ".json")
+		if !strings.HasSuffix(stem, ".tf") && !strings.HasSuffix(stem, ".tofu") {
 			continue
 		}
-		isJSON := hclfile.IsJSON(name)
 		var inJSON struct{ Variable map[string]json.RawMessage }
 		if isJSON && json.Unmarshal(content, &inJSON) == nil && inJSON.Variable[variable] != nil || !isJSON && block.Match(content) {
 			return true
