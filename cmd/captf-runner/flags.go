@@ -98,7 +98,7 @@ func newFlags(o *runner.Options) *flag.FlagSet {
 		o.ContinueOnUnknown = !o.StopOnUnknown
 		return err
 	})
-	f.BoolVar(&o.AdoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes any object with the planned name, even an old one, and overwrites its values and passwords")
+	f.BoolVar(&o.AdoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes an object with the planned name, and overwrites its values and passwords; it takes an old object too, unless it can read its age")
 	f.BoolVar(&o.KeepAsking, "keep-asking", false, "let an interrupted update or action stop each run until a person answers, and not only one; --unlock-stale implies it")
 	f.Var((*dialectFlag)(&o.Dialect), "dialect", "the `name` of the contract with the controller: native or captf, the default if this program is called runner")
 	f.StringVar(&o.DebugLog, "debug-log", "", "the `file` for the runtime's debug log, which may contain credentials")

@@ -87,7 +87,7 @@ type WorkspaceSpec struct {
 	// +listType=map
 	// +listMapKey=question
 	Answers []Answer `json:"answers,omitempty"`
-	// After a kill, let an apply without an approval take any object with the planned name, even an older one, and overwrite its values.
+	// After a kill, let an apply without an approval take an object with the planned name, and overwrite its values. That can be an older object.
 	AdoptByName bool `json:"adoptByName,omitempty"`
 	// Start no Jobs.
 	Paused bool `json:"paused,omitempty"`

@@ -115,8 +115,8 @@ type Template struct {
 	// that a killed run was creating may exist, and cannot be searched for.
 	StopOnUnknown bool
 	// AdoptByName is the runner's --adopt-by-name, which says that nobody else makes objects with the names in this
-	// root. After a kill, an apply without an approval then takes any object with the planned name, even an old one,
-	// and overwrites its values and passwords. No other Job gets the flag.
+	// root. After a kill, an apply without an approval then takes an object with the planned name, and overwrites
+	// its values and passwords. It takes an old object too, unless it can read its age. No other Job gets the flag.
 	AdoptByName bool `json:",omitempty"` // an older captf does not follow up a Job whose Template has a field that it lacks
 	// Policy is the runner's --policy: the absolute path of a program in the Job's container that may refuse a plan.
 	// Only plans and applies get it, and not the plan of a destroy. An older runner refuses such a Job.

@@ -54,9 +54,9 @@ spec:
             description: WorkspaceSpec is what a person asks for.
             properties:
               adoptByName:
-                description: After a kill, let an apply without an approval take any
-                  object with the planned name, even an older one, and overwrite its
-                  values.
+                description: After a kill, let an apply without an approval take an
+                  object with the planned name, and overwrite its values. That can
+                  be an older object.
                 type: boolean
               answers:
                 description: Answers to status.questions. Each holds once, so one

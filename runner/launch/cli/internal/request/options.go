@@ -172,7 +172,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	switch o.op {
 	case naming.Apply:
 		f.BoolVar(&o.guardDeletes, "guard-deletes", false, "apply nothing that deletes or replaces a resource")
-		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes any object with the planned name, even an old one, and overwrites its values and passwords")
+		f.BoolVar(&o.adoptByName, "adopt-by-name", false, "say that nobody else makes objects with the names in this root: after a kill, an apply without an approval takes an object with the planned name, and overwrites its values and passwords; it takes an old object too, unless it can read its age")
 		f.BoolVar(&o.checkpoint, "checkpoint", true, "save the state after every resource")
 		f.BoolVar(&o.diff, "diff", true, "plan first, and print and keep the diff; false saves time if no approval needs a plan")
 		f.BoolVar(&o.receipts, "receipts", true, "read the providers' debug log for proof of what the apply has created")
