@@ -9,18 +9,23 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// acceptedImports has the attempts whose objects enter the state, with what an import does not record.
+// acceptedImports has the attempts whose objects are about to enter the state. It also has what a normal create would
+// have saved with each object and an import does not: dependencies, argument values and sensitive paths. All maps are
+// by address.
 type acceptedImports struct {
 	attempts     []*attempt
 	dependencies map[string][]string
 	settings     map[string]map[string]json.RawMessage
 	marks        map[string][]string
-	tainted      map[string]bool   // only a new create can finish them
+	tainted      map[string]bool   // objects that only a new create can finish
 	replaced     map[string]string // the argument for which an apply will replace the object, if any
-	renamed      []*attempt        // the journal lacks the ID of their objects, or what is wrong with them
+	// attempts whose journal entry lacks the object's ID, or lacks the note that the object is protected or has lost a
+	// secret
+	renamed []*attempt
 }
 
-// accept notes that these attempts have their objects.
+// accept marks the attempts that have passed all checks as imported, and collects what has to be saved with their
+// objects.
 func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 	in := acceptedImports{attempts: passed, dependencies: map[string][]string{}, tainted: map[string]bool{}, replaced: map[string]string{}}
 	in.settings, in.marks = map[string]map[string]json.RawMessage{}, map[string][]string{}
@@ -39,7 +44,9 @@ func (w *worklist) accept(passed []*attempt, p importPlan) acceptedImports {
 			a.made[a.address] = made.id
 		}
 		isNews := made.id != a.entry.ID || made.undeletable != "" || made.lostSecret != ""
-		if made.id != "" && isNews && !a.mayBeTwin { // after a second kill, its tags or its age have to prove it again
+		// An object that was proven by its tags or its age gets no ID in the journal, so that after a second kill it
+		// has to pass the same proof again.
+		if made.id != "" && isNews && !a.mayBeTwin {
 			in.renamed = append(in.renamed, a)
 		}
 	}
@@ -51,34 +58,42 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	made := a.outcome.object
 	made.id = change.Before.ID()
 	made.found = a.searched() || a.inFlight()
-	if a.byName && made.id != "" { // without an ID it cannot count as made, and no later run could find it in the state
+	// An object without an ID is not recorded as adopted, because no later run could find it in the state.
+	if a.byName && made.id != "" {
 		made.adoptedAs = a.offer.ImportID
 	}
 	made.provisioning = a.entry.Provisioning || (a.cutOff() && change.Provisioned)
 	if made.provisioning || a.cutOff() {
 		defect := a.defect(change, status)
-		// Only a destroy takes such a successor. The taint protects the predecessor if an apply follows after all.
+		// Only a destroy imports a new object that endangers its predecessor. It is tainted, so that an apply in place
+		// of the destroy would not delete the predecessor first.
 		made.tainted = defect != "" || a.endangersPredecessor(change, status)
-		made.undeletable = undeletable(a.kind(), defect, change.After) // its settings enter the state
+		// After has the arguments that will enter the state
+		made.undeletable = undeletable(a.kind(), defect, change.After)
 	}
 	if a.cutOff() {
 		made.cutOffAt = a.earliest()
-		made.unfinished = !made.tainted && !a.byName && !a.mayBeTwin // the warning of those advises --replace
+		// The warning about an unfinished object advises --replace, which must not be advised for an object that may be
+		// somebody else's.
+		made.unfinished = !made.tainted && !a.byName && !a.mayBeTwin
 	}
 	return made
 }
 
-// recordIDs writes the IDs to the journal before the push. If this run is killed, the next one then knows the
-// objects, whether the state has them or not.
+// recordIDs writes the IDs of the imported objects to the journal. It comes before the push of the state, so that the
+// next run knows the objects even if this run is killed before or during that push.
 func (in acceptedImports) recordIDs(j *journal.Journal) {
 	for _, a := range in.renamed {
 		for _, run := range j.Runs {
 			for i, e := range run.Entries {
 				if run.ID == a.run && e.Address == a.address {
 					f := a.finding
-					f.entry = e // a person may have repeated an --import meanwhile, which accepts a lost secret
+					// Take the entry as it is now: a person may have repeated an --import meanwhile, which accepts the
+					// loss of a secret.
+					f.entry = e
 					run.Entries[i] = f.encode()
-					run.Entries[i].DestroyOnly = false // if the push fails, that mark would say that the object is destroyed
+					// If the push fails, DestroyOnly would tell the next run that the object has been destroyed.
+					run.Entries[i].DestroyOnly = false
 				}
 			}
 		}

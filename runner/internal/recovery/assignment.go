@@ -8,15 +8,17 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 )
 
-// group has the unspent receipts of one run and type, and the creates in flight that may have made those
-// calls. A log does not say for which resource a call was made, so all of a group are judged together.
+// group has the receipts of one run and resource type that no object in the state accounts for, and the interrupted
+// creates that they may belong to. A provider's log does not say for which resource a call was made, so the receipts of
+// a group are assigned to its creates all at once.
 type group struct {
 	receipts []*receipt
 	creates  []*attempt
-	rated    [][]likeness // by receipt and create; nil until it is needed
+	rated    [][]likeness // how well each receipt fits each create; nil until it is needed
 }
 
-// groups leaves out a create that was not seen to begin until the state has all that it depends on.
+// groups sorts the receipts and the interrupted creates into groups. A create that was not seen to begin joins a group
+// only once the attempts of all its dependencies have ended.
 func (w *worklist) groups() []*group {
 	var all []*group
 	byType := map[[3]string]*group{}
@@ -49,7 +51,8 @@ func (w *worklist) groups() []*group {
 // hasChoice reports whether there is more than one way to assign the receipts.
 func (g *group) hasChoice() bool { return len(g.creates)*len(g.receipts) > 1 }
 
-// toPreview returns the creates whose arguments are needed before a receipt can be offered.
+// toPreview returns the creates whose planned arguments are not known yet. If there is a choice, the receipts cannot be
+// assigned before a plan has shown those arguments.
 func (g *group) toPreview() []*attempt {
 	if !g.hasChoice() {
 		return nil
@@ -57,21 +60,22 @@ func (g *group) toPreview() []*attempt {
 	return slices.DeleteFunc(slices.Clone(g.creates), func(a *attempt) bool { return a.previewed || !a.open() })
 }
 
-// previewable returns a test of whether a plan shows the real arguments of a create. For that the state
-// needs the finished objects that the create depends on.
+// previewable returns a function that reports whether a plan can show the real arguments of a create. That is so once
+// the state has every finished object that the create or its provider depends on.
 func (w *worklist) previewable() func(*attempt) bool {
 	missing := w.resources((*attempt).finishedButMissing)
 	return func(a *attempt) bool { return !w.dependsOn(a.address, missing) && w.lostSetting(a) == nil }
 }
 
-// needsPreview reports whether a plan without imports would let a group go on.
+// needsPreview reports whether one more plan would show arguments that a group needs before it can assign its receipts.
 func (w *worklist) needsPreview() bool {
 	previewable := w.previewable()
 	return slices.ContainsFunc(w.groups(), func(g *group) bool { return slices.ContainsFunc(g.toPreview(), previewable) })
 }
 
-// preview keeps the creates that a plan shows without an import. With an import, a plan takes all that is in
-// ignore_changes from the object, so every guess would confirm itself. failed is the result of [worklist.judge].
+// preview stores the planned arguments of each interrupted create for which this plan had no import. A plan with an
+// import is of no use here: it copies every argument in ignore_changes from the imported object, so any guess would
+// seem to fit. failed is the result of [worklist.judge].
 func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bool) {
 	previewable := w.previewable()
 	for _, a := range w.attempts {
@@ -83,14 +87,15 @@ func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bo
 		case len(change.After)+len(change.Unknown) > 0:
 			a.create = &change
 			a.previewed = true
-		case len(failed) == 0: // no later plan shows it either
+		case len(failed) == 0: // no import has failed, so a later plan would not show the create either
 			a.previewed = true
 		}
 	}
 }
 
-// offerable returns a test of whether the next plan may import the object of a receipt for a create. Finished
-// creates of its type come first, because their receipts look the same.
+// offerable returns a function that reports whether the next plan may import a receipt's object for a create. The
+// finished creates of the same type have to be imported first, because until then their receipts look like those of the
+// interrupted creates.
 func (w *worklist) offerable() func(*receipt, *attempt) bool {
 	unsettled := w.kinds((*attempt).finishedButMissing)
 	return func(r *receipt, a *attempt) bool {
@@ -98,12 +103,13 @@ func (w *worklist) offerable() func(*receipt, *attempt) bool {
 	}
 }
 
-// offerReceipts offers each receipt to its create in a best assignment. Until an import has shown the
-// objects that is a guess, which [worklist.checkAssignment] corrects.
+// offerReceipts assigns the receipts to the creates that they fit best, and lets the next plan import their objects.
+// Until an import has shown an object's values, the assignment is a guess. [worklist.checkAssignment] checks it
+// afterwards.
 func (w *worklist) offerReceipts() {
 	for _, a := range w.attempts {
 		if a.is(offered) && a.receipt != nil {
-			a.become(outcome{kind: sought}) // the last plan has not judged its offer
+			a.become(outcome{kind: sought}) // the last plan has not judged this offer, so assign it anew
 		}
 	}
 	for _, g := range w.groups() {
@@ -147,7 +153,7 @@ func (w *worklist) checkAssignment(a *attempt, r *receipt, g *group) proof {
 	return proof{doubt: "several resources of this type were being created, and nothing shows which object belongs to which", ambiguous: r}
 }
 
-// missingFact says why no assignment of a receipt can be trusted, or nothing.
+// missingFact says why the recovery knows too little to assign a receipt to any create, or returns "".
 func (g *group) missingFact(r *receipt) string {
 	fitting := 0
 	for _, other := range g.receipts {
@@ -166,7 +172,8 @@ func (g *group) missingFact(r *receipt) string {
 	return ""
 }
 
-// hasUnreadObject reports whether another plan may show an object that none has shown yet.
+// hasUnreadObject reports whether the group has a receipt whose object no plan has imported yet, and which a further
+// plan could import.
 func (g *group) hasUnreadObject(offerable func(*receipt, *attempt) bool) bool {
 	return slices.ContainsFunc(g.receipts, func(r *receipt) bool {
 		return r.object == nil && slices.ContainsFunc(g.creates, func(a *attempt) bool { return offerable(r, a) })

@@ -8,8 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// findParent looks in the state for [provider.ParentOf] a planned object. Under CAPTF, only its own module attaches a
-// machine to anything, so that parent need not be new.
+// findParent looks in the state for the object to which a planned object is attached, such as the instance of a group
+// membership (see [provider.ParentOf]). The parent proves the attachment if the killed run has made the parent. Under
+// CAPTF any parent in the state does, because only a machine's own module attaches that machine to anything.
 func (r *Recovery) findParent(a *attempt, stored []object.Stored) {
 	kind, id := provider.ParentOf(a.kind(), a.planned.After)
 	for _, s := range stored {
@@ -25,7 +26,8 @@ func (a *attempt) isProvenByParent() bool {
 	return provider.IsAttachment(a.kind()) && a.trustsParent && a.derived() && !a.entry.Failed
 }
 
-// deletesParent reports whether this run removes the object, whether the state has it or not.
+// deletesParent reports whether this run is a destroy that deletes the attempt's parent. That removes the attached
+// object too, whether the state has it or not.
 func (r *Recovery) deletesParent(a *attempt) bool {
 	targets := r.Steps.Args.Targets
 	isTarget := slices.Contains(targets, a.storedParent) || slices.Contains(targets, address.WithoutKeys(a.storedParent))

@@ -15,56 +15,58 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// attempt is the effort to bring the object of one finding into the state. Its methods decide,
-// and do no I/O.
+// attempt tracks the import of one finding's object, across all plans of a recovery. Its methods decide, and do no I/O.
 type attempt struct {
 	finding
 	refusal      string // why the last offer was not imported
 	importFailed bool   // the runtime has failed to import the present offer
-	wasMissing   bool   // it has said that there is no such object
+	wasMissing   bool   // the runtime has said that the offer's object does not exist
 
 	made       map[string]string // the IDs of what the killed run has created, by address
-	parents    []string          // the resources that it depends on
+	parents    []string          // the resources that this resource depends on
 	sameInputs bool              // the root and its variables are those of the killed run
 	refreshed  bool              // [journal.Run.Refreshed]
 	lock       string            // [journal.Run.Lock]
-	started    time.Time         // of the killed run
-	lastWrite  time.Time         // of that run to the journal; zero for an older runner
+	started    time.Time         // when the killed run started
+	lastWrite  time.Time         // when the killed run last wrote the journal; zero for an older runner
 
 	neverEnded bool // the create is known not to have succeeded while its run lived
 
 	mayAdoptByName bool // [Recovery.AdoptByName]
-	byName         bool // its last offer was judged by that rule, in this run or an earlier one
+	byName         bool // the last offer was judged by --adopt-by-name, in this run or an earlier one
 	mayUseAge      bool // the run may import a Kubernetes object for its age (byage.go)
-	mayBeTwin      bool // its last offer has passed by CAPTF's tags or by its age, which an identical object could have too
-	hasRivals      bool // the search has found further objects, which only lack some of the planned values
+	// The last offer has passed because of CAPTF's tags or because of its age. An identical object from another run
+	// would pass too.
+	mayBeTwin bool
+	hasRivals bool // the search has found several objects, counting those that lack some planned values
 
-	storedParent string // the address of [provider.ParentOf] its object, if the state has that
-	trustsParent bool   // nobody else attaches that parent to anything
+	storedParent string // the address of the object to which this one is attached, if the state has it
+	trustsParent bool   // nobody else attaches anything to storedParent
 
 	isOwnObject func(naming.Object) bool // [Recovery.IsOwnObject]
 
-	arguments object.Attributes // that the root sets; nil until a plan has shown them
-	create    *object.Change    // from a plan without its import; nil until one has shown it
-	origin    object.Origin     // its create may have unknown arguments; zero until an import needs it
-	previewed bool              // such a plan was made, whether it has shown the create or not
-	receipt   *receipt          // from which the offer comes, or nil
-	tried     map[string]bool   // the import IDs from receipts that were not its object
+	arguments object.Attributes // the arguments that the root module sets; nil until a plan has shown them
+	create    *object.Change    // the create, as a plan without its import shows it; nil until then
+	origin    object.Origin     // what [Recovery.mend] needs; zero until an import has to be mended
+	previewed bool              // a plan without its import was made, even if it did not show the create
+	receipt   *receipt          // the receipt from which the offer comes, or nil
+	tried     map[string]bool   // the import IDs from receipts that have not led to this resource's object
 
-	planned  object.Change // what the search has looked for; zero until then
-	answer   search.Answer // without the objects that are known not to be the one
-	offer    search.Candidate
-	metadata search.Candidate // the age and the field managers of the offer, if that is a Kubernetes object with a fixed name
-	install  helm.Install     // if a plan has imported the offer, and that is a Helm release
+	planned object.Change // the create whose object the search has looked for; zero until then
+	answer  search.Answer // what the search has found, without the objects that are ruled out
+	offer   search.Candidate
+	// The creation time and the field managers of the offer, if it is a Kubernetes object with a fixed name.
+	metadata search.Candidate
+	install  helm.Install // set once a plan has imported the offer, if it is a Helm release
 
-	shown  object.Change // by the plan that has judged the offer
+	shown  object.Change // the import of the offer, as the plan that judged it shows it
 	status provider.Status
-	stored object.Attributes // of the object that the state had at its address before that plan, if any
+	stored object.Attributes // the object that the state had at this address before that plan, if any
 }
 
 func (a *attempt) kind() string { return address.Type(a.address) }
 
-// earliest returns when the create can have begun.
+// earliest returns the earliest time at which the create can have begun.
 func (a *attempt) earliest() time.Time { return cmp.Or(a.entry.Began, a.started) }
 
 // makeOffer lets the next plan import a candidate. from is the receipt that names it, or nil.
@@ -76,10 +78,12 @@ func (a *attempt) makeOffer(c search.Candidate, from *receipt) {
 
 func (a *attempt) searched() bool { return a.planned.Address != "" }
 
-// inFlight reports whether nobody knows that the object exists.
+// inFlight reports whether the create was running at the kill, or may have been, so that its object may or may not
+// exist.
 func (a *attempt) inFlight() bool { return a.known == mayExist }
 
-// cutOff reports whether the provider was not seen to finish the create.
+// cutOff reports whether the create was interrupted: the provider was not seen to finish it. Unlike [attempt.inFlight],
+// it stays true once a recovery or a person has identified the object.
 func (a *attempt) cutOff() bool { return a.inFlight() || !a.entry.Began.IsZero() }
 
 func (a *attempt) finishedButMissing() bool { return !a.inFlight() && !a.inState() }
@@ -93,7 +97,8 @@ func (a *attempt) isSettled() bool {
 func (a *attempt) holder(o object.Attributes, stored []object.Stored) string {
 	kind := provider.Canonical(a.kind())
 	for _, s := range stored {
-		// A replacement may have the ID of the old object, but only once that is gone.
+		// The old object at the attempt's own address does not count once it is deleted, or once the create is known to
+		// have ended: a replacement may have the same ID.
 		replaced := s.Address == a.address && (!a.inFlight() || a.entry.DeletesFirst)
 		if !replaced && object.Same(kind, s.Attributes, o) && provider.Canonical(address.Type(s.Address)) == kind {
 			return s.Address
@@ -102,15 +107,17 @@ func (a *attempt) holder(o object.Attributes, stored []object.Stored) string {
 	return ""
 }
 
-// inside returns the arguments by which an object lies inside one that the killed run has made. The
-// resource has to depend on that parent, since its name may also exist in another account or cluster.
+// inside returns the arguments by which an object lies inside a parent that the killed run has made, such as the vpc_id
+// of a subnet. The resource has to depend on that parent, because an object with the parent's name may also exist in
+// another account or cluster.
 func (a *attempt) inside(o object.Attributes) []string {
 	parents := maps.Clone(a.made)
 	maps.DeleteFunc(parents, func(at, _ string) bool { return !slices.Contains(a.parents, address.WithoutKeys(at)) })
 	return a.planned.Parents(o, parents)
 }
 
-// useSearch takes in the answer of the search.
+// useSearch drops the search's candidates that cannot be this resource's object, and continues with the rest. A
+// candidate with all planned values is preferred to one that lacks some.
 func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 	if answer.Generated {
 		a.useGenerated(answer, stored)
@@ -129,11 +136,13 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 		match := a.planned.Match(found.Attributes)
 		switch {
 		case a.unseen && !match.Named && len(a.inside(found.Attributes)) == 0:
-			answer.Complete = false // too little to stop a run for a create that probably never began
+			// The create probably never began, and this object has neither the planned name nor a new parent. That is
+			// too little to stop the run, but the search no longer proves that there is no object.
+			answer.Complete = false
 		case len(match.Lacks) == 0:
 			whole = append(whole, found)
 		default:
-			partial = append(partial, found) // it may be half made
+			partial = append(partial, found) // it may be partly created
 		}
 	}
 	a.hasRivals = len(whole)+len(partial) > 1
@@ -144,7 +153,8 @@ func (a *attempt) useSearch(answer search.Answer, stored []object.Stored) {
 	a.choose(answer)
 }
 
-// choose moves the attempt on by the candidates that are left.
+// choose offers the only candidate for import. With no candidate it ends the attempt, and with several it asks a
+// person.
 func (a *attempt) choose(answer search.Answer) {
 	a.answer = answer
 	a.importFailed = false
@@ -162,8 +172,8 @@ func (a *attempt) choose(answer search.Answer) {
 	}
 }
 
-// notThere ends an attempt for which the search has found no object. That proves nothing if the root has
-// changed, since the object has the arguments of the old one.
+// notThere ends an attempt for which the search has found no object. That proves the object absent only if the root
+// module is unchanged. Otherwise the object would have the old arguments, which the search has not looked for.
 func (a *attempt) notThere() {
 	searchWasConclusive := a.answer.Complete && a.sameInputs && (a.answer.Generated || a.planned.Identified())
 	if searchWasConclusive {
@@ -173,12 +183,13 @@ func (a *attempt) notThere() {
 	}
 }
 
-// end ends an attempt that has no object to show.
+// end ends an attempt without an import and without a question.
 func (a *attempt) end(kind outcomeKind) {
 	a.become(outcome{kind: kind, why: a.refusal, guess: a.guess()})
 }
 
-// guess returns the import ID of the offer if that only follows from the plan, and otherwise nothing.
+// guess returns the offer's import ID if that was only derived from the planned arguments, and no receipt or list has
+// named the object. Otherwise it returns "".
 func (a *attempt) guess() string {
 	if !a.searched() || a.receipt != nil || a.offer.Attributes != nil {
 		return ""
@@ -186,7 +197,8 @@ func (a *attempt) guess() string {
 	return a.offer.ImportID
 }
 
-// refuse records that an object which exists was not taken.
+// refuse records why an object that exists was not imported. That leads to a question, unless the create had ended and
+// the search has not been tried yet.
 func (a *attempt) refuse(why string) {
 	a.refusal = why
 	switch {
@@ -204,9 +216,9 @@ type verdict struct {
 	why       string // why the object must not enter the state; empty if it may
 	failed    bool   // the import itself has failed
 	missing   bool   // there is no such object
-	foreign   bool   // the object is known not to be the one
+	foreign   bool   // the object is known not to be this resource's
 	later     bool   // another plan may judge it otherwise
-	byName    bool   // only its name speaks for it
+	byName    bool   // the object has no proof but its planned name
 	mayBeTwin bool   // CAPTF's tags or its age stand in for a receipt
 }
 
@@ -236,7 +248,9 @@ func (a *attempt) conclude(v verdict) {
 		a.become(outcome{kind: sought})
 		a.refusal = v.why
 		a.tried[a.offer.ImportID] = !v.later
-	case a.inFlight() && v.missing && a.offer.Attributes == nil: // a listed object may only be slow to show
+	// Only the import of a derived ID shows that there is no object. If a list has named the object, it may just be too
+	// new to be read.
+	case a.inFlight() && v.missing && a.offer.Attributes == nil:
 		a.notThere()
 	case a.inFlight() && v.foreign:
 		a.end(unknown)
@@ -247,7 +261,8 @@ func (a *attempt) conclude(v verdict) {
 	}
 }
 
-// check judges an object that a plan has imported for the attempt.
+// check decides whether an object that a plan has imported may enter the state. p is what the receipts say about the
+// object, and stored has the state's objects of the same type.
 func (a *attempt) check(change object.Change, p proof, stored []object.Stored) verdict {
 	o := change.Before
 	if p.later {
@@ -270,7 +285,9 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 	switch {
 	case p.holds && !o.Created().IsZero() && o.Created().Before(a.started.Add(-clockSkew)):
 		return verdict{why: "it is older than the killed run"}
-	case p.holds && a.sameInputs && change.OtherTag() != "": // a released runner also took receipts from a runtime in a provisioner
+	// Earlier releases also recorded receipts from a Terraform that ran inside a provisioner, so a receipt may be that
+	// of another root module's object.
+	case p.holds && a.sameInputs && change.OtherTag() != "":
 		return verdict{why: "it has another " + change.OtherTag() + " than the root plans"}
 	case p.holds:
 		return verdict{}
@@ -290,31 +307,34 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 			why += "; its install is pending, so accepting it uninstalls it and installs it again"
 		}
 		return verdict{why: why}
-	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs: // some types get a new ID with each import
+	// The last case is for the types that get a new ID with each import.
+	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs:
 		return verdict{}
 	}
 	return verdict{why: "the import yields an object with another ID", foreign: true}
 }
 
-// derived reports whether the offer is the one object that can have the planned arguments.
+// derived reports whether the offer's import ID follows from the planned arguments, so that no other object can have
+// those arguments.
 func (a *attempt) derived() bool { return a.offer.Attributes == nil && a.answer.Complete }
 
 const (
-	// clockSkew is how much earlier than its create an object may say that it was made. Clouds round
+	// clockSkew is how much earlier than the start of its create an object may say that it was made. Clouds round times
 	// down to seconds.
 	clockSkew = 2 * time.Second
-	// stampDelay is how much later.
+	// stampDelay is how much later than the start of its create an object may say that it was made.
 	stampDelay = 10 * time.Minute
 )
 
-// whyUnproven says why an object without a receipt may be somebody else's, or nothing if it is the killed
-// run's. A name, tags and a creation time prove nothing: a create can run for minutes without an error and
-// without having made anything, while a foreign object has all three.
+// whyUnproven says why an object without a receipt may be somebody else's, or returns "" if it lies inside a parent
+// that the killed run has made. A name, tags and a creation time alone prove nothing here: a create can run for minutes
+// without an error and without having made anything, while a foreign object has all three.
 func (a *attempt) whyUnproven(imported object.Change) string {
 	o := imported.Before
 	match := a.planned.Match(o)
 	parents := a.inside(o)
-	// A cloud makes some objects by itself inside a new one, such as the interface of an instance.
+	// A new parent is not enough, because a cloud puts some objects into it by itself, such as the network interface of
+	// an instance. Another planned value has to fit too.
 	singledOut := a.derived() || slices.ContainsFunc(match.Agrees, func(path string) bool {
 		return !a.planned.IsPlace(path) && !slices.Contains(parents, path)
 	})
@@ -338,7 +358,8 @@ func (a *attempt) created(o object.Attributes) time.Time {
 	return cmp.Or(o.Created(), a.offer.Attributes.Created(), a.metadata.Attributes.Created())
 }
 
-// untimely says why an object of this age is not that of the create, or nothing if it may be.
+// untimely says why an object with this creation time cannot come from the attempt's create. It returns "" if it can,
+// or if the time is unknown.
 func (a *attempt) untimely(created time.Time) string {
 	tooOld := created.Before(a.earliest().Add(-clockSkew))
 	tooNew := created.After(a.earliest().Add(stampDelay))

@@ -9,11 +9,12 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/search"
 )
 
-// useParent deals with the create of a [provider.BuiltIn] object, and reports whether that makes a search needless.
+// useParent handles the create of a resource that only takes over an object which came with its parent, such as the
+// default security group of a VPC (see [provider.BuiltIn]). It reports whether that makes a search needless.
 // madeEarlier reports whether an earlier run of the same apply has made the object at an address.
 //
-// A second such create makes no second object, but it removes all rules that the root lacks. So it is repeated only
-// if the parent is new.
+// Repeating such a create makes no second object, but it removes all rules that the root module lacks. So it is
+// repeated only if the parent is new, and can hardly have rules from somebody else.
 func (a *attempt) useParent(stored []object.Stored, madeEarlier func(at string) bool) bool {
 	builtIn, listed := provider.BuiltInOf(a.kind())
 	i := slices.IndexFunc(stored, func(s object.Stored) bool {

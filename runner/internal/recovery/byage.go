@@ -21,7 +21,8 @@ func (a *attempt) lacksMetadata(imported object.Change) bool {
 	return isFoundByName && provider.IsTypedKubernetes(a.kind()) && a.whyUnproven(imported) != ""
 }
 
-// readMetadata gives those offers the creation time and the field managers of their objects.
+// readMetadata reads the creation time and the field managers for each offer of which [attempt.lacksMetadata] is true.
+// That takes one plan, and none if there is no such offer.
 func (r *Recovery) readMetadata(ctx context.Context, finder *search.Search, offers []*attempt, p importPlan) error {
 	var imports []*object.Change
 	offers = slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return !a.lacksMetadata(p.changes[a.address]) })

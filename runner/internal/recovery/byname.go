@@ -9,15 +9,18 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// With --adopt-by-name, the owner of a root says that nobody else makes objects with its names. That stands in for a new
-// parent. The object may still be an old one that is in use, so it is never replaced, and never counts as new.
+// With --adopt-by-name, the owner of a root module says that nobody else makes objects with the names in that module.
+// The planned name then counts as proof, where a recovery otherwise needs a parent that the killed run has made. The
+// object may still be an old one that is in use. So the recovery never lets an apply replace it, and never treats it as
+// a new parent of other objects.
 
-// restsOnName reports whether only its name can speak for the object of a create in flight. Helm has rules of its own.
+// restsOnName reports whether --adopt-by-name decides on an object: its create has not failed, and no new parent proves
+// it. The flag does not apply to Helm releases, which have rules of their own.
 func (a *attempt) restsOnName(o object.Attributes) bool {
 	return a.mayAdoptByName && !a.entry.Failed && a.kind() != provider.HelmType && len(a.inside(o)) == 0
 }
 
-// whyNotByName is [attempt.whyUnproven] for such an object.
+// whyNotByName says why --adopt-by-name does not take an imported object, or returns "" if it does.
 func (a *attempt) whyNotByName(imported object.Change) string {
 	switch {
 	case !a.planned.HasName(imported.Before):
@@ -36,8 +39,9 @@ func (a *attempt) whyNotByName(imported object.Change) string {
 	return a.untimely(a.created(imported.Before))
 }
 
-// whyReplaced says why an apply would replace an imported object that may be in use, or nothing. That is an object that
-// was taken by its name, its tags or its age, or that somebody may have finished by hand. forced has the addresses of --replace.
+// whyReplaced says why an apply would replace an imported object that may be in use, or returns "". An object may be in
+// use if it was imported because of its name, its tags or its age, or if somebody may have finished it by hand. forced
+// has the addresses of --replace.
 func (a *attempt) whyReplaced(imported object.Change, status provider.Status, forced []string) string {
 	if !a.byName && !a.mayBeTwin && !a.mayBeFinishedByHand(imported.Before) {
 		return ""
@@ -56,8 +60,8 @@ func (a *attempt) whyReplaced(imported object.Change, status provider.Status, fo
 	return "only its name fits, and an apply would replace it, because " + why
 }
 
-// announceAdopted warns of the imports that rest on tags, an age or a name, and makes those by name count as a person's answers.
-// It comes before they enter the journal.
+// announceAdopted warns of each object that is imported because of its name, its tags or its age. An import by name
+// also counts as a person's answer with --import. Call it before the imports are written to the journal.
 func (r *Recovery) announceAdopted(ctx context.Context, in acceptedImports) error {
 	var answers journal.Run
 	for _, a := range in.attempts {
@@ -69,7 +73,9 @@ func (r *Recovery) announceAdopted(ctx context.Context, in acceptedImports) erro
 		if a.byName {
 			r.Steps.Console.Warn("this resource is imported only because it has the planned name, so it may be older than the killed run; the apply gives it the root's values",
 				"resource", a.address, "id", a.offer.ImportID)
-			r.worklist.named[namedImport{a.run, a.address, a.offer.ImportID}] = true // it is no late answer
+			// This run is about to write the import ID itself, so [worklist.lateAnswer] must not take it for a
+			// person's.
+			r.worklist.named[namedImport{a.run, a.address, a.offer.ImportID}] = true
 			answers.Entries = append(answers.Entries, journal.Entry{Address: a.address, ImportID: a.offer.ImportID})
 		}
 	}

@@ -6,9 +6,10 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// isProvenByTags reports whether CAPTF's tags stand in for the receipt of an imported machine. They have no UID, and
-// repeat in a second management cluster. So the machine also needs a random name, which a template gives it, and a
-// creation time that fits. It may still be a twin, so it is never replaced ([attempt.whyReplaced]).
+// isProvenByTags reports whether the tags that CAPTF puts on a machine count as its receipt. Those tags have no UID, so
+// a second management cluster can make a machine with the same ones. The machine therefore also needs a random name,
+// which it has if it comes from a template, and a creation time that fits the create. It may still be the other
+// cluster's, so it is never replaced (see [attempt.whyReplaced]).
 func (a *attempt) isProvenByTags(o object.Attributes) bool {
 	if !a.hasOwnTags(o) || provider.CAPTFTag(a.kind(), a.planned.After, "template") == "" {
 		return false
@@ -20,7 +21,8 @@ func (a *attempt) isProvenByTags(o object.Attributes) bool {
 	return wasCutOff && isOnlyOne && isAsPlanned && !created.IsZero() && a.untimely(created) == ""
 }
 
-// hasOwnTags reports whether an object has the planned identity, whose tags name this run's machine.
+// hasOwnTags reports whether an object has all planned identifying values, and the planned tags name the CAPTF machine
+// that this run belongs to.
 func (a *attempt) hasOwnTags(o object.Attributes) bool {
 	tag := func(name string) string { return provider.CAPTFTag(a.kind(), a.planned.After, name) }
 	owner := naming.Object{Kind: naming.Kind(tag("kind")), Namespace: tag("namespace"), Name: tag("name")}

@@ -22,8 +22,8 @@ func (w *worklist) conclude() {
 	}
 }
 
-// askAboutUnsearched asks about each cut-off create whose object a lookup might have found, if a block could have
-// named its provider.
+// askAboutUnsearched asks a person about each interrupted create that could not be searched for because its provider
+// has for_each. The search has to name one instance of that provider, and nothing says which.
 func (w *worklist) askAboutUnsearched() {
 	for _, a := range w.attempts {
 		if a.is(unknown) && a.answer.NoProviderKey && a.wasSeenCutOff() {
@@ -32,8 +32,9 @@ func (w *worklist) askAboutUnsearched() {
 	}
 }
 
-// lastOutcome never returns an open one. accepted, unless it is nil, shows that the cloud has made an object for
-// the attempt, which outweighs a search that has found none.
+// lastOutcome returns the final outcome of an attempt, which is never sought or offered. accepted is a receipt that
+// probably belongs to the attempt, or nil. A receipt shows that the cloud has made an object, so it leads to a question
+// even if the search has found none.
 func (w *worklist) lastOutcome(a *attempt, accepted *receipt) outcome {
 	ambiguity, choices := w.ambiguity(a)
 	switch {
@@ -72,8 +73,8 @@ func (w *worklist) whyNotImported(a *attempt, accepted *receipt) string {
 	return cmp.Or(a.refusal, "it was not tried, because it depends on a resource that is not recovered yet")
 }
 
-// withoutReplaced takes the state from before the imports, and leaves out the deleted objects whose successors are
-// imported by now. A successor may have the same ID, and would then seem to have been saved all along.
+// withoutReplaced takes the state from before the imports, and removes each deleted object whose replacement has been
+// imported since. The replacement may have the same ID, and [triage] would then think that it had been saved all along.
 func (w *worklist) withoutReplaced(state tfstate.File) tfstate.File {
 	state.Instances = maps.Clone(state.Instances)
 	for _, a := range w.attempts {
@@ -84,7 +85,8 @@ func (w *worklist) withoutReplaced(state tfstate.File) tfstate.File {
 	return state
 }
 
-// withOutcomes gives findings the outcomes that the worklist has reached, and drops those that have left nothing.
+// withOutcomes copies the worklist's outcomes to the findings. It drops the findings whose creates have left nothing to
+// report or to keep in the journal.
 func (w *worklist) withOutcomes(found []finding) []finding {
 	for i, f := range found {
 		if a := w.attemptOf(f); a != nil {

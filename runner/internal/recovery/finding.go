@@ -17,7 +17,7 @@ type knowledge int
 const (
 	notBegun   knowledge = iota // the create was only planned
 	mayExist                    // the create was in flight, or may have been
-	exists                      // the create has ended, or a person has named its object, and the state lacks that
+	exists                      // the create has ended, or a person has named its object, but the state lacks the object
 	unfinished                  // the state has the object, but not as a finished create would have saved it
 )
 
@@ -25,17 +25,18 @@ const (
 // turns it into an entry again.
 type finding struct {
 	run, address string
-	entry        journal.Entry // as it was read; what the recovery learns is in outcome
+	entry        journal.Entry // as it was read; outcome has what the recovery has learnt since
 	known        knowledge
 	outcome      outcome
-	trust        trust // in the record of its run
+	trust        trust // whether the state is still as the entry's run has left it
 
 	unseen         bool // the object may exist although its create was not seen to begin
-	occupied       bool // the state has an object at the address that has to give way
+	occupied       bool // the state has an older object at the address, which an import has to displace
 	hasPredecessor bool // the state has an old object that an apply deletes once this one is complete
 }
 
-// decode compares an entry with the state. It returns false if the entry needs no more care.
+// decode compares a journal entry with the state. needsCare is false if the state accounts for the entry, so that the
+// entry can be dropped.
 func decode(run journal.Run, e journal.Entry, state tfstate.File) (f finding, needsCare bool) {
 	f = finding{run: run.ID, address: e.Address, entry: e, hasPredecessor: state.HasDeposed(e.Address)}
 	var first outcome
@@ -63,7 +64,8 @@ func knowledgeOfUnsaved(run journal.Run, e journal.Entry) knowledge {
 	return exists
 }
 
-// judgeSaved returns the first outcome for an object that the state has, and false if that may stay as it is.
+// judgeSaved returns the first outcome for an entry whose object the state has. It returns false if the object can stay
+// as it is.
 func judgeSaved(run journal.Run, e journal.Entry, state tfstate.File) (outcome, bool) {
 	mayBeCutOff := state.Tainted(e.Address) || provider.SucceedsAtStop(address.Type(e.Address))
 	switch {
@@ -83,11 +85,13 @@ func judgeSaved(run journal.Run, e journal.Entry, state tfstate.File) (outcome, 
 	return outcome{kind: sought}, e.Provisioning
 }
 
-// judgeUnsaved returns the first outcome for an object that the state lacks, and false if nothing was lost.
+// judgeUnsaved returns the first outcome for an entry whose object the state lacks. It returns false if nothing has
+// been lost.
 func judgeUnsaved(known knowledge, run journal.Run, e journal.Entry, state tfstate.File) (outcome, bool) {
 	isSearchable := run.Searchable(e) && vacant(run, e, state)
 	switch {
-	case e.DestroyOnly, e.GoesWith != "" && !state.Has(e.GoesWith, ""): // it has been destroyed
+	// a destroy has deleted the object or its parent
+	case e.DestroyOnly, e.GoesWith != "" && !state.Has(e.GoesWith, ""):
 		return outcome{}, false
 	case e.RepeatID != "" && state.Has(e.Address, e.RepeatID):
 		return outcome{}, false
@@ -103,7 +107,7 @@ func judgeUnsaved(known knowledge, run journal.Run, e journal.Entry, state tfsta
 	return outcome{kind: sought}, true
 }
 
-// encode returns the entry from which the next run decodes what this one has learnt.
+// encode turns a finding into a journal entry again, so that the next run knows what this run has learnt.
 func (f finding) encode() journal.Entry {
 	e, object := f.entry, f.outcome.object
 	switch {
@@ -111,7 +115,8 @@ func (f finding) encode() journal.Entry {
 		e.Status = journal.Unknown
 	case f.destroyOnly(), object.id != "":
 		e.Status = journal.Created
-	case f.known == mayExist: // its object is proven, so it has begun, whatever the killed run had recorded
+	// The object is proven, so its create has begun, even if the killed run had recorded it only as planned.
+	case f.known == mayExist:
 		e.Status = journal.Started
 	}
 	e.Unseen = f.unseen && e.Status == journal.Unknown
@@ -140,10 +145,12 @@ func (f finding) staysInJournal(changes bool) bool {
 		(!changes && !f.is(imported) && !f.outcome.askedOnce)
 }
 
-// canBeRemade reports whether the object lives only in the state, and nobody has asked for its import.
+// canBeRemade reports whether an apply can simply create the object again: it exists only in the state, as a random_id
+// does, and nobody has asked for its import.
 func canBeRemade(e journal.Entry) bool { return e.StateOnly() && e.ImportID == "" }
 
-// mayBeKept reports whether a plan may show that an object which a stop has tainted has a receipt and is complete.
+// mayBeKept reports whether an object that SIGTERM has left tainted could lose its taint. That needs a proof that the
+// run has made the object, and the object must have no unfinished provisioners.
 func mayBeKept(run journal.Run, e journal.Entry, state tfstate.File) bool {
 	kind := address.Type(e.Address)
 	hasReceipts := slices.ContainsFunc(run.Receipts, func(r journal.Receipt) bool { return r.Provider == provider.Of(kind).Name() })
@@ -161,18 +168,22 @@ func saved(e journal.Entry, state tfstate.File) bool {
 	}
 	id, occupied := state.Current(e.Address)
 	switch {
-	case !occupied, e.Status == journal.Unknown: // a later run has made that one
+	// For an Unknown entry, the object in the state comes from a later run.
+	case !occupied, e.Status == journal.Unknown:
 		return false
 	case !e.Replaces:
 		return true
-	case id == "": // the type has no ID, so a refresh finds the new object in place of the old
+	// The type has no ID, so the old and the new object look alike. If the create has ended, a refresh finds the new
+	// one.
+	case id == "":
 		return e.Status == journal.Created
 	default:
 		return e.OldID != "" && id != e.OldID
 	}
 }
 
-// vacant reports whether the state has room for the object of a create that was in flight.
+// vacant reports whether the object of an interrupted create could be imported: the state has the run's lineage, and
+// the address is free or holds the object that the create was replacing.
 func vacant(run journal.Run, e journal.Entry, state tfstate.File) bool {
 	id, occupied := state.Current(e.Address)
 	replacesStored := e.Begun() && e.Replaces && id == e.OldID

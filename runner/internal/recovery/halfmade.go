@@ -7,8 +7,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// defect says why only a new create finishes the object of a create that was cut off, or nothing if an update does.
-// An object that a person has named may be an old one that is in use, so it has to show that itself.
+// defect says why the object of an interrupted create has to be replaced, or returns "" if an update can finish it. An
+// object that a person has named with --import may be an old one that is in use. It has a defect only if it has
+// provisioners, or if the object itself shows that its create has not ended.
 func (f finding) defect(change object.Change, status provider.Status) string {
 	kind := address.Type(f.address)
 	hiddenStep := provider.HiddenStep(kind, change.After)
@@ -29,8 +30,9 @@ func (f finding) defect(change object.Change, status provider.Status) string {
 	return ""
 }
 
-// undeletable returns [journal.Entry.Undeletable] for an object with this defect, which may be empty, and with these
-// arguments in the state.
+// undeletable says why an object with this defect cannot be replaced, as with deletion_protection. stored has the
+// object's arguments in the state. It returns "" if there is no defect or no protection. The text goes into
+// [journal.Entry.Undeletable].
 func undeletable(kind, defect string, stored object.Attributes) string {
 	protection := provider.Protection(kind, stored)
 	if defect == "" || protection == "" {
@@ -43,8 +45,9 @@ func askAboutUndeletable(at string, made provenObject) outcome {
 	return question(halfMade, made.undeletable+": finish it by hand, and run "+failure.UntaintCommand(at)).about(made)
 }
 
-// endangersPredecessor reports whether an apply would delete the old object of a create_before_destroy, although
-// nothing shows that the object of the create that was cut off works. A tainted successor is made again first.
+// endangersPredecessor is for an interrupted create_before_destroy. It reports whether the next apply would delete the
+// old object although nothing shows that the new one works. A new object with a defect is no such danger, because it
+// gets a taint, and the apply replaces it before it deletes the old one.
 func (f finding) endangersPredecessor(change object.Change, status provider.Status) bool {
 	works := status.Phase == provider.Ready || provider.HasNoWait(change.Type, change.After)
 	isVouchedFor := f.entry.ImportID != "" && status.Phase != provider.Failed

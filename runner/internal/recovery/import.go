@@ -17,11 +17,12 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// importOffers plans the offers of the worklist, and adds those that pass the check to the state. It
-// returns what the plan has shown, and the resources with an offer that has failed.
+// importOffers makes one plan that imports all offers of the worklist, and adds the objects that pass the checks to the
+// state. It returns what the plan has shown, and the resources whose offer has failed.
 //
-// A runtime ignores an import to an address in use, so the objects that the offers replace are set aside
-// first. They are put back if nothing is imported. Only an object that is known to be deleted leaves the state at once.
+// A runtime ignores an import to an address that is in use. So an old object that an offer replaces is first moved to a
+// temporary key, and is moved back if nothing is imported. Only an object that is known to be deleted leaves the state
+// at once.
 func (r *Recovery) importOffers(ctx context.Context, finder *search.Search, state tfstate.File, stored []object.Stored, run step.RunFunc) (p importPlan, failed map[string]bool, err error) {
 	defer os.Remove(r.Dir.Plan())
 	offers := r.worklist.offers()
@@ -85,13 +86,15 @@ func (r *Recovery) importPassed(ctx context.Context, state tfstate.File, offers 
 	return r.pushImports(ctx, state, in, p.moves, run)
 }
 
-// pushImports pushes the state that the saved plan holds, with the imports that have passed the check.
+// pushImports saves the accepted imports. It takes their state from the saved plan, so that no provider has to start
+// again. moves is true if the plan also carries out a moved block.
 func (r *Recovery) pushImports(ctx context.Context, state tfstate.File, in acceptedImports, moves bool, run step.RunFunc) error {
 	for _, at := range slices.Sorted(maps.Keys(in.replaced)) {
 		r.Steps.Console.Warn("an apply replaces this recovered resource, because the import could not read an argument or its value was made again",
 			"resource", at, "argument", in.replaced[at])
 	}
-	// Even without an ID to record, this write is needed: it notices a late answer before the state changes.
+	// This write is needed even if there is no ID to record. It fails if a person has answered with --import during
+	// this run, and so keeps the state from changing against that answer.
 	if err := r.updateUnlessAnswered(ctx, in.recordIDs); err != nil {
 		return err
 	}
@@ -112,11 +115,12 @@ func (r *Recovery) pushImports(ctx context.Context, state tfstate.File, in accep
 	return nil
 }
 
-// withImports returns the stored state with the objects that a plan has imported and that have passed
-// the check. It takes the state in the plan, and removes all other imports, also the root's own.
+// withImports returns the stored state plus the accepted imports. It starts from the state inside the saved plan, and
+// removes every other import, including those of the root module's own import blocks.
 //
-// The root's moved blocks have taken effect there. They have to: an object at the new address would
-// block the move, and the next apply would delete what was to be moved.
+// The root module's moved blocks have taken effect in that state, and they have to stay in effect. Otherwise an object
+// that is imported at a move's new address would block the move, and the next apply would delete the object at the old
+// address.
 func withImports(stored tfstate.File, inPlan []byte, in acceptedImports) (next tfstate.File, err error) {
 	doc, err := tfstate.Edit(inPlan)
 	if err != nil {
@@ -135,7 +139,8 @@ func withImports(stored tfstate.File, inPlan []byte, in acceptedImports) (next t
 	return doc.After(stored), nil
 }
 
-// added returns the addresses of the objects in a later state that have not just moved there.
+// added returns the addresses that have an object in the later state but not in the earlier one. The value is false if
+// the object has only moved there.
 func added(earlier, later tfstate.File) map[string]bool {
 	onlyIn := func(one, other tfstate.File) map[string]string {
 		objects := map[string]string{}
@@ -155,7 +160,8 @@ func added(earlier, later tfstate.File) map[string]bool {
 	return isNew
 }
 
-// importEach is for a runtime that encrypts its plans. It starts every provider again for each object.
+// importEach runs the import command once for each object. It is for a runtime that encrypts its plans, so that the
+// state inside them cannot be read. It is slow, because each command starts every provider again.
 func (r *Recovery) importEach(ctx context.Context, in acceptedImports, run step.RunFunc) error {
 	for _, a := range in.attempts {
 		args := func(args runtime.Args) []string { return args.Import(a.address, a.offer.ImportID) }

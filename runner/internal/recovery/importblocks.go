@@ -9,8 +9,8 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-// importFiles returns the files that make a plan import the offers, by name. declared has the local
-// names in the root's required_providers, and installed the sources of all providers.
+// importFiles returns the configuration files that make a plan import the offers, by file name. declared has the local
+// names in the root module's required_providers, and installed has the sources of all installed providers.
 func importFiles(offers []*attempt, declared, installed []string) map[string][]byte {
 	type block struct {
 		To       string          `json:"to"`
@@ -37,16 +37,17 @@ func importFiles(offers []*attempt, declared, installed []string) map[string][]b
 	if len(blocks) > 0 {
 		files["imports.tf.json"], _ = json.Marshal(map[string][]block{"import": blocks}) // cannot fail for what was read as JSON
 	}
-	if len(required) > 0 { // a module may have only one such block, apart from overrides
+	// A module may have only one required_providers block, so this one goes into an override file.
+	if len(required) > 0 {
 		files["providers_override.tf.json"], _ = json.Marshal(map[string]map[string]map[string]requirement{"terraform": {"required_providers": required}})
 	}
 	return files
 }
 
-// sourceFor returns the source to declare for the provider name that an import block implies, or "" if
-// none is needed. Some runtimes take an undeclared name for hashicorp/NAME, even if the resource is in a
-// module that requires another provider, and then miss that in the lock file. Any installed provider
-// satisfies them, since the import uses that of the resource.
+// sourceFor returns the source to declare for the provider name that an import block implies, or "" if no declaration
+// is needed. Some runtimes take an undeclared name for hashicorp/NAME, even if the resource is in a module that
+// requires another provider. They then fail, because the lock file lacks that provider. Declaring any installed
+// provider avoids the error, since the import uses the resource's own provider anyway.
 func sourceFor(name string, installed []string) (source string) {
 	for _, candidate := range installed {
 		switch {

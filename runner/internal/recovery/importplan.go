@@ -26,8 +26,8 @@ type importPlan struct {
 	read     map[string]bool          // the addresses whose object the runtime has read
 	notFound map[string]bool          // the addresses for which the provider has said in its own words that there is no object
 	errors   []runtime.Diagnostic
-	statuses map[string]provider.Status // of the objects that it has read, by address
-	moves    bool                       // it also moves an object
+	statuses map[string]provider.Status // of the objects that the plan has read, by address
+	moves    bool                       // the plan also carries out a moved block
 }
 
 // missing reports whether the runtime has found no object for an import.
@@ -43,8 +43,8 @@ func (a *attempt) isSaidMissing(d runtime.Diagnostic) bool {
 	return provider.SaysMissing(a.kind(), a.arguments, d.Summary+": "+d.Detail)
 }
 
-// refusal returns the errors of a failed plan for a person. That no object has a guessed ID would read as if
-// there were no object at all, so it is left out.
+// refusal returns the errors of a failed plan, to show to a person. It leaves out an error which says that a guessed
+// import ID has no object, because that would read as if the resource had no object at all.
 func (p importPlan) refusal(offers []*attempt, out *runtime.Output) string {
 	if len(p.errors) == 0 {
 		return out.Tail()
@@ -57,7 +57,7 @@ func (p importPlan) refusal(offers []*attempt, out *runtime.Output) string {
 	return rest.Tail()
 }
 
-// lookAt returns what the plan tells a wait for the objects at these addresses.
+// lookAt converts the plan into what package wait needs to know about the objects at these addresses.
 func (p importPlan) lookAt(addresses map[string]bool) wait.Look {
 	look := wait.Look{Statuses: p.statuses, Errors: p.errors, Missed: map[string]bool{}}
 	for at := range addresses {
@@ -71,7 +71,7 @@ func (p importPlan) lookAt(addresses map[string]bool) wait.Look {
 // exist. If an error's text fits several failed imports, it counts only if there are as many such errors as imports.
 func (p importPlan) saidMissing(offers []*attempt) map[string]bool {
 	failed := slices.DeleteFunc(slices.Clone(offers), func(a *attempt) bool { return p.changes[a.address].Imports })
-	fitting := map[string]int{} // errors, by address
+	fitting := map[string]int{} // how many errors fit each address
 	needed := map[string]int{}
 	for _, d := range p.errors {
 		namesakes := addresses(failed, func(a *attempt) bool { return a.isSaidMissing(d) })
@@ -130,7 +130,7 @@ func (r *Recovery) planImports(ctx context.Context, offers []*attempt, run step.
 	return p, err
 }
 
-// keepingPlan lets another plan be made, and then puts the saved plan back.
+// keepingPlan moves the saved plan out of the way while planOnceMore makes another plan, and then moves it back.
 func (r *Recovery) keepingPlan(planOnceMore func() error) error {
 	aside := r.Dir.Plan() + ".imports"
 	if err := os.Rename(r.Dir.Plan(), aside); err != nil {
@@ -144,7 +144,8 @@ func (r *Recovery) keepingPlan(planOnceMore func() error) error {
 }
 
 func (r *Recovery) planCommand(offers []*attempt) step.Command {
-	// The dead run may have had --replace. Without it, the plan would show the arguments of the old object.
+	// The dead run may have had --replace. So the plan gets that flag for each interrupted replacement, or it would
+	// show the arguments of the old object.
 	replaced := addresses(r.worklist.attempts, func(a *attempt) bool {
 		return a.inFlight() && a.occupied && a.open() && !slices.Contains(offers, a)
 	})
@@ -180,5 +181,6 @@ func (r *Recovery) readChanges(ctx context.Context, offers []*attempt) (changes 
 	return changes, err
 }
 
-// refused excuses the errors of a command that are about the root or an object.
+// refused reports whether a command has failed only because of the root module or an object. A recovery expects such
+// errors from its imports, and does not end the run for them.
 func (r *Recovery) refused(out *runtime.Output) bool { return command.Refused(out, r.Dir.Plan()) }

@@ -16,8 +16,9 @@ import (
 
 const madeByOthers = "its field managers show that another program than the provider has made it"
 
-// whyUnprovenInNamespace is [attempt.whyUnproven] for a typed Kubernetes object in a namespace that the killed run has
-// made. That alone is not enough, because a colleague may have used the namespace since.
+// whyUnprovenInNamespace says why a typed Kubernetes object may be somebody else's, or returns "". It compares the
+// object with the plan, because even in a namespace that the killed run has made, a colleague may have created objects
+// since. An object with a generate_name also needs the provider's field manager and a creation time that fits.
 func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 	switch argument := a.planned.Unconfirmed(imported); {
 	case argument == "id" && imported.Actions.Replace():
@@ -38,7 +39,7 @@ func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 	return a.whyNotOfThisRun(a.offer.Attributes.Created())
 }
 
-// whyUnprovenRelease is [attempt.whyUnproven] for a Helm release.
+// whyUnprovenRelease says why a Helm release may be somebody else's or must not be installed again, or returns "".
 func (a *attempt) whyUnprovenRelease(o object.Attributes) string {
 	inNewNamespace := len(a.inside(o)) > 0
 	return cmp.Or(a.install.WhyNotRepeat(inNewNamespace), a.whyNotOfThisRun(o.Created()))
@@ -46,7 +47,8 @@ func (a *attempt) whyUnprovenRelease(o object.Attributes) string {
 
 // whyNotOfThisRun says why an object that has the values of today's plan may still be somebody else's, or nothing.
 func (a *attempt) whyNotOfThisRun(created time.Time) string {
-	began := cmp.Or(a.entry.Began, a.lastWrite) // the journal would have an earlier start
+	// If the create had begun before the last write to the journal, that write would have recorded its start.
+	began := cmp.Or(a.entry.Began, a.lastWrite)
 	switch {
 	case !a.sameInputs:
 		return "the root or its variables have changed since, so its values prove nothing"
@@ -56,8 +58,9 @@ func (a *attempt) whyNotOfThisRun(created time.Time) string {
 	return a.untimely(created)
 }
 
-// useGenerated takes in all objects whose names have the planned prefix. Other values do not rule one out, because a
-// webhook or a person may have changed them.
+// useGenerated continues with the objects whose names have the planned generate_name as their prefix. It drops those
+// that are far older than the run, or that belong to another resource. Different values do not rule an object out,
+// because a webhook or a person may have changed them.
 func (a *attempt) useGenerated(answer search.Answer, stored []object.Stored) {
 	finished := slices.Collect(maps.Values(a.made))
 	answer.Candidates = slices.DeleteFunc(slices.Clone(answer.Candidates), func(c search.Candidate) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// lateAnswer returns an address for which a person has named an object since the worklist was made, or nothing.
+// lateAnswer returns an address for which a person has answered with --import since this run made its worklist, or "".
 func (w *worklist) lateAnswer(j journal.Journal) string {
 	if w.named == nil { // this run imports and creates nothing
 		return ""
@@ -38,8 +38,9 @@ func namedImports(j journal.Journal) map[namedImport]bool {
 	return all
 }
 
-// updateUnlessAnswered records what the recovery has decided. After a late answer it fails instead, and leaves the
-// journal to the next run. Otherwise this one would drop the answer, and import or create another object.
+// updateUnlessAnswered changes the journal, unless a person has answered with --import during this run. In that case it
+// fails, and leaves the journal to the next run. Otherwise this run would drop the answer, and import or create another
+// object.
 func (r *Recovery) updateUnlessAnswered(ctx context.Context, change func(*journal.Journal)) error {
 	var late string
 	err := r.update(ctx, func(j *journal.Journal) {

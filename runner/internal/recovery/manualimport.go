@@ -9,13 +9,16 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Imported follows an import by a person: the journal forgets what the state has now.
+// Imported updates the journal after a person has imported an object at this address with exec. It removes the entries
+// that the state now accounts for.
 func (r *Recovery) Imported(ctx context.Context, address string, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || len(j.Runs) == 0 {
 		return err
 	}
-	for _, earlier := range j.Runs { // if nothing is pending, only runs that have been settled have entries
+	// If no recovery was pending, readAtRest has marked no run as dead. A run that has entries then is one that an
+	// earlier recovery has dealt with, so it is dead too.
+	for _, earlier := range j.Runs {
 		r.dead[earlier.ID] = r.dead[earlier.ID] || len(earlier.Entries) > 0
 	}
 	state, err := r.Pull(ctx)
@@ -28,8 +31,8 @@ func (r *Recovery) Imported(ctx context.Context, address string, run step.RunFun
 	return r.settle(ctx, findings, false)
 }
 
-// answered leaves out the create that was last in flight at the address, since the person has found its
-// object. An earlier one may have made another.
+// answered removes the finding of the newest interrupted create at the address, because the person has imported its
+// object. The findings of earlier creates stay, since each may have made another object.
 func answered(found []finding, address string) []finding {
 	for i, f := range slices.Backward(found) {
 		if f.address == address && f.fate() == result.FateUnknown && f.entry.ID == "" {

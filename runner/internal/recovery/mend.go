@@ -22,12 +22,15 @@ import (
 
 var ignoreChanges = lazyregexp.New(`\bignore_changes\b`)
 
-// learnOrigins finds out what [Recovery.mend] needs for the imports of the saved plan. That takes at most one more plan,
-// unless a later round needs a create which that one has not shown.
+// learnOrigins finds out what [Recovery.mend] needs for the imports of the saved plan: whether the data sources have
+// changed, and what the creates would have looked like without the imports. That usually takes at most one more plan
+// for the whole recovery.
 func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
 	w := &r.worklist
-	if w.sameData == nil && p.changes != nil { // only once, because a push saves what the data sources say now
-		_, refreshed, _ := runtime.PlannedStates(r.Dir.Plan()) // an encrypted plan proves nothing
+	// Compare only once: after the first push, the state has the values that the data sources return now.
+	if w.sameData == nil && p.changes != nil {
+		// An encrypted plan cannot be read, and then no data source counts as unchanged.
+		_, refreshed, _ := runtime.PlannedStates(r.Dir.Plan())
 		w.sameData = sameData(state.Bytes, refreshed)
 	}
 	mayIgnore := r.Root.Mentions(ignoreChanges())
@@ -52,7 +55,7 @@ func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, stat
 
 // sameData returns the data sources, without keys, whose instances have the same values in two states.
 func sameData(saved, now []byte) map[string]bool {
-	before, _ := recorder.Fingerprints("", saved) // a state that is missing has none
+	before, _ := recorder.Fingerprints("", saved) // a missing state has no fingerprints
 	after, _ := recorder.Fingerprints("", now)
 	same := map[string]bool{}
 	for _, at := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
@@ -79,7 +82,8 @@ func (w *worklist) plansAsBefore(a *attempt) bool {
 	return a.sameInputs && w.sameFiles[a.run] && w.graph.IsRead() && !slices.ContainsFunc(a.parents, mayDiffer)
 }
 
-// mend makes the objects that a plan has imported what their creates would have saved.
+// mend corrects each object that a plan has imported, so that the state gets the values that the object's create would
+// have saved.
 func (r *Recovery) mend(offers []*attempt, p importPlan) {
 	generatesSecrets := r.Root.Mentions(writeonly.Generator())
 	for _, a := range offers {
@@ -99,8 +103,9 @@ func (r *Recovery) mentions(attribute string) bool {
 	return r.Root.Mentions(regexp.MustCompile(`[."]` + regexp.QuoteMeta(attribute) + `\b`))
 }
 
-// guardUpdates is for the differences that mending has left. With unchanged inputs, the undisturbed apply would not have
-// updated an object that it had just made.
+// guardUpdates looks at the updates that an apply would still make to the imported objects after [Recovery.mend]. With
+// unchanged inputs, the undisturbed apply would not have updated an object that it had just made. So an update that
+// stops a machine leads to a question, and one that empties an argument to a warning.
 func (r *Recovery) guardUpdates(passed []*attempt, p importPlan) {
 	for _, a := range passed {
 		change := p.changes[a.address]

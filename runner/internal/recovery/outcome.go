@@ -17,7 +17,7 @@ type outcome struct {
 	deferred   bool          // for unknown: a run can look for the object once a question about a dependency is answered
 	guess      string        // for unknown: the import ID that was tried in vain, if any
 	repeatID   string        // for absent and madeAgain: [journal.Entry.RepeatID]
-	parent     string        // for leftToParent
+	parent     string        // for leftToParent: the parent's address
 	cause      questionCause // for asked
 	askedOnce  bool          // for asked: there may be nobody to answer, so the next run goes on
 	candidates []candidate   // for asked: the objects that a person may accept
@@ -26,7 +26,7 @@ type outcome struct {
 
 type outcomeKind int
 
-// The first two kinds are open. No finding has them once a run has tried to recover it.
+// A finding is *open* while its kind is sought or offered. No finding stays open once a run has tried to recover it.
 const (
 	sought       outcomeKind = iota // it waits for a plan, a receipt or the search
 	offered                         // the next plan imports an object for it
@@ -44,15 +44,15 @@ const (
 	unproven     questionCause = iota + 1 // there are candidates, and only a person may choose
 	unimportable                          // there is an object, which the run could not bring into the state
 	secretLost                            // an import of the object loses its secret
-	halfMade                              // the state has the object, and the run may neither keep nor replace it
-	postponed                             // it was not tried, so it needs no answer of its own
+	halfMade                              // the state has the object, and the run may neither keep nor replace it without a person
+	postponed                             // the import was not tried, so this finding needs no answer of its own
 )
 
 // provenObject describes the object of a create.
 type provenObject struct {
 	id, importID string
-	adoptedAs    string    // the import ID of an object for which only its name speaks
-	found        bool      // the journal had no ID that led to it
+	adoptedAs    string    // the import ID, if the object was imported only because of --adopt-by-name
+	found        bool      // a receipt or the search has led to the object, and not an ID in the journal
 	cutOffAt     time.Time // when its create began, if that was not seen to end
 	provisioning bool      // its provisioners have not ended
 	tainted      bool      // only a new create can finish it
@@ -70,9 +70,9 @@ func (o outcome) about(object provenObject) outcome {
 	return o
 }
 
-// become is the transition function. Whichever step calls it, an object that is known to exist is not passed over:
-// in place of an outcome that would let an apply create a second one, the finding gets a question. The exception is
-// a recovery that a restore of the state has given up.
+// become sets the finding's outcome. It also enforces one rule for all callers: if the object is known to exist, an
+// outcome that would let an apply create a second one is turned into a question. The only exception is a recovery that
+// was given up because somebody restored the state.
 func (f *finding) become(next outcome) {
 	staysUnknown := next.kind == unknown && !next.givenUp
 	passesOver := staysUnknown || next.kind == absent || (next.kind == madeAgain && !f.entry.StateOnly())
@@ -97,7 +97,8 @@ func (f finding) inSearch() bool { return f.known == mayExist && !f.outcome.give
 // importable reports whether the object of a finished create waits for its import.
 func (f finding) importable() bool { return f.known == exists && f.open() }
 
-// awaitsUntaint reports whether a plan has yet to show if an object that a stop has tainted is complete.
+// awaitsUntaint reports whether SIGTERM has left the object tainted, and a plan has yet to show whether the object is
+// complete.
 func (f finding) awaitsUntaint() bool {
 	return f.known == unfinished && f.open() && !f.entry.Provisioning
 }
@@ -105,18 +106,21 @@ func (f finding) awaitsUntaint() bool {
 // awaitsTaint reports whether the state has the object as complete, although its provisioners were not seen to end.
 func (f finding) awaitsTaint() bool { return f.known == unfinished && f.open() && f.entry.Provisioning }
 
-// awaitsRemoval reports whether the state has to forget the object, so that its provisioners run again.
+// awaitsRemoval reports whether the object is a logical one that has to leave the state, so that an apply creates it
+// and runs its provisioners again.
 func (f finding) awaitsRemoval() bool { return f.known == unfinished && f.fate() == result.FateRemade }
 
-// awaitsSuccess reports whether the run goes on, but the next one has to look again if this one fails.
+// awaitsSuccess reports whether the run may continue, but the journal has to keep the entry until the run has
+// succeeded. If the run fails, the next one looks for the object again.
 func (f finding) awaitsSuccess() bool { return f.outcome.repeatID != "" || f.is(leftToParent) }
 
-// destroyOnly reports whether the state has the object without its secret, which only a destroy does not need.
+// destroyOnly reports whether the state has the object without a secret that the import has lost. A destroy may
+// continue with such an object, and an apply may not.
 func (f finding) destroyOnly() bool {
 	return f.outcome.object.lostSecret != "" && (f.inState() || f.known == unfinished)
 }
 
-// fate returns the outcome in the words of the result. It is empty for a create that has left nothing to name.
+// fate returns the outcome as the result reports it. It is empty for a create that has left nothing to report.
 func (f finding) fate() result.Fate {
 	isProven := f.known != mayExist || f.outcome.cause == secretLost || f.outcome.cause == halfMade
 	switch {
@@ -140,8 +144,8 @@ func (f finding) fate() result.Fate {
 // be applied.
 func (f finding) due() bool { return f.open() || f.is(asked) || f.awaitsRemoval() }
 
-// stopsRun reports whether an apply would create the object twice, and a destroy would miss it. With
-// stopOnUnknown, that includes an object that only may exist.
+// stopsRun reports whether the finding stops an apply or a destroy, because an apply would create its object twice, and
+// a destroy would miss it. With stopOnUnknown, an object that only may exist stops the run too.
 func (f finding) stopsRun(stopOnUnknown bool) bool {
 	return f.is(asked) || f.fate() == result.FatePending || (f.fate() == result.FateUnknown && stopOnUnknown)
 }

@@ -12,18 +12,20 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// unprovisioned is an object that Terraform has saved as complete while its provisioners were running, at a checkpoint
-// for another resource. No plan shows that they have not ended.
+// unprovisioned is an object that Terraform has saved as complete while its provisioners were still running. That
+// happens when the end of another resource triggers a save of the state. No later plan shows that the provisioners have
+// not ended.
 type unprovisioned struct {
 	finding
-	lock string // of its run
+	lock string // the ID of the lock that its run held
 }
 
-// provisionersOpen names actions too, because the journal has one mark for both.
+// provisionersOpen is the reason that such an object gets. It names Terraform actions too, because the journal has one
+// mark for provisioners and actions.
 const provisionersOpen = "a provisioner or an action of it has not succeeded"
 
-// judge returns the outcome for the object, which has these arguments in the state. isUntouched is true if nobody can
-// have written the state since the object's run has died.
+// judge decides whether the object is tainted, or a person is asked. stored has its arguments in the state. isUntouched
+// is true if nobody can have written the state since the object's run died.
 func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted bool) outcome {
 	if !isUntouched && !isTainted {
 		return question(halfMade, provisionersOpen+" in that run, and somebody may have finished or replaced the object since: "+
@@ -36,7 +38,7 @@ func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted b
 	return outcome{kind: imported, object: made}
 }
 
-// taintUnprovisioned taints the objects whose provisioners were cut off, and returns the new state.
+// taintUnprovisioned taints the objects whose provisioners were interrupted, and returns the new state.
 func (r *Recovery) taintUnprovisioned(ctx context.Context, state tfstate.File) (tfstate.File, error) {
 	all := r.worklist.unprovisioned
 	wanted := addresses(all, func(*unprovisioned) bool { return true })
@@ -49,7 +51,8 @@ func (r *Recovery) taintUnprovisioned(ctx context.Context, state tfstate.File) (
 		stored[o.Address] = o.Attributes
 	}
 	for _, u := range all {
-		// A later run asks even if it trusts the journal: a person may have finished a machine without writing the state.
+		// Only the run that releases the lock taints without asking. After that, a person may have finished the machine
+		// by hand, which does not change the state.
 		isUntouched := u.trust == trusted && u.lock == r.Locks.ReleasedStale()
 		next := u.judge(stored[u.address], isUntouched, state.Tainted(u.address))
 		next.askedOnce = !r.Waits.KeepAsking && !next.object.tainted

@@ -17,7 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// maxCandidates is how many candidates of one object a cause has. The log has all.
+// maxCandidates is how many candidates for one object the result lists. The log has all of them.
 const maxCandidates = 3
 
 // blocked prints the questions about objects that only a person can account for, and returns the failure that ends
@@ -46,7 +46,7 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	listed, others := r.askAsList(stuck)
 	f.Cause.Objects = listed
 	for _, s := range others {
-		if s.outcome.cause == postponed { // it only waits for another object
+		if s.outcome.cause == postponed { // it needs no answer, because it only waits for another object
 			r.Steps.Console.Print(s.String() + ": " + r.whyStuck(s))
 			continue
 		}
@@ -82,7 +82,8 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	return f
 }
 
-// askAsList prints one question for the objects that lack only a proof, if there are several.
+// askAsList prints one common question for the objects against which nothing speaks but the missing proof, if there are
+// at least two. It returns those objects, and the other findings.
 func (r *Recovery) askAsList(stuck []finding) (listed []cause.Object, others []finding) {
 	for _, f := range stuck {
 		if !r.lacksOnlyProof(f) {
@@ -139,7 +140,7 @@ func (r *Recovery) commonAnswers(about []finding) []string {
 	return answerLines(general, r.Command)
 }
 
-// whyStuck is [Recovery.reasonOf] with the candidates.
+// whyStuck says why a finding stops the run, and names the objects that a person could accept for it.
 func (r *Recovery) whyStuck(f finding) string {
 	why, separator := r.reasonOf(f), "; it may be "
 	for _, c := range f.outcome.candidates {
@@ -173,7 +174,8 @@ func (r *Recovery) reasonOf(f finding) string {
 	return why
 }
 
-// answerLines leaves out an untaint, because the reason of such a question has that command.
+// answerLines returns one line for each answer that captf state recover can give. An answer without flags, such as an
+// untaint, is left out, because the question's reason already has that command.
 func answerLines(q advice.Question, command func(flags ...string) string) (lines []string) {
 	for _, answer := range q.Answers() {
 		if answer.Flags != "" {
@@ -204,7 +206,7 @@ func (r *Recovery) questionAbout(f finding) advice.Question {
 	}
 	doubts := r.doubts(f)
 	if a := r.examined(f); a != nil && a.searched() && len(doubts) == 0 && a.difference() != "" {
-		doubts = append(doubts, a.difference()) // the log has it as the reason
+		doubts = append(doubts, a.difference()) // the log shows this as the question's reason
 	}
 	if all := f.outcome.candidates; len(all) == 1 && all[0].age == olderThanCreate {
 		doubts = append(doubts, olderThanCreate)

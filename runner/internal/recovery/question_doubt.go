@@ -9,7 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// examined returns the attempt of a question if a plan has read its only candidate, and otherwise nil.
+// examined returns the attempt behind a question, if the question has exactly one candidate and a plan has read that
+// object. Otherwise it returns nil.
 func (r *Recovery) examined(f finding) *attempt {
 	a, all := r.worklist.attemptOf(f), f.outcome.candidates
 	if a == nil || !a.shown.Imports || len(all) != 1 || all[0].importID != a.offer.ImportID {
@@ -18,7 +19,8 @@ func (r *Recovery) examined(f finding) *attempt {
 	return a
 }
 
-// doubts says what speaks against an --import, apart from the missing proof and the age. It names no values.
+// doubts returns what speaks against accepting a candidate with --import, apart from the missing proof and the age. The
+// texts contain no values, which may be secret.
 func (r *Recovery) doubts(f finding) []string {
 	all := []string{r.harmOfAccepting(f)}
 	if a := r.examined(f); a != nil && f.outcome.why == noProof {
@@ -27,7 +29,8 @@ func (r *Recovery) doubts(f finding) []string {
 	return slices.DeleteFunc(all, func(doubt string) bool { return doubt == "" })
 }
 
-// harmOfAccepting says what an apply does to the object after an --import, or nothing if it only updates that.
+// harmOfAccepting says how the next apply would harm the object after an --import, for example by replacing it. It
+// returns "" if the apply would at most update the object.
 func (r *Recovery) harmOfAccepting(f finding) string {
 	if r.Destroys || f.inState() {
 		return ""
@@ -66,7 +69,7 @@ func (a *attempt) difference() string {
 	return ""
 }
 
-// obstacle says why even a candidate with the planned values needs a look of its own, or nothing.
+// obstacle says why a person has to check a candidate on its own even if it has the planned values, or returns "".
 func (w *worklist) obstacle(a *attempt) string {
 	if i := slices.IndexFunc(w.attempts, a.sharesOffer); i >= 0 {
 		return "its ID also fits " + w.attempts[i].address
@@ -86,7 +89,8 @@ func (w *worklist) obstacle(a *attempt) string {
 	return ""
 }
 
-// sharesOffer reports whether another attempt may mean the same object. A Service and a ConfigMap often share an ID.
+// sharesOffer reports whether another attempt may have found the same object. An equal import ID is not enough between
+// different types: a Service and a ConfigMap often have the same namespace and name.
 func (a *attempt) sharesOffer(other *attempt) bool {
 	isOffer := func(c candidate) bool { return c.importID == a.offer.ImportID }
 	hasTaken := other.inState() && other.offer.ImportID == a.offer.ImportID
@@ -94,7 +98,8 @@ func (a *attempt) sharesOffer(other *attempt) bool {
 		(other.kind() == a.kind() || object.Same(a.kind(), a.shown.Before, other.shown.Before))
 }
 
-// lacksOnlyProof reports whether a person may accept a finding's candidate together with others.
+// lacksOnlyProof reports whether nothing speaks against a finding's candidate but the missing proof. A person can then
+// accept it together with others, in one command.
 func (r *Recovery) lacksOnlyProof(f finding) bool {
 	a := r.examined(f)
 	if a == nil || f.outcome.why != noProof || len(r.doubts(f)) > 0 {
@@ -104,7 +109,8 @@ func (r *Recovery) lacksOnlyProof(f finding) bool {
 	return a.sameInputs && a.untimely(a.created(a.shown.Before)) == "" && r.Steps.Console.Safe(text) == text
 }
 
-// outlastsAdoption reports whether a run with --adopt-by-name might ask about a finding too.
+// outlastsAdoption reports whether a run with --adopt-by-name might still ask about this finding, so that the flag
+// should not be advised.
 func (r *Recovery) outlastsAdoption(f finding) bool {
 	a := r.examined(f)
 	return a == nil || f.outcome.why != noProof ||

@@ -49,7 +49,7 @@ func (w *worklist) spend(stored []object.Stored) {
 	for _, r := range w.receipts {
 		r.spent = false
 	}
-	nameless := map[[2]string]int{} // how many finished creates no receipt names, by run and type
+	nameless := map[[2]string]int{} // by run and type: how many finished creates are named by no receipt
 	for _, s := range stored {
 		a := w.byAddress[s.Address]
 		isOldObject := a != nil && a.inFlight() && a.entry.DeletesFirst && !a.inState()
@@ -174,7 +174,8 @@ func (w *worklist) prove(a *attempt, p importPlan, groups []*group) proof {
 	return w.checkAssignment(a, r, groups[own])
 }
 
-// proveMade decides whether the dead run has made an imported object. receipts counts those that name it, r among them.
+// proveMade decides whether the dead run has made an imported object. receipts is the number of receipts that name the
+// object, including r.
 func (w *worklist) proveMade(a *attempt, r *receipt, receipts int, p importPlan) proof {
 	if r.Singles(p.changes[a.address].Before) {
 		return proof{holds: true}
@@ -182,8 +183,8 @@ func (w *worklist) proveMade(a *attempt, r *receipt, receipts int, p importPlan)
 	if !a.sameInputs {
 		return proof{doubt: "the receipt has only its name, and the root or its variables have changed since, perhaps to another account"}
 	}
-	// The object has only the name of the receipt. If another resource has that name too, it is in another
-	// account or cluster, and the cloud may have accepted its create and not this one.
+	// The receipt identifies the object only by its name. If another resource plans the same name, that resource is in
+	// another account or cluster, and the receipt may be for its create instead.
 	namesakes, unseen := w.namesakes(a, r, p)
 	if len(namesakes) < receipts {
 		return proof{holds: true}
@@ -198,7 +199,8 @@ func (w *worklist) namesakes(a *attempt, r *receipt, p importPlan) (all []string
 		change := p.changes[at]
 		begun := len(change.Before) > 0 || w.byAddress[at] != nil
 		alsoFits := at != a.address && change.Type == a.kind() && r.Fits(change.After)
-		if alsoFits && (begun || r.Names(change.After)) { // it may lack an attempt because a person has dismissed its entry
+		// A create that has begun may have no attempt, because a person has dismissed its entry.
+		if alsoFits && (begun || r.Names(change.After)) {
 			all = append(all, at)
 		}
 	}
@@ -248,11 +250,12 @@ func (w *worklist) unmatchedReceipts() map[*attempt]*receipt {
 	return all
 }
 
-// withoutSpent returns the run without its spent receipts, for the journal. If such a receipt stayed and its object
-// were deleted, it would later prove a foreign object of the same name.
+// withoutSpent returns the run without the receipts whose objects the state has. If such a receipt stayed in the
+// journal and its object were deleted, it could later prove a foreign object of the same name.
 //
-// Spent receipts stay in two cases. A stopped create that is still undecided needs its receipt again. And receipts
-// without a name are matched by their number, so all of a type stay while one of those is unmatched.
+// Those receipts stay in two cases. A create that SIGTERM has stopped needs its receipt again while it is undecided.
+// And receipts without a name are matched only by their number, so all receipts of a type stay while one without a name
+// is unmatched.
 func (w *worklist) withoutSpent(run journal.Run) journal.Run {
 	stillNeeded := slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.run == run.ID && s.stopsRun(false) })
 	if w.made[run.ID] == nil || len(run.Receipts) == 0 || stillNeeded {

@@ -1,25 +1,41 @@
-// Package recovery brings into the state the objects that killed or stopped runs have left. It changes no infrastructure.
+// Package recovery brings the objects that killed or stopped runs have left into the state. It changes no
+// infrastructure.
+//
+// The package uses these words of its own:
+//
+//   - A dead run is a run in the journal that has ended, usually by a kill or by SIGTERM.
+//   - A receipt is a record, taken from a provider's log, that a cloud has accepted a create.
+//   - A finding is a journal entry that the state does not account for.
+//   - An attempt is the effort to import the object of one finding. The worklist has all attempts.
+//   - An offer is the object that the next plan imports for an attempt. It enters the state only if it passes the checks.
+//   - A question stops the run until a person has accepted or rejected an object with captf state recover.
+//   - A logical resource, such as a random_id, exists only in the state. It is created again, and not imported.
+//
+// A recovery takes these steps:
 //
 //  1. Package recorder has left an entry in the journal for each create, and a receipt for each that a cloud accepted.
-//  2. Once the lock is free, each entry is compared with the state. What the state lacks is a finding (finding.go).
-//  3. A finding that may have an object gets an import attempt on the worklist (worklist.go).
-//  4. The attempt offers an import ID: the entry's own, one from a receipt (assignment.go), or one from package search.
+//  2. Once the lock is free, each entry is compared with the state. That gives the findings (finding.go).
+//  3. A finding that may have an object gets an attempt (worklist.go).
+//  4. The attempt makes an offer: the entry's own ID, an ID from a receipt (assignment.go), or one from package search.
 //  5. One plan imports all the offers. That plan is never applied (import.go). Each import gets the values that its
 //     create would have saved (mend.go).
 //  6. Each imported object is checked: it has to be the planned one, and the dead run has to have made it (attempt.go).
 //     A Kubernetes object can show that by its age (byage.go).
-//  7. Once it is ready (slowcreate.go), it is pushed into the state, tainted if only a new create can finish it (halfmade.go).
+//  7. Once the cloud has finished the object (slowcreate.go), it is pushed into the state. It is tainted if only a new
+//     create can complete it (halfmade.go).
 //  8. Steps 4 to 7 are repeated while an attempt has something left to try (rounds.go).
-//  9. The journal keeps the rest. The run names it, and stops if an apply could create an object twice (report.go).
+//  9. The journal keeps the remaining findings. The run reports them, and stops with a question if an apply could
+//     create an object twice (report.go).
 //
-// Each step moves a finding from one outcome to the next (outcome.go). docs/architecture.md has a diagram of those.
+// Each step moves a finding from one outcome to the next (outcome.go). docs/architecture.md has a diagram of the
+// outcomes.
 //
-// An object that a stop has left tainted is in the state already. It loses the taint by the rules of step 7 (stopped.go).
-// One that a checkpoint has saved before its provisioners had ended gets a taint (provisioner.go). So does the old object of a
-// replacement that a trigger has asked for (triggered.go). No object leaves the state on the journal's word if somebody
-// may have applied since the kill (trust.go).
+// Some objects are in the state already. One that SIGTERM has left tainted loses its taint by the rules of step 7
+// (stopped.go). One that was saved before its provisioners had ended gets a taint (provisioner.go). So does an object
+// whose replacement by replace_triggered_by was interrupted (triggered.go). No object is removed from the state because
+// of the journal if somebody may have applied since the kill (trust.go).
 //
-// The cloud may also still be working on an update or a delete that was cut off. Package wait deals with that.
+// The cloud may also still be working on an interrupted update or delete. Package wait deals with that.
 package recovery
 
 import (
@@ -51,7 +67,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Parts are what the commands of a run go through.
+// Parts holds what a recovery needs to run the runtime's commands.
 type Parts struct {
 	Dir        *workdir.Dir
 	Root       *input.Root
@@ -65,22 +81,25 @@ type Parts struct {
 	Waits      *wait.Waiter
 }
 
-// Recovery is the part of one run that uses the journal.
+// Recovery reads the journal for one run, and recovers what earlier runs have left.
 type Recovery struct {
 	Parts
 	// StopOnUnknown keeps a run from changing resources while an object may exist outside the state.
 	StopOnUnknown bool
-	// StopOnCutOff does that only for a create that was cut off.
+	// StopOnCutOff is like StopOnUnknown, but only for a create that was seen to begin and not to fail.
 	StopOnCutOff bool
-	// StopOnSought does that only while such a create is still searched for (repeat.go).
+	// StopOnSought is like StopOnCutOff, but only while runs still search for the object, and not in an apply that can
+	// safely repeat the create (repeat.go).
 	StopOnSought bool
-	// IsOwnObject reports whether the state is that of an object of CAPTF. If it is nil, tags prove nothing (bytags.go).
+	// IsOwnObject reports whether a CAPTF object, such as a machine, is the owner of this run's state. If it is nil,
+	// CAPTF's tags prove nothing (bytags.go).
 	IsOwnObject func(naming.Object) bool
-	// AdoptByName lets the planned name stand in for a new parent (byname.go). It is only for an apply without an approval.
+	// AdoptByName lets an object's planned name count as proof that the killed run has made it (byname.go). It is only
+	// for an apply without an approval.
 	AdoptByName bool
 	// AdvisesByName is true if a person could repeat the run with AdoptByName.
 	AdvisesByName bool
-	// SearchDelay is how long after the end of a run a cloud is trusted to show what it was creating.
+	// SearchDelay is how long the search waits, because a cloud may not show a new object at once.
 	SearchDelay time.Duration
 	// Op is the operation of the run.
 	Op naming.Op
@@ -89,19 +108,21 @@ type Recovery struct {
 	// Cluster reads the Secrets of Helm releases. It may be nil.
 	Cluster helm.Cluster
 
-	command  string           // with which a person edits the journal
-	done     result.Recovery  // without the resources
-	dead     map[string]bool  // the runs that were in the journal while the lock was free
-	trust    map[string]trust // in each of those runs, by its ID; empty unless a recovery was pending
-	erased   []journal.Run    // as they were before this run erased the digests of their inputs
+	command string          // the captf command with which a person edits this journal
+	done    result.Recovery // what the result says about the recovery, except its resources
+	// The IDs of the runs that have ended for certain: they were in the journal while the lock was free.
+	dead     map[string]bool
+	trust    map[string]trust // by the run's ID; empty unless a recovery was pending
+	erased   []journal.Run    // the dead runs, as they were before [settled] erased the digests of their inputs
 	worklist worklist
 	refusals []string  // what the runtime said about imports that failed
 	findings []finding // as last reported
 	due      bool      // [result.Recovery.Due]
 
-	triggered []*triggered // the replacements that the dead runs have not made
+	triggered []*triggered // the replacements by replace_triggered_by that the dead runs have not made
 
-	leftToDestroy map[string]bool // the addresses whose entries the journal keeps until a destroy has taken their objects
+	// The addresses whose entries stay in the journal until a destroy has deleted their objects.
+	leftToDestroy map[string]bool
 
 	withoutImport []string // the types of which a provider has said that it cannot import them
 }
@@ -119,9 +140,9 @@ func (r *Recovery) Command(flags ...string) string {
 	return r.Steps.Console.Command(strings.Join(append([]string{r.command}, flags...), " "))
 }
 
-// Recover comes before the first command that builds on the state. It pushes rescued states and, if
-// the operation changes resources, finds and imports what they lack. It returns an error unless that is
-// safe now.
+// Recover has to be called before the first command that relies on the state. It pushes the states that earlier runs
+// could not save. If changes is true, because the operation changes resources, it also imports the objects that the
+// state lacks. It returns an error if the operation cannot safely run now.
 func (r *Recovery) Recover(ctx context.Context, changes bool, run step.RunFunc) error {
 	err := r.recoverJournal(ctx, changes, run)
 	if err != nil {
@@ -191,7 +212,8 @@ func (r *Recovery) recoverJournal(ctx context.Context, changes bool, run step.Ru
 		questions = stuck
 	}
 	r.report(found, changesNow, questions)
-	unanswered := r.blocked(j, questions) // it prints them now, so the log has them even if another error ends the run
+	// blocked prints the questions now, so that the log has them even if another error ends the run.
+	unanswered := r.blocked(j, questions)
 	if changesNow {
 		if err := r.forgetHalfDone(ctx, found); err != nil {
 			return err
@@ -222,8 +244,9 @@ func (r *Recovery) Unknown() (entries []journal.Entry) {
 	return entries
 }
 
-// Converged ends the search for what is still unknown, once an apply or destroy has succeeded. Until
-// then each run looks again, since whatever made it fail may have made the search fail too.
+// Converged is called once an apply or a destroy has succeeded. It ends the search for the objects that are still
+// unknown. Until then each run searches again, because whatever made the last run fail may have made its search fail
+// too.
 func (r *Recovery) Converged(ctx context.Context) {
 	if len(r.Steps.Args.Targets) > 0 {
 		return
@@ -233,7 +256,7 @@ func (r *Recovery) Converged(ctx context.Context) {
 	if !slices.ContainsFunc(r.worklist.attempts, func(a *attempt) bool { return !a.isSettled() }) {
 		return
 	}
-	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run looks once more
+	_ = r.update(ctx, func(j *journal.Journal) { // if this fails, the next run searches once more
 		for i, run := range j.Runs {
 			if r.dead[run.ID] {
 				j.Runs[i].Made = nil
@@ -246,8 +269,8 @@ func (r *Recovery) Converged(ctx context.Context) {
 	})
 }
 
-// Restored ends the recovery of a state that a person has replaced: nothing is pushed or
-// imported any more. What that state lacks is still named.
+// Restored ends the recovery after a person has restored the state: no later run pushes or imports anything for the
+// dead runs. The objects that the restored state lacks are still reported.
 func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 	j, err := r.readAtRest(ctx, run)
 	if err != nil || !j.Pending() {
@@ -262,8 +285,9 @@ func (r *Recovery) Restored(ctx context.Context, run step.RunFunc) error {
 	return r.settle(ctx, findings, true)
 }
 
-// readAtRest returns the journal. A runtime creates only while it holds the lock, so a run that was in
-// the journal before the lock was free creates nothing more.
+// readAtRest returns the journal once all its runs have ended, and marks them as dead. For that it waits until the lock
+// is free: a runtime creates objects only while it holds the lock, so a run that was in the journal before then creates
+// nothing more.
 func (r *Recovery) readAtRest(ctx context.Context, run step.RunFunc) (journal.Journal, error) {
 	r.dead = map[string]bool{}
 	mayBeAlive := func(run journal.Run) bool { return !r.dead[run.ID] }
@@ -287,7 +311,7 @@ func (r *Recovery) awaitFreeLock(ctx context.Context, run step.RunFunc) error {
 	}
 	out, err := run(ctx, step.Command{Name: step.LockProbe, Args: runtime.Args.ProbeLock, Locks: true, Quiet: true})
 	if out.Class == runtime.FailureConfig {
-		return nil // it had the lock, and found no state
+		return nil // the command got the lock, and then found no state
 	}
 	return err
 }
@@ -308,7 +332,8 @@ func (r *Recovery) update(ctx context.Context, change func(*journal.Journal)) er
 	return r.tolerate(r.Recorder.Journal.Update(ctx, func(j *journal.Journal) error { change(j); return nil }))
 }
 
-// tolerate returns the failure for an error of the journal. Missing rights only cause a warning.
+// tolerate converts an error of the journal or of a state pull into the run's failure. For missing rights it only
+// warns, and returns nil.
 func (r *Recovery) tolerate(err error) error {
 	reason := failure.ReasonOf(err)
 	switch {
@@ -344,23 +369,23 @@ func (r *Recovery) settle(ctx context.Context, findings func(journal.Journal) []
 	})
 }
 
-// NoteChanges takes in the end of a command that may change resources. If the command has begun a change, or was killed
-// and so may have, [Recovery.RestoreInputs] no longer restores anything.
+// NoteChanges has to be called after each command that may change resources. If the command has begun a change, or was
+// killed and so may have begun one, [Recovery.RestoreInputs] no longer restores anything.
 func (r *Recovery) NoteChanges(out step.Outcome) {
 	if out.Output != nil && (len(out.Output.Changes) > 0 || !out.Concluded()) {
 		r.erased = nil
 	}
 }
 
-// RestoreInputs is for the end of a run, which has failed unless err is nil. Before it applies, a run erases the digests of the dead
-// runs' inputs, because what it creates can change the values that a later plan shows. If it then fails without having
-// begun a change, as with an expired login, the digests are still true. Without them the next run would claim that the
-// root module has changed.
+// RestoreInputs is called at the end of a run, with the run's error. Before a run applies, it erases the digests of the
+// dead runs' inputs, because what it creates can change the values that a later plan shows. If the run then fails
+// without having begun a change, as with an expired login, the digests are still true, and this puts them back. Without
+// them the next run would claim that the root module has changed.
 func (r *Recovery) RestoreInputs(ctx context.Context, err error) {
 	if err == nil || len(r.erased) == 0 {
 		return
 	}
-	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run only asks more
+	_ = r.update(ctx, func(j *journal.Journal) { // if this fails, the next run only asks more
 		for _, before := range r.erased {
 			for i, run := range j.Runs {
 				if run.ID == before.ID && before.Inputs != "" {

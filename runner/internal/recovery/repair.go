@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// RepairState replaces a state that a dead run has left partly written with the copy that the run took before.
-// What it has created since is in the journal. If there is no such copy, RepairState returns damage.
+// RepairState handles a state in several Secrets of which a dead run has written only some. It replaces that state with
+// the copy that the run took before it started. The objects that the run has created since are in the journal. If there
+// is no such copy, RepairState returns the error damage.
 func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 	secrets, ok := r.Backend.(backend.Secrets)
 	j, err := r.read(ctx)
@@ -25,7 +26,9 @@ func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 		r.Steps.Console.Warn("the copy of the state from before the killed run cannot be used", "error", err)
 		return damage
 	}
-	run.Torn = true // its lock is about to be replaced
+	// The dead run's lock shows that the damage is that run's. The lock is about to be replaced, so the journal has to
+	// record that.
+	run.Torn = true
 	if err := r.update(ctx, func(j *journal.Journal) { j.Put(*run) }); err != nil {
 		return err
 	}
@@ -40,7 +43,8 @@ func (r *Recovery) RepairState(ctx context.Context, damage error) error {
 	return nil
 }
 
-// withStateCopy lets write push a state, after taking a copy from which the next run can repair it.
+// withStateCopy calls write, which pushes a state. It first takes a copy of the state, so that the next run can repair
+// it if this run is killed between two of its Secrets.
 func (r *Recovery) withStateCopy(ctx context.Context, write func() error) error {
 	if secrets, ok := r.Backend.(backend.Secrets); ok && r.Steps.CanChunk(ctx) {
 		copying, cancel := r.Steps.Stop.Context(ctx)
@@ -59,6 +63,6 @@ func (r *Recovery) dropCopy(ctx context.Context) {
 	if secrets, ok := r.Backend.(backend.Secrets); ok {
 		ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 		defer cancel()
-		_ = secrets.DropCopy(ctx) // the next run overwrites it
+		_ = secrets.DropCopy(ctx) // if this fails, the next run overwrites the copy
 	}
 }

@@ -16,23 +16,28 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// An apply repeats a create whose object may exist, but cannot be found. This file says when it must not, and what the
-// end of such a repeat shows.
+// If the object of an interrupted create may exist but cannot be found, an apply normally repeats the create. This file
+// decides when it must not, and what the result of a repeated create shows about the first one.
 
-// stopsForSought is the rule of [Recovery.StopOnSought]. An entry that no run searches for any more only warns, or a
-// machine that has long been at work would be stuck. A destroy repeats nothing, and would leave an object of any type behind.
+// stopsForSought reports whether a finding stops the run because of [Recovery.StopOnSought]. An entry that no run
+// searches for any more only causes a warning, or it would block a machine that has long been in service. An apply is
+// not stopped for a type that can safely be created again. A destroy is, because it would leave the object behind.
 func (r *Recovery) stopsForSought(f finding) bool {
 	isRepeated := !r.Destroys && provider.CanBeRepeated(address.Type(f.address))
 	return r.StopOnSought && f.wasSeenCutOff() && f.inSearch() && !isRepeated
 }
 
-// judgeMissing decides on the composed IDs that have no object. If the killed run may have planned another ID, a repeat
-// could make a second machine in another zone. released is the dead run's lock, if this run has released it.
+// judgeMissing handles the machines and attachments whose import ID was composed from the planned values, and has no
+// object. The object counts as absent only if the killed run had planned the same ID. Otherwise the object may exist
+// under another ID, and a repeated create could make a second machine in another zone. released is the ID of the dead
+// run's lock, if this run has released that lock.
 func (w *worklist) judgeMissing(released string) {
 	isData := func(at string) bool { return address.Type(at) == "data" }
 	for _, a := range w.attempts {
 		id := cmp.Or(provider.ImportID(a.kind(), a.planned.After), a.entry.RepeatID)
-		isUntouched := a.lock != "" && a.lock == released // otherwise a bare refresh may have saved other data
+		// If another run released the lock, a refresh may since have saved new values of the data sources, which hides
+		// that they have changed.
+		isUntouched := a.lock != "" && a.lock == released
 		mayHaveMoved := !provider.IsAttachment(a.kind()) && !isUntouched && slices.ContainsFunc(a.parents, isData)
 		switch {
 		case !provider.MayAppearLate(a.kind()) || !a.wasMissing || id == "" || id != a.outcome.guess:
@@ -44,7 +49,8 @@ func (w *worklist) judgeMissing(released string) {
 	}
 }
 
-// spareQuestions ends the attempts whose objects this run deletes or writes again in any case.
+// spareQuestions ends the attempts that need no question, because this run deletes their objects along with a parent,
+// or overwrites them in any case.
 func (r *Recovery) spareQuestions() {
 	w := &r.worklist
 	mayRepeat := r.IsOwnObject != nil && r.Op == naming.Apply && !r.StopOnCutOff && !r.StopOnUnknown
@@ -55,7 +61,9 @@ func (r *Recovery) spareQuestions() {
 			a.become(outcome{kind: leftToParent, parent: a.storedParent})
 		case mayRepeat && a.isOwnPayload() && !w.hidesDependent(a):
 			next := outcome{kind: madeAgain}
-			if a.storedParent == "" { // a destroy would miss it
+			// No parent's delete removes this object, so the journal has to keep the entry until the state has the
+			// object.
+			if a.storedParent == "" {
 				next.repeatID = a.shown.Before.ID()
 			}
 			a.become(next)
@@ -64,21 +72,25 @@ func (r *Recovery) spareQuestions() {
 	}
 }
 
-// isOwnPayload reports whether a cut-off create stores bootstrap data in a place that belongs to this state.
+// isOwnPayload reports whether an interrupted create only stores a machine's bootstrap data, in a secret or at an S3
+// key that belongs to this state.
 func (a *attempt) isOwnPayload() bool {
 	isInOwnSecret := a.kind() == provider.SecretVersion && a.storedParent != ""
 	isAtPlannedKey := a.kind() == provider.Payload && a.derived()
 	return a.inFlight() && !a.entry.Failed && (isInOwnSecret || (isAtPlannedKey && a.hasOwnTags(a.shown.Before)))
 }
 
-// hidesDependent reports whether a create may have ended, and been followed by one that no search has reached.
+// hidesDependent reports whether the attempt's create may have ended before the kill, so that a dependent create may
+// have begun, whose object is not accounted for.
 func (w *worklist) hidesDependent(a *attempt) bool {
 	return !w.neverSaved[a.run][a.address] && slices.ContainsFunc(w.attempts, func(other *attempt) bool {
 		return !other.isSettled() && slices.Contains(other.parents, address.WithoutKeys(a.address))
 	})
 }
 
-// JudgeRepeats takes in the end of an apply.
+// JudgeRepeats is called after an apply that may have repeated interrupted creates. A repeat that has succeeded can
+// prove that the first create left nothing, which closes its journal entry. If a repeat has failed under
+// [Recovery.StopOnSought], the error gets the command that imports the first object.
 func (r *Recovery) JudgeRepeats(ctx context.Context, out step.Outcome) {
 	var closed, left []finding
 	for _, f := range r.findings {
@@ -89,7 +101,8 @@ func (r *Recovery) JudgeRepeats(ctx context.Context, out step.Outcome) {
 			left = append(left, f)
 		}
 	}
-	if len(closed) > 0 && r.closeEntries(ctx, closed) == nil { // otherwise they stay questions
+	// if the journal cannot be written, they stay unknown
+	if len(closed) > 0 && r.closeEntries(ctx, closed) == nil {
 		r.findings = left
 		r.Steps.Report.NoRecovery()
 		r.reportResult(left, true)
@@ -98,22 +111,25 @@ func (r *Recovery) JudgeRepeats(ctx context.Context, out step.Outcome) {
 		hasFailed := slices.ContainsFunc(out.Output.Changes, func(c runtime.Started) bool { return c.Address == f.address && c.Action == plan.Create && c.Failed })
 		return hasFailed && f.fate() == result.FateUnknown && f.wasSeenCutOff() && f.inSearch()
 	})
-	if r.StopOnSought && out.Failure != nil && i >= 0 { // CAPTF shows no warning, and would retry for ever
+	// CAPTF shows no warnings and would retry for ever, so the advice has to be in the error.
+	if r.StopOnSought && out.Failure != nil && i >= 0 {
 		imports := r.questionAbout(left[i]).Answers()[0]
 		out.Failure.Tail = "an interrupted run may have made this object already" + advice.Aside(r.harmOfAccepting(left[i])) +
 			"; if so: `" + r.Command(imports.Flags) + "`\n" + cmp.Or(out.Failure.Tail, out.Failure.Err.Error())
 	}
 }
 
-// isDisprovedBy reports whether a change shows that the killed create has left nothing. The guessed ID was missing, and
-// the same create has now made an object with that ID, so the guess was right.
+// isDisprovedBy reports whether a change of this apply shows that the killed create has left nothing. The recovery had
+// found no object under a guessed ID. The repeated create has now made an object with that very ID, so the guess was
+// right, and there was no other object.
 func (a *attempt) isDisprovedBy(c runtime.Started) bool {
 	isRepeat := c.Address == a.address && c.Action == plan.Create && c.Ended && !c.Failed
 	hadSameName := a.sameInputs && a.planned.Name() != "" && a.planned.Identified()
 	return isRepeat && hadSameName && a.is(unknown) && a.wasMissing && c.ID != "" && c.ID == a.outcome.guess
 }
 
-// closeAwaiting is for an apply or a destroy that has succeeded.
+// closeAwaiting removes the journal entries that were kept only until an apply or a destroy had succeeded (see
+// [finding.awaitsSuccess]).
 func (r *Recovery) closeAwaiting(ctx context.Context) {
 	var closed []finding
 	for _, a := range r.worklist.attempts {
@@ -122,7 +138,7 @@ func (r *Recovery) closeAwaiting(ctx context.Context) {
 		}
 	}
 	if len(closed) > 0 {
-		_ = r.closeEntries(ctx, closed) // otherwise the next run looks once more
+		_ = r.closeEntries(ctx, closed) // if this fails, the next run searches once more
 	}
 }
 

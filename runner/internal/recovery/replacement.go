@@ -8,8 +8,10 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// withAcceptedReplacements returns the run with those planned replacements marked as started that must have a receipt.
-// The providers' log may be ahead of the runtime's events, and no recovery looks for a replacement that has not begun.
+// withAcceptedReplacements returns the run with some planned replacements marked as started. A recovery does not search
+// for a replacement that has not begun. But the providers' log may be ahead of the runtime's events, so a receipt can
+// exist for a create that the journal still has as planned. That is certain if a type has a receipt for each of its
+// entries.
 func withAcceptedReplacements(run journal.Run) journal.Run {
 	run.Entries = slices.Clone(run.Entries)
 	accepted := map[string]bool{} // by type
@@ -28,8 +30,9 @@ func withAcceptedReplacements(run journal.Run) journal.Run {
 	return run
 }
 
-// everyCreateHasAReceipt reports whether the receipts of a type are enough for all entries that may own one. If the
-// type's updates get receipts too, their number shows nothing, because the journal has no updates.
+// everyCreateHasAReceipt reports whether the run has at least as many receipts of a type as entries that could own one.
+// It returns false for a type whose updates get receipts too, because the journal does not say how many updates there
+// were.
 func everyCreateHasAReceipt(run journal.Run, kind string) bool {
 	receipts := slices.DeleteFunc(receiptsOf(run), func(r *receipt) bool { return !r.IsOf(kind, nil) })
 	owners := 0

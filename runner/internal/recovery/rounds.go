@@ -17,13 +17,13 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// maxRounds limits the plans of one recovery. Each deals with all resources at once; another is needed
-// only to match receipts anew, or for what depends on an object that had to be searched for. A run that
-// needs more stops, and the next one goes on from there.
+// maxRounds limits how many plans with imports one recovery makes. Each plan handles all resources at once. A further
+// one is needed only to assign receipts anew, or for resources that depend on an object which had to be searched for. A
+// run that needs more rounds stops, and the next run continues from there.
 const maxRounds = 10
 
-// workOff deals with the whole worklist. The stopped creates come first: once their objects are refreshed,
-// their receipts can be told from the others.
+// workOff recovers everything on the worklist. The creates that SIGTERM has stopped come before the imports: once their
+// objects are refreshed, their receipts can be told from those of the other creates.
 func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate.File, run step.RunFunc) (err error) {
 	if len(r.worklist.unprovisioned) > 0 && !r.Destroys {
 		state, err = r.taintUnprovisioned(ctx, state)
@@ -67,7 +67,9 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	for _, a := range w.attempts {
 		finder.Types[a.kind()] = true
 		a.parents = w.graph.Dependencies(a.address)
-		if !w.dependsOn(a.address, w.remade) { // no plan shows yet whether that replaces it
+		// If the apply makes a dependency again, it may replace this object too, and no plan shows that yet. An object
+		// with only weak evidence must not be replaced, so weak evidence does not count here.
+		if !w.dependsOn(a.address, w.remade) {
 			a.mayAdoptByName, a.isOwnObject, a.mayUseAge = r.AdoptByName, r.IsOwnObject, !r.Destroys
 		}
 		if builtIn, listed := provider.BuiltInOf(a.kind()); listed {
@@ -105,7 +107,8 @@ func (r *Recovery) importAll(ctx context.Context, state tfstate.File, run step.R
 	return err
 }
 
-// readStored returns the objects of these types in a state, and offers the receipts that those leave over.
+// readStored returns the state's objects of these types. It also marks the receipts that belong to those objects as
+// spent, and offers the other receipts for import.
 func (w *worklist) readStored(state tfstate.File, types map[string]bool) (stored []object.Stored, err error) {
 	if state.Objects() > 0 {
 		kinds := map[string]bool{}
@@ -131,7 +134,7 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 	asked := slices.DeleteFunc(w.toSearch(), func(a *attempt) bool {
 		blockedByFailure := failed[address.WithoutKeys(a.address)] || w.dependsOn(a.address, failed)
 		planNotSaved := p.changes == nil && len(failed) > 0
-		return blockedByFailure || planNotSaved // the next plan shows them
+		return blockedByFailure || planNotSaved // these have to wait for the next plan
 	})
 	var creates []search.Create
 	for _, a := range asked {
@@ -141,7 +144,9 @@ func (r *Recovery) search(ctx context.Context, finder *search.Search, p importPl
 		}
 		a.planned = change
 		r.findParent(a, stored)
-		if a.entry.RepeatID != "" && provider.ImportID(a.kind(), change.After) == "" { // as after a destroy of its interface
+		// The plan no longer gives the import ID, for example after a destroy has deleted an association's interface.
+		// So use the ID that an earlier recovery has recorded.
+		if a.entry.RepeatID != "" && provider.ImportID(a.kind(), change.After) == "" {
 			a.choose(search.Answer{Candidates: []search.Candidate{{ImportID: a.entry.RepeatID}}})
 		} else if !a.useParent(stored, r.Resumption.HasCreated) {
 			creates = append(creates, search.Create{Change: change, ID: a.entry.ID})

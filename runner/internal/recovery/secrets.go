@@ -12,9 +12,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// withholdSecretless keeps out of the state the objects whose secret only the answer to their create had, such as
-// an access key. An apply would pass null on in place of that secret. A taint is no way out, because the secret
-// may be in use already.
+// withholdSecretless keeps an object out of the state if the root module uses a secret of it that only the answer to
+// its create had, such as the secret of an access key. After an import that attribute is null, and an apply would pass
+// the null on. Tainting the object does not help, because the secret may be in use already.
 func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, imports importPlan, run step.RunFunc) error {
 	suspects := slices.DeleteFunc(slices.Clone(passed), func(a *attempt) bool { return !r.mayLoseSecret(imports.changes[a.address]) })
 	if len(suspects) == 0 {
@@ -33,7 +33,9 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 		case secret == "":
 		case a.entry.WithoutSecret:
 			r.Steps.Console.Warn("this resource is imported without its secret, so any later apply passes on null in place of that attribute", "resource", a.address, "attribute", secret)
-		case a.byName: // the other question would advise deleting an object that may be in use
+		// The usual question about a lost secret advises deleting the object, but this object may be an old one that is
+		// in use.
+		case a.byName:
 			a.askToChoose("only its name fits, and an import cannot read its "+secret, a.offer)
 		case r.Destroys:
 			a.become(outcome{kind: imported, object: provenObject{lostSecret: secret}})
@@ -57,12 +59,13 @@ func (r *Recovery) inTheWay(found []finding) []finding {
 	})
 }
 
-// forgetDestroyed ends the questions about those objects once a destroy has taken them.
+// forgetDestroyed is called after a destroy has succeeded. It removes the journal entries that the destroy has ignored
+// (see [Recovery.inTheWay]), and those of replacements that had not begun.
 func (r *Recovery) forgetDestroyed(ctx context.Context) {
 	if r.Op != naming.Destroy || len(r.leftToDestroy)+len(r.triggered) == 0 {
 		return
 	}
-	_ = r.update(ctx, func(j *journal.Journal) { // otherwise the next run sees that they are gone
+	_ = r.update(ctx, func(j *journal.Journal) { // if this fails, the next run sees that the objects are gone
 		j.Dismiss(func(e journal.Entry) bool {
 			return e.DestroyOnly || (e.Triggered && e.Status == journal.Planned) || (e.Provisioning && e.Status == journal.Started && r.leftToDestroy[e.Address])
 		})
@@ -78,8 +81,9 @@ func (r *Recovery) mayLoseSecret(change object.Change) bool {
 	})
 }
 
-// lostSecret returns an attribute that the root refers to and that an import has lost, or "" if there is none. What
-// the plan of the creates has failed to rule out counts as lost.
+// lostSecret returns a sensitive attribute that the root module refers to and that an import has left empty, or "".
+// creates is the plan without imports, which shows the references. If that plan has failed, each empty sensitive
+// attribute counts as lost.
 func lostSecret(change object.Change, creates importPlan) string {
 	create, shown := creates.changes[change.Address]
 	lost := change.EmptySecrets()
@@ -94,8 +98,8 @@ func lostSecret(change object.Change, creates importPlan) string {
 	return ""
 }
 
-// planCreates makes a plan without imports, which shows what a create generates, and what refers to that. The saved
-// plan stays that of the imports.
+// planCreates makes a plan without imports. It shows which attributes a create generates, and what refers to them. The
+// saved plan with the imports stays in place.
 func (r *Recovery) planCreates(ctx context.Context, wanted []*attempt, run step.RunFunc) (p importPlan, err error) {
 	err = r.keepingPlan(func() error {
 		out, err := run(ctx, r.planCommand(wanted))
@@ -110,7 +114,8 @@ func (r *Recovery) planCreates(ctx context.Context, wanted []*attempt, run step.
 	return p, err
 }
 
-// warnOfStaleSecrets names the imports that keep a secret which an apply makes again.
+// warnOfStaleSecrets warns of each imported object that keeps an old password, although the apply generates a new one
+// because the kill has lost the old one.
 func (r *Recovery) warnOfStaleSecrets(in acceptedImports, p importPlan) {
 	kept := addresses(in.attempts, func(a *attempt) bool { return !a.outcome.object.tainted })
 	for _, stale := range object.StaleSecrets(p.changes, kept) {

@@ -14,8 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// statusOfCreate returns the status of an object that a plan has read. No run waits for a rollout that it may be
-// about to correct or to destroy.
+// statusOfCreate returns the status of an object that a plan has read. A rollout may be stuck for ever, so it does not
+// count as busy in a run that is about to destroy the object, or whose changed inputs may correct it.
 func (r *Recovery) statusOfCreate(log *provider.Log, c object.Change) provider.Status {
 	status := log.Awaited(c.Type, c.Before, c.After)
 	mayBeStuck := status.Phase == provider.Busy && provider.RollsOut(c.Type)
@@ -25,7 +25,8 @@ func (r *Recovery) statusOfCreate(log *provider.Log, c object.Change) provider.S
 	return status
 }
 
-// hasOtherInputs reports whether the root or its variables have changed since the create at an address was cut off.
+// hasOtherInputs reports whether the root module or its variables have changed since the create at an address was
+// interrupted.
 func (w *worklist) hasOtherInputs(at string) bool {
 	if a := w.byAddress[at]; a != nil {
 		return !a.sameInputs
@@ -33,8 +34,9 @@ func (w *worklist) hasOtherInputs(at string) bool {
 	return slices.ContainsFunc(w.stopped, func(s *stoppedCreate) bool { return s.address == at && !s.sameInputs })
 }
 
-// unreadable returns the IDs of the cut-off creates whose objects a plan has failed to read, by address. The provider's
-// read of an MSK cluster fails until the cluster is ready, but its log has the status.
+// unreadable returns the IDs of the objects from interrupted creates that a plan has failed to read, by address. Such
+// an object may still be in creation. For example, the provider's read of an MSK cluster fails until the cluster is
+// ready, but the provider's log has the status.
 func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string {
 	ids := map[string]string{}
 	for _, a := range offers {
@@ -51,8 +53,8 @@ func (w *worklist) unreadable(offers []*attempt, p importPlan) map[string]string
 	return ids
 }
 
-// awaitReady repeats a plan until the cloud is no longer busy with an object at one of these addresses, and
-// returns the last plan. Before that a new object lacks values such as its address, and its dependents would get null.
+// awaitReady repeats a plan until the cloud has finished the objects at these addresses, and returns the last plan.
+// Until then a new object lacks values such as its IP address, and its dependents would get null.
 func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p importPlan, again func() (importPlan, error)) (importPlan, error) {
 	err := r.Waits.AwaitReady(ctx, addresses, p.lookAt(addresses), func() (_ wait.Look, err error) {
 		p, err = again()
@@ -61,8 +63,8 @@ func (r *Recovery) awaitReady(ctx context.Context, addresses map[string]bool, p 
 	return p, err
 }
 
-// awaitCreates waits for the workloads among the creates of a plan, which began at these times. It returns a plan
-// that shows them as they have ended.
+// awaitCreates waits for the Kubernetes workloads among the interrupted creates. began has the start of each create, by
+// address. If it had to wait, it returns a new plan, which shows the workloads as they are now.
 func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time, p importPlan, again func() (importPlan, error)) (importPlan, error) {
 	waited, err := r.Waits.AwaitCreates(ctx, began, p.changes)
 	if err != nil || !waited {
@@ -71,7 +73,7 @@ func (r *Recovery) awaitCreates(ctx context.Context, began map[string]time.Time,
 	return again()
 }
 
-// awaitUnreadable waits for those of these objects that are still being created.
+// awaitUnreadable waits for the objects that the plan could not read because the cloud is still creating them.
 func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p importPlan, again func() (importPlan, error)) (importPlan, error) {
 	unreadable := map[string]bool{}
 	for at := range r.worklist.unreadable(offers, p) {
@@ -80,8 +82,10 @@ func (r *Recovery) awaitUnreadable(ctx context.Context, offers []*attempt, p imp
 	return r.awaitReady(ctx, unreadable, p, again)
 }
 
-// awaitImports waits for the offers that have passed the check. An offer whose object the last plan lacks
-// is taken back: a cloud may delete the object of a create that fails.
+// awaitImports waits until the cloud has finished the objects that have passed the checks, and returns the last plan.
+// If that plan no longer has an object, its import is withdrawn: a cloud may delete the object of a create that fails.
+// An object that an apply would replace although it may be in use, or that would endanger its predecessor, gets a
+// question.
 func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first importPlan, run step.RunFunc) (importPlan, error) {
 	again := func() (importPlan, error) {
 		p, err := r.planImports(ctx, passed, run)
@@ -90,7 +94,8 @@ func (r *Recovery) awaitImports(ctx context.Context, passed []*attempt, first im
 	}
 	began := map[string]time.Time{}
 	for _, a := range passed {
-		if a.cutOff() && !first.changes[a.address].Alters("spec") { // the new values may be the fix for a stuck workload
+		// Do not wait for a workload whose spec the apply changes: the new values may be the fix for a stuck rollout.
+		if a.cutOff() && !first.changes[a.address].Alters("spec") {
 			began[a.address] = cmp.Or(a.entry.Began, time.Now())
 		}
 	}

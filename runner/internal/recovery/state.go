@@ -32,7 +32,8 @@ func (r *Recovery) Pull(ctx context.Context) (tfstate.File, error) {
 // pullTime limits reading the state through the runtime.
 const pullTime = 2 * time.Minute
 
-// pullInOrder returns the state, after putting back what an interrupted recovery had set aside.
+// pullInOrder returns the state. If an interrupted recovery has left objects under temporary keys (see
+// [tfstate.Document.SetAside]), it first puts them back.
 func (r *Recovery) pullInOrder(ctx context.Context) (tfstate.File, error) {
 	state, err := r.Pull(ctx)
 	if err != nil || !state.HasAside() {
@@ -79,8 +80,8 @@ func (r *Recovery) edit(ctx context.Context, change func(*tfstate.Document)) err
 	return r.push(ctx, doc.After(state))
 }
 
-// forgetHalfDone removes what lives only in the state and was saved before its provisioners had ended,
-// so that they run again.
+// forgetHalfDone removes the logical resources from the state that were saved before their provisioners had ended. The
+// apply then creates them again, and runs their provisioners.
 func (r *Recovery) forgetHalfDone(ctx context.Context, found []finding) error {
 	halfDone := addresses(found, finding.awaitsRemoval)
 	if len(halfDone) == 0 {
@@ -89,7 +90,8 @@ func (r *Recovery) forgetHalfDone(ctx context.Context, found []finding) error {
 	return r.edit(ctx, func(doc *tfstate.Document) { doc.Remove(halfDone) })
 }
 
-// withoutEmptyIdentities returns the state once the objects of the stopped creates can be refreshed.
+// withoutEmptyIdentities removes the empty resource identities that a provider may have saved for the creates that
+// SIGTERM has stopped. Such an object cannot be refreshed until then. It returns the new state.
 func (r *Recovery) withoutEmptyIdentities(ctx context.Context, j journal.Journal, state tfstate.File) (tfstate.File, error) {
 	stopped := map[string]bool{}
 	for _, run := range j.Runs {

@@ -15,21 +15,22 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// stoppedCreate is a create that a stop has cancelled while its provider waited. The runtime has saved the
-// object as tainted, although the cloud goes on to finish it. After a kill the object would have been kept.
+// stoppedCreate is a create that SIGTERM has cancelled while its provider was waiting for the cloud. The runtime has
+// saved the object as tainted, although the cloud goes on to finish it. After a kill, a recovery would have imported
+// and kept the same object, so it should not be replaced here either.
 type stoppedCreate struct {
 	finding
 	storedID      string
 	receipts      []*receipt // of its run
-	sameInputs    bool       // see [attempt]
+	sameInputs    bool       // the root module and its variables are unchanged
 	toBeDestroyed bool       // this run is a destroy
-	waitFailed    bool       // the create has not failed because of the stop
+	waitFailed    bool       // the provider's wait has failed by itself, and not because of SIGTERM
 }
 
 // isProven reports whether the stopped run has provably made the object that a plan has refreshed.
 func (s *stoppedCreate) isProven(p importPlan) bool {
 	change := p.changes[s.address]
-	if provider.SucceedsAtStop(change.Type) { // the provider itself has said so
+	if provider.SucceedsAtStop(change.Type) { // the provider has reported this create as a success
 		return len(change.Before) > 0
 	}
 	return slices.ContainsFunc(s.receipts, func(r *receipt) bool { return r.names(change.Type, change.Before) })
@@ -41,7 +42,7 @@ func (p importPlan) hides(s *stoppedCreate) bool {
 	return !shown && len(p.errors) > 0
 }
 
-// conclude decides from a plan whether the taint goes.
+// conclude decides from a plan whether the object loses its taint.
 func (s *stoppedCreate) conclude(p importPlan) {
 	change := p.changes[s.address]
 	switch {
@@ -52,7 +53,8 @@ func (s *stoppedCreate) conclude(p importPlan) {
 		s.become(outcome{kind: madeAgain}) // it is an ordinary tainted object, or the root no longer wants it
 	default:
 		status := p.statuses[s.address]
-		// The kubernetes provider cancels no wait, so its error was the create's own, although it came after the signal.
+		// The kubernetes provider does not cancel a wait at SIGTERM. So if the wait has ended with an error, the
+		// workload has really failed.
 		wait, _ := provider.WaitOf(change.Type)
 		s.waitFailed = wait.IsOn(change.After) && status.Phase != provider.Ready
 		if s.waitFailed {
@@ -103,7 +105,8 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	proven := addresses(stopped, func(s *stoppedCreate) bool { return s.isProven(p) })
 	began := map[string]time.Time{}
 	for _, s := range stopped {
-		// The plan of a replacement also shows a value as altered that the server only spells differently.
+		// A changed spec may be the fix for a stuck workload, so do not wait for it. Require other inputs too: the plan
+		// of a replacement also shows a value as changed that the server only spells differently.
 		isCorrected := !s.sameInputs && p.changes[s.address].Alters("spec")
 		if proven[s.address] && !isCorrected {
 			began[s.address] = s.entry.Began
@@ -135,12 +138,14 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	if err != nil {
 		return state, err
 	}
-	// The provider has saved little more than the IDs. If the plan is encrypted, the next refresh adds the rest.
+	// The provider has saved little more than the IDs, so take the other attributes from the plan. If the plan is
+	// encrypted, the next refresh adds them.
 	_, inPlan, _ := runtime.PlannedStates(r.Dir.Plan())
 	if refreshed, err := tfstate.Edit(inPlan); err == nil {
 		doc.Refresh(found, refreshed)
 	}
-	doc.Taint(addresses(stopped, func(s *stoppedCreate) bool { return s.outcome.object.tainted })) // for [provider.SucceedsAtStop]
+	// some providers have saved their object without a taint
+	doc.Taint(addresses(stopped, func(s *stoppedCreate) bool { return s.outcome.object.tainted }))
 	doc.Untaint(addresses(stopped, func(s *stoppedCreate) bool { return found[s.address] && !s.outcome.object.tainted }))
 	if err := r.push(ctx, doc.After(state)); err != nil {
 		return state, err

@@ -10,11 +10,12 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// leastText is the room below which a text is not worth cutting.
+// leastText is the least number of bytes for which it is worth including the start of a text.
 const leastText = 100
 
-// tailOf returns the first question for the tail of a result, which is all that the user of a controller may see. It never
-// cuts a command: half an import ID may name another object. The notes get the room that is left.
+// tailOf returns the first question as the tail of a result, which may be all that the user of a controller sees. The
+// tail has a size limit. A command is never cut to fit, because half an import ID may name another object. The notes
+// get the room that is left.
 func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	mask := r.Steps.Console.Secrets.String // before any cut, because half a secret would not be recognised
 	first, q := stuck[0], r.questionAbout(stuck[0])
@@ -68,7 +69,8 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	return tail
 }
 
-// warningsIn returns what a person must read of a text before an import.
+// warningsIn returns the warnings in a text that a person must read before accepting an object. A shortened question
+// has to keep them.
 func warningsIn(text string) string {
 	isMissing := func(warning string) bool { return !strings.Contains(text, warning) }
 	return strings.Join(slices.DeleteFunc([]string{acceptingReplaces, acceptingStops, olderThanCreate}, isMissing), "; ")

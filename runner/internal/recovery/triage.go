@@ -34,9 +34,11 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 			if !needsCare {
 				continue
 			}
-			isOutdated := newest[e.Address] != run.ID || claimed[e.Address] // an address has room for one object
+			// An address has room for only one object, so only its newest create is searched for.
+			isOutdated := newest[e.Address] != run.ID || claimed[e.Address]
 			if f.inSearch() && isOutdated {
-				if e.RepeatID != "" || (!f.wasSeenCutOff() && repeated[e.Address]) { // one entry stands for a create and its repeat
+				// one entry stands for both a create and its repeat
+				if e.RepeatID != "" || (!f.wasSeenCutOff() && repeated[e.Address]) {
 					continue
 				}
 				f.become(outcome{kind: unknown, givenUp: true})
@@ -83,8 +85,8 @@ func (r *Recovery) stuck(found []finding) []finding {
 // wasSeenCutOff reports whether the create was seen to begin, and not to fail.
 func (f finding) wasSeenCutOff() bool { return !f.unseen && !f.entry.Failed }
 
-// abandoned returns the findings as they are once a person has given the recovery up. No run searches for their
-// objects any more, and an object that was waiting for its import becomes unknown.
+// abandoned returns the findings as they are after a restore of the state has given the recovery up. No run searches
+// for their objects any more, and an object that was waiting for its import becomes unknown.
 func abandoned(found []finding) []finding {
 	found = slices.DeleteFunc(found, finding.awaitsUntaint)
 	for i, f := range found {
@@ -95,8 +97,8 @@ func abandoned(found []finding) []finding {
 	return found
 }
 
-// settled returns what is left of a dead run once the state is known to be intact. changes is true if
-// this run goes on to change resources. It loses [journal.Run.SavesEach], because others write the state from now on.
+// settled returns what the journal keeps of a dead run after a recovery. changes is true if this run goes on to change
+// resources. The result lacks [journal.Run.SavesEach], because other runs write the state from now on.
 func settled(run journal.Run, found []finding, changes bool) journal.Run {
 	left := journal.Run{
 		ID: run.ID, Started: run.Started, LastWrite: run.LastWrite, Lineage: run.Lineage, Lock: run.Lock,
@@ -107,7 +109,9 @@ func settled(run journal.Run, found []finding, changes bool) journal.Run {
 			left.Entries = append(left.Entries, f.encode())
 		}
 	}
-	if changes { // the values that a later plan shows may follow from what this run makes or replaces
+	// What this run creates or replaces may change the values that a later plan shows. So no later run may assume that
+	// it plans what the dead run had planned.
+	if changes {
 		left.Inputs, left.Files = "", ""
 	}
 	if slices.ContainsFunc(left.Entries, left.Searchable) {

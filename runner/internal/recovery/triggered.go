@@ -13,23 +13,27 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// triggered is a replacement by replace_triggered_by whose old object is still in its place. No plan shows it once the
-// change of its trigger is saved. A taint brings it back, shows everywhere, and ends with untaint.
+// triggered is a replacement that replace_triggered_by has asked for, and that a kill has prevented. Once the trigger's
+// own change is saved, no plan shows that replacement again. The recovery brings it back by tainting the object, which
+// every plan shows, and which a person can undo with untaint.
 type triggered struct {
 	run   journal.Run
 	entry journal.Entry
-	stays bool // in the journal
-	// createsFirst is the state's mark. A runtime deletes any other object before it changes the trigger, so no plan
-	// forgets that replacement, and an object with the old ID may be the new one.
+	stays bool // the journal keeps the replacement for the next run
+	// createsFirst is true if the state marks the object as create_before_destroy. A runtime deletes an object without
+	// that mark before it changes the trigger. So no plan can forget its replacement, and an object with the old ID may
+	// already be the new one.
 	createsFirst bool
 }
 
-// unfinishedTriggered returns those of a journal, which all stay until a run has dealt with them.
+// unfinishedTriggered returns the journal's triggered replacements whose old object may still be in the state. Each
+// stays in the journal until a run has dealt with it.
 func unfinishedTriggered(j journal.Journal, state tfstate.File) (all []*triggered) {
 	for _, run := range j.Runs {
 		for _, e := range run.Entries {
 			id, occupied := state.Current(e.Address)
-			// A successor may have the old ID, and only a run that has refreshed knows that ID.
+			// The new object may have the old ID. And the journal has the old ID only if the dead run had refreshed the
+			// object.
 			mayBeSuccessor := e.ID != "" && e.ID == e.OldID || (e.Begun() && e.DeletesFirst && !e.StateOnly())
 			mayBeOld := occupied && (id == e.OldID || e.OldID == "") && !mayBeSuccessor && sameLineage(run, state)
 			if e.Triggered && mayBeOld && !state.Tainted(e.Address) {
@@ -40,25 +44,29 @@ func unfinishedTriggered(j journal.Journal, state tfstate.File) (all []*triggere
 	return all
 }
 
-// debt is whether a triggered replacement still has to be brought back.
+// debt says whether the recovery has to bring a triggered replacement back.
 type debt int
 
 const (
 	owed     debt = iota
-	recurs        // its triggers are as they were, so the next plan shows it if the root still asks for it
+	recurs        // the triggers are unchanged, so the next plan shows the replacement if it is still wanted
 	doubtful      // the inputs have changed, and nothing shows that the change of a trigger was saved
 )
 
-// debt goes by the resource's present triggers, and by the fingerprints of the present state.
+// debt compares the triggers as they were before the dead run with the present state. triggers has the resources in
+// today's replace_triggered_by, and now has the digests of the state's objects.
 func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bool) debt {
-	var isSaved, mayBeSaved bool // an instance with other keys may be the trigger of another object
+	// A change to an instance with other keys only counts as possible, because it may be the trigger of another
+	// instance.
+	var isSaved, mayBeSaved bool
 	for at, before := range t.run.Triggers {
 		if slices.Contains(triggers, address.WithoutKeys(at)) && now[at] != before {
 			mayBeSaved = true
 			isSaved = isSaved || address.ShareKeys(at, t.entry.Address)
 		}
 	}
-	// Any other trigger may have changed in the cloud, and a refresh then takes that change for done.
+	// A trigger that is a real object may have changed in the cloud without being saved. A refresh then takes that
+	// change as done, and the plan shows no replacement.
 	hasRealTrigger := slices.ContainsFunc(triggers, func(at string) bool { return !journal.Entry{Address: at}.StateOnly() })
 	switch {
 	case len(triggers) == 0 && !sameInputs:
@@ -73,7 +81,8 @@ func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bo
 	return doubtful
 }
 
-// renewTriggered taints the objects whose replacement is owed. It follows the imports, which may bring a successor.
+// renewTriggered taints the objects whose triggered replacement is still due. It comes after the imports, which may
+// have brought the replacement into the state.
 func (r *Recovery) renewTriggered(ctx context.Context) error {
 	if len(r.triggered) == 0 || r.Destroys {
 		return nil
@@ -114,8 +123,8 @@ func (r *Recovery) resumes() bool {
 	return r.Op == naming.Apply && r.Resumption.Resumes(r.Waits.ExpectPlan)
 }
 
-// leavesAllToApproval reports whether the journal has only triggered replacements, and the run resumes the approval that
-// makes those. No recovery then writes the state.
+// leavesAllToApproval reports whether the journal has nothing but triggered replacements that have not begun, and this
+// run is the retry of the approved apply that includes them. The recovery then has nothing to write to the state.
 func (r *Recovery) leavesAllToApproval(j journal.Journal) bool {
 	hasMore := func(run journal.Run) bool {
 		return run.Busy || run.Rescue != "" || slices.ContainsFunc(run.Entries, func(e journal.Entry) bool { return !e.Triggered || e.Begun() })
@@ -132,7 +141,8 @@ func (r *Recovery) lacksTriggered() bool {
 
 func (r *Recovery) hasSameFiles(run journal.Run) bool { return run.Files == r.Root.FilesDigest(run.ID) }
 
-// withTriggered returns what is left of a dead run, with the marks of those of its replacements that stay, and no others.
+// withTriggered adds to left, which is what the journal keeps of a dead run, the marks of the triggered replacements
+// that are still open. It removes all other such marks.
 func withTriggered(left, run journal.Run, all []*triggered) journal.Run {
 	for i := range left.Entries {
 		left.Entries[i].Triggered, left.Entries[i].Owed = false, false

@@ -42,7 +42,8 @@ func trustIn(run journal.Run, now journal.StateVersion, released string) trust {
 	return doubted
 }
 
-// judgeTrust comes before the recovery's first write to the state.
+// judgeTrust decides for each run in the journal whether its record is trusted. It has to be called before the recovery
+// first writes the state.
 func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) {
 	r.trust = map[string]trust{}
 	now := r.stateVersion(ctx)
@@ -51,8 +52,9 @@ func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) {
 	}
 }
 
-// triage is the function [triage], corrected by the trust in each run. A logical resource that somebody may have
-// finished is not removed from the state. It gets the question that a real resource gets (provisioner.go).
+// triage returns the findings of the function [triage], each with the trust in its run. A logical resource that
+// somebody may have finished by hand is not removed from the state. It gets the question that a real resource gets
+// (provisioner.go).
 func (r *Recovery) triage(j journal.Journal, state tfstate.File) []finding {
 	found := triage(j, state)
 	for i, f := range found {
@@ -88,7 +90,7 @@ func (r *Recovery) KeepTrust(ctx context.Context) (written func()) {
 
 func (r *Recovery) recordTrust(ctx context.Context, isTrusted func(journal.Run) bool) {
 	now := r.stateVersion(ctx)
-	_ = r.update(ctx, func(j *journal.Journal) { // without the record, a later run only asks more
+	_ = r.update(ctx, func(j *journal.Journal) { // if this fails, a later run only asks more
 		for i, run := range j.Runs {
 			if isTrusted(run) {
 				j.Runs[i].Trusted = now
@@ -97,7 +99,8 @@ func (r *Recovery) recordTrust(ctx context.Context, isTrusted func(journal.Run) 
 	})
 }
 
-// stateVersion returns zero if the version cannot be read. That equals no record.
+// stateVersion returns the lineage and the serial of the stored state. It returns zero if they cannot be read, and no
+// record is trusted for that value.
 func (r *Recovery) stateVersion(ctx context.Context) journal.StateVersion {
 	ctx, cancel := timeout.AfterStep(ctx, r.Steps.Stop)
 	defer cancel()

@@ -8,8 +8,8 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// dropUnbegun ends the attempts of creates that cannot have begun, because they had to wait for a create that
-// never ended. The journal only has them because it was being written at the kill.
+// dropUnbegun ends the attempts of creates that cannot have begun, because they depend on a create that never ended.
+// They count as possibly begun only because the kill came while the journal was behind the runtime.
 func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
 	instances := map[string][]string{} // by resource
 	add := func(at string) {
@@ -42,8 +42,10 @@ func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
 	}
 }
 
-// neverSaved returns, by run, the addresses of the creates that no dependent has got past, because the runtime would
-// have saved them first. A state that was mended has lost such saves. It may also have a replacement under the old ID.
+// neverSaved returns, by run, the addresses whose create had not ended as far as any dependent can tell. A runtime that
+// saves after each resource saves an object before it starts the dependents, so the state would have the object. That
+// does not hold for a state that was replaced by an earlier copy. Nor does it hold for a replacement, whose new object
+// the state may have under the old ID.
 func neverSaved(j journal.Journal, state tfstate.File) map[string]map[string]bool {
 	all := map[string]map[string]bool{}
 	for _, run := range j.Runs {
@@ -62,9 +64,10 @@ func (w *worklist) hasFittingReceipt(a *attempt) bool {
 	return slices.ContainsFunc(w.receipts, func(r *receipt) bool { return !r.spent && r.fits(a) })
 }
 
-// waitedInVain reports whether a create depends on a resource of which no instance was finished. One
-// unfinished instance is not enough: the graph has no keys, and a reference with a literal key waits only for
-// that instance. A resource without instances passes no dependency on.
+// waitedInVain reports whether a create depends on a resource of which no instance was finished, so that the create
+// cannot have begun. One unfinished instance is not enough: the graph has no instance keys, and a reference with a
+// literal key waits only for that one instance. A resource without instances does not make the create wait for its own
+// dependencies.
 func (w *worklist) waitedInVain(a *attempt, instances map[string][]string) bool {
 	awaited := func(resource string) []string {
 		return slices.DeleteFunc(slices.Clone(instances[resource]), func(at string) bool { return address.InOtherModuleInstance(at, a.address) })

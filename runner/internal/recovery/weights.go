@@ -7,11 +7,13 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
 )
 
-// likeness says how well an object fits a create. Each element matters more than all the later ones.
+// likeness says how well an object fits a create. Its elements are compared in order: how many of the object's values
+// the create allows, how certain that fit is, and whether the create was seen to begin.
 type likeness [3]int
 
-// likeness compares an object with a create. traits are those values of the object that any create of the
-// group plans. A value that the object lacks says nothing, since the object may be unfinished.
+// likeness compares an object with the attempt's create. planned has the create's values, and traits has those of the
+// object's values that any create of the group plans. allAccepted is true if there is a receipt for each create that
+// has begun. A value that the object lacks does not count against it, because the object may be unfinished.
 func (a *attempt) likeness(planned, traits object.Traits, allAccepted bool) likeness {
 	begun := 1
 	if a.unseen {
@@ -23,8 +25,9 @@ func (a *attempt) likeness(planned, traits object.Traits, allAccepted bool) like
 	same := traits.Shared(planned)
 	possible := a.create.LeavesOpen(traits)
 	maps.Copy(possible, same)
-	// A create that spells out a default fits every object better than one that does not. That cancels out only
-	// if each of them gets an object. Otherwise only a name counts, which no cloud picks by chance.
+	// A create that spells out a default value would fit every object better than a create that leaves it out. That
+	// bias cancels out only if each create gets an object. Otherwise only a planned name counts as certain, because no
+	// cloud picks that by chance.
 	certain := 0
 	switch {
 	case allAccepted:
@@ -59,7 +62,8 @@ func (g *group) rate() [][]likeness {
 	return table
 }
 
-// weights returns the likeness of each allowed pair as one number. Above all, every receipt should get a create.
+// weights returns the likeness of each allowed pair of a receipt and a create as one number. Each such weight starts
+// with a 1 in the highest place, so that the best assignment gives as many receipts as possible a create.
 func (g *group) weights(allowed func(*receipt, *attempt) bool) matching.Weights {
 	const base = 1 << 16 // more than the objects of a group have traits
 	if g.rated == nil {

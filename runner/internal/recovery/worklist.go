@@ -26,10 +26,11 @@ type worklist struct {
 	made          map[string]map[string]string // for each run with attempts: the IDs of its finished creates, by address
 	named         map[namedImport]bool         // the answers that the journal had at the start
 	saved         map[string]bool              // the resources of which the state had an instance at the start
-	neverSaved    map[string]map[string]bool   // from the journal as it was at the start
+	neverSaved    map[string]map[string]bool   // the result of [neverSaved], for the journal as it was at the start
 	remade        map[string]bool              // the resources that the apply makes again, for --replace or after [Recovery.forgetHalfDone]
-	sameFiles     map[string]bool              // the runs whose root has read the same files by a literal path as today's
-	sameData      map[string]bool              // the data sources that say what the state had; nil until a plan has shown that
+	// the runs for which the files that the root module reads by a literal path are unchanged
+	sameFiles map[string]bool
+	sameData  map[string]bool // the data sources that return what the state had; nil until a plan has shown that
 	// lost has the creates that had begun and that the state lacked when the recovery started, by resource.
 	lost       map[string][]finding
 	unfinished bool // the recovery has stopped after [maxRounds], although it had more to try
@@ -149,9 +150,11 @@ func (w *worklist) offers() []*attempt {
 }
 
 // toSearch returns the attempts to search for now. The search needs a resource's arguments, which a plan shows only
-// once the attempts of its dependencies have ended. A create that was not seen to begin is searched for only if the
-// state has all its dependencies, because it cannot have begun without them. In a cluster it is enough that each has
-// some instances, and the others are absent: the graph does not show for which of them the create had to wait.
+// once the attempts of its dependencies have ended.
+//
+// A create that was not seen to begin is searched for only if the state has all its dependencies, because it cannot
+// have begun without them. For a Kubernetes or Helm dependency, it is enough that the state has some instances and the
+// others are absent: the graph does not show which instance the create had to wait for.
 func (w *worklist) toSearch() []*attempt {
 	open := w.resources((*attempt).open)
 	recovered := w.resources((*attempt).inState)
@@ -174,9 +177,10 @@ func (w *worklist) hasWork() bool {
 	return len(w.offers()) > 0 || len(w.toSearch()) > 0 || w.needsPreview()
 }
 
-// judge checks the object that a plan has imported for each offer, and moves the attempt on. It returns the resources
-// for which an offer was refused, or spared a replacement. An offer that depends on such a resource waits for the next
-// plan, because the runtime has either skipped it or planned it with the values of another object.
+// judge checks the object that a plan has imported for each offer, and updates the attempt. It returns the resources
+// whose planned values cannot be relied on: their offer was refused, or the plan shows a replacement that
+// [Recovery.mend] prevents. An offer that depends on such a resource waits for the next plan, because the runtime has
+// either skipped it or planned it with wrong values.
 func (w *worklist) judge(offers []*attempt, p importPlan, stored []object.Stored) (failed map[string]bool) {
 	verdicts := map[*attempt]verdict{}
 	var passed []object.Stored
