@@ -82,7 +82,20 @@ func (t *triggered) debt(triggers []string, now map[string]string, sameInputs bo
 }
 
 // renewTriggered taints the objects whose triggered replacement is still due. It comes after the imports, which may
-// have brought the replacement into the state.
+// have brought the replacement into the state. For an old object that is still in its place, the first rule that fits
+// applies:
+//
+//  1. The resource has lost its replace_triggered_by: the run warns.
+//  2. The state has a trigger with other values than before the interrupted apply, and the trigger has no other
+//     instance key than the resource. Or an earlier recovery has found the replacement due. The object is tainted.
+//  3. All triggers are logical resources, and the state has them as before. Nothing happens, because the plan shows
+//     the replacement unless its cause has been reverted.
+//  4. The module, its variables and its files are unchanged: the object is tainted.
+//  5. Otherwise the run warns.
+//
+// An object without create_before_destroy is deleted before its trigger changes, so it gets the warning in place of the
+// taint. The retry of an approved apply taints nothing, because its plan has the replacement. No apply warns of a
+// resource that its plan replaces.
 func (r *Recovery) renewTriggered(ctx context.Context) error {
 	if len(r.triggered) == 0 || r.Destroys {
 		return nil

@@ -9,7 +9,11 @@ import (
 )
 
 // dropUnbegun ends the attempts of creates that cannot have begun, because they depend on a create that never ended.
-// They count as possibly begun only because the kill came while the journal was behind the runtime.
+// They count as possibly begun only because the journal was busy at the kill, and so may have been behind the runtime
+// (see [journal.Run.Busy]).
+//
+// A create never ended if it has failed, or has made nothing. The same holds if the run was saving after every
+// resource, the state lacks the object, and the journal lacks the create's end (see [neverSaved]).
 func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
 	instances := map[string][]string{} // by resource
 	add := func(at string) {

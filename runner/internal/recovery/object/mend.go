@@ -31,9 +31,33 @@ type Origin struct {
 	IsMentioned func(attribute string) bool
 }
 
-// Mend adds to [Change.Settings] what the create would have saved. An import reads an object without the root, and an
-// apply would "finish" the difference, even by stopping or replacing the object. Before stays as it was read, because
-// that shows which object this is.
+// Mend adds to [Change.Settings] the values that the object's create would have saved. An import reads an object
+// without the root module, so an apply would afterwards "finish" the difference, even by stopping or replacing the
+// object. Before stays as it was read, because it shows which object this is.
+//
+// These corrections need no proof:
+//
+//   - The module sets X_base64, and the import has filled X, as with user_data. The state gets the value in X_base64.
+//     Without proof that is the value which was read, and a refresh or the apply corrects it.
+//   - The module sets the very value that an update would empty in another argument, as with volume_tags. The state
+//     gets the value in the module's argument.
+//   - The module sets X_wo, and the import has filled X. The state gets no X. The apply sends the value again, except
+//     to Kubernetes with proof.
+//
+// These need [Origin.Proven], and skip an argument without a fixed type, such as the body of azapi:
+//
+//   - An argument in ignore_changes gets the value that the plan of the create knows. A collection that the import has
+//     read stays as it is.
+//   - An argument that no import reads, and that forces a replacement, gets its planned value, unless the module uses
+//     an attribute that only a create returns.
+//   - A typed Kubernetes object gets each value that the plan of the create knows, except status and write-only
+//     revisions. The next refresh corrects what really differs.
+//   - So does a Helm release that is deployed at revision 1, with the planned chart, version and values. Any other
+//     release is upgraded, and so is one with set_wo.
+//
+// The values keep their plan's marks of sensitivity. An encrypted plan hides those marks, so the last two rules then
+// skip a resource with a sensitive value. The apply sends any other unread argument again, which repairs a step that
+// the create had not reached.
 func (c *Change) Mend(from Origin) {
 	for _, name := range slices.Sorted(maps.Keys(c.Configured)) {
 		c.respell(name, from)

@@ -1,8 +1,17 @@
-// Package recorder writes down, while an apply runs, what the next run needs if this one is killed or stopped.
-// Package recovery reads it.
+// Package recorder writes down, while an apply runs, what the next run needs if this one is killed or stopped. Package
+// recovery reads it.
 //
-// The journal gets an entry for each create, from the runtime's events, and a receipt for each call that a cloud
-// has accepted, from the providers' debug log. Checkpoints make the runtime itself save its state more often.
+// The journal gets an entry for each create, from the runtime's events. It also gets a receipt for each create call
+// that a cloud has accepted, from the providers' debug log. Checkpoints make the runtime itself save its state more
+// often.
+//
+// The journal is a little behind the runtime, so each write says whether it is busy. It is busy just after each change.
+// While creates are still planned, it also stays busy if no change, read or action is under way, or if a save is
+// waiting in the relay. A slow create or update leaves it quiet. After a kill, the next run searches for the planned
+// creates of a busy journal too, and takes those of a quiet journal as not begun.
+//
+// To tell later whether the change of a trigger was saved, an apply that may have a replacement by replace_triggered_by
+// reads the state once before it starts.
 package recorder
 
 import (
