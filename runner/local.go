@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/captf/captf-runner/internal/options/gitsource"
+	"github.com/captf/captf-runner/internal/options/runflag"
 	"github.com/captf/captf-runner/internal/options/statecmd"
 	"github.com/captf/captf-runner/internal/state/home"
 	"github.com/captf/captf-runner/internal/text/shell"
@@ -96,7 +98,7 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 	} else if o.Workdir != "" {
 		o.Workdir = home.EnvDir(o.Workdir, o.State) // it may hold an unsaved state, which must not be pushed to another --state
 	}
-	if err == nil {
+	if err == nil && o.Root == "" { // with --root, the run is refused
 		h.WarnIfNew(start, module, o.Op == naming.Apply, log)
 	}
 	if err == nil && !o.DryRun {
@@ -104,6 +106,15 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 		err = h.CheckOwner()
 	}
 	return h, err
+}
+
+// localRootAdvice returns the flags that a local run needs in place of --root.
+func (o Options) localRootAdvice() string {
+	_, _, isArchive := runflag.CutArchive(o.Root)
+	if isArchive || gitsource.Is(o.Root) {
+		return "put the root module into a directory, and use --local --module DIRECTORY"
+	}
+	return "use --local --module " + shell.Quote(o.Root)
 }
 
 // withLocalAdvice replaces the advice in a refusal of exec, if that needs a cluster.

@@ -254,7 +254,7 @@ func (o Options) validateLocal() error {
 		return failure.Usagef("--state works with --local: otherwise --backend-config chooses the state")
 	}
 	if o.Local && o.Root != "" {
-		return failure.Usagef("--local runs --module as the root: leave out --root")
+		return failure.Usagef("--local takes no --root: %s", o.localRootAdvice())
 	}
 	if o.Root != "" && o.Module != "" && o.Module != DefaultModule {
 		return failure.Usagef("--root %s names its modules itself: leave out --module", o.Root)
