@@ -14,16 +14,18 @@ func (b bareState) lock(ctx context.Context) (lock.Finding, lockView, error) {
 	found, err := stacklock.Checker{Leases: b.cl.Leases, Pods: b.cl.Pods}.CheckBare(ctx, b.suffix)
 	v := b.cl.viewLock(b.name(), b.suffix, found)
 	if found.Lock.Held() {
-		v.Why, v.Next = adviseOnBareLock(found, v)
+		v.Why, v.Next = b.adviseOnLock(found, v)
 	}
 	return found, v, err
 }
 
-// adviseOnBareLock explains a lock that is held. It never advises lock release: only a Job that still finds the dead
-// holder's lock mends a state which that has torn.
-func adviseOnBareLock(f lock.Finding, v lockView) (why, next string) {
+// adviseOnLock explains a lock that is held. It never advises lock release for a runner's lock: if the runner was killed
+// while it wrote the state, the next run can repair the state only while it still finds that lock. A holder that is
+// not a known pod may be a runner or a person, and nothing here shows which, so the advice then names both cases.
+func (b bareState) adviseOnLock(f lock.Finding, v lockView) (why, next string) {
 	host := f.Lock.Info.Host()
-	handDown := "create the Job again, with the variable " + shell.Quote(runflag.ForceUnlock.Env()+"="+v.ID) + "; that Job also mends a torn state"
+	variable := shell.Quote(runflag.ForceUnlock.Env() + "=" + v.ID)
+	handDown := "create the Job again, with the variable " + variable + "; that Job also mends a torn state"
 	switch {
 	case f.Verdict == lock.Alive:
 		return fmt.Sprintf("pod %s, which has its holder's name, is in phase %s", host, f.Pod), v.Next
@@ -37,5 +39,6 @@ func adviseOnBareLock(f lock.Finding, v lockView) (why, next string) {
 		return fmt.Sprintf("pod %s has its holder's name, and has ended: %s; but only a Job with --unlock-stale records that it is the holder", host, f.Pod),
 			"unless another machine has that name, " + handDown
 	}
-	return why, fmt.Sprintf("ask %s; only when you are certain that the holder is dead, %s", unknownWhen(v.Who), handDown)
+	return why, fmt.Sprintf("ask %s; only when you are certain that the holder is dead: if it was captf-runner, give its next run the variable %s; "+
+		"if it was Terraform or OpenTofu alone, as on a laptop: %s", unknownWhen(v.Who), variable, b.command("lock release", "--foreign --id", shell.Quote(v.ID)))
 }

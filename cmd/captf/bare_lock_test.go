@@ -7,8 +7,10 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-func TestBareLockIsHandedDownAndNeverReleased(t *testing.T) {
+func TestAdviceOnABareLockFitsItsHolder(t *testing.T) {
 	const handDown = "CAPTF_FORCE_UNLOCK=id"
+	const release = "as on a laptop: captf lock release --suffix s -n infra --foreign --id id"
+	b := bareState{&cluster{namespace: "infra", programs: programs{captf: "captf"}}, "s"}
 	for _, row := range []struct {
 		verdict lock.Verdict
 		pod     lock.PodPhase
@@ -22,9 +24,16 @@ func TestBareLockIsHandedDownAndNeverReleased(t *testing.T) {
 		{lock.Foreign, "", "ask me@host; only when you are certain"},
 	} {
 		found := lock.Finding{Verdict: row.verdict, Pod: row.pod, Lock: lock.Lock{Holder: "id", Info: lock.Info{ID: "id", Who: "me@host"}}}
-		_, next := adviseOnBareLock(found, (&cluster{}).viewLock("--suffix s", "s", found))
-		if !strings.HasPrefix(next, row.begins) || strings.Contains(next, "release") || strings.Contains(next, handDown) == (row.verdict == lock.Alive) {
+		_, next := b.adviseOnLock(found, b.cl.viewLock(b.name(), b.suffix, found))
+		if !strings.HasPrefix(next, row.begins) || strings.Contains(next, handDown) == (row.verdict == lock.Alive) {
 			t.Errorf("%+v: %s", row, next)
+		}
+		mayBePerson := strings.HasPrefix(row.begins, "ask ")
+		if mayBePerson && (!strings.HasSuffix(next, release) || strings.Contains(next, "Job")) {
+			t.Errorf("%+v: want the release, and no Job: %s", row, next)
+		}
+		if !mayBePerson && strings.Contains(next, "release") {
+			t.Errorf("%+v: the lock of a pod must be left to the next Job: %s", row, next)
 		}
 	}
 }

@@ -145,5 +145,7 @@ func TestLockOfABareStateIsReleasedOnlyOnPurpose(t *testing.T) {
 	p.onBare(t, "lock release").want(t, 1, "its holder is alive")
 	hold("failed", corev1.PodFailed)
 	p.onBare(t, "lock release").want(t, 1, "Foreign", "CAPTF_FORCE_UNLOCK=held")
+	heldBy(t, c, "ann@laptop")
+	p.onBare(t, "lock show").want(t, 0, "ask ann@laptop", "lock release --suffix state -n "+c.Object.Namespace+" --foreign --id held")
 	p.onBare(t, "lock release --foreign --id held").want(t, 0, "released the lock held")
 }
