@@ -141,7 +141,7 @@ func TestLaunchLife(t *testing.T) {
 			if !strings.Contains(d.log.String(), "Apply complete!") || !strings.Contains(d.log.String(), "2 added") {
 				t.Errorf("neither the log nor the end of the apply:\n%s", &d.log)
 			}
-			l.begin(t, "drift").ends(t, 0, "drift: ") // the files were lost with their pod
+			l.begin(t, "drift").ends(t, 0, "found differences: ") // the files were lost with their pod
 			l.must(t, 0, "refresh")
 			l.begin(t, "destroy").ends(t, 0, "destroy succeeded")
 			_, err := l.client.CoreV1().Secrets(l.object.Namespace).Get(t.Context(), naming.StateSecret(l.suffix, 0), metav1.GetOptions{})

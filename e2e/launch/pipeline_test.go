@@ -66,7 +66,7 @@ func TestPipelineKeepsProductionEqualToMain(t *testing.T) {
 		filetest.Put(p.T, filepath.Join(p.files, "prod"), "hotfix")
 		p.merge("hotfix")
 		ci.start(schedule, 1)
-		p.wantOutput("drift: 0 to create, 1 to update")
+		p.wantOutput("drift succeeded, and found differences: 1 to update")
 		if len(ci.start(push, 0)) > 0 {
 			p.Fatal("a plan without changes waits for a reviewer")
 		}

@@ -8,9 +8,9 @@ import (
 	"github.com/captf/captf-runner/internal/cli/next"
 	"github.com/captf/captf-runner/internal/stored/history"
 	"github.com/captf/captf-runner/internal/text/advice"
-	"github.com/captf/captf-runner/internal/text/plural"
 	"github.com/captf/captf-runner/runner/launch"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // ofOpenWork covers what captf status shows too: drift, an unfinished apply, and what waits for a person.
@@ -65,8 +65,8 @@ func hasFoundDrift(check *history.Run) bool {
 
 func (s Observed) foundDrift(check *history.Run) Finding {
 	d := check.Drift
-	return Finding{Level: Note, Next: s.whatHappened(check), Text: fmt.Sprintf(
-		"%s found drift, which an apply would undo: %s", check.Name(), plural.Changes(d.Create, d.Update, d.Replace, d.Delete))}
+	counts := result.Plan{Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete}
+	return Finding{Level: Note, Next: s.whatHappened(check), Text: check.Name() + " found drift, which an apply would undo: " + counts.Summary()}
 }
 
 // whatHappened returns the command that shows a run, whose Job may be gone.

@@ -193,7 +193,9 @@ func Did(r *result.Result) string {
 	case r.Drift != nil && !r.Drift.Detected:
 		return ": no drift" + r.Drift.StateSummary()
 	case r.Drift != nil:
-		return ": drift: " + plural.Changes(r.Drift.Create, r.Drift.Update, r.Drift.Replace, r.Drift.Delete) + r.Drift.StateSummary()
+		d := r.Drift
+		counts := result.Plan{Create: d.Create, Update: d.Update, Replace: d.Replace, Delete: d.Delete}
+		return ", and found differences: " + counts.Summary() + d.StateSummary()
 	}
 	return ""
 }
