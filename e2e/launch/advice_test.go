@@ -10,6 +10,25 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
+func TestFailedApplySaysOnlyWhatIsNeeded(t *testing.T) {
+	eachRuntime(t, `resource "terraform_data" "a" { input = var.misspelt }`, func(s *site) {
+		const flags = " --image stock -f DIR"
+		s.launch(1, "apply"+flags)
+		_, closing, _ := strings.Cut(s.screen.String(), "apply: Failed (config): ")
+		if !strings.Contains(closing, "misspelt") || strings.Count(closing, "\n") != 1 {
+			s.Errorf("want one closing line after a typo:\n%s", s.screen)
+		}
+
+		s.write("main.tf", `resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "false" }
+}`)
+		s.launch(1, "apply"+flags+" --approve "+s.launch(0, "plan"+flags), "has left terraform_data.a tainted, so the same command will stop")
+		if strings.Contains(s.screen.String(), "by itself") {
+			s.Errorf("nobody expects a retry:\n%s", s.screen)
+		}
+	})
+}
+
 func TestAdviceNamesNoFlagOfTheRunner(t *testing.T) {
 	s := newSite(t, tools.Runtimes(t)[0], `resource "terraform_data" "a" {}`)
 	s.env = []string{"CAPTF_PROVIDERS=" + filepath.Join(s.dir, "main.tf")}

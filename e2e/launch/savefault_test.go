@@ -67,7 +67,7 @@ resource "terraform_data" "last" {
 			s.wantResources(2)
 
 			s.failSaves(1, apierrors.NewForbidden(corev1.Resource("secrets"), "tfstate", errors.New("exceeded quota: q")))
-			s.launch(1, "apply -f DIR --var round=3", "does not go on by itself")
+			s.launch(1, "apply -f DIR --var round=3", "Remove the cause")
 			log, _ := os.ReadFile(filepath.Join(world, "log"))
 			if string(log) != "12" {
 				t.Errorf("the provisioner has run in the rounds %q, want once in each that has succeeded", log)

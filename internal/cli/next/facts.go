@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/handover"
@@ -29,6 +30,8 @@ type Facts struct {
 	// Approvals and Journal are nil if they were not read.
 	Approvals *approval.Ledger
 	Journal   *journal.Journal
+	// State has no Instances unless the caller has read the state.
+	State tfstate.File
 	// Judged has the runs as a launcher sees them, as far as the caller has those. They add detail to the texts.
 	Judged []launch.Run
 	// Overtaken names a later Job that has changed the stack, if the incident is no longer the stack's newest.

@@ -35,7 +35,7 @@ func TestPlainJobIsNeverToldToLaunch(t *testing.T) {
 		"give --expect-plan=p3:new": func(f *Facts) { f.plan(naming.Scope{}) },
 		"log of pod":                func(f *Facts) { f.Run.Outcome, f.Run.Reason = "Failed", "step" },
 		"captf state rescue prod":   func(f *Facts) { f.Run.Outcome = "StateUnsaved" },
-		"tainted object, the Job stops": func(f *Facts) {
+		"the same Job will stop for a new approval": func(f *Facts) {
 			f.Run.Outcome, f.Run.Reason = "Failed", "provider"
 			f.Approvals.Last.Progress.Resources = map[string]approval.Steps{"a.b": {Create: approval.Failed}}
 		},

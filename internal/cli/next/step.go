@@ -1,6 +1,7 @@
 package next
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -24,7 +25,11 @@ type Step struct {
 	Parts []Part
 	// Asks has the addresses about which Parts has questions.
 	Asks []string
+	// OnlyRepeats is true if Parts says no more than to remove the cause of a failure, and to launch the same command.
+	OnlyRepeats bool
 }
+
+const removeCause = "Remove the cause, and launch it again:"
 
 // Part is a sentence, and the commands that it introduces. Either may be missing.
 type Part struct {
@@ -83,6 +88,7 @@ func (f Facts) Step(w Words) Step {
 	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.unlockReleases(), f.remedies(w))}
 	waits, way := f.wayOn(w, len(questions) > 0)
 	s.Waits = waits
+	s.OnlyRepeats = len(s.Parts) == 0 && len(way) == 1 && way[0].Text == removeCause
 	if slices.ContainsFunc(way, func(p Part) bool { return p.needsValues }) {
 		way = slices.Insert(way, 0, say("No values are printed, so your shell needs each variable that is named below, with the value of that run."))
 	}
@@ -214,7 +220,7 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 		inspect("It had not started, so find out what stopped it:")
 	case latest.Outcome.Verdict == launch.Failed && !f.Latest().CutOff() && len(f.stop().Objects) == 0:
 		inspect("This shows more:")
-		text = "Remove the cause, and launch it again:"
+		text = removeCause
 		corrected, tookRecordedRoot := f.command(f.repeated()).NamingRoot()
 		if f.approved(f.repeated()) != "" {
 			parts = append(parts, say("If the cause is in the root, its correction needs a new plan."))
@@ -224,13 +230,7 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 			parts = append(parts, w.launch("It had the root of the last apply. To use a corrected one instead, name that with -f or --root:", corrected).as(Choice))
 			text = "If the cause is elsewhere, remove it, and launch it again:"
 		}
-		if failed := f.failedCreates(); len(failed) > 0 {
-			stops := "this command stops, and prints the approval of its replacement."
-			if f.isPlain() {
-				stops = "the Job stops, and its replacement needs a new approval."
-			}
-			parts = append(parts, say("If the create of "+Some(failed)+" has left a tainted object, "+stops))
-		}
+		parts = append(parts, f.warnOfTainted()...)
 	case len(f.objects(cause.HelmPending, cause.Busy, cause.Deleting)) > 0:
 		text = "Then launch it again:"
 	}
@@ -243,8 +243,23 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	return append(parts, w.launch(text, f.command(f.repeated())))
 }
 
-// failedCreates returns those of the approved apply that have failed by themselves.
-func (f Facts) failedCreates() (addresses []string) {
+// warnOfTainted says that the approval of an apply does not cover the replacement of what its failed creates have left.
+// A create that fails may leave a tainted object or nothing, and only the state shows which.
+func (f Facts) warnOfTainted() []Part {
+	addresses := f.FailedCreates()
+	text := "A failed create may have left %s tainted. If so, "
+	if f.State.Instances != nil {
+		addresses = slices.DeleteFunc(addresses, func(at string) bool { return !f.State.Tainted(at) })
+		text = "A failed create has left %s tainted, so "
+	}
+	if len(addresses) == 0 {
+		return nil
+	}
+	return []Part{say(fmt.Sprintf(text+"the same %s will stop for a new approval of the replacement.", Some(addresses), f.same()))}
+}
+
+// FailedCreates returns the addresses whose create has failed with an error during the approved apply.
+func (f Facts) FailedCreates() (addresses []string) {
 	for at, r := range f.approvedSteps() {
 		if r.Create == approval.Failed {
 			addresses = append(addresses, at)

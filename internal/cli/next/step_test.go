@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/captf/captf-runner/internal/cli/relaunch"
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/internal/stored/approval"
 	"github.com/captf/captf-runner/internal/stored/cause"
 	"github.com/captf/captf-runner/internal/stored/handover"
@@ -164,7 +165,21 @@ func TestStep(t *testing.T) {
 				f.Run.Outcome = "Failed"
 				f.Run.Reason = "provider"
 				f.Approvals.Last.Progress.Resources = map[string]approval.Steps{"a.b": {Create: approval.Failed}, "a.c": {Create: approval.Ended}}
-			}, history.Apply, []string{"create of a.b has left a tainted object", "--approve p3:old"}, "a.c",
+			}, history.Apply, []string{"may have left a.b tainted. If so, the same command will stop", "--approve p3:old"}, "a.c",
+		},
+		"failed creates, of which one has left an object": {
+			func(f *Facts) {
+				f.Run.Outcome, f.Run.Reason = "Failed", "provider"
+				f.Approvals.Last.Progress.Resources = map[string]approval.Steps{"a.b": {Create: approval.Failed}, "a.c": {Create: approval.Failed}}
+				f.State.Instances = map[string][]tfstate.Instance{"a.b": {{Tainted: true}}}
+			}, history.Apply, []string{"has left a.b tainted, so the same command will stop"}, "a.c",
+		},
+		"a failed create that has left nothing": {
+			func(f *Facts) {
+				f.Run.Outcome, f.Run.Reason = "Failed", "provider"
+				f.Approvals.Last.Progress.Resources = map[string]approval.Steps{"a.b": {Create: approval.Failed}}
+				f.State.Instances = map[string][]tfstate.Instance{}
+			}, history.Apply, []string{"--approve p3:old"}, "tainted",
 		},
 		"a variable": {
 			func(f *Facts) {

@@ -43,6 +43,14 @@ func OfStop(message string) bool {
 	return true
 }
 
+// IsStopRequest reports whether a line is the runner's warning that it was asked to stop.
+func IsStopRequest(line string) bool {
+	return runnersLine().MatchString(line) && strings.Contains(line, `level=WARN msg="asked to stop`)
+}
+
+// IsRunEnd reports whether a line is the one in which the runner names the state of a run that has failed.
+func IsRunEnd(line string) bool { return runEnds().MatchString(line) }
+
 // Log folds the log of one pod. The runner's warning that it was asked to stop is the line that stands for the stop.
 type Log struct {
 	init    []string // the lines of an init that has not ended, which explain an error
@@ -73,7 +81,7 @@ func (l *Log) Line(line string) (shown []string) {
 		shown = append(shown, line)
 	case l.stopped && isError:
 		l.failure = []string{line}
-	case l.stopped && (OfStop(line) || runEnds().MatchString(line)):
+	case l.stopped && OfStop(line):
 	default:
 		if strings.HasPrefix(line, "Error") { // init also says "Error refreshing state"
 			shown = append(shown, l.endInit()...)
@@ -89,8 +97,8 @@ func (l *Log) Line(line string) (shown []string) {
 func (l *Log) End() []string { return append(l.endInit(), l.endError()...) }
 
 func (l *Log) noteStop(line string) {
+	l.stopped = l.stopped || IsStopRequest(line)
 	if runnersLine().MatchString(line) {
-		l.stopped = l.stopped || strings.Contains(line, `level=WARN msg="asked to stop`)
 		l.killed = l.killed || strings.Contains(line, `msg="killed a provider during an update`)
 	}
 }

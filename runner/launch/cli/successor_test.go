@@ -162,7 +162,7 @@ func TestNoSuccessor(t *testing.T) {
 		"reports no eviction":             {"apply", changed(func(e *jobtest.End) { e.Disrupted = false }), 3},
 		"has reached its deadline":        {"apply", jobtest.End{Code: 137, Disrupted: true, Condition: batchv1.JobReasonDeadlineExceeded}, 3},
 		"Raise --memory":                  {"apply", jobtest.End{Code: 137, Disrupted: true, Reason: "OOMKilled", Condition: evicted.Condition}, 1},
-		"the run has failed":              {"apply", failedInDrain, 1},
+		"Remove the cause":                {"apply", failedInDrain, 1},
 		"exec is never repeated":          {"exec -- state list", evicted, 3},
 		"--retries 0":                     {"apply --retries 0", evicted, 3},
 		"could replace an object twice":   {"apply --replace a.b", evicted, 3},

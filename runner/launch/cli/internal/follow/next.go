@@ -10,6 +10,7 @@ import (
 	"github.com/captf/captf-runner/runner/launch/cli/internal/request"
 	"github.com/captf/captf-runner/runner/launch/cli/internal/successor"
 	"github.com/captf/captf-runner/runner/naming"
+	"github.com/captf/captf-runner/runner/result"
 )
 
 // incidentOf returns the stack's incident if the run is one of its stops, and otherwise nil.
@@ -38,10 +39,16 @@ func (f *follower) wayOn(ctx context.Context, run launch.Run, in *history.Incide
 	}
 	facts.Judged = []launch.Run{run}
 	facts.Overtaken = overtaken
+	if len(facts.FailedCreates()) > 0 {
+		facts.State = f.stored(ctx)
+	}
 	job := facts.Jobs[string(run.UID)]
 	job.Command = f.request.Command() // its paths are right in this shell
 	facts.Jobs[string(run.UID)] = job
 	step := facts.Step(next.Words{Captf: f.Screen.Captf(), Stack: f.Screen.Target(f.id)})
+	if step.OnlyRepeats && run.Outcome.Reason == string(result.ReasonConfig) { // the closing line says what to correct
+		return nil
+	}
 	for _, p := range step.Parts {
 		lines = append(lines, p.Text)
 		for _, command := range p.Commands {

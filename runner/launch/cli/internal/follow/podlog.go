@@ -28,6 +28,8 @@ type podLog struct {
 
 	pod   string
 	lines int // number of lines shown
+	// wasAskedToStop is true if the log has shown a stop, such as that of an eviction.
+	wasAskedToStop bool
 	// finalLine is the line in which the runner sums up a failure. It is kept for the end of the command.
 	finalLine string
 	// question has the lines from the runner's question on, which are held back.
@@ -86,6 +88,7 @@ func (l *podLog) turnTo(pod string) {
 	l.showQuestion()
 	l.pod = pod
 	l.lines = 0
+	l.wasAskedToStop = false
 }
 
 // unfold shows the lines that are held back, once the log of a pod has ended.
@@ -138,6 +141,7 @@ func (l *podLog) show(n int, line string) {
 	}
 	l.lines = n
 	line = strings.TrimSuffix(line, "\n")
+	l.wasAskedToStop = l.wasAskedToStop || fold.IsStopRequest(line)
 	if l.folded == nil {
 		l.print(line)
 		return
@@ -145,9 +149,13 @@ func (l *podLog) show(n int, line string) {
 	l.print(l.folded.Line(line)...)
 }
 
-// print keeps the runner's question and its last line back.
+// print keeps the runner's question and its last line back. It drops the line that says that the run ends with an error,
+// because the command's closing line says that.
 func (l *podLog) print(lines ...string) {
 	for _, line := range lines {
+		if fold.IsRunEnd(line) {
+			continue
+		}
 		if strings.HasPrefix(line, finalLinePrefix) {
 			line, l.finalLine = l.finalLine, line
 			if line == "" {

@@ -105,14 +105,16 @@ func refusalOf(cause error) successor.Refusal {
 	return successor.Refusal{Why: "no further job could be started (" + cause.Error() + ")"}
 }
 
-// finishWithoutSuccessor reports how a run ended, why no Job follows it, and which command goes on.
+// finishWithoutSuccessor reports how a run ended, and which command goes on. It also says why no Job follows, if the
+// person could expect one.
 func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, cause error) error {
 	refusal := refusalOf(cause)
 	way := f.wayOn(ctx, run, f.incidentOf(ctx, run), refusal.Later)
 	exit := f.finish(ctx, run)
 	f.log.close()
-	waitsForAnswer := run.Outcome.Reason == string(result.ReasonRecovery) && refusal.Later == ""
-	if !waitsForAnswer { // the question says that
+	waitsForAnswer := run.Outcome.Reason == string(result.ReasonRecovery) && refusal.Later == "" // the question says why
+	isOrdinaryFailure := refusal.Why == successor.WhyFailed && !f.log.wasAskedToStop
+	if !waitsForAnswer && !isOrdinaryFailure {
 		f.Screen.Say("the launch does not go on by itself, because %s", refusal.Why)
 	}
 	f.sayAll(way)

@@ -22,6 +22,9 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Why }
 
+// WhyFailed is the reason of the refusal for a run that has ended with an error of its own.
+const WhyFailed = "the run has failed"
+
 // facts is what is known about a Job that was interrupted or has failed.
 type facts struct {
 	launch  *Launch // nil if it cannot be read
@@ -106,7 +109,7 @@ func refuseOtherEnds(f facts) *Refusal {
 	case f.onlySaveFailed():
 		return nil
 	case f.outcome.Verdict != launch.Interrupted:
-		return &Refusal{Why: "the run has failed"}
+		return &Refusal{Why: WhyFailed}
 	case f.outcome.Reason == launch.ReasonNodeLost:
 		return &Refusal{Why: "its node has lost the container, and Kubernetes reports no eviction"}
 	case f.outcome.Reason != launch.ReasonDisruption && !f.neverStarted():
