@@ -2,6 +2,7 @@ package operation
 
 import (
 	"errors"
+	"os"
 	"slices"
 	"testing"
 
@@ -46,4 +47,13 @@ func TestStateWrittenDuringAPolicyIsRetried(t *testing.T) {
 	if f, _ := errors.AsType[*failure.Error](Approval{Policy: "/check"}.orStale(stale)); f.Kind != result.KindInterrupted {
 		t.Errorf("%+v", *f)
 	}
+}
+
+func TestPolicySeesAPlanWhoseExitCodeAWrapperHasHidden(t *testing.T) {
+	s := newStack(t, "helm", release)
+	s.adjust = func(o *Operation) { o.Approval.Policy = "/bin/false" }
+	must(t, os.MkdirAll(s.dir.Temp(), 0o700))
+	s.Amend = func(out *step.Outcome) { out.Exit.Code = 0 }
+	s.apply(result.ExitFailed, "the policy refused")
+	s.wantApplied()
 }

@@ -46,17 +46,21 @@ func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p save
 	file := planjson.Beside(o.Dir.Plan())
 	defer os.Remove(file) // it contains every input
 	p = savedPlan{planning: planning, hasChanges: planning.Exit.Code != 0}
-	needsContent := p.hasChanges || len(o.PlanJSON) > 0 || o.Resumption.Resumes(o.Approval.ExpectPlan)
+	hasPolicy := o.Approval.Policy != ""
+	needsContent := p.hasChanges || hasPolicy || len(o.PlanJSON) > 0 || o.Resumption.Resumes(o.Approval.ExpectPlan)
 	if needsContent {
 		p.shown, err = o.Runtime.Show(ctx, o.Dir.Plan(), file)
 		if err != nil {
 			return p, err
 		}
 	}
+	if hasPolicy && len(plan.Summarise(p.shown).Resources) > 0 {
+		p.hasChanges = true // a wrapper around the runtime may have hidden the exit code 2
+	}
 	p.summary = plan.Summarise(p.hashed())
 	o.seeTriggered(p.hashed())
 	o.invocations = plannedActions(p.hashed())
-	if p.hasChanges && o.Approval.Policy != "" {
+	if p.hasChanges && hasPolicy {
 		p.refusal, err = o.Steps.CheckPolicy(ctx, o.Approval.Policy, file, o.Dir.Temp())
 		if p.refusal != nil || err != nil { // a run that fails leaves no JSON
 			return p, err
