@@ -64,7 +64,8 @@ func TestImportOfACreateThatWasCutOff(t *testing.T) {
 		"a successor in a destroy": {goesOn, "a=1 tainted, a=old deposed", "", func(s *stack) { s.replacing(s.accepted("aws_vm.a", "1")); s.op = naming.Destroy }},
 		"with its deleted predecessor's ID": {goesOn, "a=old tainted", "", func(s *stack) {
 			b := s.replacing(s.accepted("aws_vm.a", "old"))
-			b.DeletesFirst, b.provisioned = true, true
+			b.DeletesFirst, b.provisioned, s.killed.Lock = true, true, "dead"
+			s.nextRun(naming.Apply, "dead")
 		}},
 		"its predecessor is deposed": {asks, "a=old deposed", unconfirmedSuccessor, func(s *stack) {
 			s.replacing(s.accepted("aws_vm.a", "1"))

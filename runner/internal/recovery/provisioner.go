@@ -24,12 +24,16 @@ type unprovisioned struct {
 // mark for provisioners and actions.
 const provisionersOpen = "a provisioner or an action of it has not succeeded"
 
+func askIfFinished(at string) outcome {
+	return question(halfMade, provisionersOpen+" in that run, and somebody may have finished or replaced the object since: "+
+		"to replace it and run that again, run "+failure.TaintCommand(at))
+}
+
 // judge decides whether the object is tainted, or a person is asked. stored has its arguments in the state. isUntouched
 // is true if nobody can have written the state since the object's run died.
 func (u *unprovisioned) judge(stored object.Attributes, isUntouched, isTainted bool) outcome {
 	if !isUntouched && !isTainted {
-		return question(halfMade, provisionersOpen+" in that run, and somebody may have finished or replaced the object since: "+
-			"to replace it and run that again, run "+failure.TaintCommand(u.address))
+		return askIfFinished(u.address)
 	}
 	made := provenObject{found: true, tainted: true, undeletable: undeletable(address.Type(u.address), provisionersOpen, stored)}
 	if made.undeletable != "" {

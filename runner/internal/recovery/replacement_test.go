@@ -6,6 +6,7 @@ import (
 
 	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/journal"
+	"github.com/captf/captf-runner/runner/lock"
 )
 
 // The search for a replacement takes its old object out of the state, whose delete may never have been sent.
@@ -36,7 +37,8 @@ func TestUnseenReplacementIsSoughtOnlyIfTheReceiptMustBeItsOwn(t *testing.T) {
 func TestReplacementWithTheOldIDIsJudgedLikeAnyOther(t *testing.T) {
 	replace := func(s *stack, arguments ...string) *block {
 		b := s.replacing(s.accepted("aws_widget.a", "old", arguments...))
-		b.DeletesFirst = true
+		b.DeletesFirst, s.killed.Lock = true, "dead"
+		s.afterUnlock("dead", lock.Released)
 		return b
 	}
 	scenarios{

@@ -44,7 +44,7 @@ func (r *Recovery) workOff(ctx context.Context, j journal.Journal, state tfstate
 	r.worklist.judgeMissing(r.Locks.ReleasedStale())
 	r.worklist.dropUnbegun(j, state)
 	r.worklist.conclude()
-	r.warnOfKept()
+	r.judgeKept(state)
 	r.spareQuestions()
 	if !r.Destroys { // a destroy makes no second object
 		r.worklist.askAboutUnsearched()

@@ -1,7 +1,9 @@
 package recovery
 
 import (
+	"github.com/captf/captf-runner/internal/state/tfstate"
 	"github.com/captf/captf-runner/runner/internal/recovery/object"
+	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
 // A replacement that deletes first often keeps the object's name, and so its ID. If the kill came before the delete was
@@ -25,15 +27,23 @@ func (a *attempt) keepsStoredObject() bool {
 }
 
 // mayBeFinishedByHand reports whether somebody may have completed the imported object since the kill. The recovery
-// must not taint that object, even if a receipt has its name.
+// must not taint that object, even if a receipt has its name, unless the object itself shows that it is unfinished.
 func (a *attempt) mayBeFinishedByHand(imported object.Attributes) bool {
-	return a.mayHoldLiveObject() && a.inFlight() && a.trust == doubted && object.Same(a.kind(), a.stored, imported)
+	return a.mayHoldLiveObject() && a.inFlight() && object.Same(a.kind(), a.stored, imported) &&
+		!provider.CutOff(a.kind(), imported)
 }
 
-// warnOfKept names the objects of [attempt.keepsStoredObject], because their creates may not have ended.
-func (r *Recovery) warnOfKept() {
+// judgeKept warns of the objects of [attempt.keepsStoredObject], because their creates may not have ended. If the kill
+// came in a provisioner, it asks instead, as for any other object that the state has with an interrupted provisioner.
+func (r *Recovery) judgeKept(state tfstate.File) {
 	for _, a := range r.worklist.attempts {
-		if a.keepsStoredObject() {
+		switch {
+		case !a.keepsStoredObject() || r.Destroys || state.Tainted(a.address):
+		case a.entry.Provisioning:
+			next := askIfFinished(a.address)
+			next.askedOnce = !r.Waits.KeepAsking
+			a.become(next)
+		default:
 			r.Steps.Console.Warn("the replacement of this resource was interrupted, and the state already has an object of the same name, which it keeps; "+
 				"unless somebody has finished that apply, the object may be incomplete, and --replace makes a new one", "resource", a.address)
 		}

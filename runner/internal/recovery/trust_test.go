@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"strconv"
 	"testing"
 	"time"
 
@@ -146,13 +147,28 @@ func TestReplacementThatKeepsItsName(t *testing.T) {
 	const kept = "WARN.*already has an object of the same name"
 	trusted := func(s *stack) { s.nextRun(naming.Apply, "dead") }
 	scenarios{
-		"trusted, without proof":     {asks, "", noProof, func(s *stack) { s.sameName(s.started); trusted(s) }},
-		"trusted, and half made":     {goesOn, "a=old tainted", "", func(s *stack) { s.sameName(s.accepted).provisioned = true; trusted(s) }},
-		"doubted, without proof":     {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.started) }},
-		"no lock ID, without proof":  {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.started); s.killed.Lock = "" }},
-		"doubted, with a receipt":    {goesOn, "a=old", "found what", func(s *stack) { s.sameName(s.accepted) }},
-		"doubted, with provisioners": {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.accepted).provisioned = true }},
-		"doubted, and not created":   {goesOn, "a=old", "", func(s *stack) { s.sameName(s.started).cloud = nil }},
+		"trusted, without proof":        {asks, "", noProof, func(s *stack) { s.sameName(s.started); trusted(s) }},
+		"trusted, and half made":        {goesOn, "a=old tainted", "", func(s *stack) { s.sameName(s.accepted).provisioned = true; trusted(s) }},
+		"doubted, without proof":        {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.started) }},
+		"no lock ID, without proof":     {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.started); s.killed.Lock = "" }},
+		"doubted, with a receipt":       {goesOn, "a=old", "found what", func(s *stack) { s.sameName(s.accepted) }},
+		"doubted, with provisioners":    {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.accepted).provisioned = true }},
+		"no lock ID, with provisioners": {goesOn, "a=old", kept, func(s *stack) { s.sameName(s.accepted).provisioned = true; s.killed.Lock = "" }},
+		"killed in a provisioner":       {asks, "a=old", "somebody may have finished.*taint aws_widget.a", func(s *stack) { s.sameName(s.accepted).Provisioning = true }},
+		"and then tainted": {goesOn, "a=old tainted", "", func(s *stack) {
+			s.sameName(s.accepted).Provisioning = true
+			s.state = s.withObject(stateOf(""), "aws_widget.a", "tainted", attributes{"id": "old"})
+		}},
+		"and then destroyed": {goesOn, "a=old", "", func(s *stack) { s.sameName(s.accepted).Provisioning = true; s.op = naming.Destroy }},
+		"a pending Helm install": {goesOn, "a=old tainted, n=new", "", func(s *stack) {
+			b := s.replacing(s.started("helm_release.a", "old", "namespace", "new", "name", "old", "chart", "shop", "version", "1.0.0", "values.0", "day: 1"))
+			b.DeletesFirst, b.needs = true, newNamespace
+			s.killed.LastWrite = began
+			s.blocks = []*block{s.created(newNamespace, "new"), b}
+			b.cloud["new/old"] = with(b.object, "status", "pending-install", "metadata.revision", "1", "metadata.chart", "shop",
+				"metadata.version", "1.0.0", "metadata.values", `{"day": 1}`, "metadata.first_deployed", strconv.FormatInt(began.Unix(), 10))
+		}},
+		"doubted, and not created": {goesOn, "a=old", "", func(s *stack) { s.sameName(s.started).cloud = nil }},
 		"doubted, with another name": {asks, "a=old", noProof, func(s *stack) {
 			s.replacing(s.started("aws_widget.a", "new", "name", "new")).DeletesFirst = true
 		}},

@@ -38,7 +38,7 @@ func (generated) find(ctx context.Context, s *Search, creates []Create) (map[str
 	found, err := s.planBlocks(ctx, asked, blocks, noDebugLog)
 	answers := map[string]Answer{}
 	for name, first := range asked {
-		for _, read := range s.listsOf(found, name, first) {
+		for _, read := range s.listsOf(found, name, first, err) {
 			listed := byPrefix(read)
 			for i, c := range creates {
 				if blockOf[i] == name {
@@ -59,10 +59,11 @@ func listBlock(p object.Provider, in provider.Collection) body {
 	}
 }
 
-// listsOf returns what the block with this name has listed for a create, and logs it if there is no list.
-func (s *Search) listsOf(found lookups, name string, c Create) []object.Attributes {
+// listsOf returns what the block with this name has listed for a create, and logs it if there is no list although
+// the plan has ended without the error planErr.
+func (s *Search) listsOf(found lookups, name string, c Create, planErr error) []object.Attributes {
 	lists := found.read[kubernetesList+"."+name]
-	if len(lists) == 0 { // the provider's own words may quote a Secret
+	if len(lists) == 0 && planErr == nil { // the provider's own words may quote a Secret
 		s.Steps.Console.Info("the search got no list of Kubernetes objects: the provider needs the rights to list that kind and customresourcedefinitions", "resource", c.Address)
 	}
 	return lists
