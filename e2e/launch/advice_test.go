@@ -3,6 +3,7 @@
 package launch
 
 import (
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,6 +18,19 @@ func TestFailedApplySaysOnlyWhatIsNeeded(t *testing.T) {
 		_, closing, _ := strings.Cut(s.screen.String(), "apply: Failed (config): ")
 		if !strings.Contains(closing, "misspelt") || strings.Count(closing, "\n") != 1 {
 			s.Errorf("want one closing line after a typo:\n%s", s.screen)
+		}
+		attach := func(log string) string {
+			out, _ := exec.CommandContext(s.Context(), tools.Build(s, "./cmd/captf"), "launch", "attach", s.ran[0].Name,
+				"-n", s.object.Namespace, "--kubeconfig", s.accessWithLog(log)).CombinedOutput()
+			return string(out)
+		}
+		const ending = "variable \"misspelt\" {} block.\napply: Failed (config): correct the module or its inputs\n"
+		if screen := attach(s.log); !strings.HasSuffix(screen, ending) {
+			s.Errorf("want the runtime's error, and one closing line:\n%s", screen)
+		}
+		const stop = `level=WARN msg="asked to stop"` + "\n"
+		if screen := attach(stop + s.log); !strings.Contains(screen, "does not go on by itself, because the run has failed") {
+			s.Errorf("a person expects a retry after a stop:\n%s", screen)
 		}
 
 		s.write("main.tf", `resource "terraform_data" "a" {

@@ -54,8 +54,13 @@ func (sh *shift) wantOneQuestion(screen string) {
 
 // attachWithLog follows the last Job on an API server that has its pod's log, as it would with a kubelet.
 func (sh *shift) attachWithLog() string {
-	server, log := kubetest.Shared(sh), sh.log
-	forward := server.Forward(sh)
+	return sh.wantSaid("KUBECONFIG="+sh.accessWithLog(sh.log)+" captf launch attach "+sh.ran[len(sh.ran)-1].Name, 4, "successfully initialized")
+}
+
+// accessWithLog returns a kubeconfig for an API server on which every pod has this log.
+func (s *site) accessWithLog(log string) string {
+	server := kubetest.Shared(s)
+	forward := server.Forward(s)
 	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/log") {
 			_, _ = io.WriteString(w, log)
@@ -63,8 +68,7 @@ func (sh *shift) attachWithLog() string {
 		}
 		forward.ServeHTTP(w, r)
 	}))
-	defer proxy.Close()
-	access := server.Kubeconfig(sh, sh.object.Namespace, kubetest.ManifestRules(sh, "launch.yaml")["captf-launch"])
-	access = kubetest.Redirect(sh, access, proxy.URL, proxy.Certificate())
-	return sh.wantSaid("KUBECONFIG="+access+" captf launch attach "+sh.ran[len(sh.ran)-1].Name, 4, "successfully initialized")
+	s.Cleanup(proxy.Close)
+	access := server.Kubeconfig(s, s.object.Namespace, kubetest.ManifestRules(s, "launch.yaml")["captf-launch"])
+	return kubetest.Redirect(s, access, proxy.URL, proxy.Certificate())
 }

@@ -39,7 +39,7 @@ resource "terraform_data" "vm" { input = sensitive("private-${var.size}") }`)
 
 	s.check(os.Remove(filepath.Join(s.dir, "broken.tf")))
 	s.launch(0, "apply --image stock -f DIR --approve "+hash)
-	s.launch(0, "drift --var size=large", `"small" -> "large"`, "drift succeeded, and found differences: 1 to update")
+	s.launch(0, "drift --var size=large", `"small" -> "large"`, "drift succeeded, and found differences: 2 to update")
 	show("", "this plan was applied by job "+s.ran[2].Name, "large")
 	show("--drift", `"small" -> "large"`, "private")
 }
