@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/runner/internal/step"
@@ -38,8 +39,12 @@ func TestDestroyCountsTheRealObjectsThatItDoesNotFind(t *testing.T) {
 			}
 			out.Output.Counts = &runtime.Counts{Remove: len(row.there)}
 		}
-		if made := s.run(naming.Destroy, 0).Changes; made.NotFound != row.notFound || s.last.FoundNone != row.foundNone {
-			t.Errorf("%s: the changes are %+v, and FoundNone is %t", name, made, s.last.FoundNone)
+		o := s.run(naming.Destroy, 0)
+		if o.Changes.NotFound != row.notFound || s.last.FoundNone != row.foundNone {
+			t.Errorf("%s: the changes are %+v, and FoundNone is %t", name, o.Changes, s.last.FoundNone)
+		}
+		if strings.Contains(o.log, "has not found some objects") != (row.notFound > 0) {
+			t.Errorf("%s: the log is %s", name, o.log)
 		}
 	}
 }

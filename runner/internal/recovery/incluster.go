@@ -21,12 +21,12 @@ const madeByOthers = "its field managers show that another program than the prov
 // since. An object with a generate_name also needs the provider's field manager and a creation time that fits.
 func (a *attempt) whyUnprovenInNamespace(imported object.Change) string {
 	switch argument := a.planned.Unconfirmed(imported); {
+	case a.metadata.ByOthers:
+		return madeByOthers
 	case argument == "id" && imported.Actions.Replace():
 		return "the plan of a replacement cannot confirm its values"
 	case argument != "":
 		return "nothing shows that it has the planned " + argument
-	case a.metadata.ByOthers:
-		return madeByOthers
 	case a.derived():
 		return ""
 	case !a.answer.Generated:

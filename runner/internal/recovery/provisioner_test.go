@@ -88,7 +88,7 @@ func TestWhatEndsTheQuestionAboutAProvisioner(t *testing.T) {
 	withStack(t, "one stop, if nobody can answer", func(s *stack) {
 		s.checkpointed()
 		s.configure = func(r *Recovery) { r.Waits.KeepAsking = false }
-		s.want(asks, "a=new", "the next run keeps it")
+		s.want(asks, "a=new", "the next run keeps it as it is\nrun: ") // and no command to dismiss it
 		s.want(goesOn, "a=new", "^$")
 	})
 	withStack(t, "a destroy, once it has succeeded", func(s *stack) {

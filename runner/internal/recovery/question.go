@@ -46,7 +46,9 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	listed, others := r.askAsList(stuck)
 	f.Cause.Objects = listed
 	for _, s := range others {
-		if s.outcome.cause == postponed { // it needs no answer, because it only waits for another object
+		// A postponed object only waits for another one. One that is asked about only once is about to leave the
+		// journal, so an answer would fail.
+		if s.outcome.cause == postponed || s.outcome.askedOnce {
 			r.Steps.Console.Print(s.String() + ": " + r.whyStuck(s))
 			continue
 		}
