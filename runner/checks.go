@@ -20,8 +20,9 @@ import (
 
 // These checks depend on the run's profile. They are in the order in which a run makes them.
 
-// refuseCopy ends the run of a pod that is a copy, or whose Job is one. It comes before the backend is connected,
-// so that a copy neither releases a lock nor overwrites the log and the result of its original.
+// refuseCopy ends the run if its pod or its Job is a copy of an earlier one, as the restore of a cluster from a backup
+// creates. The check comes before the backend is connected, so that a copy neither releases a lock nor overwrites the
+// log and the result of its original.
 func (s *setup) refuseCopy(ctx context.Context) error {
 	if s.profile.pod.UID == "" {
 		return nil
@@ -36,7 +37,9 @@ func (s *setup) refuseCopy(ctx context.Context) error {
 	})
 }
 
-// refuseUnsafeResume ends the run if an earlier pod of its Job was cut off in work that must not be repeated unseen.
+// refuseUnsafeResume ends the run if an earlier pod of its Job was interrupted in work that a person has to check
+// before it is repeated. The earlier pod's handover, a Secret of the Job, says what that work was.
+//
 // A Job gets a second pod if a queue suspends and resumes it, and no launcher is asked about that. The check comes
 // before the backend is connected, so that the handover and the saved log of the earlier pod stay as they are.
 func (s *setup) refuseUnsafeResume(ctx context.Context) error {
@@ -64,10 +67,13 @@ func (s *setup) refuseUnsafeResume(ctx context.Context) error {
 	}
 }
 
-// checkDropped refuses a run that would do something else than its environment asks for. It follows [input.Root.Runtime].
+// checkDropped refuses the run if the runner withholds an environment variable from the runtime that would have changed
+// what the run does, such as a -target in TF_CLI_ARGS. Call it after [input.Root.Runtime], which finds the dropped
+// variables.
 func (s *setup) checkDropped() error {
 	use := passenv.Use{NeedsValue: s.root.MayLackValue}
-	if s.profile.starter != locally { // the runner sets everything for its own server
+	// a local run's backend is the runner's own server, and the runner sets all of its settings
+	if s.profile.starter != locally {
 		use.Backend = s.place.Settings.Kind
 		use.Settings = s.place.Settings.Keys()
 	}
@@ -78,7 +84,8 @@ func (s *setup) checkDropped() error {
 	return refusal(s.profile.dropRule.Check(dropped, use))
 }
 
-// checkCluster follows init, which installs the providers.
+// checkCluster refuses the run, or warns, if a Kubernetes provider does not get an environment variable that chooses
+// its cluster, and so may work on another cluster. It must run after init, which installs the providers.
 func (s *setup) checkCluster(context.Context) error {
 	err := s.root.CheckCluster()
 	if err == nil || !s.request.StartsProviders() {
@@ -91,7 +98,9 @@ func (s *setup) checkCluster(context.Context) error {
 	return nil
 }
 
-// checkHome follows init, which installs the modules.
+// checkHome refuses an apply whose modules list files in the real home directory. The runtime gets another HOME, so it
+// would find no files there, and could destroy the resources that were made from them. The check must run after init,
+// which installs the modules.
 func (s *setup) checkHome(context.Context) error {
 	if !s.profile.checksHome {
 		return nil
@@ -100,7 +109,8 @@ func (s *setup) checkHome(context.Context) error {
 	return s.root.CheckHome()
 }
 
-// checkTerragruntState follows init, before which the state cannot be read.
+// checkTerragruntState refuses to start from an empty state if only a terragrunt.hcl names the root module's backend:
+// the real state is probably there. The check must run after init, because the state cannot be read earlier.
 func (s *setup) checkTerragruntState(ctx context.Context) error {
 	return s.root.CheckTerragruntState(s.profile.terragrunt, func() (bool, error) {
 		state, err := s.operation.Recovery.Pull(ctx)

@@ -30,9 +30,11 @@ func Debug(ctx context.Context, o Options, host Host) (int, error) {
 	host.Environ = slices.DeleteFunc(slices.Clone(host.Environ), func(pair string) bool { return strings.HasPrefix(pair, "TF_LOG=") })
 	s := newSetup(ctx, o.forDebugging(), host, pod.Self())
 	defer s.close()
-	s.place.UnderDocker = s.getenv(runflag.EnvPrivate) != "" // the pod of captf debug has it too, but removes it before a run
+	// The script that captf debug writes for Docker sets this variable. The pod of captf debug has it too, but removes
+	// it before a run.
+	s.place.UnderDocker = s.getenv(runflag.EnvPrivate) != ""
 	code, err := s.debug(ctx, o.Scope.Command, level)
-	if s.source != nil { // the working directory is this run's
+	if s.source != nil { // the run has claimed the working directory
 		sandbox.Sandbox{Dir: s.dir, Steps: s.steps}.Close()
 	}
 	advice := ""
@@ -58,7 +60,8 @@ func (o Options) validateDebug() error {
 	return nil
 }
 
-// forDebugging returns a plan with the same inputs. It names what stays, so that no new option can make it write.
+// forDebugging returns the options for a plan with the same inputs as o. It lists the options that it keeps, so that an
+// option which is added later cannot make a debug run write anything.
 func (o Options) forDebugging() Options {
 	o.Scope.Destroy = o.Scope.Destroy || o.Op == naming.Destroy
 	o.Scope.Command = nil

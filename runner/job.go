@@ -61,7 +61,8 @@ func (s *setup) prepareJob(ctx context.Context) (err error) {
 	return s.prepareSteps(ctx)
 }
 
-// openResult goes without a default file that does not exist and cannot be made. Nobody reads that, as in a step of Tekton.
+// openResult opens the file for the result. If the default file, /dev/termination-log, neither exists nor can be
+// created, as in a step of Tekton, the run goes on without a result file, because nobody would read it.
 func (s *setup) openResult(isDefault bool) error {
 	o := &s.options
 	if !s.profile.writesResult {
@@ -75,7 +76,8 @@ func (s *setup) openResult(isDefault bool) error {
 	return err
 }
 
-// prepareConfig makes the root of --config or --root, with a backend block.
+// prepareConfig puts the root module of --config or --root into the working directory, chooses its backend, and adds a
+// backend block if the module has none.
 func (s *setup) prepareConfig(ctx context.Context) (err error) {
 	o := &s.options
 	s.dir, err = s.claimer().Claim(ctx, o.Workdir)
@@ -124,7 +126,8 @@ func (s *setup) fill(ctx context.Context) (source.Fetched, error) {
 	return fetched, err
 }
 
-// connect connects the state's place, and lets the run keep its records in the Secrets there.
+// connect connects to the cluster that holds the state's Secrets, if there is one. It then sets up what the run stores
+// there: the journal, approvals, rescued states, the result, the log and events.
 func (s *setup) connect() error {
 	o := &s.options
 	if err := s.place.Connect(s.dir); err != nil || s.place.Cluster == nil {
@@ -148,7 +151,8 @@ func (s *setup) connect() error {
 			s.stores.Handover = cluster.Handover(o.JobName, o.JobUID)
 		}
 	}
-	if s.place.Stack == nil { // a stack may be somebody else's, which only its checks show
+	// With --stack, the log is saved only after the checks have shown that no launcher or controller manages the stack.
+	if s.place.Stack == nil {
 		s.keepLog()
 	}
 	if about, err := kubernetes.ParseEventObject(o.EventObject); err == nil {
@@ -163,7 +167,7 @@ func (s *setup) canAttach() bool { return s.profile.owner.Name != "" && s.place.
 // canKeep reports whether a person can read the run's log and its diff afterwards.
 func (s *setup) canKeep() bool { return s.canAttach() || s.place.Stack != nil }
 
-// jobFrame is the frame of every run that is not local.
+// jobFrame implements [frame] for every run that is not local.
 type jobFrame struct{ *setup }
 
 func (j jobFrame) State() string                 { return j.place.Settings.String() }

@@ -15,8 +15,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// ClearPlanJSON removes the files of --plan-json and --outputs-file, which only a run that succeeds may leave. [Run] does
-// that by itself. An operation that refuses such a flag leaves its file.
+// ClearPlanJSON removes the files of --plan-json and --outputs-file, so that only a run that succeeds leaves them.
+// [Run] calls it by itself. A file stays if o.Op does not accept its flag.
 func (o Options) ClearPlanJSON() error { return o.clearResultFiles() }
 
 func (o Options) clearResultFiles() error {
@@ -42,8 +42,8 @@ func writesOutputs(op naming.Op) bool {
 	return op == naming.Apply || op == naming.Refresh || op == naming.Drift
 }
 
-// writeOutputsFile follows an operation that has succeeded. The run fails without the file, because whatever comes
-// next in the pod relies on it.
+// writeOutputsFile writes the state's outputs to --outputs-file, after the operation has succeeded. If the file cannot
+// be written, the run fails, because whatever comes next in the pod relies on the file.
 func (s *setup) writeOutputsFile(ctx context.Context) error {
 	if s.options.OutputsFile == "" {
 		return nil
@@ -56,7 +56,8 @@ func (s *setup) writeOutputsFile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Write(s.options.OutputsFile, &outputs, 0o600); err != nil { // it has the sensitive values too
+	// the file has the sensitive values too
+	if err := atomicfile.Write(s.options.OutputsFile, &outputs, 0o600); err != nil {
 		return fmt.Errorf("the %s has succeeded, but --outputs-file could not be written: %w", s.request.Op, err)
 	}
 	return nil
@@ -79,8 +80,9 @@ func (s *setup) choosePlanJSON() error {
 	return nil
 }
 
-// chooseBackup says where the state goes before exec edits it. --backed-up does not cover a root's own
-// backend, which the caller cannot see.
+// chooseBackup chooses where the state is backed up before exec edits it: in --rescue-dir, or else in Secrets of the
+// Job. With --backed-up the caller has made the backup. That flag does not count for a state in the root module's own
+// backend, which the caller cannot read.
 func (s *setup) chooseBackup() error {
 	o := &s.options
 	editsState := s.request.Exec.Edits && !o.DryRun
@@ -99,7 +101,7 @@ func (s *setup) chooseBackup() error {
 	return nil
 }
 
-// warnOfUnkept names what the options ask to keep, although the run has no place for it.
+// warnOfUnkept warns if the options ask to keep the log, the diff or a handover, but the run has nowhere to store it.
 func (s *setup) warnOfUnkept() {
 	const needs = " needs --job-name, --job-uid and the Secrets of the kubernetes backend"
 	if s.options.KeepLog && !s.canKeep() {

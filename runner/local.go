@@ -53,7 +53,8 @@ func (s *setup) prepareLocal(ctx context.Context) error {
 	if o.DryRun {
 		return s.prepareSteps(ctx)
 	}
-	s.request.Stack = home.Title // the address of its server changes with every run
+	// identifies the state; the server's address cannot, because it changes with every run
+	s.request.Stack = home.Title
 	if (o.Op == naming.Plan || o.isReviewed()) && s.request.PlanKey == nil {
 		s.request.PlanKey, err = home.PlanKey()
 		if err != nil {
@@ -90,13 +91,16 @@ func (o *Options) localDefaults(log *slog.Logger) (h local.Home, err error) {
 	module, errModule := filepath.Abs(o.Module)
 	h.Home = home.In(start, module).Of(o.State)
 	err = cmp.Or(errStart, errModule)
-	if err == nil && o.Config == "" { // many roots may call one module
+	// with --config, the module does not identify the state: many root modules may call one module
+	if err == nil && o.Config == "" {
 		h, err = local.FindHome(start, module, o.State, log)
 	}
 	if o.Workdir == DefaultWorkdir {
 		o.Workdir = h.Workdir()
 	} else if o.Workdir != "" {
-		o.Workdir = home.EnvDir(o.Workdir, o.State) // it may hold an unsaved state, which must not be pushed to another --state
+		// Each --state gets its own directory, because a directory may hold an unsaved state, which must not be pushed
+		// to another --state.
+		o.Workdir = home.EnvDir(o.Workdir, o.State)
 	}
 	if err == nil && o.Root == "" { // with --root, the run is refused
 		h.WarnIfNew(start, module, o.Op == naming.Apply, log)
@@ -117,7 +121,8 @@ func (o Options) localRootAdvice() string {
 	return "use --local --module " + shell.Quote(o.Root)
 }
 
-// withLocalAdvice replaces the advice in a refusal of exec, if that needs a cluster.
+// withLocalAdvice adapts the error for a command that exec refuses. The usual advice names captf commands that need a
+// cluster, so a local run gets commands that work on its local state. Other errors are returned as they are.
 func (o Options) withLocalAdvice(err error) error {
 	refused, isRefusal := errors.AsType[statecmd.Refusal](err)
 	if !isRefusal || !o.Local {
@@ -155,7 +160,8 @@ func (s *setup) prepareModule(ctx context.Context, p *local.Project) error {
 	if err != nil {
 		return err
 	}
-	if b := s.root.Module.Backend; b != nil { // also an http one: its own address would override that of the local server
+	// Even an http backend is refused: its address would override the address of the local server.
+	if b := s.root.Module.Backend; b != nil {
 		return failure.Usagef("%s declares backend %q: a local run would start from an empty state and create everything again; "+
 			"remove the block, or run without --local and with --backend-config", b.File, b.Type)
 	}
@@ -166,7 +172,8 @@ func (s *setup) prepareModule(ctx context.Context, p *local.Project) error {
 	return err
 }
 
-// serve starts the state server, and hands down what earlier runs have left.
+// serve starts the local state server, and finds the stale lock and the unsaved states that earlier runs have left, as
+// a launcher would for a Job. It then prepares the steps.
 func (s *setup) serve(ctx context.Context, p *local.Project) error {
 	o := &s.options
 	server, err := local.Serve(ctx, p.Results.Home, o.Op, s.dir, s.steps.Console)

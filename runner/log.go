@@ -26,8 +26,9 @@ func (s *setup) newConsole(o Options, host Host) *console.Console {
 	return console.New(out, host.Terminal, log)
 }
 
-// keepLog saves the log from now on, until the run has ended. That deletes the oldest log of the state, so a run on
-// somebody else's stack keeps none.
+// keepLog starts saving the end of the log in a Secret, at intervals until the run has ended. Saving a new log deletes
+// the oldest log of the state, so a run saves none if it was refused because a launcher or a controller manages the
+// stack.
 func (s *setup) keepLog() {
 	o := &s.options
 	if s.tail == nil || s.keepsLog || s.place.Cluster == nil || !s.canKeep() || s.standalone.IsOthers {
@@ -43,7 +44,8 @@ func (s *setup) keepLog() {
 	s.onClose(func() { finish(console.DrainTime(s.host.Stop)) })
 }
 
-// logEnd adds the error of the run, which is masked already. The caller of [Run] prints it only after the last save.
+// logEnd appends the run's error, which is masked already, to the saved log. The caller of [Run] prints the error too,
+// but only after the log was saved for the last time.
 func (s *setup) logEnd(err error) {
 	if s.tail != nil && err != nil {
 		fmt.Fprintf(s.tail, "captf-runner: %v\n", err)

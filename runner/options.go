@@ -40,16 +40,17 @@ type Options struct {
 	ProviderCache    string   // directory in which runs share the providers that they download
 	ProviderVersions []string // SOURCE=VERSION of providers that the root's lock file lacks
 
-	Stack         string   // name of a stack in the pod's namespace, which stands for the backend's settings
+	Stack         string   // name of a stack in the pod's namespace; the backend's settings are derived from it
 	Backend       string   // type of the backend; if empty, it follows from BackendConfig
 	BackendConfig []string // key=value pairs, and files of settings
-	OwnBackend    bool     // a root with another backend keeps it, although BackendConfig names Secrets
-	Workspace     string   // of a backend other than kubernetes; empty means default
+	OwnBackend    bool     // a root module that declares another backend keeps it, although BackendConfig names Secrets
+	Workspace     string   // Terraform workspace, for a backend other than kubernetes; empty means default
 	VarFiles      []string // files with variables, which override the root's own
 	Vars          []string // NAME=VALUE, or @FILE; each overrides VarFiles and those before it
 	HideVars      []string // names of variables of the root whose values are secret
-	PassEnv       []string // names of variables that the runtime gets after all; a final * makes a prefix
-	CLIConfig     string   // file with the runtime's CLI configuration
+	// environment variables that the runtime gets although the runner would drop them; a final * makes a prefix
+	PassEnv   []string
+	CLIConfig string // file with the runtime's CLI configuration
 
 	Scope       naming.Scope // --target, --replace, --refresh, --destroy, and the command after --
 	Parallelism int          // maximum number of concurrent changes; 0 leaves it to the runtime
@@ -58,21 +59,29 @@ type Options struct {
 	// outside the state. Checkpoint or Stack makes it do so for every root, and NoCheckpoint for none.
 	Checkpoint, NoCheckpoint bool
 	StopOnUnknown            bool // --on-unknown stop: change nothing while an object of a killed run may exist outside the state
-	ContinueOnUnknown        bool // --on-unknown continue: only warn of such an object, also in CAPTF's dialect, which otherwise asks
-	AdoptByName              bool // an apply without an approval takes any object with the planned name for that of a killed create
-	KeepAsking               bool // a cut-off update or action stops each run until a person answers; UnlockStale implies it
-	NoReceipts               bool // --receipts=false: an apply does not read the providers' debug log
+	// ContinueOnUnknown is --on-unknown continue: only warn that an object of a killed run may exist outside the state.
+	// It matters in CAPTF's dialect, where the run would otherwise stop and ask.
+	ContinueOnUnknown bool
+	// AdoptByName lets an apply without an approval import any object with the planned name as the object of a create
+	// that was killed.
+	AdoptByName bool
+	// KeepAsking makes an interrupted update or action stop each later run, until a person answers. UnlockStale implies
+	// it.
+	KeepAsking bool
+	NoReceipts bool // --receipts=false: an apply does not read the providers' debug log
 	// SearchDelay is how long a recovery waits before it searches, since a cloud may not show a new object at
 	// once. 0 means the default.
 	SearchDelay time.Duration
 
 	LockTimeout time.Duration // maximum time that the run waits for the lock in total; 0 means not to wait
 	Deadline    time.Duration // maximum duration of the run; 0 means none
-	StopTimeout time.Duration // from the first signal to the last byte of the result
+	StopTimeout time.Duration // time from the first signal until the result must be written
 	InitRetries int           // maximum number of times that init, or the fetch from git, is repeated after a temporary failure
 
 	ForceUnlock string // ID of a lock that the controller found stale
-	UnlockStale bool   // the run records its pod, and releases the lock of a recorded pod that has ended; --stack sets it too
+	// UnlockStale makes the run record its pod in a Lease, and release a state lock whose holder is a recorded pod that
+	// has ended. The flag --stack sets it too.
+	UnlockStale bool
 	// StopTimeoutFromPod lets a run with UnlockStale derive its stop timeout from the grace period of its pod. The
 	// command line sets it unless --stop-timeout is given.
 	StopTimeoutFromPod bool
@@ -84,16 +93,16 @@ type Options struct {
 	GuardDeletes     bool   // apply nothing that deletes or replaces a resource
 	AllowDeletesHash string // allows deletes despite GuardDeletes if it equals InputsHash
 	ExpectPlan       string // hash of the only plan that may be applied
-	ApproveOnce      bool   // a hash approves nothing more once its apply has succeeded
+	ApproveOnce      bool   // a plan hash cannot approve another apply once its apply has succeeded
 	Policy           string // absolute path of a program that may refuse the plan of a plan or an apply
 	PlanKeyFile      string // file with the key for plan hashes
-	P3Prefix         bool   // the plan hash starts with p3 even if there is a JobName
+	P3Prefix         bool   // plan hashes start with "p3:" even with a JobName, which otherwise gives the older "p2:"
 	RestoreChunks    int    // number of chunks in the directory restore of Config
 	RestoreResources int    // number of managed resources in the backup
 	Image            string // reference of the module image, for the result
 	EventObject      string // <apiVersion>/<kind>/<namespace>/<name>/<uid> of the object to send events about
 	JobName          string // name of the Job that this run belongs to
-	JobUID           string // UID of that Job, which owns the ConfigMaps of the run
+	JobUID           string // UID of the Job, which owns the ConfigMaps of the run
 	KeepDiff         bool   // an apply plans first, and keeps its diff like a plan
 	KeepHandover     bool   // record in a Secret of the Job what a launcher needs to repeat the run
 	KeepLog          bool   // save the end of the log in a Secret that outlives the Job
@@ -107,8 +116,8 @@ type Options struct {
 
 	PlanJSON       string // file for the runtime's JSON of the plan, which contains secrets
 	OutputsFile    string // file for the outputs of an apply, refresh or drift check that succeeds; it contains secrets
-	AttachPlanJSON bool   // keep that JSON in Secrets of the Job
-	BackedUp       bool   // exec makes no copy of the state that BackendConfig names
+	AttachPlanJSON bool   // keep the runtime's JSON of the plan in Secrets of the Job
+	BackedUp       bool   // the caller has backed up the state that BackendConfig names, so exec need not
 
 	Dialect result.Dialect // the form of the result; a local run ignores it
 
@@ -138,7 +147,8 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// validateRoot comes before every message that quotes the root, which must not have a password.
+// validateRoot checks a root module from git. It must be the first check, because it rejects a URL with a password, and
+// the messages of later checks quote the URL.
 func (o Options) validateRoot() error {
 	if !gitsource.Is(o.Root) && o.Op == naming.Fetch {
 		return failure.Usagef("--op fetch finds the commit of a root from git: name one with --root")
@@ -173,17 +183,20 @@ func (o Options) validateTimes() error {
 // isReviewed reports whether the run applies only a plan that a person has approved.
 func (o Options) isReviewed() bool { return o.ExpectPlan != "" || o.AwaitApproval > 0 }
 
-// adoptsByName reports whether AdoptByName has an effect. One manifest may serve all operations, so it is no error otherwise.
+// adoptsByName reports whether AdoptByName is set and has an effect. Setting it without an effect is no error, because
+// one Job manifest may serve all operations.
 func (o Options) adoptsByName() bool { return o.AdoptByName && o.canAdoptByName() }
 
 func (o Options) canAdoptByName() bool { return o.Op == naming.Apply && !o.isReviewed() }
 
-// advisesByName is false under CAPTF, to whose Jobs nobody can add a flag.
+// advisesByName reports whether messages may suggest --adopt-by-name. They do not under CAPTF, because nobody can add a
+// flag to its Jobs.
 func (o Options) advisesByName() bool {
 	return o.canAdoptByName() && !o.AdoptByName && o.Dialect != result.CAPTF
 }
 
-// policy returns the program that checks the run's plan, or "". One image may name it for all operations.
+// policy returns the program that checks the run's plan, or "" if the operation takes no policy. Other operations
+// ignore the option, because one image may set it for all of them.
 func (o Options) policy() string {
 	if !runflag.TakesPolicy(o.Op, &o.Scope) {
 		return ""

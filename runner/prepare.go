@@ -22,7 +22,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// refusal returns the error of a run that cannot even start its result.
+// refusal turns err into a usage error, which has exit code 2. It returns nil and the error of a full disk as they are.
 func refusal(err error) error {
 	if err == nil || failure.DiskFull(err) {
 		return err
@@ -54,7 +54,9 @@ func (s *setup) readOptions() (err error) {
 	if err := cmp.Or(o.checkPolicy(), o.checkOutputs()); err != nil {
 		return err
 	}
-	if o.DebugLog != "" && !o.DryRun { // a launch remembers the Secret with CAPTF_DEBUG_LOG
+	// The warning matters because captf launch reuses the last apply's Secrets, so a CAPTF_DEBUG_LOG in one of them
+	// stays in effect.
+	if o.DebugLog != "" && !o.DryRun {
 		s.steps.Console.Warn("the debug log holds credentials: remove --debug-log or CAPTF_DEBUG_LOG when you have what you need", "file", o.DebugLog)
 	}
 	s.request = operation.Request{
@@ -168,7 +170,8 @@ func (s *setup) prepareSteps(ctx context.Context) error {
 	return nil
 }
 
-// warnOfWithheld says which credentials of the backend the providers do not get.
+// warnOfWithheld warns if --backend-config has credentials that the providers do not get, and names the environment
+// variables that would give them the same ones.
 func (s *setup) warnOfWithheld() {
 	variables := s.place.Settings.Withheld(s.getenv)
 	if len(variables) > 0 {

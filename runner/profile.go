@@ -19,50 +19,59 @@ import (
 type starter int
 
 const (
-	byUser       starter = iota // in a Job of their own, with docker run, or in a shell
+	byUser       starter = iota // a user, in a Job of their own, with docker run, or in a shell
 	byLauncher                  // captf launch, or a controller
-	byCAPTF                     // whose Job's name is not known to be a launcher's
+	byCAPTF                     // CAPTF's own controller: the run has its dialect, and no Job name of a launcher
 	locally                     // with --local
 	forDebugging                // by Debug
 )
 
-// profile answers each question that depends on the kind of a run. TestProfiles shows how the kinds differ, and why.
+// profile holds every setting that depends on the kind of a run: who has started it, where, and for which operation.
+// TestProfiles shows how the kinds differ, and why.
 type profile struct {
 	starter starter
 	inPod   bool
 	owner   metav1.OwnerReference // the Job that owns what the run stores about itself; it has no name if there is none
-	pod     original.Pod          // it has no UID unless a launcher wants copies of it refused
+	pod     original.Pod          // this pod; its UID is set only if a launcher wants copies of the pod refused
 
-	dropRule      passenv.Rule // for the variables that the runtime does not get
-	refusesDoubt  bool         // a provider that may work on another cluster is an error, and not a warning
-	checksMounted bool         // the workspace and the last init of the root's own folder count
-	checksHome    bool         // what the runtime misses of the real home may stop the run, and is not only a warning
-	checksResume  bool         // it looks at what an earlier pod of its Job was cut off in
-	masksAsCAPTF  bool         // it hides long variables of the environment, but neither plain outputs nor a script's short lines
-	terragrunt    input.TerragruntUse
+	dropRule     passenv.Rule // which environment variables the run must not silently withhold from the runtime
+	refusesDoubt bool         // a provider that may work on another cluster is an error, and not a warning
+	// checksMounted makes the run check the selected workspace and the last init in the directory that the root module
+	// comes from, which may show that its author works on another state.
+	checksMounted bool
+	checksHome    bool // a module that lists files in the real HOME stops the run, and is not only a warning
+	checksResume  bool // the run checks what an earlier pod of its Job was doing when it was interrupted
+	// masksAsCAPTF selects CAPTF's rules for hiding secrets in the output. They hide long values of environment
+	// variables, but neither plain outputs nor the short lines of a script.
+	masksAsCAPTF bool
+	terragrunt   input.TerragruntUse
 
 	writesResult, keepsEdits bool
 	takesTurns, keepsAsking  bool
 	checkpoints              recorder.Checkpoints
-	relays                   bool // it serves the state to the runtime, if it has checkpoints
-	copiesOutputs            bool // of an encrypted state
-	alwaysHashes, prefixP2   bool // as in operation.Request
-	needsPlanKey             bool // from a file
+	relays                   bool // with checkpoints, the runtime saves the state through a server in the runner
+	copiesOutputs            bool // the run copies the outputs of an encrypted state, which a launcher cannot read
+	alwaysHashes, prefixP2   bool // see AlwaysHash and PrefixP2 of operation.Request
+	needsPlanKey             bool // --plan-key-file is required
 
-	marksNoChanges, offersNextPlan bool // as in operation.Request
-	stopsOnSought, trustsTags      bool // likewise
-	checkMustSave                  bool // likewise
-	namesDeletes                   bool // as in operation.Approval
-	dropsApprovals                 bool // after a successful destroy, if the state has CAPTF's labels
+	marksNoChanges, offersNextPlan bool // see MarksNoChanges and OffersNextPlan of operation.Request
+	stopsOnSought, trustsTags      bool // see StopOnSought and IsOwnObject of operation.Request
+	checkMustSave                  bool // see CheckMustSave of operation.Request
+	namesDeletes                   bool // see NamesDeletes of operation.Approval
+	dropsApprovals                 bool // a successful destroy deletes the Secret of approvals, if the state has CAPTF's labels
 }
 
 // profileOf is the only place that infers what kind of run this is.
 func profileOf(o Options, environ []string, pid int) profile {
 	getenv := func(name string) string { return input.Getenv(environ, name) }
 	isLaunched, isCAPTF := jobmark.IsLaunched(o.JobName), o.Dialect == result.CAPTF
-	isUnalterable := isLaunched || isCAPTF // nobody can change the Job that deletes an object, so it must not get stuck
+	// Nobody can change the flags of a controller's Job. A check that refused its destroy would block the deletion of
+	// the controller's object for ever.
+	isUnalterable := isLaunched || isCAPTF
 	namesJob := o.JobName != ""
-	hasManager := isCAPTF && !o.Local // with --runner-events=false, it names no Job
+	// CAPTF's controller has started the run. The Job's name cannot show that, because the controller passes none with
+	// --runner-events=false.
+	hasManager := isCAPTF && !o.Local
 	changes := o.Op == naming.Apply || o.Op == naming.Destroy
 	_, _, isArchive := runflag.CutArchive(o.Root)
 	isInJobsSecret := o.Root == "" && namesJob
@@ -97,7 +106,8 @@ func profileOf(o Options, environ []string, pid int) profile {
 	switch {
 	case o.debugs:
 		p.starter = forDebugging
-		p.terragrunt = input.TerragruntUse{} // the Job that it repeats may have been exempt
+		// no Terragrunt checks: the Job that is debugged may have been exempt from them
+		p.terragrunt = input.TerragruntUse{}
 	case o.Local:
 		p.starter = locally
 	case isLaunched:
@@ -112,7 +122,7 @@ func profileOf(o Options, environ []string, pid int) profile {
 		p.owner = metav1.OwnerReference{Name: o.JobName, UID: types.UID(o.JobUID)}
 		p.checksResume = o.KeepHandover && changes
 	}
-	if !isCAPTF { // its contract is to drop such variables
+	if !isCAPTF { // CAPTF's contract is to drop these environment variables without an error
 		p.dropRule = passenv.RuleFor(o.Op, &o.Scope, o.isReviewed())
 		p.dropRule.OnlyLimits = isLaunched
 	}
@@ -123,8 +133,9 @@ func profileOf(o Options, environ []string, pid int) profile {
 	case o.Checkpoint || o.Stack != "":
 		p.checkpoints = recorder.CheckpointsAlways
 	}
-	// A runtime that outlives a killed runner needs its own backend to save the state. None outlives process 1, and
-	// a pod that asks for checkpoints takes that risk.
+	// The relay is a server in the runner, so a runtime that outlives a killed runner could no longer save the state
+	// through it. No process of a container outlives process 1, so the relay is safe there. Any other pod gets the
+	// relay only if it asks for checkpoints, and takes that risk.
 	p.relays = o.Op == naming.Apply && p.inPod && (pid == 1 || p.checkpoints == recorder.CheckpointsAlways)
 	return p
 }
@@ -145,7 +156,8 @@ var jobHints = failure.Hints{
 	},
 }
 
-// hints returns the advice for a run that is not local. besideState says that it is in a pod, in the namespace of the state's Secrets.
+// hints returns the advice that error messages give in a run that is not local. besideState is true if the run is in a
+// pod in the namespace of the state's Secrets.
 func (p profile) hints(besideState bool) failure.Hints {
 	hints := jobHints
 	switch {

@@ -1,11 +1,21 @@
-// Package runner runs one operation of OpenTofu or Terraform on one state. It prepares a clean
-// environment, initialises the backend, releases a stale lock whose ID it was given, runs the steps
-// of the operation, handles signals, and leaves a result document.
+// Package runner runs one operation of OpenTofu or Terraform on one state. It prepares a clean environment, initialises
+// the backend, releases a stale lock whose ID it was given, runs the steps of the operation, handles signals, and
+// leaves a result document.
 //
 // A controller does not need this package. It starts Jobs with package launch, and the runner works inside them.
 //
-// [Run] does all of this; cmd/captf-runner is its command line. This package only turns [Options]
-// into the parts of a run, which docs/architecture.md describes.
+// [Run] does all of this; cmd/captf-runner is its command line. This package only turns [Options] into the parts of a
+// run, which docs/architecture.md describes.
+//
+// The package uses these words:
+//
+//   - The runtime is the program tofu or terraform.
+//   - A root is a root module. A rendered root is a small generated one that calls the module in the image.
+//   - A launcher is captf launch, or a controller that creates Jobs with package launch. CAPTF's own controller
+//     creates its Jobs without that package, and expects its own form of the result, which is its dialect.
+//   - A stack is one state, with the Jobs and records that belong to it.
+//   - A handover is a Secret in which a run records what a retry of its Job needs to know.
+//   - A run's turn is its hold on the Lease that lets only one run of a stack work at a time.
 package runner
 
 import (
@@ -33,7 +43,8 @@ type Host struct {
 	// Terminal is true if a person is watching Out. The run then shows a live line of progress.
 	Terminal bool
 	Log      *slog.Logger
-	// Stop has the budget of --stop-timeout. If it is nil, the end of the context stops the run.
+	// Stop asks the run to stop, and limits the time for that to --stop-timeout. If it is nil, the end of the context
+	// stops the run.
 	Stop *runtime.Stop
 }
 
@@ -59,7 +70,7 @@ func (s *setup) run(ctx context.Context) (*result.Result, error) {
 	if s.options.DryRun {
 		return s.writeResult(s.printCommands())
 	}
-	if s.options.Op == naming.Fetch { // preparing the root has done that
+	if s.options.Op == naming.Fetch { // preparing the root has already fetched it
 		return s.writeResult(nil)
 	}
 

@@ -27,7 +27,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// setup has the parts of a run, as far as they are prepared. It never leaves this package.
+// setup holds the parts of one run. The fields that are set during the run stay zero if the run fails before then.
 type setup struct {
 	options    Options
 	host       Host
@@ -53,7 +53,8 @@ type setup struct {
 	operation *operation.Operation // set by wire
 }
 
-// frame does the work before and after a run. For a Job, most of that happens outside the pod.
+// frame is the work before and after the operation in which a local run differs from any other. A local run does itself
+// what a launcher does for a Job outside the pod.
 type frame interface {
 	// State names the state in messages, as far as it is known.
 	State() string
@@ -73,7 +74,7 @@ func newSetup(ctx context.Context, o Options, host Host, process pod.Process) *s
 		forget := context.AfterFunc(ctx, func() { host.Stop.Request(context.Cause(ctx)) })
 		s.onClose(func() { forget() })
 	}
-	if o.Deadline > 0 { // in case nothing else enforces it
+	if o.Deadline > 0 { // in case no Job enforces the deadline
 		timer := time.AfterFunc(o.Deadline, func() { host.Stop.Request(failure.ErrDeadline) })
 		s.onClose(func() { timer.Stop() })
 	}
@@ -116,7 +117,7 @@ func (o Options) preflightRun(by preflight.Starter) preflight.Run {
 	return preflight.Run{By: by, Op: o.Op, Scope: o.Scope, Approved: o.ExpectPlan != "", Asks: o.AwaitApproval > 0, Captf: "captf"}
 }
 
-// wire announces a prepared run, and makes its operation.
+// wire sends the event RunStarted, starts tracking the state lock, and builds s.operation from the prepared parts.
 func (s *setup) wire(ctx context.Context) {
 	s.steps.Console.Notify("RunStarted", string(s.options.Op))
 	ofState, ofLease := s.place.Track(s.staleLock)

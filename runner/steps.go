@@ -31,7 +31,7 @@ func (s *setup) printCommands() error {
 	return c.Print(s.host.Out, s.frame.State(), s.options.Workdir, s.staleLock)
 }
 
-// initBackend runs init, once it is this run's turn.
+// initBackend runs init. A run with --stack or --unlock-stale first waits until no other run works on the stack.
 func (s *setup) initBackend(ctx context.Context) error {
 	if err := s.standalone.Enter(ctx); err != nil {
 		return err
@@ -53,7 +53,8 @@ func (s *setup) initBackend(ctx context.Context) error {
 
 // forceUnlock releases the lock whose ID the run was given, or has found with --unlock-stale. It is no error if that lock is gone.
 func (s *setup) forceUnlock(ctx context.Context) error {
-	if s.staleLock != "" || s.operation.Locks.HasStale() { // the command starts no provider, so the runtime need not check them
+	// force-unlock starts no provider, so the runtime need not verify their checksums
+	if s.staleLock != "" || s.operation.Locks.HasStale() {
 		defer s.dir.TrustProviders()()
 	}
 	return s.place.ForceUnlock(ctx, s.operation)
@@ -64,7 +65,8 @@ func (s *setup) operate(ctx context.Context) error {
 	return inOrder(ctx, s.checkAfterInit, s.operation.Recover, s.runOperation)
 }
 
-// checkAfterInit first pushes the states that earlier runs could not save, because some checks read the state.
+// checkAfterInit makes the checks that need the installed providers and modules, or the state. It first pushes the
+// states that earlier runs could not save, because some checks read the state.
 func (s *setup) checkAfterInit(ctx context.Context) error {
 	op := s.operation
 	s.standalone.WithholdDiff(ctx, op, s.host.Terminal)
@@ -96,25 +98,27 @@ func (s *setup) runOperation(ctx context.Context) error {
 	return s.writeOutputsFile(ctx)
 }
 
-// tidyUp closes the run's records, whether it has failed with err or not.
+// tidyUp finishes what the run has stored in the cluster, backs up a stack's state, and lets the next run start. It is
+// called after a failure too. err is the run's error, or nil.
 func (s *setup) tidyUp(ctx context.Context, err error) {
 	op := s.operation
 	op.Resumption.Close(ctx)
 	s.place.Leave(ctx)
 	op.CloseHandover(ctx)
 	s.standalone.BackUp(ctx, op, err == nil)
-	op.Waits.Close(ctx) // while it is still this run's turn
+	op.Waits.Close(ctx) // before Leave lets the next run start
 	s.dropApprovals(ctx, err)
 	s.standalone.Leave(ctx)
 	_ = s.steps.AskVersion(ctx) // for the result, if no step has printed it
 }
 
-// dropApprovals comes last after a destroy that has ended with err. CAPTF deletes the object's other Secrets, but does not know these.
+// dropApprovals deletes the state's record of approvals after a successful destroy under CAPTF. CAPTF deletes the other
+// Secrets of its object, but does not know this one. err is the error of the destroy, or nil.
 func (s *setup) dropApprovals(ctx context.Context, err error) {
 	if err != nil || !s.profile.dropsApprovals || !s.place.InSecrets() {
 		return
 	}
-	labels, _ := s.place.Settings.Map("labels") // the backend has read them
+	labels, _ := s.place.Settings.Map("labels") // cannot fail: the backend has parsed the labels already
 	if labels[naming.LabelManaged] == "true" && labels[naming.LabelOwnerKind] != "" {
 		s.operation.Resumption.Forget(ctx)
 	}
@@ -131,7 +135,7 @@ func (s *setup) writeResult(err error) (*result.Result, error) {
 	}
 	res, err := s.frame.Conclude(err, func(err error) error { return s.steps.Report.End(err, s.frame.State(), leftLock) })
 	s.standalone.Record(res)
-	s.keepLog() // of a run that has ended before its turn
+	s.keepLog() // in case the run has ended before initBackend started saving the log
 	s.logEnd(err)
 	return res, err
 }

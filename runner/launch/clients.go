@@ -31,9 +31,8 @@ import (
 // Clients reads and writes the objects of one namespace. All clients must read live, never from a
 // cache. [NewClients] returns client-go's clients.
 type Clients struct {
-	// Namespace is the namespace of the clients. A pass over an object in another namespace fails,
-	// because it would find no state and take a destroy for done. An empty Namespace is not
-	// checked.
+	// Namespace is the namespace of the clients. A pass over an object in another namespace fails, because it would
+	// find no state and conclude that nothing is left to destroy. An empty Namespace is not checked.
 	Namespace  string
 	Jobs       Jobs
 	Pods       Pods
@@ -42,7 +41,8 @@ type Clients struct {
 	Events     Events
 	Leases     Leases
 
-	// Only NewClients sets these. Without them a Job does not say who has started it, and has no default requests.
+	// Only NewClients sets reviews and limitRanges. Without reviews, a Job does not say who has started it. Without
+	// limitRanges, it gets no default resource requests.
 	reviews     authenticationclient.SelfSubjectReviewInterface
 	limitRanges coreclient.LimitRangeInterface
 }
@@ -139,7 +139,8 @@ func (c Clients) planKey(ctx context.Context, name string) ([]byte, error) {
 // errMoved means that another launcher is working on the same Job or state.
 var errMoved = errors.New("somebody else changed the job")
 
-// orMoved returns errMoved if err says that the version that was read is gone, and otherwise err.
+// orMoved returns errMoved if err is a conflict or "not found", which means that the object has changed or gone since
+// it was read. Otherwise it returns err.
 func orMoved(err error) error {
 	if apierrors.IsConflict(err) || absent.Is(err) {
 		return errMoved
@@ -147,7 +148,8 @@ func orMoved(err error) error {
 	return err
 }
 
-// annotationPatch returns a merge patch for one version of an object. An empty value removes its key.
+// annotationPatch returns a merge patch that sets annotations, and fails with a conflict unless the object still has
+// this resource version. An empty value removes its key.
 func annotationPatch(version string, annotations map[string]string) []byte {
 	values := map[string]*string{}
 	for key, value := range annotations {

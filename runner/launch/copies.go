@@ -19,15 +19,17 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// The restore of a cluster brings Jobs and pods back as copies, which package original recognises. The [Run] of a
-// copy stands for its original: it has finished, and has the original's UID, times and outcome.
+// When a cluster is restored from a backup, its Jobs and pods are created again with new UIDs, and would run a second
+// time. We call them copies, and package original recognises them. The [Run] of a copy describes the original Job: it
+// has finished, and has the original's UID, times and outcome.
 
 // annotationCopyStopped is "true" on a copy that a pass has told to stop.
 const annotationCopyStopped = "captf.io/copy-stopped"
 
 func (r Run) isCopy() bool { return r.copyUID != "" }
 
-// jobUID returns the UID of the Job that exists.
+// jobUID returns the UID that the run's Job has in the API server. For a copy, that differs from r.UID, which is the
+// original's.
 func (r Run) jobUID() types.UID {
 	if r.isCopy() {
 		return r.copyUID
@@ -35,12 +37,13 @@ func (r Run) jobUID() types.UID {
 	return r.UID
 }
 
-// original returns what a copy of the run's Job has to know.
+// original returns the UID and the times of the run's Job, which a copy of the Job would lose.
 func (r Run) original() original.Job {
 	return original.Job{UID: r.UID, Created: r.CreatedAt, Finished: r.FinishedAt}
 }
 
-// recordOriginal lets launchers tell a new Job from its copies. If that fails, the booking makes up for it.
+// recordOriginal writes a new Job's own UID into its annotations. A copy of the Job keeps the annotation but gets a new
+// UID, which is how launchers recognise it. If the write fails, the booking adds the annotation later.
 func (p *pass) recordOriginal(ctx context.Context, r Run) {
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, r.UID, jobmark.Original, r.original().Encode())
 	p.optionally(ctx, "the job's UID could not be recorded on it", func(ctx context.Context) error {
@@ -61,8 +64,9 @@ func (p *pass) unstoppedCopies() (jobs []*batchv1.Job) {
 	return jobs
 }
 
-// stopCopies moves their deadlines into the past. An older runner does not know that it is in a copy, and a pod
-// whose config Secret is gone would hold its share of a quota for an hour. The Jobs stay, for their outcomes.
+// stopCopies ends the copies of Jobs by moving their deadlines into the past. An older runner does not know that it is
+// in a copy, and would run the operation again. A pod whose config Secret is gone would never start, and hold its share
+// of a quota for an hour. The Jobs are not deleted, because they carry the outcomes of their originals.
 func (p *pass) stopCopies(ctx context.Context, copies []*batchv1.Job) error {
 	p.decide(Decision{Action: Book, Reason: ReasonFinished, Message: "job " + copies[0].Name + " is a copy"})
 	for _, job := range copies {
@@ -82,8 +86,9 @@ func (p *pass) stopCopies(ctx context.Context, copies []*batchv1.Job) error {
 	return nil
 }
 
-// originalOf returns the record for a copy. A released version has left none, so the history has to tell the
-// original: of all Jobs with this name, only the last can have been copied.
+// originalOf returns the UID and the times of the Job that job is a copy of. Older launchers did not write them onto
+// their Jobs. The history then supplies them from the last run with this name, because only the last Job of a name can
+// have been copied.
 func (p *pass) originalOf(ctx context.Context, job *batchv1.Job) (original.Job, error) {
 	of, _ := store.OriginalOf(job)
 	if of.UID != "" {
@@ -101,7 +106,8 @@ func (p *pass) originalOf(ctx context.Context, job *batchv1.Job) (original.Job, 
 	return of, nil
 }
 
-// pastRuns returns the object's history, which is empty if it is missing or damaged: that must not hold up every pass.
+// pastRuns returns the object's history of runs. A missing or damaged history is returned as empty, because an error
+// would make every pass fail.
 func (c Clients) pastRuns(ctx context.Context, o naming.Object) (history.History, error) {
 	secret, err := c.Secrets.Get(ctx, history.SecretName(naming.Suffix(o)), metav1.GetOptions{})
 	if absent.Is(err) {
@@ -114,7 +120,9 @@ func (c Clients) pastRuns(ctx context.Context, o naming.Object) (history.History
 	return past, nil
 }
 
-// settle does [history.History.Settle] for runs. It reads nothing unless the state of one seems unsaved.
+// settle marks the runs after which the history shows a successful restore of the state, so that a state which they
+// could not save no longer blocks new Jobs. See [history.History.Settle]. It reads the history only if one of the runs
+// seems to have an unsaved state.
 func (c Clients) settle(ctx context.Context, o naming.Object, runs []Run, from workloads) error {
 	if (Observed{Runs: runs}).unsaved() == nil {
 		return nil
@@ -134,12 +142,13 @@ func (c Clients) settle(ctx context.Context, o naming.Object, runs []Run, from w
 	return nil
 }
 
-// worksForCopy reports whether a pod counts for the copy of a Job. One that has not started may never do so, and
-// has nothing to do. One that runs is waited for: its runner may be an older one, or even the original, if only
-// the Job was replaced.
+// worksForCopy reports whether a pass has to wait for a pod of a copied Job, which it does only while the pod runs. A
+// pod that has not started may never start, and has nothing to do. A running pod may be changing resources: its runner
+// may be too old to recognise a copy, or it may be the original pod, if only the Job was replaced.
 func worksForCopy(pod *corev1.Pod) bool { return runnerPhase(pod) == corev1.PodRunning }
 
-// isRestoredPod reports whether a pod that has not started still has the labels of a Job that is now a copy.
+// isRestoredPod reports whether a pod is a pending copy from the restore of a cluster: its Job is a copy, and the pod's
+// label still has the UID of the original Job.
 func (c Clients) isRestoredPod(ctx context.Context, pod *corev1.Pod) (bool, error) {
 	name := pod.Labels[batchv1.JobNameLabel]
 	if pod.Status.Phase != corev1.PodPending || name == "" {

@@ -92,7 +92,8 @@ func progress(r Run) string {
 	return strings.TrimSpace(text)
 }
 
-// nothingToStart applies if no Job has to be started.
+// nothingToStart returns the decision if no Job has to be started: the object is paused, nothing is desired or left to
+// do, the state's owner references need a repair, or the object is to go without a destroy. Otherwise it returns nil.
 func nothingToStart(o Observed) *Decision {
 	switch {
 	case o.State.Orphaned && o.Disowning: // a paused object can be deleted too
@@ -111,7 +112,8 @@ func nothingToStart(o Observed) *Decision {
 	return nil
 }
 
-// refuseRestoreElsewhere applies if what is desired only works with a state in Secrets.
+// refuseRestoreElsewhere refuses a restore if the state is in the root module's own backend. A restore can only write a
+// state in Secrets.
 func refuseRestoreElsewhere(o Observed) *Decision {
 	if o.State.elsewhere() && o.Desired.Op == naming.Restore {
 		return refuse(string(state.Elsewhere), "%v, so no Job can restore it: use that backend's own versions, or the runtime's state push", o.State.Err)
@@ -119,7 +121,9 @@ func refuseRestoreElsewhere(o Observed) *Decision {
 	return nil
 }
 
-// refuseUntilFixed applies if a person has to clear something up before a Job may run.
+// refuseUntilFixed returns a refusal if a person has to act before a Job may run, and otherwise nil. The causes are an
+// invalid template, a backup that cannot be restored, a state that is unusable or was not saved, and a missing
+// approval. If the state only seems damaged while somebody holds its lock, the decision is to wait.
 func refuseUntilFixed(o Observed) *Decision {
 	if err := o.Template.Validate(); err != nil {
 		return refuse(ReasonInvalidTemplate, "%v", err)
@@ -154,7 +158,8 @@ func refuseUntilFixed(o Observed) *Decision {
 	return nil
 }
 
-// stateUnsaved applies while a run's state is not in the backend, and only a person can put it there.
+// stateUnsaved returns a refusal while the state of an earlier run is not in the backend, and only a person can put it
+// there. Otherwise it returns nil.
 func stateUnsaved(o Observed) *Decision {
 	r := o.unsaved()
 	if r == nil {
@@ -186,7 +191,8 @@ func untrusted(o Observed) (state.Reason, bool) {
 	return state.Unavailable, true
 }
 
-// waitForBackoffOrLock applies if a Job may start later without anyone doing anything.
+// waitForBackoffOrLock returns the decision to wait if the backoff after a failure has not passed, or if the state lock
+// is held. Otherwise it returns nil.
 func waitForBackoffOrLock(o Observed) *Decision {
 	n, last := failures(o.ofDesired())
 	left := last.Add(Backoff(n)).Sub(o.Now)
@@ -196,7 +202,8 @@ func waitForBackoffOrLock(o Observed) *Decision {
 			Message: fmt.Sprintf("%s failed %d times: next attempt in %s", o.Desired.Op, n, left.Round(time.Second)),
 		}
 	}
-	// An unclaimed state is only known to be empty while nobody may be writing it.
+	// A foreign lock is usually left for the Job to wait for. The exception is an unclaimed state: an empty one without
+	// the object's labels, which the launcher would claim for the object. The holder of the lock may be filling it.
 	isForeign := o.Lock != nil && o.Lock.Verdict == lock.Foreign
 	if isForeign && !o.WaitForForeignLock && !o.State.Unclaimed {
 		return nil // the Job itself waits for the lock
@@ -204,7 +211,8 @@ func waitForBackoffOrLock(o Observed) *Decision {
 	return waitForLock(o)
 }
 
-// waitForLock applies if the lock is held and no Job can be told to release it.
+// waitForLock returns the decision to wait if the state lock is held by a living pod of the object's Jobs, or by
+// someone else. It returns nil for a free lock, and for a stale one, which the next Job releases.
 func waitForLock(o Observed) *Decision {
 	if o.Lock == nil {
 		return nil

@@ -16,7 +16,9 @@ import (
 // shows it, unless someone writes the state in between.
 const maxDestroys = 3
 
-// cleanUpAfterDestroy applies after a successful destroy, or if there is nothing to destroy.
+// cleanUpAfterDestroy decides what follows if a full destroy is desired. It returns Cleanup once a destroy has
+// succeeded or there is nothing to destroy, and a refusal if resources may be left that no further destroy would find.
+// It returns nil if a destroy has to run, or none is desired.
 func cleanUpAfterDestroy(o Observed) *Decision {
 	jobHasToLook := o.mayHaveUnseenResources() && len(o.ofDesired()) == 0
 	if !o.Desired.ends() || jobHasToLook {
@@ -29,7 +31,7 @@ func cleanUpAfterDestroy(o Observed) *Decision {
 	untracked := o.destroyed() && o.State.Strays && !o.Ownerless
 	switch {
 	case untracked && o.State.Recovering && (n < maxDestroys || o.lastWriter().imported()):
-		return nil // another destroy imports them
+		return nil // another destroy imports the objects that the journal names, and deletes them
 	case untracked:
 		return refuse(ReasonStateUnsaved, "the state is destroyed, but a killed run has created more: import or dismiss it with captf state recover")
 	case o.destroyed() || neverExisted || o.neverCreated() || o.onlyPlanned():
@@ -43,7 +45,8 @@ func cleanUpAfterDestroy(o Observed) *Decision {
 	case o.destroyIsUnproven():
 		return refuse(string(state.Encrypted),
 			"%d destroys succeeded, and each changed the state, which is encrypted: check whether it is empty, and then delete its Secrets", n)
-	case o.Desired.Once && o.done() && (n == 0 || o.State.Err == nil): // it failed, or resources have reappeared
+	// the destroy has failed, or resources have reappeared
+	case o.Desired.Once && o.done() && (n == 0 || o.State.Err == nil):
 		return &Decision{Action: Idle, Reason: ReasonDone, Message: "destroy has run"}
 	}
 	return nil
@@ -68,8 +71,9 @@ func (o Observed) destroyed() bool {
 	return o.State.Err == nil && o.State.resources() == 0
 }
 
-// neverCreated reports whether a destroy has failed for an object whose inputs never worked, so that
-// there are none to destroy with: the state is empty, and no run can have left anything outside it.
+// neverCreated reports whether a destroy has failed for an object that never had any resources. Such an object may
+// never have had valid inputs, so no destroy could succeed, and its deletion must not wait for one. The conditions are
+// that nothing has ever succeeded, the state is empty, and no run can have created anything outside the state.
 func (o Observed) neverCreated() bool {
 	mayHaveResources := !o.State.empty() || o.State.Journaled
 	hasSucceeded := o.applied() || len(o.History) > 0
@@ -98,8 +102,9 @@ func (o Observed) onlyPlanned() bool {
 	return initial && !slices.ContainsFunc(o.Runs, wentFurther)
 }
 
-// outlivingDestroy returns the runs without an owner that came before a controller's successful destroy. The Job
-// of that destroy goes with its owner, and an apply that is left would then stand for a lost state.
+// outlivingDestroy returns the runs that were started by hand before a controller's successful destroy, so that the
+// cleanup can delete their Jobs. The destroy's Job is deleted with its owner, but these Jobs have no owner. If a
+// successful apply stayed without the destroy, the missing state would look lost.
 func (o Observed) outlivingDestroy() (runs []Run) {
 	destroy := o.lastWriter()
 	if !o.destroyed() || destroy.Owner.UID == "" {
@@ -121,7 +126,7 @@ func (o Observed) destroyIsUnproven() bool {
 	return errors.Is(o.State.Err, state.Encrypted) && o.destroys() > 0 && !o.destroyed()
 }
 
-// destroys counts the successful destroys at the end of the runs of what is desired.
+// destroys counts the successful full destroys in a row among the newest runs of the desired operation.
 func (o Observed) destroys() (n int) {
 	for _, r := range slices.Backward(o.ofDesired()) {
 		if !r.ends() || r.verdict() != Succeeded {
@@ -132,18 +137,20 @@ func (o Observed) destroys() (n int) {
 	return n
 }
 
-// destroysLostState reports whether a controller desires a destroy whose state is gone. A foreground
-// deletion collects the state, which the object owns, but not its backups.
+// destroysLostState reports whether a controller desires a destroy although the state is lost. That happens in a
+// foreground deletion: the garbage collector deletes the state, which the object owns, but not its backups.
 func (o Observed) destroysLostState() bool {
-	remade := errors.Is(o.State.Err, state.Replaced) && o.State.atStake() == nil // by a Job that started meanwhile
+	// a Job that started meanwhile has written an empty state in place of the lost one
+	remade := errors.Is(o.State.Err, state.Replaced) && o.State.atStake() == nil
 	return (remade || errors.Is(o.State.Err, state.Lost)) && o.Desired.ends() && !o.Ownerless && cleanUpAfterDestroy(o) == nil
 }
 
-// restoreFirst returns a restore if a destroy needs its state back, and otherwise what is desired.
-// sets are the copies, newest first, and owner is the object's UID.
+// restoreFirst returns a restore if a destroy needs its lost state back, and otherwise what is desired. sets are the
+// backups and rescue sets, newest first, and owner is the object's UID.
 func (o Observed) restoreFirst(sets []backup.Set, owner types.UID) Desired {
 	d := o.Desired
-	// The resources of a forgotten state may belong to another stack by now.
+	// A state that was given up with captf state forget is not restored: its resources may belong to another stack by
+	// now.
 	sets = slices.DeleteFunc(slices.Clone(sets), func(s backup.Set) bool { return s.Forgotten })
 	if !o.destroysLostState() || len(sets) == 0 {
 		return d
@@ -168,11 +175,11 @@ func (o Observed) restoreFirst(sets []backup.Set, owner types.UID) Desired {
 func releaseWithoutDestroy(o Observed) *Decision {
 	d := stateUnsaved(o)
 	if d != nil {
-		return d // the Job that knows of it would go with the object
+		return d // the only Job that says where the unsaved state is would be deleted with the object
 	}
 	reason, _ := untrusted(o)
 	switch {
-	case o.State.Owned: // a repair has come first, unless the labels prevent one
+	case o.State.Owned: // a repair would have removed the owner reference, unless wrong labels prevent that
 		return refuse(string(reason), "the state would be deleted with the object, which still owns it: %v", o.State.Err)
 	case reason == state.Lost && !o.destroyed():
 		return refuse(string(reason), "the state cannot be kept, since it is lost: bring it back with captf launch restore, or remove the object's finalizer to give it up")

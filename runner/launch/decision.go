@@ -19,11 +19,12 @@ const (
 	Follow Action = "Follow"
 	// Start: a Job has to be created, if its leases are available.
 	Start Action = "Start"
-	// Repair: chunks of the state have lost their owner reference, or have one that they must not.
+	// Repair: Secrets of the state lack an owner reference to the object, or have one although the state is to outlive
+	// the object.
 	Repair Action = "Repair"
 	// Cleanup: everything is destroyed, and the state can be deleted.
 	Cleanup Action = "Cleanup"
-	// Release: the state has no owner, so the object can go and leave it.
+	// Release: the object can be deleted without a destroy. Its state stays, because it has no owner reference.
 	Release Action = "Release"
 	// Wait: an operation is due but cannot start yet.
 	Wait Action = "Wait"
@@ -47,7 +48,8 @@ type Decision struct {
 	Book []Run
 	// Run is the active run.
 	Run *Run
-	// Attempt, ForceUnlock and LockVersion are for the Job to create.
+	// Attempt, ForceUnlock and LockVersion describe the Job that the action Start creates: its attempt number, the ID
+	// of a stale lock that it has to release, and the resource version of the lock Lease.
 	Attempt     int
 	ForceUnlock string
 	LockVersion string
@@ -92,13 +94,14 @@ const (
 )
 
 const (
-	followAfter  = 30 * time.Second // a watch on Jobs and pods notices changes earlier
-	refuseAfter  = time.Minute      // no watch sees a person repair a Secret, or a policy change
-	answerAfter  = 30 * time.Second
-	lockAfter    = 15 * time.Second
-	podAfter     = 5 * time.Second
-	leaseAfter   = 10 * time.Second // a waiting cluster has to ask every lease.Grace/2
-	calledAfter  = 5 * time.Minute  // the watch calls an object whose turn has come
+	followAfter = 30 * time.Second // a watch on Jobs and pods notices changes earlier
+	refuseAfter = time.Minute      // no watch notices when a person repairs a Secret, or when a policy changes
+	answerAfter = 30 * time.Second
+	lockAfter   = 15 * time.Second
+	podAfter    = 5 * time.Second
+	// a cluster that waits for its machines has to ask for its lease every lease.Grace/2
+	leaseAfter   = 10 * time.Second
+	calledAfter  = 5 * time.Minute // only a fallback: the watch wakes an object as soon as it may start a Job
 	changedAfter = time.Second
 )
 
@@ -116,8 +119,8 @@ func waitForRoot(message string) *Decision {
 	return &Decision{Action: Wait, Reason: ReasonRootUnknown, Message: message, After: leaseAfter}
 }
 
-// The decisions below overrule [decide]. They are about what other launchers do meanwhile, so
-// their facts are only read, or only show, while the pass acts.
+// The decisions below overrule [decide]. They depend on what other launchers do at the same time, which a pass finds
+// out only while it carries out its decision.
 
 // atJobLimit is the decision if the namespace already has limit running Jobs. A watch triggers a pass when it is the
 // object's turn. Without a watch, the next pass is due sooner, so that the object does not miss its turn.
@@ -135,9 +138,9 @@ func waitForLease(reason lease.Reason, jobs []string) Decision {
 	return Decision{Action: Wait, Reason: string(reason), Message: fmt.Sprintf("waiting for %v", jobs), After: leaseAfter}
 }
 
-// overtaken applies if the object's Jobs have changed since the first look. With the leases held no
-// other launcher can create one, but a Job created in between may have done what this pass has
-// decided, or something newer.
+// overtaken returns the decision to start over if the object's Jobs, now, differ from those that the pass has observed,
+// and otherwise nil. Once the leases are held, no other launcher can create a Job. But a Job that was created before
+// then may have done what this pass has decided, or something newer.
 func overtaken(o Observed, now []Run) *Decision {
 	if slices.EqualFunc(now, o.Runs, func(a, b Run) bool { return a.UID == b.UID && a.Booked == b.Booked }) {
 		return nil

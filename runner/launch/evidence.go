@@ -22,7 +22,7 @@ import (
 type Evidence struct {
 	Complete bool   // the Job has the condition Complete
 	Deadline bool   // the Job exceeded its activeDeadlineSeconds
-	Message  string // message of the condition
+	Message  string // message of the Job's condition Failed, or about an init container that has failed
 	Pod      string // name of the last pod, even if it no longer exists
 	PodThere bool
 	// ExitCode is the exit code of the runner's container, from the pod or from the Job's
@@ -35,7 +35,8 @@ type Evidence struct {
 	// NodeLost is true if the kubelet does not know how the container ended, for example because
 	// the node was rebooted.
 	NodeLost bool
-	// Evicted is true if the kubelet has evicted the pod. Without Disrupted, the cause is the pod's own.
+	// Evicted is true if the kubelet has evicted the pod. Unless Disrupted is true too, the pod has caused that itself,
+	// for example by exceeding its storage limit.
 	Evicted bool
 	// PodMessage is what the kubelet says about the end of the pod.
 	PodMessage string
@@ -47,13 +48,14 @@ type Evidence struct {
 
 	// rejected is true if the kubelet has refused the pod because of its node, and the runner never started.
 	rejected bool
-	// forbidden says why the Job could never get a pod, if it was stopped for that.
+	// forbidden says why the API server refused to create the Job's pod, if the Job was stopped for that reason.
 	forbidden string
-	// copied is true if only a copy of the Job is left.
+	// copied is true if only a copy of the Job is left, as after the restore of a cluster.
 	copied bool
 }
 
-// withCause adds who has interrupted a run. The runner cannot know that, since all it gets is a signal.
+// withCause adds the cause to an interrupted outcome: a cancellation, or a disruption of the pod. The runner cannot
+// know the cause, since all it gets is a signal.
 func (e Evidence) withCause(o Outcome) Outcome {
 	if o.Verdict != Interrupted {
 		return o
@@ -79,7 +81,8 @@ func (c Clients) evidence(ctx context.Context, w workload) (Evidence, error) {
 	}
 	// A runner that is told to stop also stores its result in a ConfigMap, which outlives the pod.
 	stored, err := c.configMap(ctx, resultName(w.job.Name))
-	// A restored ConfigMap has no owner, so it outlives its Job, whose name may be used again.
+	// Ignore a ConfigMap that is older than the Job. After the restore of a cluster a ConfigMap has no owner, so it can
+	// outlive its Job, and a later Job may have the same name.
 	if stored != nil && !e.copied && stored.CreationTimestamp.Before(&w.job.CreationTimestamp) {
 		stored = nil
 	}
@@ -123,7 +126,7 @@ func (w workload) evidence() Evidence {
 		runner = captfContainer
 	}
 	pods := slices.DeleteFunc(slices.Clone(w.pods), refusedAsCopy)
-	if len(pods) == 0 && !e.Complete { // the refusal is why the Job has failed
+	if len(pods) == 0 && !e.Complete { // if all pods were refused as copies, that refusal is why the Job has failed
 		pods = w.pods
 	}
 	var newest metav1.Time
@@ -154,7 +157,8 @@ func jobEvidence(job *batchv1.Job) Evidence {
 		case c.Type == batchv1.JobComplete:
 			e.Complete = true
 		case c.Type == batchv1.JobFailed:
-			if c.Reason != batchv1.JobReasonBackoffLimitExceeded { // the limit is 0, so that is no cause
+			// backoffLimit is 0, so this reason says nothing about the cause
+			if c.Reason != batchv1.JobReasonBackoffLimitExceeded {
 				e.Message = c.Message
 			}
 			e.Deadline = c.Reason == batchv1.JobReasonDeadlineExceeded
@@ -164,8 +168,9 @@ func jobEvidence(job *batchv1.Job) Evidence {
 	return e
 }
 
-// fromPolicy parses the message of the Job controller about which rule of the pod failure policy applied.
-// The wording is not guaranteed, so it only matters if there is no pod left.
+// fromPolicy returns the exit code, or whether the pod was disrupted, from the message in which the Job controller says
+// which rule of the pod failure policy has matched. Kubernetes does not guarantee the wording, so the result only
+// matters if no pod is left.
 func fromPolicy(c batchv1.JobCondition) (code *int, disrupted bool) {
 	if c.Reason != batchv1.JobReasonPodFailurePolicy {
 		return nil, false
@@ -185,7 +190,8 @@ var (
 	disruptionText = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`has condition DisruptionTarget matching`) })
 )
 
-// readPod replaces what an older pod has said.
+// readPod sets the fields that come from a pod, and so replaces those from an older pod. runner is the name of the
+// runner's container.
 func (e *Evidence) readPod(pod *corev1.Pod, runner string) {
 	e.PodThere = true
 	e.Pod = pod.Name
@@ -225,11 +231,13 @@ func lostByNode(t *corev1.ContainerStateTerminated) bool {
 	return t.Reason == "Unknown" || t.Reason == "ContainerStatusUnknown"
 }
 
-// nodeFaults has the kubelet's reasons for refusing a pod that another node may take. Those of a full node begin with OutOf.
+// nodeFaults has the kubelet's reasons for refusing a pod that another node may accept. The reasons of a full node are
+// not listed: they all begin with "OutOf".
 var nodeFaults = []string{"NodeShutdown", "Evicted", "NodeAffinity", "TaintToleration", "UnexpectedAdmissionError"}
 
-// rejectedByNode reports whether the kubelet has refused a pod that never started. It sets no DisruptionTarget then.
-// A kubelet that restarts may also refuse a pod that was running.
+// rejectedByNode reports whether the kubelet has refused a pod, because of its node, before the runner started. The
+// kubelet sets no DisruptionTarget condition then. A kubelet that restarts may also refuse a pod that was running, and
+// such a pod does not count.
 func rejectedByNode(pod *corev1.Pod) bool {
 	s := pod.Status
 	isRejected := s.Phase == corev1.PodFailed && strings.HasPrefix(s.Message, "Pod was rejected")

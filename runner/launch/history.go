@@ -12,11 +12,12 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// History has the last success of each operation but plan. It is kept in annotations of the state,
-// because anyone may delete a finished Job. An apply removes the drift check and the fetch before it.
+// History has the last success of each operation except plan. It is kept in annotations of the state's first Secret,
+// because anyone may delete a finished Job. A successful apply removes the entries for drift and fetch, which it makes
+// obsolete.
 type History map[naming.Op]Success
 
-// Success is what remains of a run that succeeded.
+// Success is the record of a successful run in a [History]. It outlives the run's Job.
 type Success struct {
 	Job        string        `json:"job"`
 	At         time.Time     `json:"at"`
@@ -30,18 +31,20 @@ type Success struct {
 
 func (s Success) drifted() bool { return s.Drift != nil && s.Drift.Detected }
 
-// nextTick returns the tick of a run that follows from s. Every controller comes to the same one.
+// nextTick returns a [Desired.Tick] for the run that comes after s. It depends only on s, so that two controllers
+// choose the same tick, and thus the same Job.
 func (s Success) nextTick() string { return fmt.Sprintf("%s@%d", s.Job, s.At.Unix()) }
 
 func historyKey(op naming.Op) string { return "captf.io/last-" + string(op) }
 
-// has reports whether the last success of d's operation was d.
+// has reports whether the last success of d.Op had the inputs hash, the tick and the scope of d.
 func (h History) has(d Desired) bool {
 	s, ok := h[d.Op]
 	return ok && s.InputsHash == d.InputsHash && s.Tick == d.Tick && scopeMark(s.Scope) == scopeMark(d.Scope)
 }
 
-// historyOf leaves out what cannot be read, so that operation is due again. base may be nil.
+// historyOf reads the history from the annotations of base, the state's first Secret, which may be nil. It leaves out
+// an entry that cannot be parsed, so that its operation is due again.
 func historyOf(base *corev1.Secret) History {
 	if base == nil {
 		return nil
@@ -56,14 +59,14 @@ func historyOf(base *corev1.Secret) History {
 	return h
 }
 
-// appliedHash returns the inputs hash of the state after the run, empty if it stays as it is.
-// baseHash is the [Order.BaseHash] of its Job.
+// appliedHash returns the inputs hash to write onto the state after the run, or "" if the state keeps its hash.
+// baseHash is the [Order.BaseHash] of the run's Job.
 func (r Run) appliedHash(baseHash string) string {
 	succeeded := r.verdict() == Succeeded
 	unchanged := r.refused() || (!succeeded && r.Outcome.Untouched)
 	switch {
 	case unchanged && r.Op == naming.Apply:
-		return baseHash // the start has replaced it by PartialInputs
+		return baseHash // put the hash back: it was replaced by PartialInputs when the Job was created
 	case unchanged || !mutates(r.Op):
 		return ""
 	case succeeded && r.Op == naming.Apply && !r.Scope.Targeted():
@@ -87,7 +90,8 @@ func (r Run) stateAnnotations(baseHash string) map[string]string {
 	s := Success{Job: r.Name, At: r.FinishedAt.UTC(), InputsHash: r.InputsHash, Tick: r.Tick, Scope: r.Scope}
 	res := r.result()
 	if res != nil {
-		res, _ = result.Decode(result.Encode(res)) // one from a ConfigMap may not fit into an annotation
+		// shortens the result: a full one from a ConfigMap may not fit into an annotation
+		res, _ = result.Decode(result.Encode(res))
 		s.Drift = res.Drift
 		s.Commit = res.Commit
 		s.RootDigest = res.RootDigest

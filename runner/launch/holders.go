@@ -19,10 +19,12 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Phase returns the phase of a pod, which has ended if only sidecars outlive its runner. Use it as lock.Pods. An error comes from the API server.
+// Phase returns the phase of a pod, for use as lock.Pods. A pod counts as ended if its runner has ended and only
+// sidecars still run. An error comes from the API server.
 //
-// A restored pod has the name of its original, which may be on the lock, and it may never start. Until it does,
-// Phase answers for the original, which has ended.
+// A pod from the restore of a cluster has the name of its original, which the state lock may name as its holder. The
+// restored pod may never start. While it is pending, Phase reports it as failed, because the original has ended, so
+// that the lock can be released.
 func (c Clients) Phase(ctx context.Context, name string) (lock.PodPhase, error) {
 	pod, err := c.Pods.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
@@ -35,8 +37,9 @@ func (c Clients) Phase(ctx context.Context, name string) (lock.PodPhase, error) 
 	return lock.PodPhase(runnerPhase(pod)), err
 }
 
-// checkLock judges the lock for a pass. A living pod that no launcher has made counts as foreign: it has no deadline and
-// may have outlived its runner, so the wait for it is reported, and ends with the lock timeout.
+// checkLock reads the state lock, and judges whether its holder is alive. A living pod that no launcher has created
+// counts as a foreign holder: it has no deadline, and may have outlived its runner. The wait for a foreign holder is
+// reported in an event, and ends with the lock timeout.
 func (c Clients) checkLock(ctx context.Context, o naming.Object) (lock.Finding, error) {
 	found, err := stacklock.Checker{Leases: c.Leases, Pods: c.Pods, Launched: c.Phase}.Check(ctx, o, naming.Suffix(o))
 	if found.Verdict == lock.Alive && !naming.OwnsPod(o, found.Lock.Info.Host()) {
@@ -50,7 +53,7 @@ func (c Clients) checkLock(ctx context.Context, o naming.Object) (lock.Finding, 
 func (c Clients) Holder(ctx context.Context, name string) (lease.Job, error) {
 	var known lease.Job
 	if len(validation.IsDNS1123Subdomain(name)) > 0 || len(validation.IsValidLabelValue(name)) > 0 {
-		return known, nil // written by hand: there cannot be such a Job
+		return known, nil // somebody has edited the lease: no Job can have this name
 	}
 	isCopy := false
 	job, err := c.Jobs.Get(ctx, name, metav1.GetOptions{})
@@ -168,7 +171,7 @@ func (c Clients) phases(ctx context.Context) (map[string]lock.PodPhase, error) {
 			return nil, fmt.Errorf("list the pods: %w", err)
 		}
 		for i := range list.Items {
-			// A pod without a phase has not started: it may hold nothing, but it is not gone.
+			// A pod without a phase has not started yet. It counts as pending, so that it is not taken for gone.
 			phases[list.Items[i].Name] = lock.PodPhase(runnerPhase(&list.Items[i]))
 			if phases[list.Items[i].Name] == "" {
 				phases[list.Items[i].Name] = lock.PodPending

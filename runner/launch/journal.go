@@ -6,8 +6,8 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-// Journal returns the recovery journal of the state with this secret_suffix. It can be read and
-// changed; only a run creates one.
+// Journal returns the recovery journal of the state with this secret_suffix. The handle can read and change an existing
+// journal. Only a run creates one.
 func (c Clients) Journal(suffix string) *journal.Handle {
 	return store.Store{Secrets: c.Secrets}.Journal(suffix)
 }

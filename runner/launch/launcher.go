@@ -38,9 +38,9 @@ type Launcher struct {
 	// Keep is how many booked Jobs of each operation are kept: 0 means [KeepJobs], and values below
 	// 6 mean 6. Beyond those, up to 100 plans that have not been applied stay for 14 days.
 	Keep int
-	// MaxRunning is how many Jobs may run in the namespace at once; 0 means any number. The object
-	// that has waited longest starts next. Both hold for all passes of one launcher; n launchers may
-	// exceed the limit by n-1.
+	// MaxRunning is how many Jobs may run in the namespace at once; 0 means any number. The object that has waited
+	// longest starts next. The limit and the order are exact for the passes of one launcher. With n launchers, the
+	// limit may be exceeded by n-1.
 	MaxRunning int
 	// Now is the clock. If it is nil, time.Now is used.
 	Now func() time.Time
@@ -60,7 +60,8 @@ type Report struct {
 	Created string
 	// Booked has the runs that this pass has booked. Each run is in the report of only one pass.
 	Booked []Run
-	// Gone is true if nothing is left of the state, so that the object may be deleted.
+	// Gone is true if the object may be deleted now: its state was deleted after a destroy, or is kept without an
+	// owner.
 	Gone bool
 	// Runs has the object's existing Jobs, oldest first, as they were before this pass.
 	Runs []Run
@@ -167,7 +168,8 @@ type memory struct {
 	watch         atomic.Pointer[reader.Watch] // nil without [Launcher.Watch]
 	slots         *slots.Pool
 	orphanMarkers orphan.Registry
-	// owners has the corev1.ObjectReference of each state's object, by suffix. A state need not name its object.
+	// owners maps a state's suffix to the corev1.ObjectReference of its object, so that the watch can wake the object
+	// when the state is deleted. The state's Secrets need not name their object.
 	owners sync.Map
 
 	caller    cached[string]

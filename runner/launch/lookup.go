@@ -13,10 +13,10 @@ import (
 	"github.com/captf/captf-runner/runner/launch/internal/jobspec"
 )
 
-// lookupLifetime is how long a launcher goes by what it has looked up for its Jobs.
+// lookupLifetime is how long a launcher caches its own user name, and whether the namespace has a LimitRange.
 const lookupLifetime = time.Minute
 
-// addCaller writes onto a new Job who creates it, if the API server tells.
+// addCaller annotates a new Job with the name of the user who creates it, if a SelfSubjectReview returns that name.
 func (p *pass) addCaller(ctx context.Context, job *batchv1.Job) {
 	if p.Clients.reviews == nil {
 		return
@@ -36,8 +36,9 @@ func (p *pass) addCaller(ctx context.Context, job *batchv1.Job) {
 	}
 }
 
-// addRequests gives a new Job the default requests if the namespace is known to have no LimitRange. One
-// of those may have defaults of its own, which ours would displace, or bounds, by which the pod would be refused.
+// addRequests gives a new Job the default resource requests, but only if the namespace is known to have no LimitRange.
+// A LimitRange may have defaults of its own, which ours would displace, or bounds that our requests would violate, so
+// that the pod is refused.
 func (p *pass) addRequests(ctx context.Context, job *batchv1.Job) {
 	if p.Clients.limitRanges == nil {
 		return

@@ -19,10 +19,10 @@ const RunnerContainer = jobspec.RunnerContainer
 // Labels of Jobs, their pods and their config Secrets, in addition to the labels of the owner.
 const (
 	LabelOp     = label.Op     // the operation
-	LabelConfig = label.Config // on a config Secret: name of its Job
+	LabelConfig = label.Config // on a Secret with a Job's root module: the name of that Job
 )
 
-// Annotations of a Job. Except for the last two they are written when the Job is created, and never
+// Annotations of a Job. All but AnnotationOutcome and AnnotationBooked are written when the Job is created, and never
 // change.
 const (
 	AnnotationInputsHash  = "captf.io/inputs-hash"
@@ -58,12 +58,12 @@ const (
 	AnnotationJSONKeys = vars.AnnotationJSONKeys
 )
 
-// PartialInputs is the inputs hash of a state that is not known to match any inputs: during an
-// apply, after a change that failed or was targeted, and after the restore of a copy without a hash.
-// No inputs have it, so the next apply is due whatever they are.
+// PartialInputs is the inputs hash of a state that is not known to match any inputs: during an apply, after a change
+// that failed or was targeted, and after the restore of a backup without a hash. No real inputs have this hash, so an
+// apply is always due for such a state.
 const PartialInputs = "partial"
 
-// scopeMark returns a scope as it is recorded on a Job, empty if it changes nothing.
+// scopeMark returns a scope as the JSON that is recorded on a Job. It returns "" for a nil or empty scope.
 func scopeMark(s *naming.Scope) string {
 	text, _ := json.Marshal(s) // cannot fail for strings and a bool
 	if s == nil || string(text) == "{}" {

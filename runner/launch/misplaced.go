@@ -16,18 +16,18 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// A suffix is derived from the namespace. So a state that is restored into a namespace with another name has its
-// object's labels, but no Job of that object finds it.
-
-// misplacedState is such a state.
+// misplacedState is a state that has the object's labels, but another secret_suffix than the object's Jobs use, so that
+// no Job finds it. The suffix is derived from the namespace, so this happens when the state's Secrets are restored into
+// a namespace with another name.
 type misplacedState struct {
 	suffix string
-	// chunked is true if it needs several Secrets.
+	// chunked is true if the state needs several Secrets.
 	chunked bool
 }
 
-// mayBeMisplaced reports whether the object lacks a state that it would need. An object that is being deleted needs
-// none, and destroys nothing that it has not used.
+// mayBeMisplaced reports whether the object has no state although it may need one, so that the pass has to look for its
+// state under another suffix. A controller's object that is being deleted needs none, because it must not destroy a
+// state that it has never used.
 func (o Observed) mayBeMisplaced() bool {
 	missing := errors.Is(o.State.Err, state.NotFound) || errors.Is(o.State.Err, state.Lost) || o.State.Unfilled
 	isDeletion := o.Desired.Release || (o.Desired.ends() && !o.Ownerless)
@@ -75,7 +75,8 @@ func (c Clients) findMisplaced(ctx context.Context, o naming.Object) (*misplaced
 		first := source.Chunks[0].Data
 		isUnfilled := len(source.Chunks) == 1 && first == nil
 		if isUnfilled || state.CheckPointer(first) != nil {
-			continue // after a pointer, the Job finds the state in the root's own backend
+			// a pointer says that the state is in the root's own backend, where a Job finds it under any suffix
+			continue
 		}
 		used, err := c.standsForResources(ctx, source)
 		if err != nil {
@@ -88,7 +89,8 @@ func (c Clients) findMisplaced(ctx context.Context, o naming.Object) (*misplaced
 	return nil, nil
 }
 
-// refuseMisplaced applies while a Job would start from an empty state, and create everything again.
+// refuseMisplaced refuses to start a Job while the object's state lies under another suffix. The Job would start from
+// an empty state, and create everything again.
 func refuseMisplaced(o Observed) *Decision {
 	found := o.misplaced
 	if found == nil {

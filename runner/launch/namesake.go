@@ -16,8 +16,9 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// An object's name can stand for two states: the state under its own kind, and the stack that captf launch
-// starts under a plain name. The object uses one of them, and the other is its namesake.
+// Two states can belong to the name of a controller's object: the state under the object's own kind, and the state of a
+// stack that captf launch has started under the same name. With [Spec.TakeOver] the object uses the second, and
+// otherwise the first. The state that it does not use is its namesake.
 
 func (s Spec) ownIdentity() naming.Object {
 	return naming.Object{Kind: naming.KindOf(s.Owner.APIVersion, s.Owner.Kind), Namespace: s.Owner.Namespace, Name: s.Owner.Name, Cluster: s.Cluster}
@@ -45,7 +46,8 @@ func (c Clients) identity(ctx context.Context, s Spec) (naming.Object, error) {
 	return id, nil
 }
 
-// namesake refuses an action that would create a stack a second time, or abandon one.
+// namesake returns a refusal if the other state with the object's name has resources that the pass would create a
+// second time, or abandon. Otherwise it returns nil.
 func (p *pass) namesake(ctx context.Context) (*Decision, error) {
 	s := p.spec.Spec
 	if s.TakeOver {
@@ -67,7 +69,8 @@ func (p *pass) namesake(ctx context.Context) (*Decision, error) {
 		"set takeOver to manage that stack, or choose another name", p.id.Name), nil
 }
 
-// checkTakeOver refuses unless the launched stack is there to be taken, and nothing is left behind for it.
+// checkTakeOver returns a refusal if the object cannot take over the launched stack of its name: the stack does not
+// exist, an object of another kind owns it, or the object has resources in a state of its own, which it would abandon.
 func (p *pass) checkTakeOver(ctx context.Context) (*Decision, error) {
 	base := firstChunk(p.set, p.id)
 	if base == nil && !p.spec.Schedule.Deleting {
@@ -87,8 +90,8 @@ func (p *pass) checkTakeOver(ctx context.Context) (*Decision, error) {
 	return refuse(reasonNoTakeOver, "the object has resources of its own, in secret %s: remove takeOver", own.Name), nil
 }
 
-// inUse returns the first Secret of a state that may stand for resources, and otherwise nil. With a watch it
-// makes no request for a state that does not exist.
+// inUse returns the first Secret of the state of id if that state may have resources, and otherwise nil. With a watch
+// it makes no request for a state that does not exist.
 func (p *pass) inUse(ctx context.Context, id naming.Object) (*corev1.Secret, error) {
 	suffix := naming.Suffix(id)
 	list, err := p.Clients.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set(naming.StateSelector(suffix)).String()})

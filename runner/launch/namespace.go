@@ -13,8 +13,9 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// blameNamespace replaces a controller's refusal, or its failure to start a Job, if the namespace is being deleted.
-// No Job can start there, so any other advice is in vain. It returns what is left of err.
+// blameNamespace finds out whether a controller's pass has failed with err, or has refused to act, because the
+// namespace is being deleted. If so, it replaces the decision by a refusal that says that, and returns nil: no Job can
+// start there, so any other advice would be useless. Otherwise it returns err.
 func (p *pass) blameNamespace(ctx context.Context, err error) error {
 	d := p.report.Decision
 	mayBeCause := d.Action == Refuse && (p.spec.Schedule.Deleting || d.Reason == string(state.Lost))
@@ -30,16 +31,17 @@ func (p *pass) blameNamespace(ctx context.Context, err error) error {
 	return nil
 }
 
-// probeNamespace returns the API server's answer to a create. A launcher may not read namespaces, but that answer
-// tells whether one is being deleted.
+// probeNamespace creates a Lease as a dry run, and returns the API server's error. A launcher has no right to read
+// namespaces, but that error shows whether its namespace is being deleted.
 func (p *pass) probeNamespace(ctx context.Context) error {
 	probe := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{GenerateName: "captf-"}}
 	_, err := p.Clients.Leases.Create(ctx, probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 	return err
 }
 
-// mayLoseResources reports whether the pass is about to let an object go only because its state is missing, although an
-// apply has started.
+// mayLoseResources reports whether the pass is about to let an object be deleted only because its state is missing,
+// although an apply has started. The deletion of the namespace may have removed the state, and the resources may still
+// exist.
 func (p *pass) mayLoseResources() bool {
 	action := p.report.Decision.Action
 	letsGo := p.schedule != nil && (action == Cleanup || action == Release)
@@ -47,11 +49,11 @@ func (p *pass) mayLoseResources() bool {
 	return letsGo && hasStarted && errors.Is(p.seen.State.Err, state.NotFound) && !p.seen.destroyed()
 }
 
-// checkNamespace reports whether the namespace is known to stay, so that a missing state was never written. If it is being
-// deleted, the error is one for [pass.blameNamespace].
+// checkNamespace reports whether the namespace is known not to be in deletion, which means that a missing state was
+// never written. If the namespace is being deleted, it returns an error that [pass.blameNamespace] recognises.
 func (p *pass) checkNamespace(ctx context.Context) (stays bool, err error) {
 	err = p.probeNamespace(ctx)
-	// A quota or a policy is asked only about a namespace that stays.
+	// A refusal by a quota or a policy proves that the namespace stays: the API server checks the namespace first.
 	isRefusedLater := refusedForGood(err) && !apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 	if err != nil && !isRefusedLater {
 		return false, fmt.Errorf("find out whether the namespace is being deleted: %w", err)

@@ -15,7 +15,8 @@ import (
 // Object is an object that owns a state. A controller implements it for its own type. The methods
 // must return the same values during a whole pass.
 type Object interface {
-	// Identity returns what all names are derived from.
+	// Identity returns the kind, namespace and name from which the names of the object's Jobs, Secrets and Leases are
+	// derived.
 	Identity() naming.Object
 	// Reference returns the owner of the Jobs, which events are about: apiVersion, kind, name and
 	// UID. Without a UID the Jobs have no owner, and events are about the Job instead.
@@ -29,12 +30,12 @@ type Object interface {
 	Files(ctx context.Context) (map[string][]byte, error)
 }
 
-// Completer is an [Object] that takes a part of its settings from earlier runs, as captf launch does.
+// Completer is an [Object] that takes a part of its settings from the record of the last apply, as captf launch does.
 type Completer interface {
 	Object
-	// Complete returns what replaces the results of Template and Files. It is called when a Job is due
-	// and all earlier ones are booked. last is nil if no apply is recorded, and now if the state cannot
-	// be read.
+	// Complete returns the template and the files to use in place of the results of Template and Files. It is called
+	// when a Job is due and all earlier Jobs are booked. last is the record of the last apply, or nil if there is none.
+	// now summarises the current state, and is nil if the state cannot be read.
 	Complete(last *Record, now *state.Summary) (Template, map[string][]byte, error)
 }
 
@@ -54,22 +55,26 @@ type Desired struct {
 	Once bool
 	// Paused prevents new Jobs. A Job that is already running continues and is booked.
 	Paused bool
-	// Release lets the object go without a destroy, once no Job runs. It goes with an empty Op, and only
-	// a [Schedule] asks for it.
+	// Release lets the object be deleted without a destroy, once no Job runs. Op must be empty then. Only a [Schedule]
+	// sets it.
 	Release bool
 	// Applied is true if the object has been applied before. If there is no state then, it is lost.
 	Applied bool
-	// UseApplied gives a destroy, refresh, drift check or restore the root and image that
-	// [Template.KeepApplied] has kept, if there are any. Today's may be wrong.
+	// UseApplied makes a destroy, refresh, drift check or restore run with the root module and the image of the last
+	// apply, if [Template.KeepApplied] has kept them. The object's current ones may be invalid, or may not match the
+	// resources.
 	UseApplied bool
 	// Approval is what a person has approved.
 	Approval Approval
 	// Restore is what to restore, for the operation restore.
 	Restore Restore
-	// Scope limits the operation to targets, replaces resources or skips the refresh; it may be nil.
-	// An operation with targets or replacements is due once for each InputsHash, Tick and Scope. Only
-	// the last success outlives its Job, so remove the scope when it is done. A targeted apply or
-	// destroy leaves the state with [PartialInputs], and never ends the object. For exec it has the command.
+	// Scope limits the operation to targets, replaces resources or skips the refresh. For exec it has the command. It
+	// may be nil.
+	//
+	// An operation with targets or replacements is due once for each InputsHash, Tick and Scope. Only the last success
+	// of an operation is remembered after its Job is deleted, so remove the scope when the operation is done, or it may
+	// run again. A targeted apply or destroy leaves the state with [PartialInputs], and the state is never deleted
+	// after a targeted destroy.
 	Scope *naming.Scope
 	// AttachPlanJSON makes a plan keep the runtime's JSON, which holds secrets, in Secrets of its Job.
 	AttachPlanJSON bool
@@ -78,7 +83,7 @@ type Desired struct {
 // Maintains reports whether the operation is about what has been applied, as a drift check or a destroy
 // is, and not about a new version of the root.
 func (d Desired) Maintains() bool {
-	if d.Op == naming.Recover { // it needs the root of the killed apply, unless it comes before a destroy
+	if d.Op == naming.Recover { // a recovery needs the root of the killed apply, unless it comes before a destroy
 		return d.UseApplied
 	}
 	if d.Op == naming.Plan {
@@ -87,14 +92,15 @@ func (d Desired) Maintains() bool {
 	return d.Op != naming.Apply && d.Op != naming.Fetch
 }
 
-// ends reports whether the end of the object is desired: a destroy of everything.
+// ends reports whether a destroy of all resources is desired, after which the object can be deleted.
 func (d Desired) ends() bool { return d.Op == naming.Destroy && !d.Scope.Targeted() }
 
-// writes reports whether what is desired changes resources or edits the state. An edit is otherwise like
-// a refresh: it leaves the inputs hash alone, or a controller would apply between two edits that belong
-// together, and create again what the first has removed.
+// writes reports whether the desired operation changes resources, or is an exec that edits the state.
+//
+// In other respects an edit is treated like a refresh: it leaves the state's inputs hash alone. Otherwise a controller
+// would apply between two edits that belong together, and create again what the first edit has removed.
 func (d Desired) writes() bool {
-	c, _ := statecmd.Of(d.Op, d.Scope) // no Job runs an invalid one
+	c, _ := statecmd.Of(d.Op, d.Scope) // no Job runs an invalid command
 	return statecmd.Writes(d.Op, c)
 }
 
@@ -103,10 +109,10 @@ func mutates(op naming.Op) bool {
 	return op == naming.Apply || op == naming.Destroy || op == naming.Restore
 }
 
-// checks reports whether op only looks at what has been applied.
+// checks reports whether op is a drift check or a refresh, which change no resources.
 func checks(op naming.Op) bool { return op == naming.Drift || op == naming.Refresh }
 
-// Approval is what a person has approved.
+// Approval says which changes an apply or a destroy may make without asking a person.
 type Approval struct {
 	// GuardDeletes stops an apply whose plan deletes or replaces resources.
 	GuardDeletes bool
@@ -114,8 +120,8 @@ type Approval struct {
 	AllowDeletesHash string
 	// ExpectPlan is the hash of the only plan that an apply or destroy may carry out.
 	ExpectPlan string
-	// Await is how long an apply or destroy waits for an answer to its plan, in naming.AnnotationAnswer.
-	// 0 does not ask.
+	// Await is how long an apply or destroy waits for a person to approve or reject its plan, through the annotation
+	// naming.AnnotationAnswer. With 0 it does not ask.
 	Await time.Duration `json:",omitempty"`
 }
 

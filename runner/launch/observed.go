@@ -22,7 +22,7 @@ type Observed struct {
 	Template Template
 	// Ownerless is true if the object has no UID. It cannot own its state then, and has no History.
 	Ownerless bool
-	// Disowning is true if the object must not own its state, which is to outlive it.
+	// Disowning is true if the state is to outlive the object, so that its Secrets must have no owner reference to it.
 	Disowning bool
 	// Runs has the object's existing Jobs, oldest first.
 	Runs []Run
@@ -31,18 +31,18 @@ type Observed struct {
 	State StateView
 	// History is empty while a Job is active or not booked.
 	History History
-	// Copy is set only if a restore is due.
+	// Copy describes the backup to restore. It is set only if a restore is due.
 	Copy CopyView
 	// WaitForForeignLock is [Launcher.WaitForForeignLock].
 	WaitForForeignLock bool
 
-	// recovered is true if the recovery that a [Completer] desires needs no Job.
+	// recovered is true if a [Completer] desires a recovery, but there is nothing to recover, so that no Job is needed.
 	recovered bool
 	// misplaced is the object's state under another suffix, if it has none under its own.
 	misplaced *misplacedState
 	// questions is [Status.Questions].
 	questions []Question
-	// asked is the state's record of their IDs.
+	// asked holds the IDs of the questions, as recorded in an annotation of the state.
 	asked question.Record
 }
 
@@ -50,8 +50,9 @@ type Observed struct {
 type StateView struct {
 	// Err says why the state cannot be read or trusted. It has a state.Reason.
 	Err error
-	// Summary is nil if the state cannot be read. For an encrypted state it has no outputs. For an object with
-	// a UID whose state is elsewhere, it has only the inputs hash and the copy of the outputs.
+	// Summary is nil if the state cannot be read. For an encrypted state it has no outputs. If a controller's object
+	// keeps its state in the root module's own backend, it has only the inputs hash, and the outputs that the last Job
+	// has copied.
 	Summary *state.Summary
 	// Version is the chunks.Set.Version, empty if there is no Secret.
 	Version string
@@ -62,27 +63,28 @@ type StateView struct {
 	Mendable bool
 	// Journaled is true if the journal was read, and may name resources that the state lacks.
 	Journaled bool
-	// Strays is true if some of those are known to exist or it cannot be read, and Recovering if
-	// the next run deals with any.
+	// Strays is true if the journal names objects that are known to exist outside the state, or if it cannot be read.
+	// Recovering is true if the journal has entries that the next run has to work on.
 	Strays, Recovering bool
-	// Searchable is true if the next apply or destroy looks for an object that was being created.
+	// Searchable is true if the next apply or destroy searches for an object that a killed run was creating.
 	Searchable bool
 	// Orphaned is true if a chunk lacks an owner reference to the object, or has an old one. With
 	// [Observed.Disowning] it is true if a chunk has one.
 	Orphaned bool
-	// Owned is true if the object owns any chunk, and Booked if the outcome of a run is on the state.
-	// Both are known even if the state cannot be read.
+	// Owned is true if any Secret of the state has an owner reference to the object. Booked is true if the state has an
+	// inputs hash, which shows that a run was booked on it. Both are known even if the state cannot be read.
 	Owned, Booked bool
 
 	// Encrypted is true for an encrypted state, even if Err names something worse.
 	Encrypted bool
-	// Unclaimed is chunks.Set.Unclaimed: there is only the empty state that a reader has left.
+	// Unclaimed is chunks.Set.Unclaimed: there is only the empty state that a terraform_remote_state creates when it
+	// reads a state that does not exist.
 	Unclaimed bool
 
 	journalUnreadable bool
 	// outputsHeld is true if the state has annotationOutputsHeld.
 	outputsHeld bool
-	// keptBy is the UID of the last object that has left the state behind.
+	// keptBy is the UID of the last object that was deleted and has left this state behind.
 	keptBy types.UID
 }
 
@@ -109,7 +111,7 @@ func (s StateView) nonEmpty() bool {
 	return hasResources || errors.Is(s.Err, state.Encrypted) || s.elsewhere()
 }
 
-// readErr returns Err, or nil if the Summary of a state that is elsewhere has all that its object needs.
+// readErr returns Err, except that a state in the root module's own backend is no error if it has a Summary.
 func (s StateView) readErr() error {
 	if s.elsewhere() && s.Summary != nil {
 		return nil
@@ -125,8 +127,8 @@ func (s StateView) empty() bool {
 // elsewhere reports whether the state is known to be in its root's own backend.
 func (s StateView) elsewhere() bool { return errors.Is(s.Err, state.Elsewhere) }
 
-// chunked reports whether the state needs several Secrets. Those left by a shrinking write do not
-// count, if the size is known.
+// chunked reports whether the state needs several Secrets. A state that has shrunk may leave surplus Secrets behind,
+// which do not count if the state's size is known.
 func (s StateView) chunked() bool {
 	sum := s.Summary
 	return sum != nil && sum.Chunks > 1 && (sum.CompressedSize == 0 || sum.CompressedSize > state.ChunkSize)
@@ -148,8 +150,8 @@ func (s StateView) resources() int {
 	return s.Summary.Resources
 }
 
-// atStake returns the state that a restore would overwrite. It is nil if that is only the empty one
-// which a runtime wrote in place of the real state, as the init of an interrupted restore does.
+// atStake returns the summary of the state that a restore would overwrite. It returns nil if that is only an empty
+// state which a runtime wrote in place of the lost one, as the init of an interrupted restore does.
 func (s StateView) atStake() *state.Summary {
 	if errors.Is(s.Err, state.Replaced) && !s.Encrypted && s.resources() == 0 {
 		return nil
@@ -162,16 +164,18 @@ func (o Observed) stateVerdict() trust.Verdict {
 	return o.State.read().Verdict(trust.Circumstances{Applied: o.applied(), Lock: o.Lock, Mendable: o.State.Mendable})
 }
 
-// mayHaveUnseenResources reports whether the state may have resources although the Secrets show none. Only a Job
-// can tell, since only it sees the root. The deletion of an object with a UID must not destroy a state that
-// none of its Jobs has used.
+// mayHaveUnseenResources reports whether the state may have resources in the root module's own backend, although the
+// Secrets show none. Only a Job can tell, since only a Job reads the root module.
+//
+// For a controller's object this is true only once a Job has used that backend, because the object's deletion must not
+// destroy a state that none of its Jobs has used.
 func (o Observed) mayHaveUnseenResources() bool {
 	secretsAreSound := o.State.Err == nil || errors.Is(o.State.Err, state.NotFound)
 	mayBeElsewhere := o.Ownerless && o.Template.OwnBackend && secretsAreSound
 	return o.State.elsewhere() || mayBeElsewhere
 }
 
-// ofDesired returns the runs of what is desired, oldest first.
+// ofDesired returns the runs with the desired operation, inputs hash, tick and scope, oldest first.
 func (o Observed) ofDesired() []Run {
 	var runs []Run
 	for _, r := range o.Runs {
@@ -205,7 +209,8 @@ func (o Observed) lastFailure() *Run {
 	return nil
 }
 
-// blocked reports whether the guard has stopped what is desired since that last succeeded.
+// blocked reports whether a run of the desired operation was blocked, as by [Approval.GuardDeletes], and none has
+// succeeded since.
 func (o Observed) blocked() bool {
 	for _, r := range slices.Backward(o.ofDesired()) {
 		switch r.verdict() {
@@ -258,8 +263,8 @@ func (o Observed) done() bool {
 	return o.carriesDesired() && (!forced || succeeded)
 }
 
-// carriesDesired reports whether the state was made from the desired inputs. The state of an
-// object without a UID may lack the hash, so there the last Job that wrote it decides.
+// carriesDesired reports whether the state was made from the desired inputs. The state of an object without a UID may
+// lack the inputs hash, so for such an object the last Job that wrote the state decides.
 func (o Observed) carriesDesired() bool {
 	last := o.lastWriter()
 	if o.Ownerless && (o.State.Summary != nil || o.State.elsewhere()) && last != nil {
@@ -274,7 +279,8 @@ func (o Observed) usesApplied() bool {
 	return d.UseApplied && d.Maintains()
 }
 
-// nothingToRecover reports whether a recovery would neither change nor refuse anything. The journal has to be read.
+// nothingToRecover reports whether a recovery Job would neither change nor refuse anything. Call it only after
+// [pass.gatherJournal].
 func (o Observed) nothingToRecover() bool {
 	mayStop := o.State.journalUnreadable || (o.State.Journaled && o.Template.StopOnUnknown)
 	return !o.State.Recovering && !mayStop && o.stateVerdict().Trusted() && o.unsaved() == nil && o.misplaced == nil

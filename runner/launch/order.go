@@ -163,7 +163,8 @@ func (o Order) owners() []metav1.OwnerReference {
 	return []metav1.OwnerReference{owner}
 }
 
-// plainOwner returns the owner of something that goes with the object, and never holds up its deletion.
+// plainOwner returns an owner reference to the object that is neither a controller reference nor blocks the object's
+// deletion.
 func plainOwner(object corev1.ObjectReference) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: object.APIVersion, Kind: object.Kind, Name: object.Name, UID: object.UID}
 }
@@ -225,7 +226,8 @@ func (o Order) args() ([]string, error) {
 		args = append(args, runflag.AdoptByName.String())
 	}
 	if runflag.TakesPolicy(d.Op, d.Scope) {
-		add(runflag.Policy, t.Policy) // not as a variable, which an older runner would ignore and then not check
+		// a flag, because an older runner would ignore an environment variable and skip the policy
+		add(runflag.Policy, t.Policy)
 	}
 	if s := d.Scope; s != nil {
 		add(runflag.Target, s.Targets...)
@@ -260,7 +262,8 @@ func (o Order) opArgs() []string {
 		if a.ExpectPlan != "" {
 			args = append(args, runflag.ExpectPlan.Arg(a.ExpectPlan))
 		}
-		if a.Await > 0 { // not as a variable, which an older runner would ignore and then not ask
+		// a flag, because an older runner would ignore an environment variable and apply without asking
+		if a.Await > 0 {
 			args = append(args, runflag.AwaitApproval.Arg(fmt.Sprintf("%ds", max(seconds(a.Await), 1))))
 		}
 	}
@@ -295,9 +298,10 @@ func (o Order) eventObject() string {
 	return runflag.EventObject.Arg(fmt.Sprintf("%s/%s/%s/%s/%s", ref.APIVersion, ref.Kind, o.Object.Namespace, ref.Name, ref.UID))
 }
 
-// env returns the variables of the runner. They set the flags that an older runner may ignore: it saves
-// no log and no checkpoints, reads no receipts, pins no providers, gives p2 hashes, lets a hash be used again,
-// stops only once for a cut-off update, and refuses both a root with another backend and a state.Pointer by itself.
+// env returns the environment of the runner's container. Options that an older runner may safely ignore are set here,
+// because it would fail on an unknown flag. A runner that ignores them saves no log and no checkpoints, reads no
+// receipts, pins no providers, gives p2 hashes, lets a hash be used again, and stops only once for an interrupted
+// update. It also refuses both a root with another backend and a state.Pointer by itself.
 func (o Order) env() []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: runflag.KeepLog.Env(), Value: "true"}}
 	if o.Desired.Op == naming.Apply {

@@ -56,7 +56,8 @@ type Outcome struct {
 	Pod    string `json:"pod,omitempty"`
 	// Untouched is true if the Job never held the state's lock, so that it changed nothing.
 	Untouched bool `json:"untouched,omitempty"`
-	// Unfinished is true for an apply that has begun to change resources, and did not succeed. [Conclude] does not set it.
+	// Unfinished is true for an apply that has begun to change resources, and did not succeed. [Conclude] does not set
+	// it.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Result is nil if the runner left no result, or none that can be read.
 	Result *result.Result `json:"result,omitempty"`
@@ -72,8 +73,9 @@ const (
 	SourceConditions Source = "conditions" // conditions of the Job and the pod, if there is no result
 )
 
-// Counts reports whether the outcome counts as a failure for the backoff. An interruption by the
-// deadline does, because the next attempt would run into it too. So does a pod that its node has refused.
+// Counts reports whether the outcome counts as a failure for the backoff. Besides failures, these count: an unsaved
+// state that the next Job recovers, a pod that its node has refused, and an interruption by the deadline, because the
+// next attempt would run into the deadline too.
 func (o Outcome) Counts() bool {
 	reachedDeadline := o.Verdict == Interrupted && o.Reason == string(result.ReasonDeadline)
 	return o.Verdict == Failed || o.Recoverable() || reachedDeadline || o.Reason == jobmark.ReasonPodRejected
@@ -128,7 +130,7 @@ func conclude(e Evidence) Outcome {
 const (
 	maxReason  = 64
 	maxMessage = 1024
-	// maxWhereabouts applies where the text is only a part of a message.
+	// maxWhereabouts limits the text that says where an unsaved state is, which is only a part of a message.
 	maxWhereabouts = 200
 )
 
@@ -142,7 +144,8 @@ func (e Evidence) outcome() Outcome {
 		o.Source = SourceConditions
 		return e.withoutResult(o, err)
 	}
-	// A runner cannot replace the ConfigMap, so the result of a pod that was stopped stays there when the next pod succeeds.
+	// The Job has completed, but the ConfigMap has a failure: that is the result of an earlier pod of this Job, which
+	// was stopped. The runner of the later pod cannot replace the ConfigMap.
 	isOfEarlierPod := e.Complete && e.Source == SourceConfigMap && !res.Succeeded()
 	if isOfEarlierPod {
 		return Outcome{Verdict: Succeeded, Pod: e.Pod, Source: SourceConditions}
@@ -166,8 +169,8 @@ func (e Evidence) outcome() Outcome {
 	return o
 }
 
-// overLimit reports whether the pod was evicted for a cause that the next one would have too. The runner
-// may have had the time to report that as an interruption.
+// overLimit reports whether the kubelet has evicted the pod for a cause of its own, such as its storage limit, which
+// the next pod would run into too. That is a failure, even if the runner had the time to report an interruption.
 func (e Evidence) overLimit() bool { return e.Evicted && !e.Disrupted }
 
 // killed returns the outcome for a runner that was killed.
@@ -221,7 +224,7 @@ func (e Evidence) killed(o Outcome) Outcome {
 	return o
 }
 
-// unexplained has the messages for the ends of which Kubernetes has said nothing more.
+// unexplained has the default message for each of these reasons, for when Kubernetes gives none.
 var unexplained = map[string]string{
 	ReasonDisruption: "the pod was evicted, preempted or drained",
 	ReasonNodeLost:   "the node has lost the container",
@@ -232,8 +235,8 @@ var unexplained = map[string]string{
 // system the launcher runs on.
 var signals = map[int]string{1: "SIGHUP", 2: "SIGINT", 3: "SIGQUIT", 4: "SIGILL", 6: "SIGABRT", 7: "SIGBUS", 9: "SIGKILL", 11: "SIGSEGV", 13: "SIGPIPE", 15: "SIGTERM"}
 
-// exitText says how the runner's process ended, if that is known. After a signal, the exit code of a
-// container is 128 and its number.
+// exitText says how the runner's process ended, or returns "" if that is not known. After a signal, the exit code of a
+// container is 128 plus the signal's number.
 func (e Evidence) exitText() string {
 	if e.ExitCode == nil {
 		return ""

@@ -14,11 +14,15 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// annotationOutputsHeld is on a state whose outputs a drift check may have changed, and names the Job of that check or
-// of a restore. A check saves what it has read, and the readers of [Spec.OutputsTo] would destroy whatever an output has lost.
+// annotationOutputsHeld marks a state whose outputs must not be copied to the Secret of [Spec.OutputsTo], because a
+// drift check may have changed them. Its value is the name of the Job of that check, or of a restore.
+//
+// A drift check saves what it has read. If somebody has deleted a resource by hand, an output may lose it, and the
+// objects that read the Secret would then destroy whatever they have built on it.
 const annotationOutputsHeld = "captf.io/outputs-held"
 
-// outputsHold returns the value of annotationOutputsHeld after a finished run, and false if that stays as it is.
+// outputsHold returns the value that annotationOutputsHeld gets after a finished run, where "" removes the annotation.
+// changes is false if the annotation stays as it is.
 func (r Run) outputsHold() (value string, changes bool) {
 	res := r.result()
 	sawEverything := r.verdict() == Succeeded && !r.Scope.Targeted()
@@ -27,17 +31,19 @@ func (r Run) outputsHold() (value string, changes bool) {
 	case naming.Apply, naming.Refresh:
 		return "", sawEverything
 	case naming.Drift:
-		if foundNoDrift { // without its save, the state may still have the outputs of an earlier check
+		// unless this check has saved the state, that may still have the outputs of an earlier check
+		if foundNoDrift {
 			return "", sawEverything && !res.Drift.SaveSkipped && !res.Drift.SaveRefused
 		}
 		return r.Name, !r.Outcome.Untouched
-	case naming.Restore: // the copy may be from after a check, and does not have its hold
+	case naming.Restore: // the backup may be from after a drift check, and does not carry the annotation
 		return r.Name, !r.Outcome.Untouched
 	}
 	return "", false
 }
 
-// publishOutputs writes the Secret of OutputsTo if the object is Ready, and adds to the conditions what has kept it from that.
+// publishOutputs writes the Secret of [Spec.OutputsTo] if the object is Ready. If the write fails, it sets Ready to
+// false. If a drift check holds the outputs back, it says so in the condition Drifted.
 func (p *pass) publishOutputs(ctx context.Context, status Status) {
 	secret := p.spec.OutputsTo
 	if secret == "" {
@@ -58,7 +64,8 @@ func (p *pass) publishOutputs(ctx context.Context, status Status) {
 	}
 }
 
-// writeOutputs makes the Secret of OutputsTo hold the outputs of the state. out says how.
+// writeOutputs writes the state's outputs to the Secret of [Spec.OutputsTo]. The caller sets out.Plain and
+// out.KeepExisting, and writeOutputs fills in the other fields.
 func (s Spec) writeOutputs(ctx context.Context, c Clients, o Observed, out vars.Outputs) error {
 	if o.State.Encrypted || o.State.Summary == nil {
 		return errors.New("the state is encrypted or cannot be read")
@@ -71,7 +78,8 @@ func (s Spec) writeOutputs(ctx context.Context, c Clients, o Observed, out vars.
 		if out.Values == nil {
 			return errors.New("the last Job has left no copy of the outputs of its root's own backend: its log says why")
 		}
-		maps.DeleteFunc(out.Values, func(_ string, v state.Output) bool { return v.Sensitive }) // the copy lacks their values
+		// the Job's copy of the outputs lacks the sensitive values
+		maps.DeleteFunc(out.Values, func(_ string, v state.Output) bool { return v.Sensitive })
 	}
 	return c.vars().WriteOutputs(ctx, out)
 }

@@ -22,7 +22,7 @@ import (
 type pass struct {
 	*Launcher
 	read reader.Reader
-	// Clients are the launcher's, with the Jobs and Secrets of the reader.
+	// Clients are the launcher's clients, except that Jobs and Secrets go through read, which may use a watch.
 	Clients Clients
 	roots   rootstore.Store
 	backups backup.Store
@@ -30,10 +30,10 @@ type pass struct {
 	id    naming.Object
 	ref   corev1.ObjectReference
 	files renderFunc
-	// completer is the object, if it is one.
+	// completer is the object if that implements [Completer], and otherwise nil.
 	completer Completer
-	// schedule chooses what is desired, once the state is known. It is nil, and spec and nextStep are zero,
-	// if the object chooses.
+	// schedule chooses the desired operation once the state is known. Only [Launcher.Reconcile] sets it. In
+	// [Launcher.Pass] the object chooses, and schedule, spec and nextStep are zero.
 	schedule func(Observed) nextStep
 	spec     resolved
 	nextStep nextStep
@@ -74,9 +74,12 @@ func (l *Launcher) passOver(o Object, read reader.Reader) *pass {
 	return p
 }
 
-// attempt runs a pass with one reader after the other, until one was good enough for it.
+// attempt runs a pass with the session's cheapest reader, which may use a watch. If the pass finds that the watch is no
+// sufficient basis for its action, attempt repeats the pass with live lists.
 func attempt(ctx context.Context, session *reader.Session, newPass func(reader.Reader) *pass) (p *pass, err error) {
-	var reserved slot // handed on: at the end of the queue, the object would never get past a slow watch
+	// The repeated pass inherits the slot for a Job. If it had to queue again, an object would never start while the
+	// watch is slow.
+	var reserved slot
 	for _, read := range session.Readers() {
 		p = newPass(read)
 		p.slot = reserved
@@ -96,7 +99,7 @@ func (p *pass) run(ctx context.Context) error {
 		return p.wrap("gather", err)
 	}
 	copies := p.unstoppedCopies()
-	if len(copies) > 0 { // it may change the order of the runs, so the next pass decides anew
+	if len(copies) > 0 { // stopping a copy may change the order of the runs, so the next pass decides anew
 		return p.wrap(string(Book), p.stopCopies(ctx, copies))
 	}
 	p.decide(d)
@@ -141,8 +144,8 @@ func (p *pass) act(ctx context.Context) (err error) {
 	return err
 }
 
-// gatherAndDecide comes to the decision of the pass. Requests are expensive, so it gathers in stages, and
-// pure functions say after each whether more is needed.
+// gatherAndDecide reads what the decision needs, and returns the decision. Requests are expensive, so it reads in
+// stages, and stops as soon as a rule applies to what it has read so far.
 func (p *pass) gatherAndDecide(ctx context.Context) (Decision, error) {
 	if err := p.gatherRuns(ctx); err != nil {
 		return Decision{}, err
@@ -150,7 +153,7 @@ func (p *pass) gatherAndDecide(ctx context.Context) (Decision, error) {
 	p.report.Runs = p.seen.Runs
 	d := firstMatch(p.seen, recordFinishedJobs, followActiveJob)
 	if d != nil {
-		return *d, nil // the rest is only stable while no Job is active
+		return *d, nil // the state and the lock are only stable while no Job is active
 	}
 	if err := p.assess(ctx); err != nil {
 		return Decision{}, err
@@ -167,9 +170,9 @@ func (p *pass) gatherAndDecide(ctx context.Context) (Decision, error) {
 	return p.nextStep.refine(decide(p.seen)), nil
 }
 
-// idle completes a scheduled pass if reads by name show that nothing is due. For a list the API
-// server goes through the whole namespace, so lists would make n idle objects cost n². It reports
-// false for anything else, errors too: a full pass finds them again.
+// idle tries to complete a pass of [Launcher.Reconcile] with GET requests only, and reports whether it could, which is
+// if nothing is due. For a list the API server goes through the whole namespace, so lists would make n idle objects
+// cost n². It reports false after an error too: the full pass that follows finds the error again.
 func (p *pass) idle(ctx context.Context) bool {
 	// A Job holds the run lease from before it is created until its outcome is on the state.
 	_, err := p.Clients.Leases.Get(ctx, naming.RunLease(naming.Suffix(p.id)), metav1.GetOptions{})
@@ -220,7 +223,8 @@ func (p *pass) status(ctx context.Context) Status {
 	if d.Action == Follow && len(s.Conditions) == 0 && p.spec.isOutdatedDuring(d.Run, p.report.State) {
 		s.Conditions = append(s.Conditions, newCondition(ConditionReady, metav1.ConditionFalse, d.Reason, "the inputs have changed, and their apply has to wait: "+d.Message))
 	}
-	if p.nextStep.applied && p.seen.Desired.Op == naming.Fetch { // a fetch may keep failing
+	// report Ready here, because a fetch may keep failing although the inputs are applied
+	if p.nextStep.applied && p.seen.Desired.Op == naming.Fetch {
 		s.Conditions = append(s.Conditions, readyOnceApplied(p.seen))
 	}
 	for i, c := range s.Conditions {
@@ -229,7 +233,7 @@ func (p *pass) status(ctx context.Context) Status {
 		}
 	}
 	p.spec.noteStrayAnswers(s)
-	if len(p.seen.blocking()) > 0 { // no watch sees an answer by captf
+	if len(p.seen.blocking()) > 0 { // no watch notices an answer that is given with the captf command
 		s.After = sooner(s.After, answerAfter)
 	}
 	if p.nextStep.Unapproved != nil {

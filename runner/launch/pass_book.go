@@ -26,7 +26,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// bookAll books every finished run.
+// bookAll books every finished run: it records the outcome on the Job, and does all that follows from it. It then
+// deletes the oldest Jobs.
 func (p *pass) bookAll(ctx context.Context) error {
 	current, err := p.ownerIsCurrent(ctx)
 	if !current {
@@ -34,7 +35,8 @@ func (p *pass) bookAll(ctx context.Context) error {
 	}
 	for i, r := range p.report.Decision.Book {
 		err := (&booking{pass: p, Run: &r}).book(ctx)
-		p.report.Decision.Book[i].Outcome = r.Outcome // the caller learns it even if a later step has failed
+		// the caller learns the outcome even if a later step has failed
+		p.report.Decision.Book[i].Outcome = r.Outcome
 		if errors.Is(err, errMoved) {
 			p.report.After = changedAfter
 			return nil // the other launcher continues, or the next pass does
@@ -101,7 +103,8 @@ func (b *booking) recordOutcome(ctx context.Context) error {
 	case !absent.Is(err):
 		return fmt.Errorf("get lease %s: %w", name, err)
 	}
-	// The versions of a restored cluster say nothing about those of the old one.
+	// A run has changed nothing if the lock Lease still has the resource version from before the Job. That cannot be
+	// shown for a copy, because resource versions in a restored cluster are unrelated to those in the old one.
 	outcome.Untouched = !b.Run.isCopy() && lock.FromLease(b.lockLease).Version() == b.Run.LockVersion
 	text, err := outcome.encode()
 	if err != nil {
@@ -114,8 +117,8 @@ func (b *booking) recordOutcome(ctx context.Context) error {
 	return nil
 }
 
-// keepState adopts, annotates and backs up what the run has written. A run that never held the lock
-// has written nothing.
+// keepState makes the object an owner of the state that the run has written, updates the state's annotations, and backs
+// it up. A run that never held the lock has written nothing, and gets no backup.
 func (b *booking) keepState(ctx context.Context) (err error) {
 	r := b.Run
 	if r.Op == naming.Plan {
@@ -132,7 +135,8 @@ func (b *booking) keepState(ctx context.Context) (err error) {
 	annotations := r.stateAnnotations(baseHash)
 	hold, changes := r.outputsHold()
 	isManaged := len(historyOf(firstChunk(b.set, b.id))) > 0 // only a controller passes outputs on
-	mayBeManaged := isManaged || r.Op == naming.Restore      // a lost state has taken its history with it
+	// a lost state has taken its history with it, so a restore cannot tell
+	mayBeManaged := isManaged || r.Op == naming.Restore
 	if changes && (mayBeManaged || hold == "") {
 		annotations[annotationOutputsHeld] = hold
 	}
@@ -152,10 +156,12 @@ func (b *booking) adopt(ctx context.Context) error {
 		return nil
 	}
 	if state.CheckPointer(b.set.Found[0].Data[state.DataKey]) != nil {
-		return nil // it has no backup, so a foreground deletion must not collect it
+		// The Secret only points to the root's own backend. It has no backup, so it gets no owner, or a foreground
+		// deletion would delete it.
+		return nil
 	}
 	if b.spec.Schedule.Deleting && !b.seen.Disowning && r.Owner.UID != b.ref.UID {
-		return nil // the deletion may have orphaned the Job, and the state with it
+		return nil // an orphaning deletion may have removed the owner of both the Job and the state
 	}
 	if b.spec.TakeOver && r.Owner.UID != b.ref.UID {
 		return nil // a repair adopts the stack, once the takeover has been checked for conflicts
@@ -255,8 +261,8 @@ func (b *booking) keepRoot(ctx context.Context) error {
 	return b.roots.TakeBack(ctx, b.seen.leftBehind(all)...)
 }
 
-// abandoned is the age from which a config Secret without a Job is no longer considered to be
-// waiting for one.
+// abandoned is the age at which a config Secret without a Job may be deleted. A launcher writes the Secret before it
+// creates the Job, so a younger Secret may still get its Job.
 const abandoned = 5 * time.Minute
 
 // leftBehind returns the config Secrets that no pod will read any more.
@@ -273,7 +279,8 @@ func (o Observed) leftBehind(all []rootstore.ConfigSecret) (left []rootstore.Con
 	return left
 }
 
-// liftRequirement carries out the --require-approval=false of an apply that has succeeded.
+// liftRequirement removes the stack's requirement that applies be approved, if the run is a successful apply that was
+// launched with --require-approval=false.
 func (b *booking) liftRequirement(ctx context.Context) error {
 	uid := b.workloads[b.Run.Name].job.Annotations[requirement.AnnotationLifts]
 	if uid == "" || b.Run.verdict() != Succeeded {
@@ -287,7 +294,7 @@ func (b *booking) releaseLeases(ctx context.Context) error {
 	return b.gate().Leave(ctx, lease.Claim{Object: b.id, Op: b.Run.Op, Job: b.Run.Name})
 }
 
-// annotate sets annotations on exactly the version of the Job that was read.
+// annotate sets annotations on the run's Job. Its error wraps errMoved if the Job has changed since it was read.
 func (b *booking) annotate(ctx context.Context, annotations map[string]string) error {
 	r := b.Run
 	patch := annotationPatch(r.ResourceVersion, annotations)

@@ -12,7 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// cleanup deletes the state of a destroyed object, its leases and its roots. Backups, rescue sets and the history stay.
+// cleanup deletes the state of a destroyed object, its leases and its recorded root modules. Backups, rescue sets and
+// the history stay.
 func (p *pass) cleanup(ctx context.Context) error {
 	postponed, dead, err := p.yieldToHolders(ctx)
 	if postponed || err != nil {
@@ -56,7 +57,8 @@ func markEmpty(ctx context.Context, backups backup.Store, empty *chunks.Set) err
 	return backups.MarkEmpty(ctx, set)
 }
 
-// deleteRoots deletes the roots of the applies, and the config Secrets that no pod will read any more.
+// deleteRoots deletes the recorded root modules of the object's applies, and the config Secrets that no pod will read
+// any more.
 func (o Observed) deleteRoots(ctx context.Context, roots rootstore.Store) error {
 	undeleted := roots.Delete(ctx, rootslot.All()...)
 	all, err := roots.ListConfig(ctx)

@@ -10,8 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/review"
 )
 
-// follow adds to the decision whose run the pass waits for, unless that is its own, and whether the run
-// is itself waiting for a person.
+// follow adds details to the decision's message if the pass waits for somebody else's run: who has started that run,
+// its note, and whether it waits for a person to answer its plan.
 func (p *pass) follow(ctx context.Context) {
 	d := &p.report.Decision
 	if d.Run == nil {
@@ -33,7 +33,8 @@ func (p *pass) follow(ctx context.Context) {
 	}
 }
 
-// awaitsAnswer reports false if that cannot be seen.
+// awaitsAnswer reports whether the Job waits for a person to approve or reject its plan. It reports false if the plan's
+// Secret cannot be read.
 func (p *pass) awaitsAnswer(ctx context.Context, job string) bool {
 	secret, err := p.Launcher.Clients.Secrets.Get(ctx, naming.PlanSecret(job), metav1.GetOptions{})
 	if err != nil {

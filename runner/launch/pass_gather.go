@@ -29,7 +29,9 @@ func (p *pass) gatherRuns(ctx context.Context) error {
 	if p.Clients.Namespace != "" && p.Clients.Namespace != p.id.Namespace {
 		return fmt.Errorf("the clients are for namespace %s: create a launcher for the object's namespace", p.Clients.Namespace)
 	}
-	if p.spec.lacksOrphanMarker { // a watch may still show owners that the Jobs have lost
+	// The deletion policy is then guessed from the owners of the Jobs, and a watch may still show owners that the Jobs
+	// have lost.
+	if p.spec.lacksOrphanMarker {
 		if err := p.read.RequireLive(); err != nil {
 			return err
 		}
@@ -52,22 +54,24 @@ func (p *pass) gatherRuns(ctx context.Context) error {
 	return p.Launcher.Clients.settle(ctx, p.id, p.seen.Runs, p.workloads)
 }
 
-// requireToBook tells the reader what the booking of a run, if one is due, relies on.
+// requireToBook returns reader.ErrUnproven if a run has to be booked, and the reader's lists may be too old for that.
 //
-// Only a plain success can be booked from a watch. Its pod must be there with the result, or that would
-// be lost. And it must have no outcome yet: the write that records one then proves that no other
-// launcher has booked the run and gone on to the next.
+// Only a plain success can be booked from a watch. Its pod must be there with the result, or the result would be lost.
+// And the Job must have no outcome yet: the write that records the outcome then proves that no other launcher has
+// booked the run and gone on to the next.
 func requireToBook(ctx context.Context, read reader.Reader, r Run, job *batchv1.Job) error {
 	switch {
 	case !r.Finished || r.Booked:
 		return nil
 	case r.Outcome == nil && jobEvidence(job).Complete && job.Status.Failed == 0 && len(r.Pods) == 1 && !r.podRuns():
-		return read.RequireSecret(ctx, rootstore.ConfigName(r.Name)) // and so every backup that was made before the run
+		// a watch that shows this Secret also shows every backup that was made before the run
+		return read.RequireSecret(ctx, rootstore.ConfigName(r.Name))
 	}
 	return read.RequireLive()
 }
 
-// assess finds out what is desired, and whether the state can be trusted.
+// assess reads the lock and the state, lets the schedule choose the operation, and finds out whether the state can be
+// trusted.
 func (p *pass) assess(ctx context.Context) (err error) {
 	if err := p.gatherLock(ctx); err != nil {
 		return err
@@ -80,8 +84,8 @@ func (p *pass) assess(ctx context.Context) (err error) {
 	p.readState()
 	p.seen.State.Version = p.set.Version()
 	p.consultSchedule()
-	// An idle pass spares the list of copies, unless the state is empty: one that was erased still
-	// carries its inputs hash.
+	// Compare the state with its backups. A pass with nothing to start skips that list, unless the state is empty: a
+	// state that was erased still carries its inputs hash, and would pass for applied.
 	if !p.seen.State.nonEmpty() || nothingToStart(p.seen) == nil {
 		compared, err := p.seen.State.read().Compare(ctx, p.backups, p.id)
 		p.seen.State.Err = compared.Err
@@ -104,7 +108,8 @@ func (p *pass) assess(ctx context.Context) (err error) {
 		p.seen.recovered = p.seen.nothingToRecover()
 		return err
 	}
-	if state.Damaged(p.seen.State.Err) || p.seen.Desired.ends() { // otherwise the journal is up to the runner
+	// in any other case only the runner needs the journal
+	if state.Damaged(p.seen.State.Err) || p.seen.Desired.ends() {
 		return p.gatherJournal(ctx)
 	}
 	return nil
@@ -148,8 +153,9 @@ func (p *pass) readState() {
 	}
 }
 
-// needsRepair reports whether the owner references of the state have to change, and can. unowned says that
-// a chunk lacks one to the object. An object that is being deleted takes no state: it may have kept it.
+// needsRepair reports whether the owner references on the state's Secrets have to change, and can be changed. unowned
+// is true if a Secret lacks a reference to the object. An object that is being deleted does not become an owner again,
+// because its deletion may have orphaned the state in order to keep it.
 func (o Observed) needsRepair(unowned, deleting bool) bool {
 	switch {
 	case o.Ownerless || errors.Is(o.State.Err, state.Mislabelled):
@@ -193,7 +199,8 @@ func (p *pass) consultSchedule() {
 	}
 }
 
-// chooseInputs settles what a Job would work with: which root, and which copy if it has to restore.
+// chooseInputs chooses the root module that a Job would run with and, for a restore, the backup. It turns the destroy
+// of a lost state into a restore.
 func (p *pass) chooseInputs(ctx context.Context) error {
 	if err := p.chooseRoot(ctx); err != nil {
 		return err
@@ -212,8 +219,9 @@ func (p *pass) chooseInputs(ctx context.Context) error {
 	return err
 }
 
-// chooseRoot lets a [Completer] say what to run. Otherwise it puts the root and image of the last apply in
-// the place of the object's, if what is desired asks for that and there are any.
+// chooseRoot sets the template and the files for the Job. A [Completer] chooses them itself, from the record of the
+// last apply. For any other object, the recorded root module and image replace the current ones if [Desired.UseApplied]
+// asks for that and there is a record.
 func (p *pass) chooseRoot(ctx context.Context) error {
 	if p.completer == nil && !p.seen.usesApplied() {
 		return nil
@@ -230,7 +238,8 @@ func (p *pass) chooseRoot(ctx context.Context) error {
 	p.root = all.choose(p.seen, p.completer != nil)
 	last := p.root.record
 	if p.completer != nil {
-		if errors.Is(p.root.doubt, errHistoryUnread) { // the record tells the completer of the other doubts
+		// the completer learns of the other doubts from Record.Killed and Record.Diverged
+		if errors.Is(p.root.doubt, errHistoryUnread) {
 			return p.root.doubt
 		}
 		template, files, err := p.completer.Complete(last, p.seen.State.Summary)

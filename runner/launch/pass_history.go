@@ -18,11 +18,12 @@ const optionalTimeout = 3 * time.Second
 // expireEvery is how often a launcher looks for expired histories at most.
 const expireEvery = time.Hour
 
-// histories reads live, and not through the pass's reader, which would then wait for its watch.
+// histories returns the store of run histories. It reads from the API server directly, because the pass's reader would
+// wait for its watch to show each write.
 func (p *pass) histories() store.Store { return store.Store{Secrets: p.Launcher.Clients.Secrets} }
 
-// knownRuns returns the runs of all of the object's Jobs, oldest first. Each write adds them all, and so
-// makes up for one that has failed, and for a launcher that keeps no history.
+// knownRuns returns a history entry for each of the object's Jobs, oldest first. Every write of the history adds them
+// all. That fills the gaps left by a write that has failed, or by an older launcher that keeps no history.
 func (p *pass) knownRuns() (runs []history.Run) {
 	for _, r := range p.seen.Runs {
 		runs = append(runs, store.RunOf(p.workloads[r.Name].job))
@@ -30,8 +31,8 @@ func (p *pass) knownRuns() (runs []history.Run) {
 	return runs
 }
 
-// recordStart records a run that may change something, in case its Job is deleted before it is booked.
-// An object's first run is spared these requests, since a fleet may start thousands at once.
+// recordStart adds a new run to the history if it may change something, in case its Job is deleted before it is booked.
+// An object's first run skips these requests, since thousands of objects may be created at once.
 func (p *pass) recordStart(ctx context.Context, o Order, job *batchv1.Job) {
 	if !o.Desired.writes() || o.isFirst(p.seen.Runs) {
 		return
@@ -43,7 +44,8 @@ func (p *pass) recordStart(ctx context.Context, o Order, job *batchv1.Job) {
 	})
 }
 
-// recordEnd is a step of the booking that never fails it.
+// recordEnd adds the finished run to the history. A failure is only logged, so that it cannot keep the run from being
+// booked.
 func (b *booking) recordEnd(ctx context.Context) error {
 	add := func(h history.History) history.History { return h.With(b.knownRuns()...) }
 	b.optionally(ctx, "the run could not be recorded", func(ctx context.Context) error {
@@ -59,7 +61,8 @@ func (b *booking) recordEnd(ctx context.Context) error {
 	return nil
 }
 
-// expireHistories removes the expired histories of the whole namespace, for which no pass is made any more.
+// expireHistories removes the expired histories of the whole namespace, at most once in expireEvery. Their objects are
+// destroyed and get no more passes, so the pass of another object has to do it.
 func (p *pass) expireHistories(ctx context.Context) {
 	now := p.now()
 	last := &p.memory().expired
@@ -71,9 +74,10 @@ func (p *pass) expireHistories(ctx context.Context) {
 	}
 }
 
-// expireJobs deletes the Jobs of an object whose history has expired, and so their pods, diffs and ConfigMaps.
-// An apply that outlives its destroy would stand for a lost state. So the oldest Job goes first, and all stay
-// if one has to.
+// expireJobs deletes the Jobs of an object whose history has expired, and with them their pods, diffs and ConfigMaps.
+//
+// If the Job of an apply stayed without the Job of the later destroy, the missing state would look lost. So the oldest
+// Job is deleted first, and if any Job has to stay, all do.
 func (p *pass) expireJobs(ctx context.Context, o naming.Object) error {
 	clients := p.Launcher.Clients
 	jobs, err := clients.live(o).Jobs(ctx)
@@ -90,14 +94,15 @@ func (p *pass) expireJobs(ctx context.Context, o naming.Object) error {
 	return clients.deleteJobs(ctx, runs)
 }
 
-// recordDestroyed starts the time after which the history expires.
+// recordDestroyed marks the object's history as ended, so that it expires after its retention period.
 func (p *pass) recordDestroyed(ctx context.Context) {
 	p.optionally(ctx, "the history could not be set to expire", func(ctx context.Context) error {
 		return p.histories().End(ctx, p.id, p.now(), p.knownRuns()...)
 	})
 }
 
-// optionally makes requests whose failure is only logged.
+// optionally calls do with a short timeout, for requests that the pass can go on without. If do fails, it logs the
+// warning.
 func (p *pass) optionally(ctx context.Context, warning string, do func(context.Context) error) {
 	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
 	defer cancel()

@@ -11,12 +11,13 @@ import (
 // annotationKeptBy is on a state that has outlived its object, and has the UID of that object.
 const annotationKeptBy = "captf.io/kept-by"
 
-// checkConflicts overrules a decision of [Launcher.Reconcile] because of what other objects hold or need. It reports
-// whether the decision stands.
+// checkConflicts replaces a decision of [Launcher.Reconcile] if a launched stack with the same name is in the way, or
+// if other objects still read the outputs that a destroy would remove. It reports whether the decision stands.
 func (p *pass) checkConflicts(ctx context.Context) (stands bool, err error) {
 	action := p.report.Decision.Action
 	acts := action == Start || action == Repair || action == Cleanup || action == Release
-	// Without takeOver, an object that has taken a stack over finds no state under its own name.
+	// If takeOver is removed from an object that has taken over a stack, the object finds no state under its own name.
+	// That looks like a lost state, and the check gives the better advice.
 	seemsLost := action == Refuse && p.report.Decision.Reason == string(state.Lost) && !p.spec.TakeOver
 	if p.schedule == nil || (!acts && !seemsLost) {
 		return true, nil
@@ -31,8 +32,8 @@ func (p *pass) checkConflicts(ctx context.Context) (stands bool, err error) {
 	return d == nil && err == nil, err
 }
 
-// ownerIsCurrent postpones the pass unless the spec was made from the object as it is now. Every action that
-// writes asks it first.
+// ownerIsCurrent reports whether the spec was made from the object as it is now. If not, it changes the decision to a
+// short wait. Every action that writes calls it first, so that none acts on an outdated object from a cache.
 func (p *pass) ownerIsCurrent(ctx context.Context) (bool, error) {
 	current, err := p.spec.isCurrent(ctx)
 	if err != nil {
@@ -56,8 +57,9 @@ func (s Spec) isCurrent(ctx context.Context) (bool, error) {
 	return err == nil && live.GetUID() == s.Owner.UID && live.GetResourceVersion() == s.Owner.ResourceVersion, err
 }
 
-// outlived reports whether the state shows that the object has been deleted, although the spec does not.
-// That protects a kept state even from a controller without [Spec.Reread].
+// outlived reports whether the state is marked as left behind by this very object, although the spec does not show the
+// object's deletion. The spec then comes from a stale cache. The check protects a kept state even if the controller has
+// no [Spec.Reread].
 func (p *pass) outlived() bool {
 	return p.schedule != nil && !p.spec.Schedule.Deleting && p.seen.State.keptBy == p.ref.UID
 }

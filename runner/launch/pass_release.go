@@ -6,14 +6,17 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// release lets the object go, unless a Job that the pass has not seen may still write its state.
+// release marks the state as kept, and reports that the object may be deleted. It waits while a live Job holds one of
+// the object's leases, because that Job may still write the state.
 func (p *pass) release(ctx context.Context) error {
 	postponed, _, err := p.yieldToHolders(ctx)
 	if postponed || err != nil {
 		return err
 	}
 	marks := map[string]string{annotationKeptBy: string(p.ref.UID)}
-	if !p.seen.State.Booked { // or a late pass would take it for the state of a collected Job
+	// Without an inputs hash, a later pass from a stale cache would conclude that a foreground deletion has interrupted
+	// the first apply, and would destroy the resources. See [Observed.seemsOrphaned].
+	if !p.seen.State.Booked {
 		marks[state.AnnotationInputsHash] = PartialInputs
 	}
 	if err := p.annotateState(ctx, marks); err != nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// repair makes the object an owner of the chunks that have lost it.
+// repair adds an owner reference to the object to each Secret of the state that lacks one. If the state is to outlive
+// the object, it removes those references instead.
 func (p *pass) repair(ctx context.Context) error {
 	postponed, _, err := p.yieldToHolders(ctx)
 	if postponed || err != nil {
@@ -17,7 +18,7 @@ func (p *pass) repair(ctx context.Context) error {
 		return err
 	}
 	p.report.Again = true
-	if e == nil || p.seen.Disowning { // without an event, the chunk that had no owner is gone by now
+	if e == nil || p.seen.Disowning { // e is nil if the Secret that had no owner is gone by now
 		return nil
 	}
 	return p.events(Run{}).Send(ctx, p.set.Found[0].ResourceVersion, *e)

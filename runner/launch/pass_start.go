@@ -69,7 +69,8 @@ func (p *pass) start(ctx context.Context) error {
 	return p.launch(ctx, order, job, parts)
 }
 
-// awaitInputs holds back a controller's Job that would run with the wrong root or variables.
+// awaitInputs returns the decision to wait if a controller's Job would run with the wrong root module, or without the
+// value of a variable. Otherwise it returns nil.
 func (p *pass) awaitInputs() *Decision {
 	o := p.seen
 	isEmpty := o.State.empty() && !o.State.Journaled
@@ -93,10 +94,12 @@ func (p *pass) awaitInputs() *Decision {
 	return nil
 }
 
-// missedVariable returns an error if a variable has neither a recorded value nor one of today. Its default might name
-// another account, in which a destroy finds nothing, or the wrong things. last may be nil.
+// missedVariable returns an error if the Job needs a variable that has neither a recorded value nor a current one. The
+// variable's default might name another account, in which a destroy finds nothing, or the wrong resources. last is the
+// record of the last apply, and may be nil.
 func (p *pass) missedVariable(last *Record) error {
-	// Without the variable, the inputs hash cannot show whether a killed apply had today's inputs.
+	// After a killed apply, the Job may need the current root. While a variable is missing, the inputs hash cannot show
+	// whether that apply had the current inputs, so every variable is required.
 	takesCurrent := last == nil || (!last.Unfinished && p.seen.hasUntrackedObjects())
 	for _, m := range p.spec.values.Missing {
 		if takesCurrent || slices.Contains(last.Omitted, m.Variable) {
@@ -140,10 +143,10 @@ func (o Observed) order(owner corev1.ObjectReference, d Decision, configParts in
 	return order, job, err
 }
 
-// slot is the reservation of one of [Launcher.MaxRunning]. Its zero value is none.
+// slot is a reservation for one Job under the limit [Launcher.MaxRunning]. The zero value means no reservation.
 type slot struct {
 	job string
-	// unanswered is true if the Job may exist although the pass has not seen it.
+	// unanswered is true if the request to create the Job has failed in a way that leaves open whether the Job exists.
 	unanswered bool
 }
 
@@ -197,7 +200,8 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, parts 
 		runs, _ := runsOf(p.id, jobs)
 		d := overtaken(p.seen, runs)
 		if d != nil {
-			if !slices.ContainsFunc(runs, unbooked) { // otherwise the lease stands for that run
+			// otherwise the lease must stay, to show that a run is not booked yet
+			if !slices.ContainsFunc(runs, unbooked) {
 				p.takeBack(ctx, admitted, nil)
 			}
 			p.decide(*d)
@@ -221,8 +225,9 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, parts 
 	return err
 }
 
-// isFirst reports whether no Job can have done anything for the object, even one that is not among
-// runs: there is neither a lock Lease nor a state, and every reader reads both live.
+// isFirst reports whether this is the object's first Job: runs is empty, and there is neither a lock Lease nor a state.
+// Every reader reads those two from the API server, so not even a Job that a stale list has missed can have done
+// anything.
 func (o Order) isFirst(runs []Run) bool {
 	return len(runs) == 0 && o.StateVersion == "" && o.LockVersion == noLockVersion
 }
@@ -259,7 +264,8 @@ func (p *pass) prepare(ctx context.Context, o Order, parts rootstore.Parts) ([]r
 	if err := p.read.Confirm(ctx); err != nil {
 		return written, err
 	}
-	// A Job that is deleted while it runs is never booked, so the state is marked first, unless someone else may be writing it.
+	// Mark the state before the Job starts, because a Job that is deleted while it runs is never booked. The state is
+	// not marked while a foreign holder of the lock may be writing it.
 	switch {
 	case p.seen.Lock.Verdict == lock.Foreign:
 	case o.Desired.Op == naming.Apply && o.BaseHash != "":
@@ -284,7 +290,7 @@ func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job, config []r
 	}
 	p.report.Created = made.Name
 	p.report.After = followAfter
-	if err := p.roots.HandOver(ctx, config, made); err != nil { // the booking deletes them instead
+	if err := p.roots.HandOver(ctx, config, made); err != nil { // the booking then deletes the Secrets
 		p.log().Warn("the job could not be made the owner of its config secret", "job", made.Name, "error", err)
 	}
 	run, _ := runOf(p.id, made)
@@ -300,9 +306,9 @@ func (p *pass) create(ctx context.Context, o Order, job *batchv1.Job, config []r
 	return p.reportForeignLock(ctx, run)
 }
 
-// takeBack cleans up after a Job that was refused or called off, so that the next one need not wait for the
-// leases and the rendered root does not stay. It keeps what another launcher of the same Job has
-// written since or may rely on.
+// takeBack gives back the leases and deletes the config Secrets of a Job that was not created after all, so that the
+// next Job need not wait for the leases, and the root module's files do not stay. It keeps whatever another launcher
+// that is creating the same Job has written since, or may rely on.
 func (p *pass) takeBack(ctx context.Context, a lease.Admission, config []rootstore.ConfigSecret) {
 	given, err := p.gate().GiveBack(ctx, a)
 	if err == nil && given {

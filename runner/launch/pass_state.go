@@ -17,9 +17,10 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// Several actions write to the state's Secrets and its backups in these ways.
+// This file has the writes to the state's Secrets and its backups that several actions share.
 
-// annotateState writes over exactly the version that was gathered, or returns errMoved.
+// annotateState sets annotations on the state's first Secret. An empty value removes its key. The error wraps errMoved
+// if the Secret has changed since it was gathered.
 func (p *pass) annotateState(ctx context.Context, want map[string]string) error {
 	base := firstChunk(p.set, p.id)
 	if base == nil || p.set.CheckLabels() != nil { // no Job sees a mislabelled state

@@ -21,12 +21,13 @@ import (
 const (
 	// annotationGeneration is the generation of the object that the Job was created for.
 	annotationGeneration = "captf.io/owner-generation"
-	// annotationSuperseded is the time at which the Job was told to give way to a newer spec.
+	// annotationSuperseded is the time at which a Job that could not start was stopped, to make way for a newer spec.
 	annotationSuperseded = "captf.io/superseded"
 )
 
-// stop marks a Job and moves its deadline into the past, so that Kubernetes ends its pod. Unlike a deleted Job,
-// it stays and is booked: a runner that starts at this very moment is interrupted as by any deadline.
+// stop sets the annotation mark on a Job to the time at, and moves the Job's deadline into the past, so that Kubernetes
+// ends its pod. The Job is not deleted, so it is still booked. That matters if its runner starts at this very moment:
+// the runner is then interrupted as by any deadline, and its result is recorded.
 func (c Clients) stop(ctx context.Context, r *Run, mark string, at time.Time) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:%q}},"spec":{"activeDeadlineSeconds":1}}`,
 		r.ResourceVersion, mark, at.UTC().Format(time.RFC3339))
@@ -38,7 +39,8 @@ func (c Clients) stop(ctx context.Context, r *Run, mark string, at time.Time) er
 	return nil
 }
 
-// supersede stops the Job that is followed if its runner cannot start, and the object has changed since.
+// supersede stops the active Job if its runner cannot start and the object has changed since the Job was created. A
+// corrected spec, such as a fixed image name, then need not wait for the Job's deadline.
 func (p *pass) supersede(ctx context.Context) error {
 	r := p.report.Decision.Run
 	w := p.workloads[r.Name]
@@ -83,8 +85,9 @@ func (r resolved) markGeneration(job *batchv1.Job) {
 // startsWithin is how long a Job may take to start its runner before it counts as stuck.
 const startsWithin = 2 * time.Minute
 
-// cannotStart reports whether the runner of a Job of this age has never run, and either its pod names an
-// obstacle or it is overdue. A missing ServiceAccount or volume is no obstacle that a status names.
+// cannotStart reports whether a Job of this age seems stuck before its runner has ever run. That is so if the pod's
+// status names an obstacle, or if startsWithin has passed. The time limit is needed because no status names a missing
+// ServiceAccount or volume.
 func (w workload) cannotStart(age time.Duration) bool {
 	overdue := age > startsWithin
 	if len(w.pods) != 1 {
@@ -101,8 +104,8 @@ func (w workload) cannotStart(age time.Duration) bool {
 	return pod.Status.Phase == corev1.PodPending && !ran && (overdue || unschedulable || podOf(pod).Waiting != "")
 }
 
-// endedBesideSidecar returns how the runner has ended, if that is for good and another container keeps the
-// pod running. Otherwise it returns nil.
+// endedBesideSidecar returns how the runner's container has ended, if it will not be restarted and another container
+// keeps the pod running. Otherwise it returns nil.
 func endedBesideSidecar(pod *corev1.Pod) *corev1.ContainerStateTerminated {
 	ownPolicy := slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == RunnerContainer && c.RestartPolicy != nil })
 	if pod.Spec.RestartPolicy != corev1.RestartPolicyNever || ownPolicy {
@@ -123,8 +126,9 @@ func endedBesideSidecar(pod *corev1.Pod) *corev1.ContainerStateTerminated {
 	return end
 }
 
-// heldByInjected returns how the runner has ended, if only containers that the Job did not ask for are left.
-// A container that [Template.Adjust] has added may have work to finish.
+// heldByInjected returns how the runner has ended, if only injected sidecars keep the Job running: containers that are
+// not in the Job's pod template. Otherwise it returns nil. A container that [Template.Adjust] has added is waited for,
+// because it may have work to finish.
 func (w workload) heldByInjected() *corev1.ContainerStateTerminated {
 	_, finished := reader.FinishedAt(w.job)
 	if finished || len(w.pods) != 1 {

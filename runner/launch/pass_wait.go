@@ -8,7 +8,8 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-// wait reports a wait, and who holds the lock if someone other than the object's Jobs does.
+// wait counts the wait in the metrics. If someone other than the object's Jobs holds the state lock, it also sends an
+// event that names the holder.
 func (p *pass) wait(ctx context.Context) {
 	p.metrics().Waited(p.id, p.report.Decision.Reason)
 	if err := p.reportForeignLock(ctx, Run{}); err != nil {
@@ -31,11 +32,11 @@ func (p *pass) postpone(d Decision) {
 	p.metrics().Waited(p.id, d.Reason)
 }
 
-// yieldToHolders postpones the pass if a live Job holds one of the object's leases, since that Job may
-// still write the state. It also returns the dead holders.
+// yieldToHolders postpones the pass if a live Job holds one of the object's leases, since that Job may still write the
+// state. It also returns the dead holders.
 //
-// It comes before each action that changes the state's Secrets without a Job. Nothing in those would
-// show that a watch was behind, so it requires live lists, and a current owner.
+// Call it before each action that changes the state's Secrets without a Job. No write of such an action would reveal
+// that a watch was behind, so yieldToHolders also requires live lists, and a spec from the current object.
 func (p *pass) yieldToHolders(ctx context.Context) (postponed bool, dead []string, err error) {
 	if err := p.read.RequireLive(); err != nil {
 		return false, nil, err

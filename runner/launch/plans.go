@@ -13,14 +13,17 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// A review may take longer than ten further plans do, so the Job of a plan that waits stays, and with it its diff.
+// The Job of a plan that waits for a review is kept longer than other Jobs, and with it its diff, because more than
+// [Launcher.Keep] newer plans may run before somebody reviews it. These are the limits.
 const (
 	keepPlansFor = 14 * 24 * time.Hour
 	maxKeptPlans = 100
 )
 
-// forReview returns the indexes of the runs that a reviewer needs: the newest Job of each plan that changes something
-// and has not been applied, and the apply of each of the newest keep plans, which would otherwise seem to wait.
+// forReview returns the indexes of the runs whose Jobs must stay for a reviewer. These are:
+//
+//   - the newest Job of each plan that changes something and has not been applied;
+//   - the apply of each of the newest keep plans, because without it the plan would seem to wait for a review.
 func (o Observed) forReview(keep int) map[int]bool {
 	kept := map[int]bool{}
 	appliedBy := map[string]int{}
@@ -56,8 +59,8 @@ func (o Observed) forReview(keep int) map[int]bool {
 	return kept
 }
 
-// dropOldPlanJSON deletes the JSON of the plan that a new one has pushed out of the newest. Its Job may stay for
-// a reviewer, but the JSON is large and holds secrets.
+// dropOldPlanJSON deletes the Secrets with the JSON of the plan that is no longer among the newest [Launcher.Keep]
+// plans. That plan's Job may stay for a reviewer, but the JSON is large and holds secrets.
 func (b *booking) dropOldPlanJSON(ctx context.Context) error {
 	plans := slices.DeleteFunc(slices.Clone(b.seen.Runs), func(r Run) bool { return r.Op != naming.Plan })
 	if b.Run.Op != naming.Plan || len(plans) <= b.keep() {

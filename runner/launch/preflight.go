@@ -17,8 +17,8 @@ import (
 const eventPreflight event.Reason = "CheckBeforeRun"
 
 // passesPreflight applies the checks of package preflight to the Job that [Launcher.Reconcile] is about to create. It
-// reports whether the Job may start. The search for a twin reads every state of the namespace, so it comes only after the
-// Job has got its slot.
+// reports whether the Job may start. One check searches the whole namespace for another state with the same resources.
+// That is expensive, so the checks come only after the Job has got its slot.
 func (p *pass) passesPreflight(ctx context.Context, o Order) (bool, error) {
 	if p.schedule == nil {
 		return true, nil
@@ -32,7 +32,7 @@ func (p *pass) passesPreflight(ctx context.Context, o Order) (bool, error) {
 		return false, err
 	}
 	refusal, warnings := preflight.Check(run, facts)
-	if refusal != nil { // no other rule refuses a controller
+	if refusal != nil { // only the rule about shared objects refuses a controller's Job
 		p.decide(*refuse(ReasonSharedObjects, "%s", refusal.Text))
 		return false, nil
 	}
@@ -58,7 +58,7 @@ func (p *pass) gatherFacts(ctx context.Context, run preflight.Run) (f preflight.
 		return f, fmt.Errorf("list the backups: %w", err)
 	}
 	if !f.Forgotten.At.IsZero() {
-		past, _ := p.histories().Read(ctx, suffix) // without it, the warning stands
+		past, _ := p.histories().Read(ctx, suffix) // if the history cannot be read, the warning is given
 		f.Forgotten.Empty, f.Forgotten.Runs = true, past.Runs
 	}
 	return f, nil

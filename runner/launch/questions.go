@@ -24,23 +24,24 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Question is about a create, an update, an action or a provisioner that was cut off, and that only a person can settle.
+// Question asks a person what has become of a create, an update, an action or a provisioner that was interrupted,
+// because no run can find that out.
 type Question struct {
 	// ID names the question in an [Answer]. No later question has the same ID.
 	ID string `json:"id"`
-	// Address is that of the resource or the action.
+	// Address is the address of the resource or the action.
 	Address string `json:"address"`
 	// Text says what is asked, and what each answer does.
 	Text string `json:"text"`
 	// Candidates has the import IDs of objects that the create may have made.
 	Candidates []string `json:"candidates,omitempty"`
-	// Blocks is true if the question has stopped a run. The others block nothing, such as that about a resource which may
+	// Blocks is true if the question has stopped a run. Other questions only inform, for example that a resource may
 	// have been created twice.
 	Blocks bool `json:"blocks,omitempty"`
 }
 
-// Answer settles a [Question], as captf state recover does. It holds once, and is without effect from then on.
-// Exactly one of Import and Dismiss is set.
+// Answer settles a [Question], as captf state recover does. It takes effect once, and is ignored from then on. Exactly
+// one of Import and Dismiss is set.
 type Answer struct {
 	// Question is the ID of the question.
 	Question string `json:"question"`
@@ -77,7 +78,8 @@ func (o Observed) askers() (last, before Run) {
 	return last, before
 }
 
-// needsPerson reports whether the run has stopped because of what an earlier one has left.
+// needsPerson reports whether the run has stopped because it could not recover from an interrupted run without a
+// person's help.
 func (r Run) needsPerson() bool {
 	return r.Outcome != nil && r.Outcome.Reason == string(result.ReasonRecovery)
 }
@@ -91,14 +93,16 @@ func (r Run) failure() *result.Error {
 	return res.Error
 }
 
-// namesUnknown reports whether the run has named a create that may have left an object.
+// namesUnknown reports whether the run's result counts an interrupted create of which nobody knows whether it has left
+// an object.
 func (r Run) namesUnknown() bool {
 	res := r.result()
 	return res != nil && res.Recovery != nil && res.Recovery.Unknown > 0
 }
 
-// mayHaveQuestions spares a quiet object the requests for its questions. They begin with a change that does not succeed,
-// which leaves the state without the hash of any inputs, and from then on the record keeps track of them.
+// mayHaveQuestions reports whether a pass has to read the journal and the approvals to look for questions. It saves an
+// object that is simply applied those requests. A question can only arise from a change that does not succeed, which
+// leaves the state without a valid inputs hash. From then on, the record in o.asked says whether any are open.
 func (o Observed) mayHaveQuestions() bool {
 	hash := o.State.inputsHash()
 	last, _ := o.askers()
@@ -126,7 +130,7 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 	}
 	if p.spec.TakeOver && !o.State.Owned {
 		refusal, err := p.checkTakeOver(ctx)
-		if refusal != nil || err != nil { // the questions are somebody else's
+		if refusal != nil || err != nil { // the state and its questions are not this object's
 			return err
 		}
 	}
@@ -153,7 +157,8 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 		if err := p.read.RequireLive(); err != nil { // a watch may not show the Job that is writing the state
 			return err
 		}
-		// No Job may start before the IDs are used up, or an answer might fit that Job's question too.
+		// Record that the answered IDs are used up before any Job starts. Otherwise an old answer might also fit a
+		// question of that Job.
 		if err := p.annotateState(ctx, map[string]string{question.Annotation: text}); err != nil {
 			return err
 		}
@@ -163,7 +168,8 @@ func (p *pass) gatherQuestions(ctx context.Context) error {
 	return nil
 }
 
-// readQuestions returns the facts, and what they make of the record.
+// readQuestions reads the journal, the approvals and the state, from which the questions follow. It returns them as
+// facts, and record updated with an ID for each question.
 func (p *pass) readQuestions(ctx context.Context, record question.Record) (facts question.Facts, _ question.Record, err error) {
 	last, before := p.seen.askers()
 	facts = question.Facts{Error: last.failure(), Destroyed: p.seen.destroyed()}
@@ -182,7 +188,7 @@ func (p *pass) readQuestions(ctx context.Context, record question.Record) (facts
 	return facts, record.Next(facts, string(last.UID), repeats), nil
 }
 
-// parseState returns the zero value for a state that cannot be read.
+// parseState returns the parsed state, or the zero value if it cannot be read.
 func (p *pass) parseState() tfstate.File {
 	content, err := p.set.Source(false).Open()
 	if err != nil {
@@ -240,7 +246,8 @@ func (r resolved) shown(open []question.Question, record question.Record) []Ques
 	return all
 }
 
-// noteStrayAnswers adds to Ready the answers that name none of the open questions. Without any, an answer has done its work.
+// noteStrayAnswers lists in the message of the condition Ready the answers that name none of the open questions, since
+// they may be mistyped. If no question is open it adds nothing, because the answers have done their work.
 func (r resolved) noteStrayAnswers(s Status) {
 	const named = 3
 	var stray []string
@@ -256,7 +263,8 @@ func (r resolved) noteStrayAnswers(s Status) {
 	}
 }
 
-// withoutSecretKeys shortens an address whose keys contain a value from a Secret. Unlike a result, a journal is not masked.
+// withoutSecretKeys replaces the instance keys of a resource address by [...] if they contain a value from a Secret.
+// The address comes from the journal, which unlike a result is not masked.
 func (r resolved) withoutSecretKeys(address string) string {
 	start, keys, hasKeys := strings.Cut(address, "[")
 	quoted, _ := json.Marshal(keys) // cannot fail for a string
@@ -276,8 +284,9 @@ func (o Observed) blocking() (addresses []string) {
 	return addresses
 }
 
-// whyStopped returns the message of a run that [Run.needsPerson]. It ends before the first command if the questions take
-// the place of the commands, or if one of those may be cut.
+// whyStopped returns the message of a run for which [Run.needsPerson] is true. The message may suggest commands. It is
+// cut before the first command if the status has blocking questions, which replace the commands, or if the message was
+// truncated, so that a command may be incomplete.
 func (o Observed) whyStopped(r Run) string {
 	message := r.Outcome.Message
 	start, _, hasCommand := strings.Cut(message, "`")

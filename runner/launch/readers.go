@@ -10,7 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// awaitReaders holds back the destroy of an object, and its plan, while other objects read its outputs.
+// awaitReaders returns the decision to wait if the pass would start the destroy of an object, or its plan, while other
+// objects still read the object's outputs. Otherwise it returns nil.
 func (p *pass) awaitReaders(ctx context.Context) (*Decision, error) {
 	s := p.spec.Spec
 	op := p.seen.Desired.Op

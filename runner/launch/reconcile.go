@@ -23,19 +23,23 @@ type Spec struct {
 	// Files is the root module, for example from [Root.Files]. An apply is due when it changes, or
 	// the Image, Vars or VarFiles of Template.
 	Files    map[string][]byte
-	Template Template // KeepApplied and KeepRoot are always on
+	Template Template // Reconcile always sets its KeepApplied and KeepRoot
 	Schedule Schedule
-	// Variables and VariablesFrom give the root's variables values, and a change makes an apply due.
-	// While a source is missing nothing starts, except a deletion that does not need it. Sources are
-	// read again every [SourceInterval]. No apply starts while a rendered [Root] lacks one of the names in Declared.
+	// Variables and VariablesFrom give values to the root module's variables, and a change of a value makes an apply
+	// due. The sources of VariablesFrom are read again every [SourceInterval]. While a source is missing no Job starts,
+	// except for a deletion that does not need the value. With a rendered [Root], no apply starts unless
+	// [Root.Declared] has each of the names.
 	Variables     map[string]json.RawMessage
 	VariablesFrom []VariableSource
-	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready.
-	// It has a key for each, with a string as it is and any other value as JSON. From the start of a drift check, and after
-	// a restore, an existing Secret keeps its values until an apply, a refresh or a check without drift has
-	// brought the state up to date.
+	// OutputsTo names a Secret that gets the outputs, sensitive ones too, whenever the object is Ready. It has a key
+	// for each output. A string is stored as it is, and any other value as JSON.
+	//
+	// From the start of a drift check, and after a restore, an existing Secret keeps its values until an apply, a
+	// refresh or a check without drift has brought the state up to date. Otherwise a resource that was deleted by hand
+	// could vanish from an output, and the Secret's readers would destroy what depends on it.
 	OutputsTo string
-	// Answers settle [Status.Questions]. They are taken while no Job runs, and a new one ends the backoff.
+	// Answers settle [Status.Questions]. They are carried out only while no Job runs. A new answer ends the backoff, so
+	// that the next Job starts at once.
 	Answers []Answer
 	// TakeOver makes the object manage the stack that captf launch has started under the same name. The
 	// state, its copies and its history keep their names, so TakeOver has to stay set.
@@ -58,10 +62,10 @@ type VariableSource struct {
 	// Exactly one of Secret and ConfigMap is set.
 	Secret    string `json:"secret,omitempty"`
 	ConfigMap string `json:"configMap,omitempty"`
-	// Key is the key in it; empty means Name.
+	// Key is the key in the Secret or the ConfigMap; empty means Name.
 	Key string `json:"key,omitempty"`
-	// JSON reads the value as JSON, for a list or a map, and not as a string. The Secret of
-	// [Spec.OutputsTo] says that by itself.
+	// JSON reads the value as JSON, for a list or a map, and not as a string. It is not needed for a Secret of
+	// [Spec.OutputsTo], whose annotation names the keys that hold JSON.
 	JSON bool `json:"json,omitempty"`
 }
 
@@ -70,7 +74,8 @@ func (v VariableSource) String() string { return vars.Source(v).String() }
 // SourceInterval is the longest Status.After of an object with VariablesFrom or OutputsTo.
 const SourceInterval = 30 * time.Second
 
-// passesAtOnce is enough to book, repair and start.
+// passesAtOnce is the maximum number of passes in one call of Reconcile. Three are enough to book a Job, repair the
+// state's owner references, and start the next Job.
 const passesAtOnce = 3
 
 // Reconcile is [Launcher.Pass] with a [Schedule] to choose the operation. Call it whenever the
@@ -111,7 +116,8 @@ func (l *Launcher) reconcile(ctx context.Context, s Spec) (Status, error) {
 	status := p.status(ctx)
 	p.warnOfUndeclared(ctx)
 	if status.Decision.Reason == reasonReaders {
-		// A foreground deletion has collected the Secret, and the destroy of a reader may need it.
+		// Write the Secret of the outputs again if it is missing. A foreground deletion of this object deletes it, but
+		// the objects that read it may need it for their own destroy.
 		err = s.writeOutputs(ctx, p.Clients, p.seen, vars.Outputs{KeepExisting: true})
 		if err != nil {
 			l.log().Warn("the outputs could not be written", "object", id.String(), "error", err)

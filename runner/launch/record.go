@@ -19,12 +19,13 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// TransientCLIConfig is the name for a [Template.CLIConfig] that no [Record] keeps. It is hidden, so the
-// runner does not copy it into the root.
+// TransientCLIConfig is the file name to use for a [Template.CLIConfig] that must not be kept in a [Record]. The name
+// starts with a dot, so the runner does not copy the file into the root module.
 const TransientCLIConfig = ".captf.tfrc"
 
-// Record is what [Template.KeepApplied] keeps of an apply: the runtime, and the flags with the role
-// runflag.Root. For a controller the rest, such as the credentials, is always today's. [Template] describes most fields.
+// Record is what [Template.KeepApplied] keeps of an apply, so that later runs can use the same root module: its files,
+// the image, and the options that belong to the root module (those with the role runflag.Root). A controller always
+// takes the other settings, such as the credentials, from its current spec. [Template] describes most fields.
 type Record struct {
 	Image     string   `json:"image"`
 	Runtime   string   `json:"runtime,omitempty"`
@@ -38,28 +39,30 @@ type Record struct {
 	// Providers has the versions that the apply used. It is empty if its runner did not report them.
 	Providers map[string]string `json:"providers,omitempty"`
 
-	// These say how the image was run. [Desired.UseApplied] takes today's instead.
+	// RunnerImage, PullPolicy and PullSecrets say how the image was run. [Desired.UseApplied] ignores them, and takes
+	// those of the current [Template].
 	RunnerImage string            `json:"runnerImage,omitempty"`
 	PullPolicy  corev1.PullPolicy `json:"pullPolicy,omitempty"`
 	PullSecrets []string          `json:"pullSecrets,omitempty"`
 
-	// Omitted names the variables that the apply had and the record lacks: those that may be ephemeral, and
-	// those from the environment. One of the latter may end in *.
+	// Omitted names the variables whose values the apply had but the record lacks: those that may be ephemeral, and
+	// those from the environment. The name of a variable from the environment may be a prefix that ends in *.
 	Omitted []string `json:"omitted,omitempty"`
 	// Ephemeral names the omitted variables that are known to be ephemeral, so that no resource depends on them.
 	Ephemeral []string `json:"ephemeral,omitempty"`
 	// ByHand is true for the apply of a [Completer]. Its record never replaces a controller's record.
 	ByHand bool `json:"byHand,omitempty"`
 
-	// Access says as whom and where that apply ran. It is nil in a controller's record, and in an older one.
+	// Access says with which credentials and pod settings the apply ran. It is nil in a controller's record, and in the
+	// record of an older launcher.
 	Access *Access `json:"access,omitempty"`
 
 	// Unfinished is true if the apply has begun to change resources, and did not succeed.
 	Unfinished bool `json:"unfinished,omitempty"`
-	// Diverged is true if a later apply with targets had another root.
+	// Diverged is true if a later apply with targets had another root module than this record.
 	Diverged bool `json:"diverged,omitempty"`
-	// Killed is true if a later apply was killed or is unfinished, and has no record. Only its root may
-	// declare what it was creating.
+	// Killed is true if a later apply was killed or is unfinished, and has no record of its own. The resources that it
+	// was creating may be declared only in its root module, and not in this one.
 	Killed bool `json:"-"`
 
 	// Files is what [Object.Files] returned.
@@ -83,11 +86,12 @@ type Access struct {
 	// CLIConfigOmitted is true if there was a [TransientCLIConfig].
 	CLIConfigOmitted bool `json:"cliConfigOmitted,omitempty"`
 	Spot             bool `json:"spot,omitempty"`
-	// Grace is kept only with Spot.
+	// Grace is recorded only if Spot is true.
 	Grace time.Duration `json:"grace,omitempty"`
 }
 
-// maxKeptPatch leaves room in the annotation that holds a record.
+// maxKeptPatch is the size in bytes of the largest [Template.Patch] that is recorded. The whole record has to fit into
+// an annotation.
 const maxKeptPatch = 32 << 10
 
 var setsVariables = lazyregexp.New(`\benv["']?\s*:`)
@@ -136,8 +140,9 @@ func (r *Record) onto(t Template) Template {
 	return t
 }
 
-// settle applies what only the run has found out: the commit replaces a branch, which may move on, and
-// ephemeral variables go. Without a result, any variable may be ephemeral.
+// settle completes the record from the result of its apply, which may be nil. It adds the versions of the providers,
+// and replaces a git branch, which may move on, by the applied commit. It removes a transient CLI configuration, and
+// the values of ephemeral variables. Without a result, any variable may be ephemeral.
 func (r *Record) settle(res *result.Result) {
 	res = cmp.Or(res, &result.Result{Ephemeral: []string{result.AnyVariable}})
 	r.Providers = res.Providers
@@ -163,8 +168,10 @@ func (r *Record) settle(res *result.Result) {
 	}
 }
 
-// yieldsTo reports whether an apply may replace or remove the record. next is what that apply
-// is to leave, or nil. A targeted apply says nothing about the root of the other resources.
+// yieldsTo reports whether a later apply may replace or remove the record r. next is that apply's record, or nil if it
+// keeps none. A controller's apply replaces any record. An apply by hand only replaces or removes the record of another
+// apply by hand, and does not replace it if it is targeted: a targeted apply says nothing about the root module of the
+// other resources.
 func (r *Record) yieldsTo(next *Record, targeted bool) bool {
 	switch {
 	case next == nil:
@@ -175,8 +182,8 @@ func (r *Record) yieldsTo(next *Record, targeted bool) bool {
 	return true
 }
 
-// providersSince returns the versions of the newest apply that may have written the state, or nil if they are
-// not known. An older provider cannot read what a newer one has written, even in an apply that has failed.
+// providersSince returns the provider versions of the newest apply that may have written the state, or nil if they are
+// not known. Even an apply that has failed counts, because an older provider cannot read what a newer one has written.
 // origin is the config Secret that the record is a copy of, and runs are oldest first.
 func (r *Record) providersSince(origin string, runs []Run) map[string]string {
 	versions := r.Providers
@@ -186,7 +193,8 @@ func (r *Record) providersSince(origin string, runs []Run) map[string]string {
 			return r.Providers
 		case run.Op != naming.Apply:
 		case wroteNothing(run):
-			versions = nil // if the origin has been pruned, an apply in between may have been too
+			// unless the record's own Job is found, the Job of an apply in between may have been pruned too
+			versions = nil
 		case run.result() == nil:
 			return nil
 		default:
@@ -208,7 +216,8 @@ func wroteNothing(apply Run) bool {
 	return apply.refused() || res.Error.Step == "init" || res.Error.Step == "plan"
 }
 
-// addOmittedVariables gives the record today's values for the variables that it has left out.
+// addOmittedVariables adds to the record the current values of the variables in r.Omitted. today and render are the
+// object's current template and files.
 func (r *Record) addOmittedVariables(ctx context.Context, today Template, render renderFunc) error {
 	for _, file := range today.VarFiles {
 		name, single := runflag.VariableOf(file)
@@ -225,7 +234,7 @@ func (r *Record) addOmittedVariables(ctx context.Context, today Template, render
 	return nil
 }
 
-// sets reports whether a variable has a file of its own, or comes from the environment.
+// sets reports whether the template gives the variable a value, in a file of its own or through the environment.
 func (t Template) sets(variable string) bool {
 	inFile := func(file string) bool {
 		name, single := runflag.VariableOf(file)
@@ -235,10 +244,10 @@ func (t Template) sets(variable string) bool {
 	return slices.ContainsFunc(t.VarFiles, inFile) || slices.ContainsFunc(passenv.Variables(t.PassEnv), passed)
 }
 
-// storedRecord is a [Record] with the Job that it is of.
+// storedRecord is a [Record] as it is kept in a Secret, with what identifies the Job of its apply.
 type storedRecord struct {
 	Record
-	// Started is when that Job was created. It is zero in an older record.
+	// Started is when the Job of the apply was created. It is zero in the record of an older launcher.
 	Started time.Time `json:"started,omitzero"`
 	// origin is the config Secret that the record is a copy of.
 	origin string
@@ -271,8 +280,8 @@ func readRecord(ctx context.Context, roots rootstore.Store, slot rootstore.Slot)
 	return record, nil
 }
 
-// peekRecord is [readRecord] for a writer. It leaves out the files, which a booking that was cut short may
-// have written in part, and returns nil for a damaged record.
+// peekRecord is like [readRecord], for a caller that is about to overwrite the record. It leaves out the files, which
+// an interrupted booking may have written only in part, and returns nil for a damaged record.
 func peekRecord(ctx context.Context, roots rootstore.Store, slot rootstore.Slot) (*storedRecord, error) {
 	kept, err := roots.Peek(ctx, slot)
 	if kept == nil {
@@ -285,7 +294,8 @@ func peekRecord(ctx context.Context, roots rootstore.Store, slot rootstore.Slot)
 	return record, nil
 }
 
-// recordOf returns the record of the apply whose root begins in config, or nil if that apply keeps none.
+// recordOf builds the record of an apply from its config Secrets, of which config is the first, and from its result. It
+// returns nil if that apply keeps no record.
 func recordOf(ctx context.Context, roots rootstore.Store, config rootstore.ConfigSecret, res *result.Result) (*Record, error) {
 	if config.Record == "" {
 		return nil, nil
@@ -302,7 +312,8 @@ func recordOf(ctx context.Context, roots rootstore.Store, config rootstore.Confi
 	return record, nil
 }
 
-// writeApplied makes the root of a successful apply the applied one. next is nil if the apply keeps no record.
+// writeApplied stores next as the record of the last successful apply, unless the existing record has to stay (see
+// [Record.yieldsTo]). next is nil if the apply keeps no record, and the existing record is then deleted.
 func writeApplied(ctx context.Context, roots rootstore.Store, apply *Run, next *Record) error {
 	if next == nil || next.ByHand {
 		last, err := peekRecord(ctx, roots, rootstore.Applied)

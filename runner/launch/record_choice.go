@@ -13,7 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// records has what is in each [rootstore.Slot] of a stack, or nil.
+// records holds the recorded root modules of a stack: of its last successful apply, of an apply that did not finish,
+// and of a targeted apply. Each is nil if there is none.
 type records struct {
 	applied, unfinished, targeted *storedRecord
 	// past has the runs of the history, also those whose Jobs are gone. It is read only for a destroy or a recovery.
@@ -38,19 +39,21 @@ func readRecords(ctx context.Context, roots rootstore.Store, runs []Run) (all re
 	return all, err
 }
 
-// errHistoryUnread holds a destroy, because only the history knows of an apply whose Job is gone.
+// errHistoryUnread makes a destroy or a recovery wait while the history cannot be read. Only the history knows of a
+// later apply whose Job is gone, so the recorded root module may be outdated.
 var errHistoryUnread = errors.New("the root of the last apply is not known without the history")
 
 // rootChoice says which recorded root a run takes.
 type rootChoice struct {
-	// record is nil if the run has only the root that its caller gives.
+	// record is nil if the run takes the root module that its caller gives.
 	record *Record
 	// doubt says why a destroy or a recovery must not take the record: a later root may have a prevent_destroy or a
 	// provider that the record lacks. It is nil for other operations.
 	doubt error
 }
 
-// choose is the rule for the root of a run. byHand is true for a [Completer], and false for a controller.
+// choose selects the recorded root module for the desired operation, and says whether it may be outdated. byHand is
+// true for a [Completer], and false for a controller.
 func (all records) choose(o Observed, byHand bool) rootChoice {
 	chosen := all.newestOfController(o)
 	if byHand {
@@ -62,8 +65,9 @@ func (all records) choose(o Observed, byHand bool) rootChoice {
 	unrecorded := cmp.Or(all.unfinishedJob(chosen, o.Runs), all.deletedJob(chosen, o.Runs))
 	record := chosen.withProviders(o.Runs)
 	record.Diverged = all.targeted != nil && all.targeted.Diverged
-	// A person can name the root at once, and so is also asked after a kill that has left no evidence of a change.
-	// A controller would wait for ever after each pod that was lost during its plan.
+	// A launch by hand also doubts the record after a kill that has left no evidence of a change, because the person
+	// can name the root module at once. A controller does not: it would wait for ever after each pod that was lost
+	// during its plan.
 	record.Killed = unrecorded != "" || (byHand && all.suspectsKill(chosen, o))
 
 	choice := rootChoice{record: record}
@@ -88,7 +92,7 @@ func (d Desired) needsLastRoot() bool {
 	return d.Op == naming.Recover || d.Op == naming.Destroy || (d.Scope != nil && d.Scope.Destroy)
 }
 
-// newestByHand returns the record from which a launch takes its defaults, or nil.
+// newestByHand returns the record from which captf launch takes its defaults for the desired operation, or nil.
 func (all records) newestByHand(o Observed) *storedRecord {
 	applied := all.applied.unlessSuperseded(o.Runs)
 	var targeted *storedRecord
@@ -104,7 +108,8 @@ func (all records) newestByHand(o Observed) *storedRecord {
 	return cmp.Or(applied, all.unfinished, targeted) // a command that is repeated gets the same defaults as before
 }
 
-// newestOfController returns the record that replaces the object's own root, or nil.
+// newestOfController returns the record that a controller's Job uses in place of the object's current root module, or
+// nil.
 func (all records) newestOfController(o Observed) *storedRecord {
 	chosen := all.applied
 	if all.unfinished != nil && (chosen == nil || chosen.yieldsTo(&all.unfinished.Record, false)) {
@@ -116,7 +121,8 @@ func (all records) newestOfController(o Observed) *storedRecord {
 	return chosen
 }
 
-// unfinishedJob names an apply after the chosen one that has begun to change resources and has no record, or is empty.
+// unfinishedJob returns the Job name of an apply that came after the chosen record, has begun to change resources, and
+// has no record of its own. It returns "" if there is none.
 func (all records) unfinishedJob(chosen *storedRecord, runs []Run) string {
 	for _, run := range slices.Backward(chosen.laterRuns(runs)) {
 		hasRecord := run.Scope.Targeted() && all.hasTargeted(run.CreatedAt)
@@ -127,8 +133,8 @@ func (all records) unfinishedJob(chosen *storedRecord, runs []Run) string {
 	return ""
 }
 
-// deletedJob is [records.unfinishedJob] for applies whose Jobs are gone. A Job that is deleted before it is booked takes
-// its root with it, and stays in the history as running.
+// deletedJob is like [records.unfinishedJob], but searches the history for applies whose Jobs are gone. If a Job is
+// deleted before it is booked, its root module is never recorded, and the history still shows it as running.
 func (all records) deletedJob(chosen *storedRecord, existing []Run) string {
 	for _, run := range slices.Backward(all.past) {
 		if rootstore.ConfigName(run.Job) == chosen.origin || run.Started.Before(chosen.Started) {
@@ -137,7 +143,9 @@ func (all records) deletedJob(chosen *storedRecord, existing []Run) string {
 		exists := slices.ContainsFunc(existing, func(r Run) bool { return string(r.UID) == run.UID })
 		mayHaveBegun := run.Op == naming.Apply && (run.Outcome == history.Running || run.Unfinished)
 		hasRecord := run.Targeted && run.Unfinished && all.hasTargeted(run.Started)
-		// A plain Job deletes the recorded roots, but not that of an apply which is booked only afterwards.
+		// The successful apply of a standalone Job, which no launcher has created, also makes the record outdated. That
+		// Job deletes the recorded roots, but cannot delete the record of an earlier apply that is booked only
+		// afterwards.
 		isPlainApply := run.Plain != nil && run.Op == naming.Apply && run.Succeeded()
 		if (mayHaveBegun && !exists && !hasRecord) || isPlainApply {
 			return run.Name()
@@ -163,7 +171,8 @@ func (all records) suspectsKill(chosen *storedRecord, o Observed) bool {
 	return false
 }
 
-// hasTargeted reports whether [Record.Diverged] covers the targeted apply that started at this time.
+// hasTargeted reports whether the stored targeted record accounts for the targeted apply that started at this time: it
+// is the record of that apply, or of a later one.
 func (all records) hasTargeted(started time.Time) bool {
 	return all.targeted != nil && !started.After(all.targeted.Started)
 }
@@ -175,12 +184,14 @@ func (o Observed) needsCurrentRoot(unrecorded []Run) bool {
 	return o.hasUntrackedObjects() && slices.ContainsFunc(unrecorded, killed)
 }
 
-// hasUntrackedObjects reports whether what is desired has to search for an object, or has failed to import one.
+// hasUntrackedObjects reports whether a killed run may have left objects outside the state: the next run has to search
+// for one, or a run of the desired operation has stopped to ask a person.
 func (o Observed) hasUntrackedObjects() bool {
 	return o.State.Searchable || slices.ContainsFunc(o.ofDesired(), Run.needsPerson)
 }
 
-// laterRuns returns the runs after the record's own. If its Job is gone and the record has no time, those are all.
+// laterRuns returns the runs that came after the record's apply. If that apply's Job is gone and the record has no
+// start time, it returns all runs.
 func (s *storedRecord) laterRuns(runs []Run) []Run {
 	for i, run := range slices.Backward(runs) {
 		if rootstore.ConfigName(run.Name) == s.origin || run.CreatedAt.Before(s.Started) {
@@ -190,7 +201,7 @@ func (s *storedRecord) laterRuns(runs []Run) []Run {
 	return runs
 }
 
-// unlessSuperseded returns nil if a later apply of everything has succeeded, or if s is nil.
+// unlessSuperseded returns s, or nil if a later apply without targets has succeeded. s may be nil.
 func (s *storedRecord) unlessSuperseded(runs []Run) *storedRecord {
 	complete := func(r Run) bool { return r.Op == naming.Apply && r.verdict() == Succeeded && !r.Scope.Targeted() }
 	if s == nil || slices.ContainsFunc(s.laterRuns(runs), complete) {
@@ -202,7 +213,8 @@ func (s *storedRecord) unlessSuperseded(runs []Run) *storedRecord {
 // withProviders returns the record with the versions of the providers that have last written the state.
 func (s *storedRecord) withProviders(runs []Run) *Record {
 	record := s.Record
-	// Without its own Job among the runs, providersSince would take an older apply for a later one.
+	// Drop the runs before the record's apply. If its own Job is gone, providersSince would take an older apply for a
+	// later one.
 	runs = slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return r.CreatedAt.Before(s.Started) })
 	record.Providers = s.providersSince(s.origin, runs)
 	return &record

@@ -11,14 +11,17 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// outdatedRecord returns a clause for Ready if a destroy may be failing on a value that the spec has corrected since.
+// outdatedRecord returns advice to append to the message of the condition Ready, or "". A destroy runs with the record
+// of the last apply, so it may keep failing on a value that the spec has corrected since. The advice says how to make
+// it use the spec.
 func (p *pass) outdatedRecord() string {
 	r, t := p.root.record, p.spec.Template
-	hasAllValues := len(p.spec.values.Missing) == 0 // otherwise only the record has them
+	hasAllValues := len(p.spec.values.Missing) == 0 // if a value is missing from the spec, only the record has it
 	if r == nil || !hasAllValues || !p.seen.failsBeforeAnyDelete() {
 		return ""
 	}
-	sameRoot := gitsource.Pin(r.Root, "any") == gitsource.Pin(t.Root, "any") // a record has the commit of a branch
+	// ignore the ref: the record has a commit where the spec has a branch
+	sameRoot := gitsource.Pin(r.Root, "any") == gitsource.Pin(t.Root, "any")
 	if sameRoot && r.Image == t.Image && slices.Equal(r.Vars, t.Vars) && maps.EqualFunc(r.Files, p.spec.Files, bytes.Equal) {
 		return ""
 	}

@@ -18,18 +18,22 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// resolved is a [Spec] together with what is not on the object. Its Files and Template have the variables.
+// resolved is a [Spec] together with the values that were read from its Secrets and ConfigMaps. Its Files and its
+// Template.VarFiles include a file for each variable.
 type resolved struct {
 	Spec
 	values     vars.Values
 	inputsHash string
-	// undeclared is not nil if the module would not get one of the values.
+	// undeclared is not nil if the spec has a value for a variable that its rendered root does not declare, so that the
+	// module would not get the value.
 	undeclared error
-	// lacksOrphanMarker is true if the object is being deleted and has no orphan marker.
+	// lacksOrphanMarker is true if the object is being deleted and its orphan marker is gone. That is a Lease which the
+	// object owns, and which shows whether the deletion has orphaned what the object owned.
 	lacksOrphanMarker bool
 }
 
-// resolve reads the sources of a spec's variables, and its orphan marker.
+// resolve reads the values of a spec's variables. It also creates the object's orphan marker or, during a deletion,
+// reads it: if the deletion has orphaned the marker, the resources are kept. See package orphan.
 func (l *Launcher) resolve(ctx context.Context, s Spec) (resolved, error) {
 	s.Template.KeepApplied = true
 	s.Template.KeepRoot = true
@@ -46,7 +50,8 @@ func (l *Launcher) resolve(ctx context.Context, s Spec) (resolved, error) {
 	return r, err
 }
 
-// variables returns the values of Variables and VariablesFrom. The plan key serves as their salt.
+// variables returns the values of Variables and VariablesFrom. The key for plan hashes also salts the inputs hash, so
+// that the hash does not reveal a secret value.
 func (c Clients) variables(ctx context.Context, s Spec) vars.Values {
 	var sources []vars.Source
 	for _, v := range s.VariablesFrom {
@@ -104,14 +109,18 @@ func (r resolved) nextStep(o Observed) nextStep {
 		s.OnDelete = DeletionKeep
 	}
 	if r.TakeOver && o.History[naming.Apply].Job == "" {
-		s.Review = ReviewAll // with another region or account than the stack's, the plan only creates
+		// Review the first plan after a takeover. If the spec names another region or account than the stack used, the
+		// plan only creates resources, and no guard against deletes would stop it.
+		s.Review = ReviewAll
 	}
 	var missing error
-	if len(r.values.Missing) > 0 && !s.Deleting { // a destroy may have the variables that were applied
+	// a destroy may not need the source, since the last apply's values are recorded
+	if len(r.values.Missing) > 0 && !s.Deleting {
 		s.Paused = true
 		missing = r.values.Missing[0]
 	}
-	s.Remediate = s.Remediate && r.undeclared == nil // that is an apply too, and the object stays Ready without it
+	// remediation is an apply, which must not run with an undeclared variable; the object stays Ready
+	s.Remediate = s.Remediate && r.undeclared == nil
 	step := s.nextStep(o, r.inputsHash)
 	step.missing = missing
 	if r.undeclared != nil && !s.Paused && !s.Deleting && !step.applied {
@@ -125,11 +134,13 @@ func (r resolved) nextStep(o Observed) nextStep {
 // deletion removes the marker, and has to destroy the resources. The marker is also gone if the object was deleted with
 // the policy Keep and a stale cache still shows it, and then the resources must stay.
 //
-// A state that a foreground deletion has spared was never booked, because its first apply was collected.
-// And only a deletion that did not orphan leaves the object with a Job, such as the restore of its state.
+// The guess is to keep them if a run was booked on the state, and the object owns neither the state nor a Job. A
+// foreground deletion deletes a state that the object owns. It leaves a state only if it has deleted the Job of the
+// first apply before that was booked. And an object that still owns a Job, such as the restore of its state, was not
+// deleted with orphaning.
 func (o Observed) seemsOrphaned(owner types.UID) bool {
 	ownsJob := slices.ContainsFunc(o.Runs, func(r Run) bool { return r.Owner.UID == owner })
-	if o.State.elsewhere() { // it never has an owner
+	if o.State.elsewhere() { // the Secret of a state in another backend never has an owner
 		keptByAnother := o.State.keptBy != "" && !ownsJob
 		return o.State.keptBy == owner || keptByAnother
 	}

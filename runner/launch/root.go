@@ -19,9 +19,9 @@ type Root struct {
 	Variables map[string]json.RawMessage
 	// Declared names further variables, whose values come from the [Template].
 	Declared []string
-	// Outputs names the module's outputs to keep. The runner marks those that the module declares
-	// sensitive. Without names all are kept as one sensitive output, naming.ModuleOutput, since only
-	// the image knows what they are called.
+	// Outputs names the module's outputs that the root passes on. The runner marks an output as sensitive if the module
+	// declares it so. If neither Outputs nor SensitiveOutputs names any, all outputs are passed on as one sensitive
+	// output, naming.ModuleOutput, since their names are only known inside the image.
 	Outputs []string
 	// SensitiveOutputs names further outputs, which are sensitive whatever the module declares.
 	SensitiveOutputs []string

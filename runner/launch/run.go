@@ -18,7 +18,7 @@ type Run struct {
 	Name            string
 	UID             types.UID
 	ResourceVersion string
-	naming.Job      // from the name: operation and attempt
+	naming.Job      // the operation and the attempt number, parsed from the Job's name
 
 	InputsHash   string
 	Tick         string
@@ -43,9 +43,10 @@ type Run struct {
 	// Pods has the existing pods. They are read only until the run is booked.
 	Pods []Pod
 
-	// copyUID is the UID of the Job that exists, if that is a copy.
+	// copyUID is the UID of the Job in the API server if that Job is a copy, and otherwise empty.
 	copyUID types.UID
-	// settled is [history.Run.Settled].
+	// settled is true if the history shows a successful restore after this run, so that a state which the run could not
+	// save no longer matters.
 	settled bool
 }
 
@@ -69,7 +70,7 @@ func (r Run) podRuns() bool {
 	return false
 }
 
-// same reports whether the run belongs to what is desired.
+// same reports whether the run has the operation, the inputs hash, the tick and the scope of d.
 func (r Run) same(d Desired) bool {
 	return r.Op == d.Op && r.InputsHash == d.InputsHash && r.Tick == d.Tick && scopeMark(r.Scope) == scopeMark(d.Scope)
 }
@@ -105,13 +106,15 @@ func (r Run) plan() *result.Plan {
 	return nil
 }
 
-// imported reports whether the run has taken an object from the journal. An older runner never does.
+// imported reports whether the run has imported an object that a killed run had left outside the state. An older runner
+// never does.
 func (r Run) imported() bool {
 	res := r.result()
 	return res != nil && res.Recovery != nil && res.Recovery.Imported+res.Recovery.Found > 0
 }
 
-// killedApply reports whether the run is an apply that may have created what the state lacks.
+// killedApply reports whether the run is an unsuccessful apply that may have created objects which the state lacks: it
+// has held the lock, and has left either no result or a journal.
 func (r Run) killedApply() bool {
 	res := r.result()
 	heldLock := r.Outcome != nil && !r.Outcome.Untouched

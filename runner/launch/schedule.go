@@ -14,27 +14,28 @@ import (
 // Schedule says when an object's operations are due. The zero value applies whenever the inputs
 // change, and does nothing else.
 type Schedule struct {
-	// Deleting does what OnDelete says. A destroy has the root and image that were applied last.
-	// [Schedule.For] sets it.
+	// Deleting is true while the object is being deleted, and OnDelete then says what happens. A destroy runs with the
+	// root module and the image that were applied last. [Schedule.For] sets the field.
 	Deleting bool
-	// OnDelete is the deletion policy. An orphaning deletion always keeps.
+	// OnDelete is the deletion policy. A deletion with --cascade=orphan always keeps the resources, whatever the
+	// policy.
 	OnDelete Deletion
 	// Applied says that the object has been Ready. Keep it in the status: a missing state then counts as
 	// lost even if Jobs and backups are gone too.
 	Applied bool
-	// ApplyStarted is the last [Status.ApplyStarted]. The deletion of a namespace removes every other trace of an apply,
-	// and without this field the object would then go as if it had no resources.
+	// ApplyStarted is the last [Status.ApplyStarted]. The deletion of a namespace removes every other trace of an
+	// apply, and without this field the object would then be deleted as if it had no resources.
 	ApplyStarted bool
 	// Paused prevents new Jobs.
 	Paused bool
-	// DriftEvery and RefreshEvery are the times between drift checks and between refreshes; 0 means
-	// never. Each object adds up to a tenth, so that objects created together spread out.
-	// Unlike a check, a refresh passes changes that were made by hand on to the readers of the outputs.
+	// DriftEvery and RefreshEvery are the times between drift checks and between refreshes; 0 means never. Each object
+	// adds up to a tenth, so that objects created together spread out. Unlike a drift check, a refresh passes changes
+	// that were made by hand on to the Secret of [Spec.OutputsTo].
 	DriftEvery, RefreshEvery time.Duration
-	// FetchEvery is the time between two looks at the branch or tag of a root from git; 0 means never.
-	// A new commit makes an apply due, unless it touches only other roots.
+	// FetchEvery is how often a Job looks for a new commit on the branch or tag of a root module from git; 0 means
+	// never. A new commit makes an apply due, unless it changes only other root modules of the repository.
 	FetchEvery time.Duration
-	// Remediate applies again when a check finds drift.
+	// Remediate applies again when a drift check finds drift.
 	Remediate bool
 	// Review says which applies wait for a person.
 	Review Review
@@ -45,7 +46,8 @@ type Schedule struct {
 	collecting bool
 	// generation is the object's metadata.generation, or 0.
 	generation int64
-	// outward is true if a variable may name a path outside of the root, which the root's digest may not cover.
+	// outward is true if a file or a variable contains "..", and so may name a path outside the root module. The root's
+	// digest may not cover that path, so every new commit makes an apply due.
 	outward bool
 }
 
@@ -70,8 +72,8 @@ type Review string
 // The values of [Schedule.Review]. Any other counts as ReviewAll.
 const (
 	ReviewNone    Review = ""
-	ReviewDeletes Review = "Deletes" // those that delete or replace a resource
-	ReviewAll     Review = "All"     // those that change anything
+	ReviewDeletes Review = "Deletes" // applies that delete or replace a resource
+	ReviewAll     Review = "All"     // applies that change anything
 )
 
 // Deletion says what becomes of the resources when their object is deleted.
@@ -84,8 +86,9 @@ const (
 	DeletionKeep    Deletion = "Keep"    // keep them and the state, for the next object of this name
 )
 
-// destroysAtOnce reports whether the state may go with its object. Any other state has no owner, since a
-// foreground deletion would collect it.
+// destroysAtOnce reports whether the resources are destroyed without a review when the object is deleted. Only then
+// does the object own its state. With any other policy the state has no owner, because a foreground deletion would
+// delete it.
 func (d Deletion) destroysAtOnce() bool { return d == "" || d == DeletionDestroy }
 
 // Next is what a [Schedule] asks for.
@@ -102,14 +105,14 @@ type nextStep struct {
 	Next
 	// applied is true if no apply is due.
 	applied bool
-	// missing says why Desired is paused although the object is not.
+	// missing says which variable is missing or undeclared, if Desired is paused for that reason.
 	missing error
 	// approved is [Schedule.ApprovedPlan], unless the last apply has carried that plan out.
 	approved string
 }
 
-// Next returns what is due for an object with these inputs: a destroy, else an apply or its plan,
-// else a look at the branch, else a drift check, else a refresh. It is a pure function, and ignores o.Desired.
+// Next returns what is due for an object with these inputs. The order is: a destroy, an apply or its plan, a fetch of
+// the root's git branch, a drift check, a refresh. It is a pure function, and ignores o.Desired.
 func (s Schedule) Next(o Observed, inputsHash string) Next { return s.nextStep(o, inputsHash).Next }
 
 func (s Schedule) nextStep(o Observed, inputsHash string) (step nextStep) {
@@ -129,7 +132,7 @@ func (s Schedule) nextStep(o Observed, inputsHash string) (step nextStep) {
 		step.Next = s.deletion(o)
 	case !o.done():
 		step.Next = s.apply(o)
-		if step.Unapproved != nil { // the next commit may be the answer to the plan
+		if step.Unapproved != nil { // keep fetching: a reviewer may respond to the plan with a new commit
 			step.Next = s.withFetch(o, step.Next, Success{Job: step.Unapproved.Name, At: step.Unapproved.FinishedAt})
 		}
 	default:
@@ -141,7 +144,9 @@ func (s Schedule) nextStep(o Observed, inputsHash string) (step nextStep) {
 	}
 	step.Desired.Paused = s.Paused
 	step.Desired.Applied = s.Applied
-	if step.Desired.Release { // it needs no Job, but the collector may be about to take the state
+	// A release needs no Job, so a pause does not hold it up. It waits only during a foreground deletion, when the
+	// garbage collector may be about to delete the state.
+	if step.Desired.Release {
 		step.Desired.Paused = s.collecting
 	}
 	return step
@@ -193,8 +198,9 @@ func (s Schedule) apply(o Observed) Next {
 	return s.afterReview(o, Desired{Op: naming.Plan, InputsHash: apply.InputsHash, Tick: apply.Tick})
 }
 
-// afterReview returns the planning, and the change in o.Desired once its plan is approved. A plan that lacks
-// what a killed run has created is made again after a recovery.
+// afterReview returns the next step towards the apply or destroy in o.Desired, which needs an approved plan. That step
+// is planning until its plan has succeeded and is approved, and then the change itself. If the plan lacks objects that
+// a killed run has created, a recovery runs, and then the plan is made again.
 func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	change := o.Desired
 	if o.leftUnfinished(s.ApprovedPlan) { // the runner refuses anything but the rest of that plan
@@ -203,12 +209,12 @@ func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	}
 	o.Desired = planning
 	last := o.lastWriter()
-	if last != nil { // it outdates every plan before it
+	if last != nil { // a change outdates every plan before it, so the tick asks for a new plan
 		o.Desired.Tick += string(last.UID)
 	}
 	recovery := o
 	recovery.Desired = Desired{Op: naming.Recover, InputsHash: planning.InputsHash, Tick: o.Desired.Tick, UseApplied: planning.UseApplied}
-	if recovery.done() { // and so does a recovery
+	if recovery.done() { // a recovery outdates the plan too
 		o.Desired.Tick += string(naming.Recover)
 	}
 	run := newest(o.ofDesired())
@@ -219,7 +225,8 @@ func (s Schedule) afterReview(o Observed, planning Desired) Next {
 		return Next{Desired: recovery.Desired}
 	}
 	plan := run.plan()
-	if plan != nil && plan.P2 != "" && plan.P2 == s.ApprovedPlan { // it was approved under a released runner
+	// the plan was approved by the hash that an older runner gave it
+	if plan != nil && plan.P2 != "" && plan.P2 == s.ApprovedPlan {
 		change.Approval.ExpectPlan = plan.P2
 		return Next{Desired: change}
 	}
@@ -231,8 +238,9 @@ func (s Schedule) afterReview(o Observed, planning Desired) Next {
 	return Next{Desired: change}
 }
 
-// withFetch returns a look at the root's branch if that is due, and otherwise next. last is a run that has
-// fetched it too.
+// withFetch returns a fetch of the root's git branch if one is due. Otherwise it returns next, with After shortened to
+// the time until the fetch. last is an apply or a plan, which has fetched the branch too, so the interval counts from
+// last or from the last fetch, whichever is newer.
 func (s Schedule) withFetch(o Observed, next Next, last Success) Next {
 	followsBranch := gitsource.Is(o.Template.Root) && !gitsource.Pinned(o.Template.Root)
 	if s.FetchEvery <= 0 || s.Paused || !followsBranch {
@@ -249,8 +257,8 @@ func (s Schedule) withFetch(o Observed, next Next, last Success) Next {
 	return next
 }
 
-// periodic counts each interval from the last run that did the same work: an apply leaves no drift,
-// and a drift check also refreshes.
+// periodic returns the drift check or the refresh that is due, or else the time until the next one. It counts each
+// interval from the last run that did the same work: an apply leaves no drift, and a drift check also refreshes.
 func (s Schedule) periodic(o Observed) Next {
 	next := Next{Desired: o.Desired}
 	last := o.History[naming.Apply]
@@ -265,7 +273,8 @@ func (s Schedule) periodic(o Observed) Next {
 		switch {
 		case task.every <= 0:
 		case left <= 0:
-			// A branch may have moved on to a commit that nobody has approved, although the inputs are the same.
+			// For a root from git, use the applied commit. The branch may have moved on to a commit that nobody has
+			// approved, although the inputs hash is the same.
 			pin := gitsource.Is(o.Template.Root)
 			return Next{Desired: Desired{Op: task.op, InputsHash: o.Desired.InputsHash, Tick: last.nextTick(), UseApplied: pin}}
 		default:
@@ -289,7 +298,9 @@ func jitter(o naming.Object, every time.Duration) time.Duration {
 	return every / 10 / steps * time.Duration(crc32.ChecksumIEEE([]byte(o.String()))%steps)
 }
 
-// refine adds what the schedule knows to the decision that nothing is due.
+// refine makes a decision to do nothing more specific. A pause because of a missing variable becomes a wait for it.
+// "Done" becomes a refusal if a plan waits for approval, and otherwise gets the time until the next run. Other
+// decisions are returned as they are.
 func (step nextStep) refine(d Decision) Decision {
 	if d.Reason == ReasonPaused && step.missing != nil {
 		return waitForVariable(step.missing)

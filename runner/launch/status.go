@@ -19,16 +19,18 @@ import (
 
 // Status is what belongs into an object's status.
 type Status struct {
-	// Report comes from the last pass, with the runs that all passes have booked. Again is false.
-	// State is set while a Job runs, too, unless the Job is just writing it. Runs may be empty
-	// if nothing is due.
+	// Report is the report of the last pass that Reconcile has made, but its Booked has the runs that all of those
+	// passes have booked. Again is false. State is set while a Job runs, too, unless the Job is just writing the state.
+	// Runs may be empty if nothing is due.
 	Report
-	// Conditions has Ready, Drifted, Fetched and, as the last one, StateReadable, for meta.SetStatusCondition. One that is
-	// missing stays as it was. Their ObservedGeneration is the generation that [Schedule.For] has read.
+	// Conditions has up to four conditions for meta.SetStatusCondition: Ready, Drifted, Fetched and, as the last one,
+	// StateReadable. Leave a condition that is missing here as it is in the object's status. Their ObservedGeneration
+	// is the generation that [Schedule.For] has read.
 	Conditions []metav1.Condition
 	// ApplyStarted is true once an apply has started. Keep it in the object's status, for [Schedule.ApplyStarted].
 	ApplyStarted bool
-	// Plan is the plan that waits for approval, or nil. It says nothing unless there is a Ready condition.
+	// Plan is the plan that waits for approval, or nil. If Conditions has no Ready condition, the pass has not looked
+	// for a plan, and nil means nothing.
 	Plan *result.Plan
 	// Questions has up to 100 open questions, first those that block. It is nil if they are not known, as while a Job runs,
 	// and empty if there are none.
@@ -39,8 +41,9 @@ type Status struct {
 	outputsUnchecked bool
 }
 
-// Outputs is [Report.Outputs] without those that contain a value from a Secret of [Spec.VariablesFrom].
-// Only today's values are known, so with such a Secret it returns nil until they are applied.
+// Outputs is like [Report.Outputs], but leaves out the outputs that contain a value from a Secret of
+// [Spec.VariablesFrom]. Only the current values of those Secrets are known, and the state may hold older ones. So if
+// the spec has such a Secret, Outputs returns nil until the current inputs are applied.
 func (s Status) Outputs() map[string]json.RawMessage {
 	if s.outputsUnchecked {
 		return nil
@@ -71,7 +74,7 @@ func (r resolved) status(report Report, conditions []metav1.Condition) Status {
 const (
 	ConditionReady   = "Ready"   // the inputs are applied, and the state can be trusted
 	ConditionDrifted = "Drifted" // the last check found that an apply would change something
-	ConditionFetched = "Fetched" // the last look at the branch of a root from git has worked
+	ConditionFetched = "Fetched" // the last fetch of a root module from git has succeeded
 )
 
 // Reasons of conditions, besides the reasons of decisions.
@@ -84,21 +87,24 @@ const (
 	ReasonNotChecked = "NotChecked"
 	ReasonFetched    = "Fetched"
 	ReasonNoOutputs  = "OutputsNotWritten"
-	// ReasonNeedsAnswer stands in place of ReasonFailed if a Job has stopped because of what an earlier one has left.
+	// ReasonNeedsAnswer replaces ReasonFailed if a Job has stopped because it needs a person's help to recover from an
+	// interrupted run.
 	ReasonNeedsAnswer = "AnswerNeeded"
 )
 
-// conditions returns those that the pass knows something about.
+// conditions returns the status conditions that the pass can determine. It leaves out the others, which keep their
+// values.
 func conditions(o Observed, d Decision) []metav1.Condition {
 	switch {
 	case d.Action == Book, d.Reason == reasonOwnerChanged, d.Action == Follow && (checks(d.Run.Op) || d.Run.Op == naming.Fetch):
 		return nil
-	case d.Action != Follow && o.Desired.Op == naming.Fetch: // it says nothing about the apply
+	case d.Action != Follow && o.Desired.Op == naming.Fetch: // a fetch says nothing about Ready
 		if d.Action != Refuse && o.lastFailure() == nil {
 			return nil
 		}
 		return []metav1.Condition{pending(ConditionFetched, metav1.ConditionFalse, o, d)}
-	case d.Action == Follow && d.Run.Op == naming.Plan && d.Run.Owner.UID == "": // a plan by hand
+	// a plan that somebody has started with captf launch
+	case d.Action == Follow && d.Run.Op == naming.Plan && d.Run.Owner.UID == "":
 		return nil
 	case d.Action == Follow:
 		o.Desired = Desired{Op: d.Run.Op, InputsHash: d.Run.InputsHash, Tick: d.Run.Tick}
@@ -112,8 +118,8 @@ func conditions(o Observed, d Decision) []metav1.Condition {
 	return all
 }
 
-// isOutdatedDuring reports whether the inputs are known not to be applied, while a run that applies nothing is at work.
-// saved is the state, and may be nil.
+// isOutdatedDuring reports whether the spec's inputs are known not to be applied, while run, such as a drift check, is
+// active and will not apply them. saved is the summary of the state, and may be nil.
 func (r resolved) isOutdatedDuring(run *Run, saved *state.Summary) bool {
 	if run.Owner.UID == r.Owner.UID {
 		return run.InputsHash != r.inputsHash
@@ -166,7 +172,8 @@ func drifted(o Observed, d Decision) metav1.Condition {
 	return newCondition(ConditionDrifted, metav1.ConditionFalse, ReasonNoDrift, "job "+check.Job+" found none"+found.StateSummary())
 }
 
-// pending says why what is desired is not done. The cause of a failure stays while it is retried.
+// pending returns a condition that says why the desired operation is not done. While a failed operation is retried, the
+// message keeps the cause of the failure.
 func pending(kind string, status metav1.ConditionStatus, o Observed, d Decision) metav1.Condition {
 	r := o.lastFailure()
 	if r != nil && d.Action != Cleanup {
@@ -174,7 +181,9 @@ func pending(kind string, status metav1.ConditionStatus, o Observed, d Decision)
 		if r.needsPerson() {
 			cause = "job " + r.Name + " has stopped for a person: " + o.whyStopped(*r)
 		}
-		isBackingOff := d.Reason == ReasonBackingOff // its countdown would change the status, and so cause another pass
+		// The message of a backoff is left out, because its countdown would change the status, and so cause another
+		// pass.
+		isBackingOff := d.Reason == ReasonBackingOff
 		switch {
 		case isBackingOff && r.needsPerson():
 			return newCondition(kind, status, ReasonNeedsAnswer, cause+"; "+o.whatToAnswer(*r))

@@ -63,9 +63,9 @@ type Template struct {
 	Deadline time.Duration
 	// Grace is the termination grace period of the pod. The runner stops 30 seconds before it ends.
 	Grace time.Duration
-	// Spot lets autoscalers evict the pod, which is how the notice of a spot node reaches it. It also makes
-	// 90 seconds the default of Grace.
-	Spot bool `json:",omitempty"` // a released captf rejects a Job's launch with a field that it does not know
+	// Spot lets autoscalers evict the pod. On a spot node, that eviction is how the runner learns in time that the node
+	// is going away. Spot also makes 90 seconds the default of Grace.
+	Spot bool `json:",omitempty"`
 
 	// PlanKey is the name of the Secret whose key "key" holds the key for plan hashes. If the
 	// Secret does not exist, it is created when a Job needs it.
@@ -78,16 +78,18 @@ type Template struct {
 	// EnvFrom is added to the runner's container, for example a Secret with the credentials of a
 	// provider.
 	EnvFrom []corev1.EnvFromSource
-	// PassEnv has the names of variables in Env and EnvFrom that the runtime gets after all, such as
+	// PassEnv names the variables in Env and EnvFrom that the runtime gets although the runner would drop them, such as
 	// TF_ENCRYPTION or TF_TOKEN_*.
 	PassEnv []string
 	// Root is a root module that runs as it is, in a writable copy: an absolute path in the image, the
 	// value of folder.Upload, or git::URL//DIRECTORY?ref=REF, whose login comes from EnvFrom. The object's
 	// files then hold no configuration, only what VarFiles and CLIConfig name.
 	Root string
-	// Folder says for people where the root was uploaded from. It only goes into the [Record].
+	// Folder is the local directory from which the root module was uploaded. It is only kept in the [Record], to be
+	// shown to people.
 	Folder string
-	// Providers has versions by source, as in result.Result, for the providers that the root's lock file lacks.
+	// Providers pins the versions of the providers that the root module's lock file lacks. It maps a provider's source
+	// address to its version, as result.Result does.
 	Providers map[string]string
 	// Module is where the rendered root finds its module in the image. Empty means naming.ModulePath.
 	Module string
@@ -117,17 +119,18 @@ type Template struct {
 	// AdoptByName is the runner's --adopt-by-name, which says that nobody else makes objects with the names in this
 	// root. After a kill, an apply without an approval then takes an object with the planned name, and overwrites
 	// its values and passwords. It takes an old object too, unless it can read its age. No other Job gets the flag.
-	AdoptByName bool `json:",omitempty"` // an older captf does not follow up a Job whose Template has a field that it lacks
+	// omitempty, because an older captf does not retry a Job whose Template has a field that it lacks
+	AdoptByName bool `json:",omitempty"`
 	// Policy is the runner's --policy: the absolute path of a program in the Job's container that may refuse a plan.
 	// Only plans and applies get it, and not the plan of a destroy. An older runner refuses such a Job.
 	Policy string `json:",omitempty"`
 	// OwnBackend lets a root that declares another backend than kubernetes keep its state there. It is
 	// implied once a Job has done so.
 	OwnBackend bool
-	// BackendConfig has KEY=VALUE pairs for that backend. Whoever may read the Job sees them, so credentials
-	// go into CAPTF_BACKEND_CONFIG in EnvFrom.
+	// BackendConfig has KEY=VALUE pairs for the root module's own backend; see OwnBackend. Whoever may read the Job
+	// sees them, so credentials go into CAPTF_BACKEND_CONFIG in EnvFrom.
 	BackendConfig []string
-	// Workspace names an existing workspace of that backend. Empty means default.
+	// Workspace names an existing workspace of the root module's own backend. Empty means default.
 	Workspace string
 	// ProviderCache names a PersistentVolumeClaim on which Jobs share the providers that they download.
 	// Any number of Jobs may use it at once.
@@ -208,7 +211,8 @@ func (t Template) Validate() error {
 	if err := passenv.Check(t.PassEnv); err != nil {
 		return fmt.Errorf("job template: pass-env: %w", err)
 	}
-	if err := passenv.CheckBackend(t.PassEnv, passenv.InCluster); err != nil && !t.OwnBackend { // otherwise only the runner knows the backend
+	// with OwnBackend, only the runner knows the type of the backend
+	if err := passenv.CheckBackend(t.PassEnv, passenv.InCluster); err != nil && !t.OwnBackend {
 		return fmt.Errorf("job template: pass-env: %w", err)
 	}
 	return t.tryPatch()
@@ -228,8 +232,8 @@ const (
 
 func seconds(d time.Duration) int64 { return int64(d.Round(time.Second) / time.Second) }
 
-// tryPatch finds a bad patch before anything is written for a Job. Its example has every part that a
-// Job can have.
+// tryPatch applies t.Patch to an example Job, to find a bad patch before anything is written for a real Job. The
+// example has every part that a Job can have.
 func (t Template) tryPatch() error {
 	if t.Patch == nil {
 		return nil

@@ -52,8 +52,8 @@ func declaresBeside(files map[string][]byte, variable string) bool {
 	return false
 }
 
-// warnOfUndeclared sends an event for an object that was applied without some of its values. That object stays Ready,
-// so no condition says it.
+// warnOfUndeclared sends an event if the object was applied although its root does not declare some of its variables.
+// The object stays Ready then, so no condition would show the problem.
 func (p *pass) warnOfUndeclared(ctx context.Context) {
 	if p.spec.undeclared == nil || !p.nextStep.applied {
 		return

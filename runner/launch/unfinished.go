@@ -51,15 +51,15 @@ func began(res *result.Result, list *result.ChangeList) bool {
 		return true
 	case list == nil:
 		return false
-	case res == nil || res.Error == nil: // it was killed after its plan
+	case res == nil || res.Error == nil: // the runner was killed after its plan
 		return true
 	}
-	// A plan that fails can leave a list too. An older runner counts no changes after an error, so only the
-	// reason tells the two apart.
+	// A plan that fails can leave a list of changes too. An older runner, whose list has no Root, counts no changes
+	// after an error, so only the error's reason tells a failed plan from a failed apply.
 	return list.Root == nil && res.Error.Reason != result.ReasonConfig
 }
 
-// keepRecords updates the records after an apply, whose root begins in config.
+// keepRecords updates the recorded root modules after an apply. config is the first of the apply's config Secrets.
 func (b *booking) keepRecords(ctx context.Context, config rootstore.ConfigSecret) error {
 	apply := b.Run
 	if apply.Outcome.Unfinished {
@@ -77,7 +77,7 @@ func (b *booking) keepRecords(ctx context.Context, config rootstore.ConfigSecret
 	}
 	isFirst := apply.StateVersion == "" && len(b.seen.Runs) == 1
 	switch {
-	case isFirst: // spares the requests of a fleet that starts
+	case isFirst: // there are no older records to delete; this saves requests when many objects start at once
 		return nil
 	case apply.Scope.Targeted():
 		return writeTargeted(ctx, b.roots, apply, next)
@@ -109,7 +109,7 @@ func (b *booking) keepUnfinished(ctx context.Context, config rootstore.ConfigSec
 	if refusedForGood(err) {
 		// A full quota may be why the apply has failed, and must not hold up the run that repairs that.
 		b.log().Warn("the root of the unfinished apply could not be kept", "object", b.id.String(), "job", apply.Name, "error", err)
-		return b.roots.Delete(ctx, slot) // a part of it may have been written
+		return b.roots.Delete(ctx, slot) // a part of the record may have been written
 	}
 	return err
 }
@@ -128,8 +128,9 @@ func writeUnfinished(ctx context.Context, roots rootstore.Store, apply *Run, nex
 	return roots.Delete(ctx, rootstore.Targeted)
 }
 
-// writeTargeted keeps the root of a targeted apply that is unfinished. Of a successful one it only keeps
-// that its root has diverged. next is nil if the apply keeps no record.
+// writeTargeted updates the record of targeted applies. For an unfinished apply it keeps the root module. For a
+// successful apply it only sets [Record.Diverged], if the root module differs from the one that a destroy would take.
+// next is nil if the apply keeps no record.
 func writeTargeted(ctx context.Context, roots rootstore.Store, apply *Run, next *Record) error {
 	diverged, err := diverges(ctx, roots, next)
 	if err != nil {

@@ -51,7 +51,7 @@ func (l *Launcher) watch(ctx context.Context, config *rest.Config, wake func(cor
 			}
 		},
 		StateDeleted: func(suffix string) {
-			owner, known := mem.owners.LoadAndDelete(suffix) // its next pass notes it again
+			owner, known := mem.owners.LoadAndDelete(suffix) // the object's next pass adds it again
 			if known {
 				wake(owner.(corev1.ObjectReference))
 			}
@@ -84,7 +84,7 @@ func (l *Launcher) noteOwner(id naming.Object, owner corev1.ObjectReference) {
 // watching returns the launcher's watch, or nil.
 func (l *Launcher) watching() *reader.Watch { return l.memory().watch.Load() }
 
-// session returns what the passes of one call read through.
+// session returns the readers for the passes of one call of Pass or Reconcile.
 func (l *Launcher) session(o naming.Object) *reader.Session {
 	return reader.NewSession(l.Clients.forReader(), l.watching(), o)
 }

@@ -90,7 +90,7 @@ func runOf(o naming.Object, job *batchv1.Job) (Run, bool) {
 			r.Outcome = &outcome
 		}
 	}
-	// Without an outcome the mark was damaged: book the run again.
+	// A Job that is marked as booked but has no readable outcome has a damaged annotation, and is booked again.
 	r.Booked = r.Finished && r.Outcome != nil && job.Annotations[AnnotationBooked] == "true"
 	return r, true
 }
@@ -114,7 +114,7 @@ func (w workloads) addPods(ctx context.Context, read reader.Reader, runs []Run) 
 		return err
 	}
 	for _, pod := range pods {
-		// The name of the Job would also match the pod of an earlier Job.
+		// Match by UID, because the Job's name would also match the pod of an earlier Job with that name.
 		job := types.UID(pod.Labels[batchv1.ControllerUidLabel])
 		i := slices.IndexFunc(runs, func(r Run) bool { return r.UID == job || r.jobUID() == job })
 		if i < 0 || runs[i].Booked || (runs[i].isCopy() && !worksForCopy(pod)) {
