@@ -31,7 +31,7 @@ const (
 	// StateBackupFailed: the state could not be backed up, so no operation that changes it may
 	// start.
 	StateBackupFailed Reason = "StateBackupFailed"
-	// StateRescued: a run could not save its state to the backend; it is in a rescue set.
+	// StateRescued: a run could not save its state to the backend. The message says where the state is now.
 	StateRescued Reason = "StateRescued"
 	// StateDeleted: the state was deleted after a destroy.
 	StateDeleted Reason = "StateDeleted"

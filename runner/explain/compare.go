@@ -98,7 +98,7 @@ func (c *comparison) objects(p path, before, after any) bool {
 	if (wrapper(b) || b == nil) && (wrapper(a) || a == nil) {
 		told := len(c.values)
 		c.compare(p.with(step{key: "value", wrapper: true}), b["value"], a["value"])
-		if len(c.values) == told { // otherwise the change of the value covers it
+		if len(c.values) == told { // a change of the type is reported only if the value is the same
 			c.compare(p.with(step{key: "type"}), b["type"], a["type"])
 		}
 		return true
@@ -135,7 +135,7 @@ func element(list []any, i int) any {
 	return nil
 }
 
-// tell adds a difference. It adds a hidden one only once.
+// tell records the difference at p. A sensitive one is recorded without its values, and only once for each path.
 func (c *comparison) tell(p path, before, after any, sensitive bool) {
 	v := Value{Path: p.String(), Action: action(before != nil, after != nil), Sensitive: sensitive}
 	if sensitive {

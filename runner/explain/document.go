@@ -136,7 +136,7 @@ const (
 	Push   = "push"
 	Move   = "move"
 	Remove = "remove"
-	Keep   = "keep" // copies of the state
+	Keep   = "keep" // advice on keeping copies of the state
 )
 
 // Advice is something to check before doing something with the state.

@@ -48,7 +48,8 @@ func (p path) String() string {
 // the next call on p.
 func (p path) with(s step) path {
 	s.secret = p.secret() || !s.index && secretName(s.key)
-	return slices.Grow(append(p, s), 1) // or each of its children would copy it
+	// leave room for one more step, or the path of each child would be a new copy
+	return slices.Grow(append(p, s), 1)
 }
 
 // secret reports whether a name in the path indicates that the value is secret.
@@ -58,7 +59,7 @@ func (p path) secret() bool { return len(p) > 0 && p[len(p)-1].secret }
 type pathSet struct {
 	next map[step]*pathSet
 	ends bool
-	path path // the one that ends here
+	path path // the path that ends at this node
 }
 
 func newPathSet(paths []path) *pathSet {
@@ -93,7 +94,8 @@ func (set *pathSet) prefixOf(p path) (path, bool) {
 				nodes = append(nodes, next)
 			}
 		}
-		if !p[0].wrapper { // what looks like a wrapper may be one or not, so both are tried
+		// an object that looks like a wrapper may be a real one, so match both with and without this step
+		if !p[0].wrapper {
 			nodes = slices.Delete(nodes, 0, before)
 		}
 	}

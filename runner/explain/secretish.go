@@ -21,8 +21,8 @@ func secretValue(value any) bool {
 	return privateKey.MatchString(text) || around(text, "://", urlPassword) || around(text, "=", assignedPassword)
 }
 
-// around reports whether judge returns true for the text before and after any occurrence of mark. A
-// regular expression without a fixed start would look at each byte several times, and a value may
+// around reports whether judge returns true for the text before and after any occurrence of mark. It replaces a regular
+// expression, which without a fixed start would look at each byte several times. That is too slow for a value that may
 // have 64 MiB.
 func around(text, mark string, judge func(before, behind string) bool) bool {
 	for from := 0; ; {
@@ -56,6 +56,6 @@ func urlPassword(before, behind string) bool {
 
 func assignedPassword(before, behind string) bool {
 	before, behind = strings.TrimRight(before, whitespace), strings.TrimLeft(behind, whitespace)
-	const longest = len("password") + 1 // and the character before it
+	const longest = len("password") + 1 // the longest name, and the character before it
 	return behind != "" && behind[0] != ';' && passwordName.MatchString(before[max(0, len(before)-longest):])
 }

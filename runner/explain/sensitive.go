@@ -71,8 +71,8 @@ func (g guard) sensitive(address string, attributes any) []Sensitive {
 	return all
 }
 
-// namedLength is the minimum length of a value that only its name or its look makes a secret, to be
-// hidden inside other values too. Short ones such as "eu" are everywhere.
+// namedLength is the length from which a value that the state does not mark, but whose name or content looks secret, is
+// also hidden inside other values. Shorter ones such as "eu" occur everywhere.
 const namedLength = 8
 
 // secrets returns the values that have to be hidden wherever they appear.

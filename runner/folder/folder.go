@@ -1,5 +1,8 @@
-// Package folder turns a root module on disk into files for package launch, so that a Job runs it as
-// the bare runtime would run it there. Start with [Pack].
+// Package folder turns a root module on disk into files for package launch, so that a Job runs it as tofu or terraform
+// would run it in that folder. Start with [Pack].
+//
+// The root is the root module's folder. A folder around the root is one of its parent directories. A module from
+// elsewhere is one that is not on this machine, such as a module from a registry, so that its code cannot be examined.
 package folder
 
 import (
@@ -29,9 +32,11 @@ import (
 const MaxSize = 10 << 20
 
 const (
-	// partSize leaves room for variables in the Secret of a part, which holds 1 MiB.
+	// partSize is the most bytes of the archive that go into one Secret. A Secret holds 1 MiB, and the rest is left for
+	// variables.
 	partSize = 900 << 10
-	// maxUnpacked is far more than real files within MaxSize have, and saves reading a huge sparse one.
+	// maxUnpacked is the most bytes that a folder may have before compression. Real files that fit into MaxSize have
+	// far less. The limit avoids reading a huge sparse file.
 	maxUnpacked = 512 << 20
 	archive     = "root" + runflag.ArchiveExt
 )
@@ -47,22 +52,24 @@ func (unpackedError) Unwrap() error { return ErrTooLarge }
 
 // Upload is a folder that is ready for a Job.
 type Upload struct {
-	// Files are those for launch.Spec. Equal folders give equal bytes.
+	// Files is the value for the field Files of launch.Spec: the folder's own files, or the parts of an archive. Equal
+	// folders give equal bytes.
 	Files map[string][]byte
-	// Root is the value for launch.Template. It is empty if Files are the folder's own.
+	// Root is the value for the field Root of launch.Template. It names the root module within the archive, and is
+	// empty if Files has the folder's own files.
 	Root string
-	// Paths has the regular files of this machine that it was made from.
+	// Paths has the regular files on this machine that the upload was made from.
 	Paths []string
 	// Above has what lies outside the folder and was taken along, relative to the folder.
 	Above []string
-	// Omitted has the directories that the configuration names as a whole, and of which only a part was
-	// taken along: those around the folder, and those that it passes to a module from elsewhere.
+	// Omitted has the directories that the configuration refers to as a whole, but of which only a part was uploaded.
+	// They are parent directories of the folder, or directories that it passes to a module that is not on this machine.
 	Omitted []string
 	// Repository is the top of the repository, relative to the folder, if all that git tracks was taken along.
 	Repository string
 	// UsesName is true if the configuration can see the name of its folder, by path.cwd or abspath.
 	UsesName bool
-	// Remote is true if it calls modules from elsewhere, which were not examined.
+	// Remote is true if the configuration calls modules that are not on this machine, and so were not examined.
 	Remote bool
 	// Warnings say where the upload differs from what git tracks.
 	Warnings []string
@@ -70,28 +77,33 @@ type Upload struct {
 
 // Options say more about what a Job needs.
 type Options struct {
-	// Repository adds all that git tracks around the root, if that has at most 1 MiB when it is compressed.
+	// Repository also uploads every file that git tracks in the root module's repository, if those have at most 1 MiB
+	// when compressed.
 	Repository bool
-	// Include has more files and directories to add, even if a .terraformignore names them. With any, the
-	// caller vouches that the upload has what the root reads at paths that are not known before the run.
+	// Include has more files and directories to upload, even if a .terraformignore names them. If it is not empty, the
+	// caller also confirms that the upload has every file that the root module reads at a path which is not known
+	// before the run.
 	Include []string
 	// Variables are the files that the Job gets beside the root's own, in their order.
 	Variables []root.VarFile
 	// Unknown names the variables whose values only the Job sees. A name may end in *.
 	Unknown []string
-	// Name is the name of the root's folder in the Job, if the root can see it. If it is empty, the folder has
-	// its own name only if something around it is uploaded, and otherwise "root". With the name "root", a
-	// folder that needs nothing from around it is uploaded without its repository, and is the top of the upload.
+	// Name is the name that the root module's folder gets in the Job, if the configuration can see that name. If Name
+	// is empty, the folder keeps its own name if anything outside it is uploaded, and is otherwise called "root". If
+	// Name is "root", a folder that needs nothing from outside is uploaded without its repository, and is the top of
+	// the upload.
 	Name string
 }
 
 // Pack is [Options.Pack] without options.
 func Pack(dir string) (Upload, error) { return Options{}.Pack(dir) }
 
-// Pack reads the root module in dir with all that is below it, and what it needs from above: local
-// modules, the targets of symbolic links, the files that it reads, and the paths with ../ in its strings.
-// It leaves out .git, .terraform, .captf, states, saved plans, and what a .terraformignore names. It returns an error
-// if the root could take a file that is left out as missing, without failing.
+// Pack reads the root module in dir with all that is below it, and what it needs from outside: local modules, the
+// targets of symbolic links, the files that it reads, and the paths with ../ in its strings. It leaves out .git,
+// .terraform, .captf, states, saved plans, and what a .terraformignore names.
+//
+// It returns an error if the root module could silently miss a file that is left out, as fileset or fileexists would.
+// The Job would then plan something else than a run on this machine.
 func (o Options) Pack(dir string) (Upload, error) {
 	found, err := gather(dir, o)
 	if err != nil {
@@ -146,7 +158,7 @@ func (t *tree) layout(rootName string) (func(path string) string, error) {
 	case t.usage.Splits:
 		top = filepath.VolumeName(top) + string(filepath.Separator)
 	case top == t.root || t.usage.Name:
-		top = filepath.Dir(top) // so that the highest folder has its name too
+		top = filepath.Dir(top) // so that the topmost uploaded folder keeps its name too
 	}
 	return func(path string) string {
 		if subpath.Contains(t.root, path) {
@@ -156,12 +168,13 @@ func (t *tree) layout(rootName string) (func(path string) string, error) {
 	}, nil
 }
 
-// inert has the dot files of common tools, which alone do not call for an archive.
+// inert has the dot files of common tools, which a run does not need. They are left out of a plain upload, so they
+// alone do not make an archive necessary.
 var inert = []string{".DS_Store", ".editorconfig", ".gitattributes", ".gitignore", ".opentofu-version", ".terraform-version", ".tflint.hcl", ignoreFile}
 
-// plain reports whether the files can be those of a Secret. Such a Job also works with a runner that
-// is older than --root. But the files lose their permissions, the folder its name, and the inert files
-// are dropped, so the root must not be able to tell.
+// plain reports whether the files can be uploaded as the keys of a Secret, without an archive. That also works with a
+// runner that is too old to know --root. But the files lose their permissions, the folder loses its name, and the
+// [inert] files are dropped. So plain reports false if the root module could notice any of that.
 func (t *tree) plain() bool {
 	tells := func(read usage.Read) bool {
 		return read.Glob != "" || read.Path == "" || slices.Contains(inert, filepath.Base(read.Path))
@@ -198,7 +211,8 @@ func (t *tree) contents() (map[string][]byte, error) {
 	return files, nil
 }
 
-// write writes the archive. It has neither times nor owners.
+// write writes the entries as a gzipped tar archive, in which name gives each path its name. The archive has neither
+// times nor owners, so that equal folders give equal bytes.
 func (t *tree) write(w io.Writer, name func(path string) string) error {
 	compressed := gzip.NewWriter(w)
 	out := tar.NewWriter(compressed)

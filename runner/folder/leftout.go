@@ -10,12 +10,14 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// listed is a file that the configuration lists at some line.
+// listed is a file that a listing such as fileset matches, with the file name and line of that listing.
 type listed struct{ where, path string }
 
 const includeAdvice = ": name the files or folders that it reads with --include PATH, or confirm that the upload has them all with --include %s"
 
-// checkUnknown refuses a root that may look anywhere for files, and would take their absence as an answer.
+// checkUnknown refuses a root module that looks for files at a path which is not known before the run, as with fileset
+// or fileexists, if a matching file may be left out of the upload. The Job would take that file as missing, without an
+// error. Any --include turns the check off.
 func (t *tree) checkUnknown() error {
 	const problem = "%s looks for files at a path that is not known before the run, and would take a file that is not uploaded as missing"
 	if len(t.included) > 0 {
@@ -37,8 +39,9 @@ func (t *tree) checkUnknown() error {
 	return nil
 }
 
-// checkHanded refuses a root that passes a folder to a module from elsewhere, if the Job gets only a part of
-// that folder. A mere . or .. is often no path, so it only counts among the incomplete folders.
+// checkHanded refuses a root module that passes a folder to a module which is not on this machine, if the Job gets only
+// a part of that folder. The module might list the folder, and silently miss files. An argument that is just "." or
+// ".." is often not meant as a path, so it is not refused, and only appears in [Upload.Omitted].
 func (t *tree) checkHanded() error {
 	if len(t.included) > 0 {
 		return nil
@@ -60,7 +63,8 @@ func (t *tree) checkHanded() error {
 	return nil
 }
 
-// checkUntracked refuses a root that lists a file around it which nothing else has brought into the upload.
+// checkUntracked refuses a root module that lists files in a parent directory, if one of them is not uploaded because
+// git does not track it.
 func (t *tree) checkUntracked() error {
 	missing := slices.DeleteFunc(t.untracked, func(file listed) bool { return t.has(file.path) })
 	if len(missing) == 0 {
@@ -85,11 +89,12 @@ func (t *tree) incomplete() []string {
 	})
 }
 
-// firstLeftOut returns a file below dir that the Job does not get and whose absolute path matches a pattern,
-// or "". The folders of tools and states do not count.
+// firstLeftOut returns a file below dir that the Job does not get and whose absolute path matches the pattern, or "".
+// States, saved plans and folders such as .git do not count.
 func (t *tree) firstLeftOut(dir, pattern string) (found string) {
 	patterns := alternatives(pattern)
-	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // the shell cannot read what fails here either
+	// errors are ignored: a run on this machine could not read those files either
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil || path == dir || !entry.IsDir() && t.has(path):
 			return nil

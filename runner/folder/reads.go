@@ -44,11 +44,13 @@ func (t *tree) addReads() error {
 	return nil
 }
 
-// checkFixed refuses a root that looks for files of this machine by their absolute path. A single file
-// outside the repository may be meant to be missing in a Job, as a kubeconfig is.
+// checkFixed refuses a root module that looks for files of this machine by an absolute path, which in a Job leads to
+// another place. It allows a single file outside the repository, because such a file may be meant to be missing in a
+// Job, as a kubeconfig is.
 func (t *tree) checkFixed(read usage.Read) error {
 	path, err := filepath.EvalSymlinks(read.Path)
-	if err != nil || !read.Silent { // it is a path in the image, or the run fails aloud
+	// the path is meant for the image, or a missing file fails the run with an error
+	if err != nil || !read.Silent {
 		return nil
 	}
 	entries, _ := os.ReadDir(path)
@@ -84,8 +86,8 @@ func (t *tree) addRead(read usage.Read, path string) error {
 	return t.addNamed(path)
 }
 
-// addListed adds the files that a pattern matches. In a directory around the root it takes only those that
-// git tracks: the others are where people keep their secrets.
+// addListed adds the files that the pattern of a listing matches. In a parent directory of the root module it takes
+// only those that git tracks, because untracked files are where people keep their secrets.
 func (t *tree) addListed(read usage.Read) error {
 	dir, err := t.follow(read.Path)
 	if dir == "" {
@@ -99,7 +101,8 @@ func (t *tree) addListed(read usage.Read) error {
 			return err
 		}
 		name := within(dir, path)
-		skipped := slices.Contains(toolFolders, entry.Name()) || strings.Contains(entry.Name(), barestate.File) || // no result can rest on them
+		// a configuration cannot depend on tools' folders or on states
+		skipped := slices.Contains(toolFolders, entry.Name()) || strings.Contains(entry.Name(), barestate.File) ||
 			matches(excludes, name)
 		last := strings.Count(name, "/") >= depth && !strings.Contains(read.Glob, "**")
 		info, unreadable := os.Stat(path)
@@ -123,7 +126,7 @@ func (t *tree) addListed(read usage.Read) error {
 
 var innermostChoice = lazyregexp.New(`\{([^{}]*)\}`)
 
-// alternatives returns the patterns that those with {a,b} stand for.
+// alternatives expands each {a,b} in the patterns, and returns the resulting patterns.
 func alternatives(patterns ...string) (all []string) {
 	for _, pattern := range patterns {
 		at := innermostChoice().FindStringSubmatchIndex(pattern)

@@ -16,12 +16,14 @@ const (
 	// maxRepository bounds the compressed files that are taken only because git tracks them. Each stack
 	// keeps a copy of them in etcd.
 	maxRepository = 1 << 20
-	// maxRepositoryUnpacked saves compressing what cannot fit.
+	// maxRepositoryUnpacked is the size from which the files are not even compressed, because they cannot fit into
+	// maxRepository.
 	maxRepositoryUnpacked = 32 * maxRepository
 )
 
-// addRepository adds all that git tracks around the root. If that is too much, it tries the directories
-// around the root that a module from elsewhere is told of, perhaps in order to pack them.
+// addRepository adds all files that git tracks in the root module's repository. If those are too large, it tries a
+// smaller part: a parent directory that the root module passes to a module which is not on this machine, and which that
+// module may pack into an archive.
 func (t *tree) addRepository() error {
 	if t.workTree == "" {
 		return nil
@@ -49,7 +51,7 @@ func (t *tree) addTracked(dir string) (fits bool, err error) {
 	more := &tree{entries: map[string]entry{}}
 	for path := range t.tracked {
 		info, err := os.Lstat(path)
-		if err != nil || t.has(path) || !subpath.Contains(dir, path) { // it may be deleted
+		if err != nil || t.has(path) || !subpath.Contains(dir, path) { // a tracked file may have been deleted
 			continue
 		}
 		excluded, err := t.excludes(path, false)

@@ -34,21 +34,21 @@ type tree struct {
 	root           string
 	entries        map[string]entry
 	above, omitted []string
-	modules        map[string]bool // those that were read
+	modules        map[string]bool // the directories of the modules that were examined
 	rules          map[string]ignore.Rules
 	usage          *usage.Usage
-	included       []string        // by the user
-	exempt         []string        // those of them that are taken whatever a rule says
-	repository     string          // its top, if all that git tracks was added
+	included       []string        // the paths that the user has named in Options.Include
+	exempt         []string        // the included paths that are uploaded whatever a .terraformignore says
+	repository     string          // the top of the repository, if all files that git tracks were added
 	tooLarge       bool            // the repository was to be added, and did not fit
 	workTree       string          // the top of the repository, if there is one
-	tracked        map[string]bool // by git
-	untracked      []listed        // files around the root that a listing did not add
+	tracked        map[string]bool // the files that git tracks
+	untracked      []listed        // files in parent directories that a listing matches, but that git does not track
 }
 
 type entry struct {
 	fs.FileInfo
-	target string // of a link
+	target string // the target, if the entry is a symbolic link
 }
 
 func gather(dir string, o Options) (*tree, error) {
@@ -86,8 +86,9 @@ func gather(dir string, o Options) (*tree, error) {
 	return t, cmp.Or(t.checkUnknown(), t.checkHanded(), t.checkUntracked())
 }
 
-// staysAtTop reports whether the root is to run in the very directory into which a Job unpacks it, where
-// there is no room for a repository around it. A root that was applied there may have seen that path.
+// staysAtTop reports whether the root module has to run in the very directory into which a Job unpacks the upload,
+// where there is no room for a repository around it. An earlier apply in that directory may have seen its path, for
+// example through path.cwd, so the path must not change.
 func (t *tree) staysAtTop(name string) bool {
 	return name == runflag.TopFolder && name != filepath.Base(t.root) && (t.usage.Name || t.usage.Remote) && t.top() == t.root && t.workTree != t.root
 }
@@ -104,7 +105,7 @@ func (t *tree) include(path string) error {
 		return err
 	}
 	t.included = append(t.included, path)
-	if subpath.Contains(path, t.root) { // it only adds what the rules allow
+	if subpath.Contains(path, t.root) { // for the root or one of its parents, the ignore rules still apply
 		return t.add(path)
 	}
 	t.exempt = append(t.exempt, path)
@@ -112,7 +113,8 @@ func (t *tree) include(path string) error {
 	return t.add(path)
 }
 
-// addNeeds adds what the module in dir names outside itself, and the same for the modules that it calls.
+// addNeeds adds the module in dir, the paths outside it that its strings name, and the same for the local modules that
+// it calls.
 func (t *tree) addNeeds(dir string) error {
 	if t.modules[dir] {
 		return nil
@@ -147,8 +149,8 @@ func (t *tree) addNeeds(dir string) error {
 	return err
 }
 
-// checkWhole returns an error if the Job would lack a file that the runtime reads by itself. It would
-// take less configuration as a request to delete resources.
+// checkWhole returns an error if the upload lacks a file of the module that the runtime reads by itself, such as a .tf
+// file. The runtime would plan to delete the resources that the file declares.
 func (t *tree) checkWhole(module string) error {
 	files, err := os.ReadDir(module)
 	for _, file := range files {
@@ -164,8 +166,8 @@ func (t *tree) checkWhole(module string) error {
 	return err
 }
 
-// addMatches adds what a string of a module names. That is a guess, so it never takes all that is around
-// the root.
+// addMatches adds the files that match a path from a string of a module. That the string is a path is only a guess, so
+// addMatches never adds a whole parent directory of the root module, and records it in t.omitted instead.
 func (t *tree) addMatches(p root.Pattern) error {
 	if _, taken := t.entries[p.Dir]; !taken && subpath.Contains(p.Dir, t.root) && (p.Glob == "" || p.Glob == "*" || strings.HasPrefix(p.Glob, "*/")) {
 		t.omitted = append(t.omitted, p.Dir)
@@ -202,8 +204,9 @@ func (t *tree) addNamed(path string) error {
 	return t.add(path)
 }
 
-// follow adds the links on the way to a path, and returns where it ends. That is "" if it does not
-// exist: the runtime explains that better, and a rendered root may mean a path in the image.
+// follow adds the symbolic links on the way to a path, and returns the path without links. It returns "" and no error
+// if the path does not exist: the runtime explains a missing file better, and a rendered root may mean a path in the
+// image.
 func (t *tree) follow(path string) (string, error) {
 	if _, err := os.Stat(path); err != nil {
 		if errors.Is(err, fs.ErrPermission) {
@@ -279,8 +282,9 @@ func (t *tree) addBelow(dir string) error {
 	return nil
 }
 
-// excludes reports whether a path is left out. What a called module or the root has in it is not left out
-// for the name of their directory.
+// excludes reports whether a path is left out of the upload, because it belongs to a tool or a .terraformignore names
+// it. A file of the root module or of a called module is not left out just because the module's own directory has an
+// excluded name.
 func (t *tree) excludes(path string, isDir bool) (bool, error) {
 	if slices.Contains(t.exempt, path) {
 		return false, nil
@@ -316,7 +320,8 @@ func isOwn(path string) bool {
 		return false
 	}
 	start := startOf(path)
-	looksLikeState := bytes.Contains(start, []byte(`"lineage"`)) || bytes.HasPrefix(start, []byte("\x1f\x8b")) // or it is compressed
+	// the second test is for gzip
+	looksLikeState := bytes.Contains(start, []byte(`"lineage"`)) || bytes.HasPrefix(start, []byte("\x1f\x8b"))
 	return isSavedPlan(start) || (looksLikeState && strings.Contains(name, ".tfstate."))
 }
 
@@ -338,7 +343,7 @@ func startOf(path string) []byte {
 // isSavedPlan reports whether a file starts as a zip archive whose first entry is called tfplan. A saved plan
 // may have any name, and holds the whole state.
 func isSavedPlan(start []byte) bool {
-	const lengthAt, nameAt, name = 26, 30, "tfplan" // in the header of an entry
+	const lengthAt, nameAt, name = 26, 30, "tfplan" // offsets in the header of a zip entry
 	if len(start) < nameAt || !bytes.HasPrefix(start, []byte("PK\x03\x04")) {
 		return false
 	}
@@ -367,7 +372,8 @@ func (t *tree) rulesIn(dir string) (rules ignore.Rules, err error) {
 	return rules, nil
 }
 
-// top returns the lowest directory that has all entries, and all directories that paths lead through.
+// top returns the deepest directory that contains all entries, and all directories that the configuration's paths lead
+// through.
 func (t *tree) top() string {
 	top := t.root
 	for _, path := range slices.Concat(slices.Collect(maps.Keys(t.entries)), t.usage.Passed) {

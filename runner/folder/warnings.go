@@ -39,7 +39,8 @@ func (t *tree) warnings() (all []string) {
 	return all
 }
 
-// isExpected reports whether nobody is surprised to find a file in the upload.
+// isExpected reports whether a file may be uploaded without a warning: git tracks it, the user has included it, or it
+// is a lock file.
 func (t *tree) isExpected(path string) bool {
 	included := slices.ContainsFunc(t.exempt, func(dir string) bool { return subpath.Contains(dir, path) })
 	return t.tracked[path] || included || filepath.Base(path) == root.LockFile
@@ -55,7 +56,8 @@ func isMissing(path string) bool {
 	return err == nil && len(entries) == 0
 }
 
-// firstNames names the paths that are nearest to the root, so that a large subfolder does not hide a .env.
+// firstNames returns up to ten of the paths as text. It prefers those with the fewest directories, so that a large
+// subfolder does not hide a .env.
 func (t *tree) firstNames(paths []string) string {
 	const most = 10
 	names := t.relative(paths)

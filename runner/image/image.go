@@ -24,7 +24,7 @@ type Image struct {
 	Files map[string]File
 	// dir contains copies of the module's files and of the runtime, under the same paths.
 	dir string
-	// loaders has the ELF loader that a file asks for, by its path without links.
+	// loaders maps the path of a program, without links, to the ELF loader that the program asks for.
 	loaders map[string]string
 }
 

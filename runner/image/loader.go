@@ -41,8 +41,8 @@ func (i *Image) checkProviderLoaders() (found []Finding) {
 
 func isProvider(name string) bool { return strings.HasPrefix(path.Base(name), "terraform-provider-") }
 
-// readFile notes the loader of a file, and copies its content if keep is true. It does that for every
-// file, because any may turn out to be the target of a link.
+// readFile records which ELF loader a file asks for, and copies its content if keep is true. The loader of every file
+// is recorded, because any file may turn out to be the target of a link.
 func (i *Image) readFile(name string, r io.Reader, keep bool) error {
 	packed := isProvider(name) && strings.HasSuffix(name, ".zip")
 	if !keep && !packed {
@@ -89,8 +89,8 @@ func loaderInZip(path string) string {
 // maxPath is the longest path that Linux takes.
 const maxPath = 4096
 
-// loaderOf returns the loader that a 64-bit, little-endian ELF program asks for, and "" for anything else.
-// It reads a stream, where debug/elf needs the end of the file first: a provider may have a gigabyte.
+// loaderOf returns the loader that a 64-bit, little-endian ELF program asks for, and "" for anything else. It parses
+// the stream itself, because debug/elf needs random access to the whole file, and a provider may have a gigabyte.
 func loaderOf(r io.Reader) string {
 	var header elf.Header64
 	const magic = elf.ELFMAG + string(rune(elf.ELFCLASS64)) + string(rune(elf.ELFDATA2LSB))

@@ -41,7 +41,8 @@ func open(ctx context.Context, ref string, o Options) (v1.Image, error) {
 	}
 	info, err := os.Stat(ref)
 	switch {
-	case errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(ref) && !strings.HasPrefix(ref, "."): // a reference starts otherwise
+	// a name that starts with / or . is a path, and no image reference
+	case errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(ref) && !strings.HasPrefix(ref, "."):
 		return pull(ctx, ref, *platform)
 	case err != nil:
 		return nil, err

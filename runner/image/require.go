@@ -106,7 +106,8 @@ func (r *reader) module(dir, top string) error {
 	d := declared{required: map[string][]hcl.Expression{}, calls: map[string]string{}, users: map[string]string{}}
 	for _, name := range hclfile.OverridesLast(m.Files) {
 		blocks, err := hclfile.Blocks(filepath.Join(dir, name), moduleSchema)
-		if err != nil && !errors.Is(err, hclfile.ErrTooLarge) { // a runtime has no such limit
+		// a file that is too large for our parser is no error for a runtime
+		if err != nil && !errors.Is(err, hclfile.ErrTooLarge) {
 			return errors.New(strings.TrimPrefix(err.Error(), top+string(filepath.Separator)))
 		}
 		for _, block := range blocks {
@@ -137,11 +138,11 @@ func (r *reader) module(dir, top string) error {
 type declared struct {
 	required map[string][]hcl.Expression // the entries of required_providers, by local name
 	calls    map[string]string           // the source of each module call
-	users    map[string]string           // the local name of the provider of each other block
+	users    map[string]string           // for each provider, resource, data and ephemeral block, the local name of its provider
 }
 
-// add takes in a block. An override replaces a whole entry of required_providers, and of other blocks only the
-// arguments that it has.
+// add records what one block says about providers. overrides is true for a block in an override file. Such a block
+// replaces a whole entry of required_providers, but in other blocks only the arguments that it has.
 func (d declared) add(block *hcl.Block, overrides bool) {
 	at := block.Type + "." + strings.Join(block.Labels, ".")
 	switch block.Type {
@@ -201,7 +202,8 @@ func (r *reader) require(name string, entry hcl.Expression) {
 
 // lockFile adds the versions from the module's lock file, if there is one.
 func (r *reader) lockFile(path string) error {
-	blocks, err := hclfile.Blocks(path, moduleSchema) // its blocks are named provider too
+	// the lock file's blocks are called provider too, so the same schema fits
+	blocks, err := hclfile.Blocks(path, moduleSchema)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

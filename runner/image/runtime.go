@@ -36,7 +36,7 @@ func (i *Image) checkRuntime(ctx context.Context, run bool) (v runtimeVersion, f
 		return v, []Finding{bad("runtime", "%s is not a regular file", name)}
 	case f.Mode.Perm()&0o005 != 0o005:
 		return v, []Finding{bad("runtime", "%s has mode %o: a Job runs as a different user than its owner; chmod 755", name, f.Mode.Perm())}
-	case noLoader != nil: // it would start here, with the loader of this machine
+	case noLoader != nil: // starting it here would not show the problem, because this machine has a loader
 		return v, noLoader
 	case !run:
 		return v, []Finding{good("runtime", "%s (not started)", name)}

@@ -30,7 +30,8 @@ var compressors = sync.Pool{New: func() any {
 	return z
 }}
 
-// Encode returns the journal without its empty runs, or nil if there are no others.
+// Encode returns the journal as JSON, which is gzipped if it is large. It leaves out the empty runs, and returns nil if
+// no run is left.
 func Encode(j Journal) []byte {
 	if j.Version, j.Runs = Version, slices.DeleteFunc(slices.Clone(j.Runs), Run.Empty); len(j.Runs) == 0 {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/captf/captf-runner/internal/files/atomicfile"
 )
 
-// File is a [Store] at this path. Only the holder of the state's lock adds to it, so a swap checks
-// the version without a lock of its own.
+// File is a [Store] in the file at this path. Swap compares the version without locking the file, which is safe because
+// only the holder of the state lock adds to the journal.
 type File string
 
 func (f File) String() string { return string(f) }

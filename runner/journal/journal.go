@@ -1,10 +1,14 @@
-// Package journal defines the recovery journal: what runs have created, or may have, that no saved
-// state records. A run keeps its part up to date while it works, and removes it after a clean end.
-// The next run recovers from what is left; docs/reference/recovery.md says how.
+// Package journal defines the recovery journal: what runs have created, or may have, that no saved state records. A run
+// keeps its part up to date while it works, and removes it after a clean end. The next run recovers from what is left;
+// docs/reference/recovery.md says how.
 //
 // A controller that calls Reconcile of package launch does not need this package, because the launcher uses it.
 //
-// Updates and deletes have no entries. An approved apply keeps them with its progress.
+// Updates and deletes have no entries. An approved apply tracks them in the record of its approval.
+//
+// An object is the real thing that a provider creates for a resource, such as a server. A recovery is the part of a
+// later run that finds the objects of a killed run and imports them. A receipt is evidence from a provider's debug log
+// that a cloud has accepted a create. A state is torn if its writer was killed between two of its Secrets.
 //
 // Start with a [Handle] on a [Store].
 package journal
@@ -33,38 +37,48 @@ type Run struct {
 	Started time.Time `json:"started"`
 	// LastWrite is when the run last wrote this record, and so was still alive. Older runners do not set it.
 	LastWrite time.Time `json:"lastWrite,omitzero"`
-	// Lineage and Lock are those of the state while the run worked, as far as it could see them.
+	// Lineage is the lineage of the state, and Lock the ID of the state lock that the run held, as far as the run could
+	// see them.
 	Lineage string `json:"lineage,omitempty"`
 	Lock    string `json:"lock,omitempty"`
-	// Trusted is the version of the state while nobody can have applied since this run died. The run that releases Lock
-	// sets it, and recoveries and refreshes keep it current. An older program drops it, and a recovery then only asks more.
+	// Trusted is the newest version of the state of which it is known that nobody has applied since this run died. The
+	// run that releases Lock sets it, and recoveries and refreshes keep it current. An older program drops the field,
+	// which only makes a recovery ask a person more often.
 	Trusted StateVersion `json:"trusted,omitzero"`
-	// Busy is true if further changes were being batched, so a Planned entry may be out of date.
+	// Busy is true if more creates may have begun since this record was written, because the run batches its writes. A
+	// Planned entry may then have begun.
 	Busy bool `json:"busy,omitempty"`
-	// SavesEach is true while the runtime saves its state after every resource, and so before a dependent begins. An
-	// older runner drops it, and a recovery then only asks about more objects.
+	// SavesEach is true if the runtime saves its state after every resource, and so before any resource that depends on
+	// it begins. An older runner drops the field, which only makes a recovery ask a person about more objects.
 	SavesEach bool `json:"savesEach,omitempty"`
-	// Rescue is where the run has put a state that its backend did not take.
+	// Rescue is where the run has put a state that it could not save to its backend.
 	Rescue string `json:"rescue,omitempty"`
-	// Copy is the state before the run, if its runtime may tear a state by writing several Secrets.
+	// Copy identifies a copy of the state from before the run. A run takes one if its runtime may write the state as
+	// several Secrets, because a kill between those writes would leave the state damaged.
 	Copy Copy `json:"copy,omitzero"`
-	// Torn is true if damage to the state is this run's, whoever holds the lock.
+	// Torn is true if this run is known to have damaged the state. Copy may then replace the state even if the run's
+	// lock is gone.
 	Torn    bool    `json:"torn,omitempty"`
 	Entries []Entry `json:"entries,omitempty"`
 	// Inputs is a hash of ID and of the root's files and variables. If those have changed, a plan no
 	// longer shows what the run was creating.
 	Inputs string `json:"inputs,omitempty"`
-	// Files is the same for the files that the root reads by a literal path, if there are any.
+	// Files is a hash like Inputs, of the other files that the root module reads by a literal path. It is empty if
+	// there are none.
 	Files string `json:"files,omitempty"`
 	// Refreshed is true once a later run may have saved newer values of the data sources.
 	Refreshed bool `json:"refreshed,omitempty"`
-	// Triggers has digests of objects as the state had them before the run, by address, if an entry is Triggered. It has the
-	// objects whose change has ended, and the StateOnly ones whose change is planned. One that the state lacked has "".
+	// Triggers shows whether the change that triggers a replacement has reached the state. It is set if an entry is
+	// Triggered, and maps addresses to digests of their objects as the state had them before the run. The digest is ""
+	// if the state had no object there. It covers the objects whose change has ended, and the StateOnly ones whose
+	// change is planned.
 	Triggers map[string]string `json:"triggers,omitempty"`
-	// Made has the IDs of objects that the run has created and that have left Entries, by address. It is
-	// kept while an entry is to be searched for: an object inside one of these is new.
+	// Made has, by address, the IDs of the objects that the run has created and that are no longer in Entries. It is
+	// kept while a recovery still has to search for an entry's object: a candidate that lies inside one of these
+	// objects, such as a subnet in a new VPC, must be new too.
 	Made map[string]string `json:"made,omitempty"`
-	// Receipts prove that creates without an ID have made their objects. They are kept as long as Made.
+	// Receipts prove that interrupted creates, whose entries have no ID, have made their objects. They are kept as long
+	// as Made.
 	Receipts []Receipt `json:"receipts,omitempty"`
 }
 
@@ -77,44 +91,46 @@ type StateVersion struct {
 // Receipt is a call that a cloud has accepted, and that creates an object. It comes from a provider's log,
 // which does not say for which resource the call was made.
 type Receipt struct {
-	Provider string `json:"provider"` // the word that its resource types start with
+	Provider string `json:"provider"` // the word that the provider's resource types start with, such as aws
 	// Type is the resource type if the log names it, and otherwise the cloud's word for the kind of object.
 	Type string `json:"type"`
-	// Identifiers are the attributes of the object that the call names, by their path in a state. An empty
-	// one is not set. There are none if the log hides them.
+	// Identifiers are the attributes of the object that the call names, by their path in a state. An empty value means
+	// that the call does not set the attribute. The map is empty if the log hides the attributes.
 	Identifiers map[string]string `json:"identifiers,omitempty"`
 }
 
-// Copy identifies the content of the Secrets that naming.PreRunSecret names.
+// Copy identifies a copy of the state from before a run. The copy is in the Secrets that naming.PreRunSecret names.
 type Copy struct {
 	Parts  int    `json:"parts"`
-	Digest string `json:"digest"` // hex SHA-256 of their data
+	Digest string `json:"digest"` // hex SHA-256 of the Secrets' data
 }
 
 // Entry is the creation of one object.
 type Entry struct {
 	Address string `json:"address"`
 	Status  Status `json:"status"`
-	ID      string `json:"id,omitempty"` // as the provider reported it
-	// ImportID is given by a person, or by a run with --adopt-by-name. It may yield an object with any ID.
+	ID      string `json:"id,omitempty"` // the object's ID, as the provider reported it
+	// ImportID is the ID by which to import the object. A person gives it, or a run with --adopt-by-name. The imported
+	// object may have any ID.
 	ImportID string `json:"importID,omitempty"`
-	// ByName is true if such a run has given it. An older program drops that, and the ID then counts as a person's.
+	// ByName is true if a run with --adopt-by-name has set ImportID. An older program drops the field, and the ID then
+	// counts as given by a person.
 	ByName bool `json:"byName,omitempty"`
-	// Unseen is true for an Unknown entry that was only Planned. Most of those never began.
+	// Unseen is true for an Unknown entry that was last recorded as Planned. Most such creates never began.
 	Unseen bool `json:"unseen,omitempty"`
-	// Provisioning is true while its provisioners run. Terraform may save it as complete meanwhile. It is also true once
-	// a failed action has tainted the object.
+	// Provisioning is true while the resource's provisioners run. Terraform may save the object as complete meanwhile.
+	// The field is also true once a failed action has tainted the object.
 	Provisioning bool `json:"provisioning,omitempty"`
-	// Replaces is true if the address had an object before. OldID is its ID, if that was seen.
+	// Replaces is true if the address had an object before. OldID is the ID of that old object, if the run has seen it.
 	Replaces bool   `json:"replaces,omitempty"`
 	OldID    string `json:"oldID,omitempty"`
-	// DeletesFirst is true if the old object is gone by the time that the new one is begun.
+	// DeletesFirst is true if the old object is deleted before the create of the new one begins.
 	DeletesFirst bool `json:"deletesFirst,omitempty"`
-	// Triggered is true if replace_triggered_by has asked for the replacement. Owed is true once a recovery has seen
-	// that no plan would show it again.
+	// Triggered is true if replace_triggered_by has asked for the replacement. Owed is true once a recovery has found
+	// that the replacement is still due although no plan would show it again.
 	Triggered bool `json:"triggered,omitempty"`
 	Owed      bool `json:"owed,omitempty"`
-	// Began is when a creation that has not ended was begun. Failed is true if it had an error.
+	// Began is when the create began, if it has not ended. Failed is true if the create had an error.
 	Began  time.Time `json:"began,omitzero"`
 	Failed bool      `json:"failed,omitempty"`
 	// Stopped is true if a request to stop the run has cancelled the creation. The runtime has then saved its
@@ -126,21 +142,24 @@ type Entry struct {
 	Lasted bool `json:"lasted,omitempty"`
 	// Search is true for an Unknown entry whose object the next apply or destroy still looks for.
 	Search bool `json:"search,omitempty"`
-	// Searched is true once a recovery has looked for it, and has found nothing that a run must stop for.
+	// Searched is true once a recovery has looked for the object, and has found nothing that a run must stop for.
 	Searched bool `json:"searched,omitempty"`
-	// RepeatID is set once a recovery has let an apply repeat the create. The entry stays until the state has that ID.
+	// RepeatID is the ID that the object gets when its create is repeated. It is set once a recovery has let an apply
+	// repeat the create. The entry stays until the state has an object with that ID.
 	RepeatID string `json:"repeatID,omitempty"`
-	// GoesWith is the address of a parent whose delete a destroy was about to send. That removes this object too.
+	// GoesWith is the address of a parent resource that a destroy was about to delete. Deleting the parent removes this
+	// object too.
 	GoesWith string `json:"goesWith,omitempty"`
-	// Undeletable says what a half-made object lacks, and which argument rules out its replacement. No run changes
-	// resources while the state has that object as tainted.
+	// Undeletable is set for a partly created object that cannot be replaced. It says what the object lacks, and which
+	// argument rules out its replacement. No run changes resources while the state has that object as tainted.
 	Undeletable string `json:"undeletable,omitempty"`
-	// LostSecret is an attribute that the root needs and that an import leaves empty. A run sets it when it asks about
-	// the object. WithoutSecret is true if a person has given an ImportID since, and so has accepted the loss.
+	// LostSecret names a secret attribute that the root module needs, and that an import would leave empty. A run sets
+	// it when it asks a person about the object. WithoutSecret is true if the person has given an ImportID since, and
+	// so has accepted the loss.
 	LostSecret    string `json:"lostSecret,omitempty"`
 	WithoutSecret bool   `json:"withoutSecret,omitempty"`
-	// DestroyOnly is true once the state has the object without its LostSecret, which a destroy does not need. No
-	// other run changes resources while the state has that object.
+	// DestroyOnly is true once the object was imported without its LostSecret, for a destroy, which does not need the
+	// secret. While the state has that object, only a destroy may change resources.
 	DestroyOnly bool `json:"destroyOnly,omitempty"`
 }
 
@@ -149,8 +168,8 @@ type Status string
 
 // The statuses.
 const (
-	Planned Status = "planned" // it was not seen to begin
-	Started Status = "started" // it has begun
+	Planned Status = "planned" // the create was not seen to begin
+	Started Status = "started" // the create has begun
 	Created Status = "created" // the object exists
 	Unknown Status = "unknown" // the object may exist outside the state
 )
@@ -193,10 +212,11 @@ func (r Run) BegunFirst() []Entry {
 	return append(begun, rest...)
 }
 
-// Empty reports whether the run has nothing to tell.
+// Empty reports whether the run has left nothing to recover: no entry, no rescued state and no copy of the state.
 func (r Run) Empty() bool { return r.Rescue == "" && r.Copy == Copy{} && len(r.Entries) == 0 }
 
-// Pending reports whether the next run has work to do, and not just Unknown entries to name.
+// Pending reports whether the next run has anything to recover. It is false if the journal has only Unknown entries
+// that runs report, but no longer search for.
 func (j Journal) Pending() bool {
 	return slices.ContainsFunc(j.Runs, func(r Run) bool {
 		return r.Rescue != "" || r.Copy != Copy{} || slices.ContainsFunc(r.Entries, func(e Entry) bool { return e.Status != Unknown || e.Search || e.Triggered })
@@ -208,13 +228,15 @@ func (j Journal) Searchable() bool {
 	return slices.ContainsFunc(j.Runs, func(r Run) bool { return slices.ContainsFunc(r.Entries, r.Searchable) })
 }
 
-// Searchable reports whether a run looks for the object of an entry, if the state has room for it.
+// Searchable reports whether a recovery searches for the object of the entry e, provided that the state has no object
+// in its place.
 func (r Run) Searchable(e Entry) bool {
 	return r.InDoubt(e) && !e.StateOnly() && (e.Status != Unknown || e.Search)
 }
 
-// Mender returns the run whose Copy may replace a damaged state, or nil. staleLock is the lock that a
-// dead holder still has, if any: it proves that nobody has written since.
+// Mender returns the run whose Copy may replace a damaged state, or nil. That is the newest run with a copy that is
+// known to have caused the damage: it is marked as Torn, or its lock is staleLock. staleLock is the ID of the lock that
+// a dead holder still has, if any, which proves that nobody has written the state since.
 func (j Journal) Mender(staleLock string) *Run {
 	for i, r := range slices.Backward(j.Runs) {
 		if r.Copy != (Copy{}) && (r.Torn || r.Lock != "" && r.Lock == staleLock) {

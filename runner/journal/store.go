@@ -26,7 +26,7 @@ type Handle struct {
 
 	journal Journal
 	version string
-	current bool // they are what the store had at the last request
+	current bool // journal and version are what the store had at the last request
 }
 
 // Read returns the journal as it is now.

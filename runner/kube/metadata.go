@@ -30,7 +30,7 @@ func (s Secrets) GetMetadata(ctx context.Context, name string, opts metav1.GetOp
 func (s Secrets) ListMetadata(ctx context.Context, opts metav1.ListOptions) (*List[Metadata], error) {
 	r := s.r.request(http.MethodGet, &opts).SetHeader("Accept", asMetadataList)
 	list, err := call[List[Metadata]](ctx, s.r.client, r, nil)
-	if err == nil && list.ResourceVersion == "" { // every list has one, so this is not an empty list
+	if err == nil && list.ResourceVersion == "" { // every real list has a resource version, even an empty one
 		return nil, errors.New("decode answer: it is not a list: something other than the API server answered")
 	}
 	return list, err

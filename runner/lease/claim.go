@@ -22,7 +22,7 @@ type Claim struct {
 	PodGrace time.Duration
 }
 
-// backstop returns the age of a lease at which the Job cannot be working any more.
+// backstop returns the age at which the claim's lease expires, because its Job cannot be working any more.
 func (c Claim) backstop() time.Duration { return c.Deadline + max(c.PodGrace, MinPodGrace) + slack }
 
 func (c Claim) validate() error {
@@ -64,7 +64,7 @@ func (c Claim) lease(kind, name string, now time.Time) (*coordinationv1.Lease, e
 	if err != nil {
 		return nil, fmt.Errorf("lease %s: %w", name, err)
 	}
-	delete(labels, naming.LabelMove) // a Job does not move, so its lease must not
+	delete(labels, naming.LabelMove) // clusterctl move does not move a Job, so it must not move the Job's lease
 	labels[LabelKind] = kind
 	seconds := int32(c.backstop().Round(time.Second) / time.Second)
 	return &coordinationv1.Lease{

@@ -98,12 +98,15 @@ func (g Gate) enterCluster(ctx context.Context, c Claim) (Admission, error) {
 	if len(jobs) > 0 {
 		return Admission{Reason: WaitingForMachineOperations, Jobs: jobs}, nil
 	}
-	return run.admission(write), nil // run was taken first, so its time is up first
+	return run.admission(write), nil // the run lease was taken first, so it decides CreateBefore
 }
 
-// enterMember looks at the cluster's lease twice. The second look, after the write, is the one that
-// makes it safe. The first look keeps machines that try again and again from being seen by the
-// cluster whenever it looks, and lets a lease that this object left behind expire.
+// enterMember takes the run lease of an object that is not a cluster, such as a machine, unless a Job of its cluster is
+// running.
+//
+// It looks at the cluster's lease twice. The second look, after taking the run lease, is the one that makes it safe.
+// The first look keeps a waiting machine from taking its lease on every attempt. Otherwise the cluster might see a
+// machine's lease whenever it looks, and a lease that this object left behind would never expire.
 func (g Gate) enterMember(ctx context.Context, c Claim) (Admission, error) {
 	if wait, err := g.waitForCluster(ctx, c); err != nil || wait.Reason != "" {
 		return wait, err
@@ -188,7 +191,8 @@ func Members(cluster naming.Object) (selector string, err error) {
 		LabelKind, KindRun, naming.LabelCluster, labels[naming.LabelCluster], naming.LabelOwnerKind, naming.Cluster), nil
 }
 
-// admission returns the answer if t decides it; more are the leases that were taken after t.
+// admission turns the attempt to take one lease into the answer to the claim. more are the leases that were taken after
+// t.
 func (t taken) admission(more ...taken) Admission {
 	switch {
 	case t.lease != nil:

@@ -1,15 +1,16 @@
-// Package lease decides who may start a Job when several controllers, or a controller and a person
-// at a shell, work on the same objects.
+// Package lease decides who may start a Job when several controllers, or a controller and a person at a shell, work on
+// the same objects.
 //
 // A controller that calls Reconcile of package launch does not need this package, because the launcher uses it.
 //
-// Every object has a run lease, so that only one Job works on it at a time. A cluster also has a
-// write lease, so that no Job changes the cluster while another changes its machines. [Gate.Enter]
-// takes the leases that a Job needs, or says what it waits for; [Gate.Leave] gives them back when
-// the Job has ended. [Judge] decides whether a lease still counts.
+// Every object has a run lease, so that only one Job works on it at a time. A Cluster API cluster also has a write
+// lease, so that no Job changes the cluster while another changes its machines. [Gate.Enter] takes the leases that a
+// Job needs, or says what it waits for; [Gate.Leave] gives them back when the Job has ended. [Judge] decides whether a
+// lease still counts. The backstop of a lease is the age at which it expires in any case: the Job's deadline, the pod's
+// grace period, and some slack.
 //
-// A lease is a Kubernetes Lease whose holder is the name of the Job about to be created. [Leases]
-// and [Jobs] must read live: with a cache behind them, none of these guarantees holds.
+// A lease is a Kubernetes Lease whose holder is the name of the Job about to be created. [Leases] and [Jobs] must read
+// live: with a cache behind them, none of these guarantees holds.
 package lease
 
 import (
@@ -37,10 +38,9 @@ const (
 	// Grace is how long a lease counts although its Job does not exist, since the Job may yet be
 	// created.
 	Grace = 60 * time.Second
-	// MinPodGrace is the shortest grace period of a pod that the backstop allows for.
+	// MinPodGrace is the least time that a lease allows its Job's pod for ending after the deadline.
 	MinPodGrace = 600 * time.Second
-	// Margin is the least that the backstop adds to the Job's deadline: [MinPodGrace] and five
-	// minutes of slack.
+	// Margin is the least time by which a lease outlasts its Job's deadline: [MinPodGrace] and five minutes of slack.
 	Margin = MinPodGrace + slack
 	slack  = 300 * time.Second
 	// DefaultDeadline is the deadline assumed for a lease that has no duration.
@@ -82,7 +82,7 @@ type Record struct {
 	Kind       string // KindRun or KindCluster
 	Owner      naming.Kind
 	Op         naming.Op
-	AcquiredAt time.Time     // or last refreshed; the creation time of the Lease if it has no annotation
+	AcquiredAt time.Time     // when the lease was taken or last refreshed; without the annotation, when it was created
 	Backstop   time.Duration // how long the lease counts at most, see Ends
 }
 
@@ -126,9 +126,9 @@ const (
 	Expired   Status = "Expired"   // it is older than the backstop, whatever its Job does
 )
 
-// Judge returns the status of r at the time now. The job is the holder of r, read live and after
-// the lease. The backstop starts with the Job's deadline, because a Job that was suspended for
-// hours is no less dangerous afterwards.
+// Judge returns the status of r at the time now. job is the holder of r, read live and after the lease. The time after
+// which the lease expires counts from when the Job started or was last resumed, because a Job that was suspended for
+// hours can still change resources afterwards.
 func Judge(r Record, job Job, now time.Time) Status {
 	switch {
 	case r.Job == "":

@@ -34,12 +34,12 @@ func (g Gate) Leave(ctx context.Context, c Claim) error {
 	return nil
 }
 
-// GiveBack gives back the leases of an admission after the API server refused to create the Job. Do
-// not call it if the Job may exist.
+// GiveBack gives back the leases of an admission after the API server refused to create the Job. Do not call it if the
+// Job may exist.
 //
-// It returns false if it left the leases alone, because they were the Job's before this admission
-// or someone changed them since: another controller may be about to create the same Job. Such
-// leases expire after [Grace].
+// It returns false, and leaves the leases alone, if the Job already held one of them before this admission, or if
+// someone has changed one since. Another controller may then be about to create the same Job. Leases that are left
+// alone expire after [Grace].
 func (g Gate) GiveBack(ctx context.Context, a Admission) (given bool, err error) {
 	for _, t := range a.taken {
 		if !t.fresh {

@@ -25,8 +25,8 @@ type Creator interface {
 
 // Claim is a request for a lock.
 type Claim struct {
-	Name   string            // of the Lease
-	Labels map[string]string // of the Lease, if it has to be created
+	Name   string            // name of the lock Lease
+	Labels map[string]string // labels for the Lease, if it has to be created
 	Info   Info
 	// Stale is the ID of a lock whose holder is dead, if any. That lock is taken over in one update,
 	// so that it is never free in between.
@@ -72,7 +72,7 @@ func acquireOnce(ctx context.Context, leases Creator, c Claim) error {
 	return nil
 }
 
-// taken returns a copy with this holder.
+// taken returns a copy of the Lease that has i as its holder and its lock info.
 func taken(lease *coordinationv1.Lease, i Info) *coordinationv1.Lease {
 	text, _ := json.Marshal(infoDocument{ // strings always encode
 		ID: i.ID, Operation: i.Operation, Info: i.Info, Who: i.Who, Version: i.Version, Path: i.Path,

@@ -1,17 +1,14 @@
-// Package lock handles the lock that OpenTofu and Terraform keep on a state: it tells who holds the
-// lock and whether that holder is dead, and releases the lock without ever taking it from a live
-// holder.
+// Package lock handles the lock that OpenTofu and Terraform keep on a state: it tells who holds the lock and whether
+// that holder is dead, and releases the lock without ever taking it from a live holder.
 //
 // A controller that calls Reconcile of package launch does not need this package, because the launcher uses it.
 //
-// With the kubernetes backend the lock is a Lease. [FromLease] reads it, [Judge] decides whether it
-// is [Free], [Alive], [Stale] or [Foreign], [Check] gathers what Judge needs, [Release] clears the
-// lock by compare-and-swap, and [WaitFree] waits until it is free. For every other backend there is
-// only the text that the runtime prints: [ParseText] finds the lock info in it, and
-// [ClassifyUnlock] tells what a force-unlock did.
+// With the kubernetes backend the lock is a Lease. [FromLease] reads it, [Judge] decides whether it is [Free], [Alive],
+// [Stale] or [Foreign], [Check] gathers what Judge needs, [Release] clears the lock by compare-and-swap, and [WaitFree]
+// waits until it is free. For every other backend there is only the text that the runtime prints: [ParseText] finds the
+// lock info in it, and [ClassifyUnlock] tells what a force-unlock did.
 //
-// The age of a lock
-// never matters.
+// A lock is never judged by its age, only by whether its holder has ended.
 package lock
 
 import (

@@ -14,9 +14,10 @@ type Verdict string
 
 // The verdicts on a lock.
 const (
-	Free    Verdict = "Free"    // nobody holds the lock
-	Alive   Verdict = "Alive"   // a pod of one of the object's own Jobs holds it and may still be working
-	Stale   Verdict = "Stale"   // such a pod holds it but has ended or is gone: hand the ID to the next Job
+	Free  Verdict = "Free"  // nobody holds the lock
+	Alive Verdict = "Alive" // a pod of one of the object's own Jobs holds it and may still be working
+	// a pod of the object's Jobs holds it, but has ended or is gone: the next Job releases it
+	Stale   Verdict = "Stale"
 	Foreign Verdict = "Foreign" // anyone else holds it: never unlock it
 )
 

@@ -31,7 +31,7 @@ type Wait struct {
 func WaitFree(ctx context.Context, leases Getter, name string, poll Poll) (Wait, error) {
 	start := time.Now()
 	var w Wait
-	var reason error // why the last read that ctx did not cut short did not find the lock free
+	var reason error // the last holder or read error; a read that ctx has interrupted does not replace it
 	look := func() error {
 		l, err := get(ctx, leases, name)
 		if err == nil && l.Held() {

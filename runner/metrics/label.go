@@ -44,8 +44,7 @@ func resultLabel(r *result.Result) string {
 	return other
 }
 
-// stepLabel returns the name of a step of an operation, or of the step that reads a state back
-// that a run may not have saved.
+// stepLabel returns the label value for a step: its name if that is a known one, and otherwise "other".
 func stepLabel(step string) string {
 	switch step {
 	case "init", "force-unlock", "apply", "destroy", "apply-refresh-only", "plan", "show-json", "state-push", "state-list", "state-pull",

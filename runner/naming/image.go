@@ -12,8 +12,9 @@ const (
 	CachePath     = "/captf/cache"     // mount point of the provider cache
 )
 
-// ModuleCall is the name by which the root that package launch renders calls the module.
+// ModuleCall is the name of the module block in the root module that package launch renders.
 const ModuleCall = "this"
 
-// ModuleOutput is the output of that root which holds all of the module's, if none is named.
+// ModuleOutput is the name of the output in which a rendered root module passes on all outputs of the called module,
+// unless it was told to pass on single ones.
 const ModuleOutput = "module"

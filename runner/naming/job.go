@@ -25,8 +25,7 @@ const (
 type Job struct {
 	Op      Op
 	Attempt int
-	// Hash is six hex characters derived from the inputs hash, the operation, the attempt and the
-	// tick.
+	// Hash is six hex characters derived from the inputs hash, the operation, the attempt and the tick; see [JobName].
 	Hash string
 }
 
@@ -57,7 +56,7 @@ func JobName(o Object, op Op, attempt int, inputsHash, tick string) (string, err
 	return Job{Op: op, Attempt: attempt, Hash: hex.EncodeToString(sum[:])[:hashLen]}.name(o), nil
 }
 
-// frame returns what stands before and after the object's name.
+// frame returns the parts of a Job's name that stand before and after the object's name.
 func (j Job) frame(o Object) (head, tail string) {
 	return "captf-" + o.Kind.Short() + "-", "-" + string(j.Op) + "-a" + strconv.Itoa(j.Attempt) + "-" + j.Hash
 }
@@ -97,8 +96,8 @@ func ParseJob(o Object, name string) (Job, bool) {
 	case len(j.Hash) != hashLen || !allBytes(j.Hash, isLowerHex):
 		return Job{}, false
 	}
-	// Building the name again and comparing catches everything else, even a leading zero.
-	// CAPTF's controller keeps the dots of a name that fits.
+	// Building the name again and comparing catches every other mismatch, even a leading zero. One more form is
+	// accepted: CAPTF's controller does not hash an object's name with dots if it fits.
 	head, tail := j.frame(o)
 	dotted := strings.Contains(o.Name, ".") && len(name) <= MaxJobName && name == head+o.Name+tail
 	if j.name(o) != name && !dotted {

@@ -17,13 +17,13 @@ const (
 	Drift   Op = "drift"
 	Plan    Op = "plan"
 	Restore Op = "restore"
-	Recover Op = "recover" // only brings what killed runs have left into the state
-	Fetch   Op = "fetch"   // only finds the commit of a root from git
+	Recover Op = "recover" // only imports the objects that killed runs have left outside the state
+	Fetch   Op = "fetch"   // only finds the current commit of a root module from git
 	Exec    Op = "exec"    // runs [Scope.Command]
 )
 
-// Ops returns the operations that a root is enough for: all but [Exec], which needs a command,
-// [Fetch], which needs git, and [Recover], which needs a killed run.
+// Ops returns the operations that need nothing but a root module. It leaves out [Exec], which needs a command, [Fetch],
+// which needs git, and [Recover], which needs a killed run.
 func Ops() []Op { return []Op{Apply, Destroy, Refresh, Drift, Plan, Restore} }
 
 // ParseOp returns the operation named s. If there is none, the error lists the known operations.

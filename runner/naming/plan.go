@@ -3,12 +3,13 @@ package naming
 const (
 	// LabelPlan marks a [PlanSecret]. Its value is the secret_suffix of the state.
 	LabelPlan = "captf.io/plan"
-	// LabelDrift takes its place on the diff of a drift check, so that no reader takes that for the newest plan.
+	// LabelDrift replaces LabelPlan on the Secret with the diff of a drift check, so that nobody mistakes that diff for
+	// the newest plan.
 	LabelDrift = "captf.io/drift"
-	// AnnotationPlanHash is the hash of the plan in it.
+	// AnnotationPlanHash is on a [PlanSecret], and holds the hash of its plan.
 	AnnotationPlanHash = "captf.io/plan-hash"
-	// AnnotationAnswer answers a Job that waits for an approval of the plan in it. The plan's hash
-	// means yes, and any other text means no.
+	// AnnotationAnswer is set on a [PlanSecret] to answer a Job that waits for the approval of that plan. The plan's
+	// hash means yes, and any other text means no.
 	AnnotationAnswer = "captf.io/answer"
 )
 

@@ -13,8 +13,9 @@ const (
 	partInfix     = "-part-"
 )
 
-// AnnotationFenced is set on every Secret of a state that was fenced off from a dead lock holder.
-// Its value is the ID of the holder's lock.
+// AnnotationFenced is set on every Secret of a state when the lock of a dead holder is released. Setting it changes the
+// resource version, so that a write which that holder has already prepared fails. Its value is the ID of the holder's
+// lock.
 const AnnotationFenced = "captf.io/fenced-lock"
 
 // Suffix returns the secret_suffix of the object's state: the first 16 hex characters of the
@@ -102,7 +103,7 @@ func Part(base string, part int) string {
 	return base + partInfix + strconv.Itoa(part)
 }
 
-// CutPart is the inverse of [Part]. A name that does not end like a later part is a base.
+// CutPart is the inverse of [Part]. A name that does not end in -part-N is returned as it is, with part 0.
 func CutPart(name string) (base string, part int) {
 	if i := strings.LastIndex(name, partInfix); i >= 0 {
 		if part, ok := parsePart(name[i:]); ok {

@@ -8,8 +8,9 @@ import (
 	tfjson "github.com/hashicorp/terraform-json"
 )
 
-// delta returns the values that make a change what it is. An attribute that merely comes along, such
-// as a resource version, may differ between two plans of the same change.
+// delta returns the values of a change that [HashChanges] covers. Of an existing object it keeps the ID and the
+// attributes that change. It leaves out the others, such as a resource version, which may differ between two plans of
+// the same change.
 func delta(c *tfjson.Change) map[string]any {
 	all := values(c)
 	object, ok := c.Before.(map[string]any)
@@ -18,7 +19,7 @@ func delta(c *tfjson.Change) map[string]any {
 	case c.Actions.Update() || c.Actions.NoOp():
 		all["id"] = id
 		all["before"], all["after"] = differing(c.Before, c.After, c.AfterUnknown)
-	case id != nil: // the object goes, whatever it is like
+	case id != nil: // the object is deleted or replaced, so only its ID matters
 		all["id"], all["before"] = id, nil
 	}
 	return all
@@ -49,7 +50,8 @@ func differing(before, after, unknown any) (was, will any) {
 	return old, next
 }
 
-// members returns a copy of an object, or a list by index. It is nil for any other value.
+// members returns a copy of a JSON object, or the elements of a list with their indexes as keys. It returns nil for any
+// other value.
 func members(v any) map[string]any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -92,8 +92,9 @@ func hash(p *tfjson.Plan, key []byte, cover covering) (string, error) {
 	return prefix + hex.EncodeToString(sum[:]), nil
 }
 
-// Changes returns the lines of the hash, sorted, by which two plans can be compared. Without a key
-// they have no digests, from which a sensitive value could be guessed.
+// Changes returns one entry for each change that the plan hash covers, sorted by address, so that two plans can be
+// compared. Each has a digest of its values under key. If key is nil the digests are left out, because a sensitive
+// value could be guessed from a digest without a key.
 func Changes(p *tfjson.Plan, key []byte) ([]review.Change, error) {
 	changes, err := content(p, delta)
 	all := make([]review.Change, len(changes))
@@ -107,7 +108,7 @@ func Changes(p *tfjson.Plan, key []byte) ([]review.Change, error) {
 	return all, err
 }
 
-// KeyID returns a text that tells keys apart, and does not give them away.
+// KeyID returns a short digest that tells keys for plan hashes apart, and does not reveal them.
 func KeyID(key []byte) string {
 	line, _ := change{kind: "key"}.line(key) // cannot fail without content
 	return shortDigest(line)

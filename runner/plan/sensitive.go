@@ -19,8 +19,9 @@ import (
 // must not be logged.
 func Sensitive(p *tfjson.Plan) []string { return sensitive(p, false) }
 
-// SensitiveOfWrapper is [Sensitive] for a root that marks every output as sensitive, as CAPTF's does. The mark then
-// says nothing about an output that only passes on a plain output of a called module.
+// SensitiveOfWrapper is like [Sensitive], for a root module that marks every output as sensitive, as the one that CAPTF
+// generates does. An output that only passes on an output of a called module is not treated as sensitive, unless that
+// module declares it so.
 func SensitiveOfWrapper(p *tfjson.Plan) []string { return sensitive(p, true) }
 
 func sensitive(p *tfjson.Plan, isWrapper bool) []string {
@@ -64,8 +65,10 @@ type plainPart struct {
 	members []string
 }
 
-// plainParts returns those of a wrapper's outputs, and of naming.ModuleOutput if that holds the whole called module. They
-// are sensitive only because whoever rendered the root could not know which of the module's outputs are.
+// plainParts finds the parts of the root module's outputs that are marked as sensitive but are no secrets. They are
+// marked only because whoever rendered the root could not know which outputs of the called module are sensitive. It
+// looks at the output naming.ModuleOutput, if that holds the whole called module, and with isWrapper at every output
+// that passes on one output of a module.
 func plainParts(c *tfjson.Config, isWrapper bool) outputParts {
 	if c == nil || c.RootModule == nil {
 		return nil
@@ -101,8 +104,9 @@ func plainOutputs(root *tfjson.ConfigModule, reference string) (plain []string) 
 	return plain
 }
 
-// narrow returns the mask for the value of an output that a plan marks with whole. A member that the module
-// no longer declares may have been a secret.
+// narrow returns the sensitivity mask for the value of the output name, without the parts that are known to be no
+// secrets. whole is the mask in the plan. A member that the module no longer declares stays sensitive, because it may
+// have been a secret.
 func (parts outputParts) narrow(name string, value, whole any) any {
 	if parts[name].whole {
 		return false

@@ -14,8 +14,8 @@ const (
 	Replace = "replace"
 	Delete  = "delete"
 	Forget  = "forget"
-	Import  = "import" // and nothing else
-	Move    = "move"   // and nothing else
+	Import  = "import" // an import without any other change
+	Move    = "move"   // a move without any other change
 	// ForgetCreate creates a new object and removes the old one from the state without deleting it.
 	// In OpenTofu this is a replacement with lifecycle { destroy = false }. It counts as one create
 	// and one forget.
@@ -30,7 +30,7 @@ type Summary struct {
 	OutputChanges                   int
 	Import, Move, Forget            int
 
-	Actions int // of Terraform, to invoke
+	Actions int // the number of Terraform actions to invoke
 	// Resources has one entry for each changed object, sorted by address. An address occurs twice
 	// if one of its objects is left over from an unfinished replacement.
 	Resources []Change
@@ -40,7 +40,7 @@ type Summary struct {
 type Change struct {
 	Address string
 	Action  string // Create, Update, …
-	// AlsoImported and AlsoMoved come on top of another Action.
+	// AlsoImported and AlsoMoved are true if the object is imported or moved in addition to its Action.
 	AlsoImported, AlsoMoved bool
 }
 

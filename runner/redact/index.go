@@ -44,7 +44,8 @@ func (x *index) add(pattern string) {
 	x.pairs[word] |= bit
 }
 
-// withoutStart removes the end of s if it may be the start of a pattern.
+// withoutStart removes the end of s if that may be the beginning of a pattern, as in a line that was cut within a
+// secret.
 func (x *index) withoutStart(s string) string {
 	for i := max(0, len(s)-x.most); i < len(s); i++ {
 		if x.starts(s[i:]) {

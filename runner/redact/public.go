@@ -6,9 +6,10 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-// Keep tells r the address of a resource or the path of a file of the module. From then on String
-// leaves its dotted names whole, such as helm_release.postgres: they stand in the module's source,
-// and a gap in one would tell what the secret is. The key of an instance is a value like any other.
+// Keep tells r the address of a resource or the path of a file of the module. From then on, [Redactor.String] replaces
+// nothing within its dotted names, such as helm_release.postgres. These names are in the module's source anyway, and
+// "helm_release.(sensitive)" would reveal that the secret is "postgres". The key of an instance is still redacted like
+// any other value.
 func (r *Redactor) Keep(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

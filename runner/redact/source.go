@@ -23,7 +23,8 @@ func SecretName(name string) bool {
 	return false
 }
 
-// aboutSecret are the last words of names that only say something about a secret.
+// aboutSecret has the last words of variable names, such as key_name, whose values describe a secret but are not secret
+// themselves.
 var aboutSecret = []string{"name", "names", "namespace", "arn", "arns", "type", "algorithm", "bits", "size", "length"}
 
 // SecretVariable is [SecretName] for the variables of a module, except that key_name, kms_key_arn

@@ -23,7 +23,8 @@ type ChangeList struct {
 	Root *RootFacts `json:"root,omitempty"`
 }
 
-// RootFacts repeats the fields of a [Result] that are needed to run its root again, in case the result is lost.
+// RootFacts repeats the fields of a [Result] that are needed to run the same root module again, in case the result is
+// lost.
 type RootFacts struct {
 	Commit    string            `json:"commit,omitempty"`
 	Ephemeral []string          `json:"ephemeral,omitempty"`

@@ -11,8 +11,7 @@ var (
 	// ErrEmpty is returned for an empty document: the runner never started, or was killed before
 	// its first write.
 	ErrEmpty = errors.New("result is empty: the runner wrote none")
-	// ErrMalformed is returned for a document that is not a result: another program wrote it, or it
-	// was cut off.
+	// ErrMalformed is returned for a document that is not a result: another program wrote it, or it was truncated.
 	ErrMalformed = errors.New("result cannot be read")
 )
 

@@ -27,13 +27,15 @@ func (d Dialect) Open(path string) (*File, error) {
 	return f, err
 }
 
-// How many elements CAPTF takes in a list.
+// The most elements that CAPTF accepts in the lists of planned, drifted and failed resources, and of steps.
 const captfPlanned, captfDrifted, captfFailed, captfSteps = 50, 20, 10, 16
 
-// captfText is how many bytes CAPTF takes of an address, a failed resource or an image's reference.
+// captfText is the most bytes that CAPTF accepts for an address, the text of a failed resource, or an image's
+// reference.
 const captfText = 512
 
-// CAPTF knows a crashed run only by a result that it cannot read, so a partial one starts otherwise.
+// CAPTF ignores the field partial, and recognises a crashed run only by a result that it cannot parse. So in its
+// dialect a partial result starts with unfinishedHead, whose version has the wrong type, in place of finishedHead.
 const finishedHead, unfinishedHead = `{"version":1,`, `{"version":"unfinished",`
 
 func (d Dialect) marshal(r *Result) []byte {
@@ -97,7 +99,8 @@ func olderCountsOf(creates, updates, replacements, deletes int) olderCounts {
 	return olderCounts{Add: creates + replacements, Change: updates, Destroy: deletes + replacements}
 }
 
-// limitForCAPTF cuts what would keep CAPTF from writing an object's status. r is a copy made by normal.
+// limitForCAPTF shortens the lists and strings that would be too long for the status of a CAPTF object, because CAPTF
+// could then not write that status. r is a copy made by [normal].
 func limitForCAPTF(r *Result) {
 	for len(r.Steps) > captfSteps {
 		dropSpareStep(r)
@@ -115,7 +118,8 @@ func limitForCAPTF(r *Result) {
 	}
 }
 
-// dropSpareStep is a bite that keeps the failed step, and the step apply, by which CAPTF knows that resources may have changed.
+// dropSpareStep removes one step from the middle of r.Steps, and reports whether it could. It keeps the last step with
+// the name of the failed one, and the last step "apply", by which CAPTF knows that resources may have changed.
 func dropSpareStep(r *Result) bool {
 	var spare []int
 	for i, s := range r.Steps {

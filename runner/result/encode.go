@@ -38,12 +38,12 @@ func (d Dialect) encode(r *Result, limit int) []byte {
 	return doc
 }
 
-// marshal cannot fail: the documents contain nothing that JSON cannot express, and encoding/json
-// replaces invalid UTF-8.
+// marshal returns the document as one line of JSON. It cannot fail: the documents contain nothing that JSON cannot
+// express, and encoding/json replaces invalid UTF-8.
 func marshal(document any) []byte {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // an escaped < takes six bytes, which the tail needs
+	enc.SetEscapeHTML(false) // an escaped < takes six bytes, and space in a result is scarce
 	_ = enc.Encode(document)
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
 }

@@ -27,7 +27,8 @@ type Result struct {
 	Steps   []Step  `json:"steps"`
 	// Commit is the commit of a root from git, once that is fetched.
 	Commit string `json:"commit,omitempty"`
-	// RootDigest is the same for two commits that differ only in other roots. It may be missing.
+	// RootDigest is a digest of the files that a root module from git uses. It is the same for two commits that differ
+	// only in other root modules of the repository. It may be missing.
 	RootDigest string `json:"rootDigest,omitempty"`
 	// Ephemeral names the variables of an apply whose values must not be kept. [AnyVariable] stands
 	// for a list that did not fit.
@@ -39,7 +40,8 @@ type Result struct {
 	Targeted bool `json:"targeted,omitempty"`
 	// Error is nil if nothing has failed so far.
 	Error *Error `json:"error"`
-	// Obstacles has facts like those of [Error.Cause], about what would stop the next apply. Other programs should not read it.
+	// Obstacles says what would stop the next apply. Like [Error.Cause] it is meant for the captf command, and other
+	// programs should not read it.
 	Obstacles json.RawMessage `json:"obstacles,omitempty"`
 	// Changes counts what an apply or destroy did.
 	Changes *Changes `json:"changes,omitempty"`
@@ -108,7 +110,7 @@ type Changes struct {
 	Move          int `json:"move,omitempty"`
 	Forget        int `json:"forget,omitempty"`
 	OutputChanges int `json:"outputChanges,omitempty"`
-	Actions       int `json:"actions,omitempty"` // of Terraform that were invoked
+	Actions       int `json:"actions,omitempty"` // the number of Terraform actions that were invoked
 	// NotFound counts the real objects that a destroy has only removed from the state, because it did not find them.
 	NotFound int `json:"notFound,omitempty"`
 }
@@ -126,7 +128,8 @@ type Plan struct {
 	Move          int    `json:"move,omitempty"`
 	Forget        int    `json:"forget,omitempty"`
 	Actions       int    `json:"actions,omitempty"`
-	// P2 is the hash that a released runner gives the same plan, by which a stored approval is recognised.
+	// P2 is the hash that older runners give the same plan, with the prefix "p2:". It lets a launcher recognise an
+	// approval that was given under such a runner.
 	P2 string `json:"p2,omitempty"`
 	// Review names the Secret with the diff, in the Job's namespace.
 	Review string `json:"review,omitempty"`
@@ -135,7 +138,8 @@ type Plan struct {
 	// Resources may be shorter than the counts say; then Truncated is true.
 	Resources []Change `json:"resources,omitempty"`
 	Truncated bool     `json:"truncated,omitempty"`
-	// RestOf is the summary of the whole approved plan, if this plan is what an earlier run has left of that.
+	// RestOf is set if this plan is the remainder of an approved plan that an earlier run has applied in part. It is
+	// the summary of that whole plan.
 	RestOf string `json:"restOf,omitempty"`
 }
 
@@ -150,8 +154,8 @@ type Drift struct {
 	// resources. Neither is drift, but either may mean that the run has not found the state.
 	Import     int  `json:"import,omitempty"`
 	EmptyState bool `json:"emptyState,omitempty"`
-	// SaveSkipped and SaveRefused say that the state and its outputs may lack what the check has read: it has
-	// chosen not to save that, or the backend or the runtime has refused.
+	// SaveSkipped is true if the drift check has chosen not to save what it has read, and SaveRefused if the backend or
+	// the runtime has refused the save. In both cases the state and its outputs may be outdated.
 	SaveSkipped bool `json:"saveSkipped,omitempty"`
 	SaveRefused bool `json:"saveRefused,omitempty"`
 	// Review names the Secret with the diff, in the Job's namespace.
@@ -166,7 +170,8 @@ type Change struct {
 	Address string `json:"address"`
 	// Action is create, update, replace, delete, import, move, forget or forget-create.
 	Action string `json:"action"`
-	// AlsoImported and AlsoMoved come on top of Action. Only the dialect [CAPTF] carries them.
+	// AlsoImported and AlsoMoved are true if the object is imported or moved in addition to its Action. Only the
+	// dialect [CAPTF] carries them.
 	AlsoImported, AlsoMoved bool `json:"-"`
 }
 

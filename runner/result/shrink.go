@@ -8,15 +8,18 @@ import (
 // tailBite is how many bytes of a tail are cut off at a time.
 const tailBite = 64
 
-// bites returns the functions that shrink a result, those for its least useful parts first.
-// Each removes a little from a copy made by normal, never writes to a list that the original
-// shares, and reports whether there was anything to remove. The unsaved resources go last.
+// bites returns the functions that shrink a result which is too large, those for its least useful parts first. Each
+// removes a little from a copy made by [normal], and reports whether there was anything to remove. None writes to a
+// list that the copy shares with the original. The unsaved resources are removed last.
 func (d Dialect) bites() []func(*Result) bool {
 	first, dropStep := []func(*Result) bool{halveRecovered}, dropMiddleSteps
-	if d == CAPTF { // its older manager shows only the tail of a blocked apply, so the plan's list goes before that
+	// CAPTF's older manager shows only the error text of a blocked apply, so the plan's list of resources is cut before
+	// that text.
+	if d == CAPTF {
 		first, dropStep = append(first, dropProvidersOfFailure, halvePlanResources), dropSpareStep
 	}
-	// A list takes its room from the steps before it takes any from the questions.
+	// If the error's cause lists import candidates, steps are dropped first to make room for it, before any of the
+	// resources that the error asks about.
 	const leastSteps = 4
 	fitList := func(r *Result) bool { return hasList(r) && len(r.Steps) > leastSteps && dropStep(r) }
 	return append(first, dropChanges, dropProvidersOfFailure, fitList, dropCauseOfRecovery, halveErrorResources, cutTail,
@@ -25,7 +28,8 @@ func (d Dialect) bites() []func(*Result) bool {
 
 func halveRecovered(r *Result) bool { return r.Recovery != nil && halve(&r.Recovery.Resources) }
 
-// dropChanges spares the counts of an apply that has not succeeded, because they show that it had begun.
+// dropChanges removes the counts of changes. It keeps them for an apply that has not succeeded, because they show that
+// the apply had begun.
 func dropChanges(r *Result) bool {
 	if r.Op == "apply" && (r.Error != nil || r.Partial) {
 		return false
@@ -41,11 +45,13 @@ func dropProviders(r *Result) bool {
 	return had
 }
 
-// dropProvidersOfFailure makes room for the error. Without the versions, later runs pin none.
+// dropProvidersOfFailure removes the providers' versions from a failed result, to make room for the error. Later runs
+// then pin no versions.
 func dropProvidersOfFailure(r *Result) bool { return r.Error != nil && dropProviders(r) }
 
-// dropCauseOfRecovery makes room for the questions themselves, which programs read. The journal has them too.
-// It spares a list, which the doctor turns into one command.
+// dropCauseOfRecovery removes the cause of a failed recovery, to make room for the resources that the error asks about,
+// which other programs read. The journal has the same questions. A cause that lists import candidates stays, because
+// captf doctor turns it into one command.
 func dropCauseOfRecovery(r *Result) bool {
 	asks := r.Error != nil && r.Error.Reason == ReasonRecovery && len(r.Error.Resources) > 0
 	return asks && !hasList(r) && dropCause(r)

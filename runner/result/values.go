@@ -49,7 +49,8 @@ const (
 	// ReasonStateTooLarge: the state, or the backup to restore, needs several Secrets, and the
 	// runtime handles only one.
 	ReasonStateTooLarge Reason = "state-too-large"
-	// ReasonRecovery: an earlier run has created what no state has, and this one cannot recover it.
+	// ReasonRecovery: an interrupted run has left something, such as an object that no state has, which this run cannot
+	// recover without a person.
 	ReasonRecovery Reason = "recovery"
 	// ReasonDeadline: the run's own deadline passed.
 	ReasonDeadline Reason = "deadline"
@@ -65,7 +66,8 @@ const (
 	ReasonDeclined Reason = "declined"
 	// ReasonPolicy: the program of --policy has refused the plan, which was not applied.
 	ReasonPolicy Reason = "policy"
-	// ReasonCopy: the pod or its Job is a copy of one that a launcher has created, so the run changed nothing.
+	// ReasonCopy: the pod or its Job is a copy of one that a launcher has created, as after the restore of a cluster
+	// from a backup. The run changed nothing.
 	ReasonCopy Reason = "copy"
 	// ReasonUsage: a flag, an operation or a value is invalid.
 	ReasonUsage Reason = "usage"
@@ -82,7 +84,7 @@ const (
 	OutcomeAlreadyUnlocked Outcome = "already-unlocked"
 	// OutcomeHeldByOther: the lock has another ID by now; it was left alone.
 	OutcomeHeldByOther Outcome = "held-by-other"
-	// OutcomeUnsupported: the backend cannot release a lock by such an ID.
+	// OutcomeUnsupported: the backend cannot release a lock, or not by an ID of this form.
 	OutcomeUnsupported Outcome = "unsupported"
 )
 

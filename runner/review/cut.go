@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Text is [Text] for the review's diff. If that is cut, the text says so first.
+// Text returns the review's diff for a terminal, as the function [Text] does. If the diff is cut, the text starts with
+// a line that says so.
 func (r Review) Text(colour bool) string {
 	text := Text(r.Diff, colour)
 	if !strings.HasSuffix(r.Diff, CutNotice) {
@@ -14,7 +15,8 @@ func (r Review) Text(colour bool) string {
 	return r.omission(r.Diff, "") + "\n\n" + text
 }
 
-// omission says how many changes a reader misses who sees only the start of the diff, and not its rest.
+// omission returns a notice that says how many changes a cut diff leaves out. start is the part of the diff that is
+// shown, and rest the part that is not.
 func (r Review) omission(start, rest string) string {
 	shown := countChanges(start)
 	total := countChanges(start + rest)
@@ -32,8 +34,8 @@ func (r Review) omission(start, rest string) string {
 	return fmt.Sprintf("This diff is cut: it leaves out %d of %d changes, in whole or in part. An approval covers all of them.", total-shown, total)
 }
 
-// countChanges returns the number of changes that begin in a diff. No value can pass for one, since values are
-// indented further.
+// countChanges returns the number of changes that begin in a diff. No line of a value is mistaken for a change, since
+// values are indented further.
 func countChanges(diff string) (n int) {
 	inOutputs := false
 	for line := range strings.SplitSeq(diff, "\n") {

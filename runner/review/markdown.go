@@ -23,9 +23,9 @@ const pageCut = "(Cut here. captf plan show prints more.)\n"
 // Markdown is [Review.Comment] without a name or notes.
 func (r Review) Markdown() string { return r.Comment("") }
 
-// Comment returns the review as Markdown for a pull request: the name of the stack, the counts and the notes,
-// what the plan deletes or replaces, and the folded diff. It has at most 65,000 bytes. Every text in it stands
-// inside a fence that it cannot close, so no value becomes markup or a mention.
+// Comment returns the review as Markdown for a pull request: the name of the stack, the counts and the notes, what the
+// plan deletes or replaces, and the diff in a collapsed section. It has at most 65,000 bytes. Every text from the plan
+// stands in a code block that it cannot close, so no value becomes markup or a mention.
 func (r Review) Comment(stack string, notes ...string) string {
 	title := "### Plan"
 	if r.Drift {
@@ -54,7 +54,8 @@ func (r Review) Comment(stack string, notes ...string) string {
 	return title + r.commentOmission(diff, shown) + page + open + block + end
 }
 
-// commentOmission returns the first paragraph of a comment that shows this many lines of a diff, or "" if that is all.
+// commentOmission returns the warning with which a pull request's comment starts if it shows only a part of the diff,
+// or "" if it shows all. shown is the number of lines that it shows.
 func (r Review) commentOmission(diff string, shown int) string {
 	lines := strings.SplitAfter(diff, "\n")
 	if shown < len(lines) {
@@ -69,7 +70,8 @@ func (r Review) commentOmission(diff string, shown int) string {
 	return ""
 }
 
-// highlighted moves the symbols of a diff into the first column, which alone gives a line its colour.
+// highlighted moves the symbols of a diff, such as + and -, into the first column, because Markdown renderers colour a
+// line of a diff only by its first character.
 func highlighted(diff string) string {
 	return marked(diff, func(indent, symbol, rest string) string {
 		return strings.Replace(symbol, "~", "!", 1) + indent + rest

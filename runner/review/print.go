@@ -9,10 +9,13 @@ import (
 // colours has the ANSI colour of each symbol with which a runtime marks a changed line.
 var colours = map[string]string{"+": "32", "-": "31", "~": "33", "-/+": "35", "+/-": "35", "<=": "36"}
 
-// marked calls rewrite for each line of a diff that has such a symbol.
+// marked returns the diff with each line that starts with a change symbol, such as + or ~, replaced by the result of
+// rewrite.
 func marked(diff string, rewrite func(indent, symbol, rest string) string) string {
 	var out strings.Builder
-	heredoc := 0 // the column of the symbols in one, whose text may start with a dash too
+	// Inside a heredoc, this is the column of the change symbols, and otherwise 0. A dash in another column is part of
+	// the text.
+	heredoc := 0
 	for line := range strings.Lines(result.Plain(diff)) {
 		text := strings.TrimLeft(line, " ")
 		column := len(line) - len(text)

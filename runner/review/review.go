@@ -24,24 +24,26 @@ const CutNotice = "(The diff is cut here, at 512 KiB. The counts and the hash co
 type Review struct {
 	Time    time.Time `json:"time"`
 	Hash    string    `json:"hash"`  // empty if the run had no key
-	KeyID   string    `json:"keyID"` // tells two keys apart
+	KeyID   string    `json:"keyID"` // identifies the key of the hash and the digests
 	Summary string    `json:"summary"`
-	// Drift is true for what a drift check has found, which has no hash.
+	// Drift is true if the review is of a drift check and not of a plan. It has no hash then.
 	Drift bool `json:"drift,omitempty"`
-	// Commit is that of a root from git.
+	// Commit is the commit of the root module, if that comes from git.
 	Commit string `json:"commit,omitempty"`
-	// AwaitedUntil is set if the run waits for an answer, and says for how long.
+	// AwaitedUntil is the time until which the run waits for a person to approve the plan. It is zero if the run does
+	// not wait.
 	AwaitedUntil time.Time `json:"awaitedUntil,omitzero"`
 	// Changes is nil if there were too many to store.
 	Changes []Change `json:"changes"`
-	// ChangeCount is their number in that case.
+	// ChangeCount is the number of changes if Changes is nil because there were too many.
 	ChangeCount int `json:"changeCount,omitempty"`
 	// Inputs has a digest of each file, variable and other value that the hash covers beside the changes. It is
 	// nil if there were too many to store, or if the hash covers none.
 	Inputs map[string]string `json:"inputs,omitempty"`
 	// Arguments has a digest of each data source and of each changed argument, if the root has a data source.
 	Arguments map[string]string `json:"arguments,omitempty"`
-	// Diff is the runtime's own text, after the list of [WithLosses].
+	// Diff is the plan as the runtime prints it. [WithLosses] puts a list of the deleted and replaced resources before
+	// it.
 	Diff string `json:"diff,omitempty"`
 	// WholeDiff is the digest of a diff that is longer than [MaxDiff], if further Secrets of the Job have all of it.
 	WholeDiff string `json:"wholeDiff,omitempty"`
@@ -51,7 +53,7 @@ type Review struct {
 type Change struct {
 	Address string `json:"address"`
 	Action  string `json:"action"`
-	// Digest stands for its values, under the key of the hash.
+	// Digest is a digest of the change's values, keyed like the plan hash.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -61,7 +63,7 @@ const (
 	diffKey = "diff"
 )
 
-// maxData is how many bytes the two may have together.
+// maxData is how many bytes the values of planKey and diffKey may have together.
 const maxData = 1000 << 10
 
 // Data returns the review as the data of a Secret.
@@ -90,8 +92,8 @@ func FromData(data map[string][]byte) (r Review, err error) {
 	return r, nil
 }
 
-// Cut returns the whole lines of a diff that fit into [MaxDiff], and the notice if there are more,
-// or if it is only the start of one.
+// Cut shortens a diff to the whole lines that fit into [MaxDiff], and appends [CutNotice] if it has removed anything.
+// If onlyStart is true, the diff is already incomplete, and gets the notice in any case.
 func Cut(diff string, onlyStart bool) string {
 	if len(diff) <= MaxDiff && !onlyStart {
 		return diff

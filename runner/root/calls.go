@@ -46,9 +46,9 @@ func Installed(dir, dataDir string) (Tree, error) {
 	return tree, nil
 }
 
-// Secrets returns the strings and numbers that reach a sensitive variable of any module in the
-// tree: from in, from defaults and from constants, by way of locals and the arguments of calls.
-// What only a provider knows is not among them.
+// Secrets returns the strings and numbers that reach a sensitive variable of any module in the tree. It starts from the
+// values in the parameter in, from defaults and from constants, and follows them through locals and the arguments of
+// module calls. Values that only a provider knows are not found.
 func (t Tree) Secrets(in *Inputs) ([]string, error) { return t.secrets("", in.given) }
 
 func (t Tree) secrets(path string, arguments scope) (found []string, err error) {
@@ -93,7 +93,7 @@ func (t Tree) calls(path string) bool {
 	return false
 }
 
-// define adds attributes, whose references are to s, to a scope.
+// define adds each attribute to the scope to, under its name. The references in its expression are looked up in s.
 func (s scopes) define(to scope, attributes []*hcl.Attribute) {
 	for _, a := range attributes {
 		to.add(a.Name, func() []cty.Value { return s.sources(a.Expr) })
@@ -102,8 +102,8 @@ func (s scopes) define(to scope, attributes []*hcl.Attribute) {
 
 // flow is how values enter a module and leave it for the modules that it calls.
 type flow struct {
-	sensitive []string         // names of variables
-	defaults  []*hcl.Attribute // named after their variables
+	sensitive []string         // the names of the sensitive variables
+	defaults  []*hcl.Attribute // the variables' defaults, each with the name of its variable
 	locals    []*hcl.Attribute
 	calls     map[string][]*hcl.Attribute
 }
@@ -114,8 +114,8 @@ var flowSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "locals"},
 }}
 
-// readFlow reads the files of both runtimes. Parsing takes time, so of a module that calls no other
-// it parses only the files that may declare a secret.
+// readFlow reads the variables, locals and module calls from the files of both runtimes in dir. calls says whether the
+// module calls another. If it does not, only the files that may declare a secret are parsed, to save time.
 func readFlow(dir string, calls bool) (flow, error) {
 	f := flow{calls: map[string][]*hcl.Attribute{}}
 	names, err := list(dir)

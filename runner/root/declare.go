@@ -13,7 +13,7 @@ import (
 // declarations is what one file declares.
 type declarations struct {
 	backend   *Backend
-	settings  hcl.Body // of backend
+	settings  hcl.Body // the body of the backend block
 	cloud     *Location
 	variables map[string]Variable
 	providers []string

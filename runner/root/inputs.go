@@ -40,8 +40,8 @@ func (f VarFile) attributes() (hcl.Attributes, error) {
 	return hclfile.Attributes(f.Content, f.Name, false)
 }
 
-// members does without HCL's parser, which takes too much memory for the files that controllers
-// render.
+// members parses a JSON variables file into its top-level members. It does not use HCL's parser, which takes too much
+// memory for the large files that controllers render.
 func (f VarFile) members() (members map[string]json.RawMessage, err error) {
 	err = json.Unmarshal(f.Content, &members)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
@@ -60,7 +60,7 @@ func (in *Inputs) addJSON(f VarFile) error {
 		in.given.add(name, func() []cty.Value {
 			var v ctyjson.SimpleJSONValue
 			if v.UnmarshalJSON(text) != nil {
-				return nil // a key stands twice, which the runtime rejects
+				return nil // a key occurs twice, which the runtime rejects
 			}
 			return []cty.Value{v.Value}
 		})

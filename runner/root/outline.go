@@ -12,12 +12,12 @@ import (
 	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
-// Outline is what a module manages, calls and puts out. It has what either runtime reads, as far as the files
-// can be parsed.
+// Outline lists a module's resources, module calls and outputs. It covers the files that either runtime reads, as far
+// as they can be parsed.
 type Outline struct {
 	// Resources has the managed resources, as TYPE.NAME.
 	Resources []string
-	// Calls has the source of each module call by its name. It is empty unless it is a plain string.
+	// Calls maps the name of each module call to its source. The source is empty unless it is a plain string.
 	Calls map[string]string
 	// Moved has the addresses in moved and removed blocks, as they are written.
 	Moved []string
@@ -54,7 +54,7 @@ func ReadOutline(dir string) (Outline, error) {
 		if unknown(err) {
 			return o, fmt.Errorf("module: %w", err)
 		}
-		if err != nil { // it may be nested too deep for the parser
+		if err != nil { // the file may be too large or nested too deeply for the parser
 			continue
 		}
 		body, _ := hclfile.Parse(src, name)
@@ -73,7 +73,7 @@ func (o *Outline) add(block *hcl.Block, file string, src []byte) {
 	case "module":
 		name := block.Labels[0]
 		source := hclfile.Literal(hclfile.Argument(block.Body, "source"))
-		o.Calls[name] = cmp.Or(source, o.Calls[name]) // an override may leave it as it is
+		o.Calls[name] = cmp.Or(source, o.Calls[name]) // an override file may omit the source
 	case "output":
 		output := o.Outputs[block.Labels[0]]
 		content, _, _ := block.Body.PartialContent(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{{Name: "value"}, {Name: "sensitive"}}})

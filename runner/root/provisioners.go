@@ -44,17 +44,18 @@ func (t Tree) ProvisionerInputs(resources []string) (inputs []string, found, com
 // referenceGraph follows references through the modules of a tree. It parses a module once it is reached.
 type referenceGraph struct {
 	tree            Tree
-	modules         map[string]*referrers // by their directories
+	modules         map[string]*referrers // the modules that were loaded, by directory
 	visited, inputs map[string]bool
 	incomplete      bool
 	err             error
 }
 
-// referrers is a module with the references of its parts: local.NAME, output.NAME, argument.CALL.NAME, and
-// provisioner.TYPE.NAME for all provisioners of a resource. A reference is the names that it starts with.
+// referrers holds the references that the parts of one module make. The keys of refer name the parts: local.NAME,
+// output.NAME, argument.CALL.NAME, and provisioner.TYPE.NAME for all provisioners of a resource. Each reference is
+// stored as its leading names, such as ["var", "env"].
 type referrers struct {
 	sources    map[string][]byte
-	provisions bool                  // a file has the word
+	provisions bool                  // one of the files contains the word "provisioner"
 	refer      map[string][][]string // nil until the sources are parsed
 }
 
@@ -65,7 +66,7 @@ func (g *referenceGraph) load(path string) *referrers {
 	}
 	m := &referrers{sources: map[string][]byte{}}
 	g.modules[dir] = m
-	if !installed { // its call was removed, and its provisioners with it
+	if !installed { // the module's call was removed, and its provisioners with it
 		return m
 	}
 	names, err := list(dir)
@@ -136,7 +137,8 @@ var provisionerSchema = &hcl.BodySchema{
 	Blocks:     []hcl.BlockHeaderSchema{{Type: "provisioner", LabelNames: []string{"type"}}, {Type: "connection"}},
 }
 
-// addProvisioners adds those of a resource block or a removed block. An override file may have a part of them.
+// addProvisioners records the references in the provisioners of a resource block or a removed block. It adds to those
+// that are known, because an override file may have some of the resource's provisioners.
 func (m *referrers) addProvisioners(block *hcl.Block) {
 	content, _, _ := block.Body.PartialContent(provisionerSchema)
 	self := block.Labels
@@ -241,7 +243,7 @@ func (g *referenceGraph) follow(path, from string, names []string) {
 	}
 }
 
-// addressOf returns the start of the addresses in the module at path.
+// addressOf returns the prefix of the resource addresses in the module at path, such as "module.a.module.b." for a.b.
 func addressOf(path string) string {
 	if path == "" {
 		return ""

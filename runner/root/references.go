@@ -13,9 +13,9 @@ import (
 	"github.com/captf/captf-runner/internal/files/hclfile"
 )
 
-// Above returns the paths with ../ that the strings of the module in dir may name, for a runtime that
-// runs in rootDir. In each, * stands for an interpolation or is the module's own wildcard. They need not
-// exist, and those that are computed in other ways are missing.
+// Above returns the paths with ../ that occur in the strings of the module in dir, resolved for a runtime that runs in
+// rootDir. In a pattern, * stands for an interpolation, or is a wildcard that the module has written. The paths need
+// not exist, and paths that are computed in other ways are not found.
 func Above(dir, rootDir string) (found []Pattern, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -32,7 +32,8 @@ func Above(dir, rootDir string) (found []Pattern, err error) {
 		}
 		for _, r := range references {
 			path := strings.TrimPrefix(strings.TrimPrefix(r.path, moduleMark), "/")
-			if found = append(found, patternOf(dir, path)); !r.ofModule { // fileset may start in either
+			// the path may be relative to the module, as in a fileset, or to the root
+			if found = append(found, patternOf(dir, path)); !r.ofModule {
 				found = append(found, patternOf(rootDir, path))
 			}
 		}
@@ -42,7 +43,7 @@ func Above(dir, rootDir string) (found []Pattern, err error) {
 
 // Pattern is a path whose end may have wildcards.
 type Pattern struct {
-	Dir  string // the start, which has none
+	Dir  string // the start of the path, without wildcards
 	Glob string // the rest, as for [fs.Glob]; empty for all that is in Dir
 }
 
@@ -91,10 +92,10 @@ func native(src []byte, path string) (*hclsyntax.Body, bool) {
 // reference is a path in a string.
 type reference struct {
 	path     string
-	ofModule bool // it starts in the directory of its file, and not where the runtime runs
+	ofModule bool // the path starts in the directory of its file, and not where the runtime runs
 }
 
-// references collects those of a file.
+// references collects the paths that lead upwards in the strings of one file.
 type references struct{ paths []reference }
 
 func (r *references) addBody(body *hclsyntax.Body) {

@@ -7,8 +7,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// scope has, for each variable or local, the values that it may be made of. They are worked out
-// when somebody asks, which few ever are.
+// scope has, for each variable or local, functions that return the values that it may be made of. They are called only
+// on demand, because few values are ever needed.
 type scope map[string][]func() []cty.Value
 
 func (s scope) add(name string, values func() []cty.Value) { s[name] = append(s[name], values) }
@@ -49,8 +49,8 @@ func (s scopes) sources(e hcl.Expression) []cty.Value {
 	return found
 }
 
-// narrow returns the part of v at path. Where v has no such part, a function may have reshaped it,
-// so all that is left of it counts.
+// narrow returns the part of v at path. If a step of the path does not exist, a function may have reshaped the value,
+// so narrow returns all of the value that it has reached.
 func narrow(v cty.Value, path hcl.Traversal) cty.Value {
 	for _, step := range path {
 		part, diags := step.TraversalStep(v)

@@ -8,9 +8,9 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 )
 
-// Settings returns the constant settings of the block, which [Scan] has found in dir, as
-// -backend-config would give them. others names those that only a runtime can evaluate, and has an
-// empty name if the block contains more than attributes.
+// Settings returns the settings of the backend block that [Scan] has found in dir. constants has those with a constant
+// value, as -backend-config would give them. others names the settings that only a runtime can evaluate. It has an
+// empty name if the block contains more than attributes, or cannot be read.
 func (b *Backend) Settings(dir string) (constants map[string]string, others []string) {
 	constants = map[string]string{}
 	d, _, _ := declarationsOf(filepath.Join(dir, b.File))
@@ -29,7 +29,7 @@ func (b *Backend) Settings(dir string) (constants map[string]string, others []st
 		case v.Type() == cty.String:
 			constants[name] = v.AsString()
 		default:
-			text, _ := ctyjson.SimpleJSONValue{Value: v}.MarshalJSON() // which is also HCL
+			text, _ := ctyjson.SimpleJSONValue{Value: v}.MarshalJSON() // JSON is also valid HCL
 			constants[name] = string(text)
 		}
 	}

@@ -89,7 +89,7 @@ func IsAutoLoaded(name string) bool {
 	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
 }
 
-// LockFile pins the providers of a root.
+// LockFile is the name of the dependency lock file, which pins the providers of a root module.
 const LockFile = ".terraform.lock.hcl"
 
 // IsRead reports whether a runtime reads a file of this name in a root by itself.

@@ -34,8 +34,8 @@ func (d *dump) take(line []byte) bool {
 	return true
 }
 
-// flush ends a document. If the runtime was killed while it printed a state, the incomplete state
-// is not text either.
+// flush ends the current document, and passes it on as a state or as text. If the runtime was killed while it printed a
+// state, the incomplete state is replaced by a note, because it contains secrets.
 func (d *dump) flush() {
 	document := d.document
 	d.document, d.inside = nil, false

@@ -29,19 +29,19 @@ type Event struct {
 	Terraform  string             `json:"terraform"`
 	// Invocation is set in a planned_action_invocation or action_* line.
 	Invocation Invocation `json:"-"`
-	// Triggered is true in the planned_change line of a replacement that replace_triggered_by has asked for. It is no
-	// field of Change, because an [Output] keeps those of a whole plan in memory.
+	// Triggered is true in the planned_change line of a replacement that replace_triggered_by has asked for. It is not
+	// a field of [Change], to keep that type small: an [Output] holds a Change for every resource of a plan.
 	Triggered bool `json:"-"`
 }
 
 // Invocation is a Terraform action that the change of a resource triggers.
 type Invocation struct {
-	Action, Resource string // their addresses
+	Action, Resource string // the addresses of the action and of the resource that triggers it
 	Event            string // such as BeforeUpdate or AfterCreate
 }
 
-// Hook is the content of an apply_*, refresh_*, provision_* or action_* line. In the last, Action is the address
-// of a Terraform action.
+// Hook is the content of an apply_*, refresh_*, provision_* or action_* line. In an action_* line, the field Action is
+// the address of a Terraform action.
 type Hook struct {
 	Resource Resource `json:"resource"`
 	Action   string   `json:"action"`
@@ -207,7 +207,7 @@ func plannedInvocation(line []byte) Invocation {
 			} `json:"lifecycle_trigger"`
 		}
 	}
-	_ = json.Unmarshal(line, &e) // as above
+	_ = json.Unmarshal(line, &e) // without the addresses, the line still counts
 	return Invocation{e.Invocation.Action.Addr, e.Invocation.Trigger.Resource.Addr, e.Invocation.Trigger.Event}
 }
 

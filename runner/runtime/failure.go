@@ -31,11 +31,11 @@ const (
 	FailureDisk        Failure = "disk"        // whoever sets the size of the work directory
 )
 
-// printed returns a pattern for a message as a runtime prints it. A runtime wraps its readable
-// text, so every space may be a line break.
+// printed returns a pattern for a message as a runtime prints it. A runtime wraps its readable text, so every space may
+// be a line break.
 //
-// The pattern is compiled when a step has failed: compiling all of them takes longer than starting
-// a child.
+// The pattern is compiled on first use, which is when a step has failed: compiling all patterns takes longer than
+// starting a child.
 func printed(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(strings.ReplaceAll(pattern, " ", `\s+`)) })
 }
@@ -54,7 +54,7 @@ var texts = []struct {
 	{FailureCredentials, printed(`HTTP remote state endpoint (requires|invalid) auth|HTTP error: 40[13]\b|Unexpected HTTP response code 40[13]\b`)},
 	// S3 or DynamoDB has denied a request. The lock is the first thing that a run writes.
 	{FailureCredentials, printed(`(?s)(Error acquiring the state lock|Error (refreshing|loading) state|Failed to get existing workspaces).*(StatusCode: 403|status code: 403|AccessDenied)`)},
-	// Both runtimes also lock their data directory.
+	// Both runtimes also take a lock in their local data directory, which fails on a full disk.
 	{FailureDisk, printed(`(?s)Error acquiring the state lock.*` + diskFull)},
 	{FailureBackend, printed(`(?s)Error acquiring the state lock.*` + unreachable + `|Error releasing the state lock`)},
 	{FailureLocked, printed(`Error acquiring the state lock|state is already locked|remote state already locked|state already locked|` +
@@ -63,19 +63,21 @@ var texts = []struct {
 		`leases\.coordination\.k8s\.io "[^"]*" already exists|Operation cannot be fulfilled on leases`)},
 	{FailureBackend, printed(`(?s)(Error (refreshing|loading) state|Failed to (get|load|refresh|unlock) ((existing|destination|source) )?(state|workspaces)|Error inspecting states|Error reading state).*` + unreachable)},
 	{FailureBackend, printed(`(Error (refreshing|loading) state|Failed to (get|load|refresh|unlock) ((destination|source) )?state|Error inspecting states).*(HTTP (response code|error):? ?5\d\d|giving up after)`)},
-	// A checkpoint that fails ends the apply with the backend's bare error, even if the last save works.
+	// If a save in the middle of an apply fails, the apply ends with only the backend's own error text, even if the
+	// last save works.
 	{FailureBackend, printed(`Failed to upload state|HTTP error: 5\d\d|/secrets/tfstate-.*` + unreachable + `|` + apiServerTrouble)},
 }
 
-// nameless matches a network failure of a backend whose text does not say what it was about. After
-// a change has started, or next to an error of a provider, it may come from anywhere.
+// nameless matches a network failure whose text does not say what was being reached. It counts as a failure of the
+// backend only before any change has started and without an error of a provider. Otherwise it may come from anywhere.
 var nameless = printed(`(?s)dial tcp.*` + unreachable)
 
-// aboutRegistry matches what init says about downloads. Otherwise their network failures read like
-// those of a backend.
+// aboutRegistry matches the errors of init about downloads. Without it, a download's network failure would be taken for
+// one of the backend.
 var aboutRegistry = printed(`Failed to (query available provider packages|resolve provider packages|install provider|download module)|failed to request discovery document|module registry`)
 
-// unreachable has only phrases, because a few letters also occur by chance in the ID of a request.
+// unreachable matches the network and server errors that mean that a service did not answer. It has only whole phrases,
+// because a few letters such as EOF also occur by chance in the ID of a request.
 const unreachable = `(connection refused|connection reset|no such host|i/o timeout|TLS handshake timeout|network is unreachable|no route to host|Client\.Timeout|context deadline exceeded|giving up after \d+ attempt|(:|unexpected) EOF\b|Service Unavailable|` + apiServerTrouble + `)`
 
 const apiServerTrouble = `etcdserver: |the server is currently unable|server was unable to return a response|` +
@@ -93,7 +95,8 @@ var transient = printed(`(?i)text file busy|` +
 	`bad response code: (408|429|5\d\d)|no such host|server misbehaving|network is unreachable|no route to host|` +
 	`connection reset|connection refused|unexpected EOF|could not connect to registry|failed to request discovery document`)
 
-// fromGit matches the words with which init quotes git, which has a language of its own.
+// fromGit matches the words with which init introduces the output of git. Package gitsource classifies that output,
+// because git words its errors differently.
 var fromGit = printed(`git exited with \d+:`)
 
 // permanent matches the failures of init that repeating cannot fix, whatever else the text says.

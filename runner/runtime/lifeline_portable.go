@@ -17,8 +17,9 @@ import (
 // It is a pipe of which only the runner holds the writing end, and a shell that waits for its end.
 type lifeline struct{ watcher, runner *os.File }
 
-// watch also takes over reading the child's output. Those pipes do not block, so cat fails whenever
-// one is empty.
+// watch is the shell script of the lifeline. It waits for the end of the pipe, signals the child, and then reads the
+// child's output in place of the dead runner. The output pipes are non-blocking, so cat fails whenever one is empty,
+// and is repeated.
 const watch = `read -r _; kill -INT "$0"; kill -CONT 0
 drain() { while /bin/cat; [ $? = 1 ]; do /bin/sleep 0.1; done; }
 drain <&3 & drain <&4`
@@ -28,8 +29,9 @@ func newLifeline(*exec.Cmd) (l lifeline, err error) {
 	return l, err
 }
 
-// tie starts the shell in the child's process group, so it is killed and reaped with that, and the
-// PID cannot be reused before. If that fails, as when the child has ended, there is no lifeline.
+// tie starts the watching shell in the child's process group. The shell is thus killed and reaped with that group, and
+// the child's PID cannot be reused while the shell lives. If the start fails, as when the child has already ended,
+// there is no lifeline.
 func (l lifeline) tie(pid int, out *pipes) {
 	shell := exec.Command("/bin/sh", "-c", watch, strconv.Itoa(pid))
 	shell.Stdin, shell.SysProcAttr = l.watcher, &syscall.SysProcAttr{Setpgid: true, Pgid: pid}

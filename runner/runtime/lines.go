@@ -56,7 +56,8 @@ func (l *lines) Write(p []byte) (int, error) {
 }
 
 func (l *lines) keep(p []byte) {
-	if start := min(messageWithin-len(l.pending), len(p)); start > 0 { // limit looks at it
+	// keep the start of the line first, because limit depends on it
+	if start := min(messageWithin-len(l.pending), len(p)); start > 0 {
 		l.pending, p = append(l.pending, p[:start]...), p[start:]
 	}
 	if room := l.limit() - len(l.pending); len(p) > room {

@@ -22,7 +22,7 @@ type Diagnostic struct {
 	Summary string
 	Detail  string
 	Address string // address of the resource that it is about, if any
-	File    string // of the configuration, if the error has a place in it
+	File    string // the configuration file that the error points to, if any
 	Line    int
 	// Block is the resource whose precondition or postcondition has failed, without its module and its key. The runtimes
 	// give such an error no Address.
@@ -56,10 +56,12 @@ type Output struct {
 	Counts *Counts
 	// Planned has the changes that the step announced before it started with them.
 	Planned []Change
-	// PlannedCounts is the runtime's own count of them, or nil. PlannedOutputs counts changed outputs.
+	// PlannedCounts is the runtime's own count of the planned changes, or nil. PlannedOutputs counts the outputs that
+	// the plan changes.
 	PlannedCounts  *Counts
 	PlannedOutputs int
-	// Diff is what a readable plan would do. It contains values. With DiffCut it is only the start.
+	// Diff is the plan as the runtime prints it for people; see [Runtime.Readable]. It contains values. If DiffCut is
+	// true, it is only the start.
 	Diff    string
 	DiffCut bool
 	// FailedChecks has the check blocks with a failed assertion, by file and name.
@@ -83,7 +85,7 @@ type Output struct {
 	State []byte
 
 	text textBuffer
-	// omittedAnswers has the addresses of the providers' own errors that did not fit into Errors.
+	// omittedAnswers has the addresses of the resources whose provider reported an error that did not fit into Errors.
 	omittedAnswers map[string]bool
 }
 
@@ -121,8 +123,8 @@ func (o *Output) NothingToRefresh() bool {
 
 var protected = lazyregexp.New(`^Resource (?:instance )?(.+) has (?:lifecycle\.)?prevent_destroy set`)
 
-// Protected returns the resources with prevent_destroy that a plan would destroy, if it has failed for
-// no other reason. It has skipped what depends on them.
+// Protected returns the resources with prevent_destroy that a plan would destroy, if the plan has failed for no other
+// reason. The list may be incomplete, because the plan skips the resources that depend on these.
 func (o *Output) Protected() (addresses []string) {
 	for _, d := range o.Errors {
 		m := protected().FindStringSubmatch(d.Detail)
@@ -186,14 +188,16 @@ func (o *Output) event(e Event) {
 	}
 }
 
-// largePlan is the number of changes from which their list takes half a MiB.
+// largePlan is the number of planned changes from which their list takes half a MiB.
 const largePlan = 10_000
 
-// plan doubles the list when it is full. The small steps of append would leave several times its size
-// as garbage, which is most of the runner's memory with a large plan.
+// plan appends a change to o.Planned. It doubles the list's capacity when that is full, because the small steps of
+// append would leave several times its size as garbage, which is most of the runner's memory with a large plan.
 func (o *Output) plan(c Change) {
 	if len(o.Planned) == cap(o.Planned) {
-		if len(o.Planned) > largePlan { // so the new list does not come on top of the garbage, and the old one goes at once
+		// Free memory before the new list is allocated, to keep the peak low, and afterwards, to release the old list
+		// at once.
+		if len(o.Planned) > largePlan {
 			debug.FreeOSMemory()
 			defer debug.FreeOSMemory()
 		}
@@ -201,7 +205,7 @@ func (o *Output) plan(c Change) {
 	}
 	last := len(o.Planned) - 1
 	if last >= 0 && o.Planned[last].Action == c.Action {
-		c.Action = o.Planned[last].Action // one copy of the text will do
+		c.Action = o.Planned[last].Action // share one string among all changes, to save memory
 	}
 	o.Planned = append(o.Planned, c)
 }

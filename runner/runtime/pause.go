@@ -19,12 +19,14 @@ const (
 	noticeTime = 2 * time.Second
 )
 
-// interruptBetweenRequests sends the first SIGINT at a moment when no change should be waiting for an answer. At
-// that signal a runtime cancels the calls of its providers, and never learns what has become of a request
-// that had no answer yet. It returns well within the time that is left.
+// interruptBetweenRequests sends the first SIGINT at a moment when no change should be waiting for an answer from its
+// cloud. At that signal a runtime cancels the calls of its providers, and never learns what has become of a request
+// that had no answer yet. The function returns well within the time that is left.
 //
-// The providers are processes of their own. First only they run, and get their answers. Then only the runtime
-// runs, which cannot start a change without them. It reports whether the group must not be continued, but killed.
+// The providers are processes of their own. First the runtime is paused with SIGSTOP, so that only the providers run
+// and get their answers. Then the providers are paused, and only the runtime runs and gets the SIGINT. It cannot start
+// a change without them. Finally all processes continue, unless mustKill is true: the caller then has to kill the
+// paused group; see [process.Guarding].
 func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan struct{}, left time.Duration) (mustKill bool) {
 	sleep := func(d time.Duration) {
 		select {
@@ -39,7 +41,9 @@ func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan stru
 	_ = syscall.Kill(group, syscall.SIGSTOP)
 	awaitPause(runtime.Pid, min(pauseTime, left/4))
 	if isGuarding() {
-		// The runtime reads the answers without a SIGINT, because it needs no provider to change a terraform_data.
+		// Let the runtime read the providers' answers, which may end the action. It gets no SIGINT yet: that would end
+		// the action as if it had succeeded, and the runtime can change a terraform_data even while the providers are
+		// paused.
 		_ = runtime.Signal(syscall.SIGCONT)
 		sleep(noticeTime)
 		if isGuarding() {
@@ -49,7 +53,7 @@ func (p process) interruptBetweenRequests(runtime *os.Process, ended <-chan stru
 	_ = runtime.Signal(os.Interrupt)
 	_ = runtime.Signal(syscall.SIGCONT)
 	sleep(noticeTime)
-	if isGuarding() { // it has begun just before the SIGINT
+	if isGuarding() { // an action has begun just before the SIGINT
 		return true
 	}
 	if p.EndingPause != nil {
@@ -75,13 +79,13 @@ func awaitPause(group int, limit time.Duration) {
 // killProvider kills the processes of a provider such as aws, and reports whether there were any.
 type killProvider = func(provider string) bool
 
-// pauseSink is a [Sink] that has a say in the pause of a stop.
+// pauseSink is a [Sink] that controls the pause with which a stop may begin; see [process.interruptBetweenRequests].
 type pauseSink interface {
 	// NeedsPause reports whether a stop begins with a pause even if no create or update is in flight.
 	NeedsPause(sofar *Output) bool
 	// Guarding is [process.Guarding].
 	Guarding(sofar *Output) bool
-	// EndingPause decides which providers outlive the pause.
+	// EndingPause is called before the paused providers continue. It may kill some of them with kill.
 	EndingPause(sofar *Output, kill killProvider)
 }
 
@@ -109,8 +113,8 @@ func (r *reader) endingPause(kill killProvider) {
 	}
 }
 
-// killPlugins is [killProvider] for the runtime that leads this process group. A provider has one process for each
-// of its configurations.
+// killPlugins kills the processes of a provider, such as aws, in the runtime's process group, and reports whether there
+// were any. A provider has one process for each of its configurations.
 func killPlugins(group int, provider string) (killed bool) {
 	for _, pid := range processes() {
 		if statOf(pid).group == group && isPlugin(pid) && providerOf(pid) == provider {

@@ -13,7 +13,8 @@ import (
 // a descendant that has left the group can still hold the pipes.
 const drainTimeout = 2 * time.Second
 
-// readSize is what a narrow pipe holds, so that a shorter read has emptied it.
+// readSize is the size of one read from a child's output. It is also what a pipe holds after [narrow], so a shorter
+// read shows that the pipe is empty.
 const readSize = 64 << 10
 
 // pipes carries the output of a child. It replaces the pipes of os/exec, whose Wait does not return

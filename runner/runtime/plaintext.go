@@ -88,7 +88,8 @@ func (b *textBuffer) add(line []byte) {
 	b.cut = true
 	b.tail = append(append(b.tail, line...), '\n')
 	if len(b.tail) > 2*maxText {
-		_, whole, _ := bytes.Cut(b.tail[len(b.tail)-maxText:], []byte("\n")) // never half a secret
+		// drop the partial first line, which may hold half a secret that redaction would miss
+		_, whole, _ := bytes.Cut(b.tail[len(b.tail)-maxText:], []byte("\n"))
 		b.tail = append(b.tail[:0], whole...)
 	}
 }

@@ -11,25 +11,27 @@ import (
 // errTooLarge is why a step is asked to end when its plan exceeds [Runtime.MaxPlanned].
 var errTooLarge = errors.New("the plan has more changes than allowed")
 
-// signalPause keeps the pipe from being emptied while the signal is on its way.
+// signalPause is how long planLimit stops reading after it has asked the runtime to end. The full pipe holds the
+// runtime up until the signal has arrived.
 const signalPause = 200 * time.Millisecond
 
 // planLimit passes on the output of a step, and stops a step that announces too many changes.
 //
-// It must never interrupt a create. So it looks at each read before that is parsed, and acts only if
-// the read has emptied the pipe and does not have the end of the plan: the runtime is then still
-// announcing. A plan that exceeds the limit by less than a pipe holds may get through.
+// It must never interrupt a create. So it looks at the data of each read before that is parsed, and stops the step only
+// if the read has emptied the pipe and does not contain the end of the plan. The runtime is then still announcing
+// changes, and has begun none. A plan that exceeds the limit by less than a pipe holds may get through.
 type planLimit struct {
 	to       io.Writer
 	left     int
 	done     bool
 	exceeded func()
-	widen    func() // until then the pipe is narrow, so that the runtime cannot get far ahead
+	widen    func() // enlarges the pipe, which is small at first so that the runtime cannot get far ahead
 }
 
 var (
 	announcement = []byte(`"type":"` + plannedChange + `"`)
-	// pastThePlan has the lines that follow the announcements. A saved plan has no summary.
+	// pastThePlan marks the lines that show that all changes are announced. The apply of a saved plan prints no summary
+	// there, so the start of a change counts too.
 	pastThePlan = [][]byte{[]byte(`"type":"` + changeSummary + `"`), []byte(`"type":"` + applyStart + `"`)}
 	realChanges = [][]byte{[]byte(`"action":"create"`), []byte(`"action":"update"`), []byte(`"action":"replace"`), []byte(`"action":"delete"`)}
 )

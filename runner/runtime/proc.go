@@ -13,7 +13,7 @@ func procFile(pid int, name string) string { return "/proc/" + strconv.Itoa(pid)
 // procStat is the content of /proc/PID/stat. It is zero for a process that is gone.
 type procStat struct {
 	parent, group int
-	paused        bool          // by a signal such as SIGSTOP
+	paused        bool          // the process is stopped by a signal such as SIGSTOP
 	cpu           time.Duration // user and system
 }
 

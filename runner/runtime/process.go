@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// localLadder is for a child that is stopped while the run continues, for example because it has
-// waited too long for the lock.
+// localLadder has the times of the second SIGINT and of SIGKILL for a child that is stopped while the run continues,
+// for example because it has waited too long for the lock.
 var localLadder = ladder{again: 10 * time.Second, kill: 20 * time.Second}
 
 // process is a command of the runtime. It runs in a process group of its own, so that a Ctrl-C on
@@ -32,12 +32,14 @@ type process struct {
 	// Inherited is an open file that the process and its descendants inherit, or nil. A flock on it
 	// is held until the last of them has ended.
 	Inherited *os.File
-	// Writing, unless it is nil, reports whether a create, an update or an action may be in flight. A stop then begins with a pause.
+	// Writing, unless it is nil, reports whether a create, an update or an action may be in flight. A stop then begins
+	// by pausing the processes; see [process.interruptBetweenRequests].
 	Writing func() bool
-	// Guarding, unless it is nil, reports whether an action is open that a SIGINT would end as if it had succeeded, so
-	// that the change which waits for it would be made. The pause then ends with SIGKILL.
+	// Guarding, unless it is nil, reports whether a Terraform action is running that a change waits for. A SIGINT would
+	// end the action as if it had succeeded, and the change would be made. So a stop then kills the paused processes.
 	Guarding func() bool
-	// EndingPause, unless it is nil, is called at the end of that pause, before the providers learn of the stop.
+	// EndingPause, unless it is nil, is called at the end of the pause with which a stop begins, before the providers
+	// learn of the stop.
 	EndingPause func(kill killProvider)
 }
 
@@ -118,7 +120,8 @@ func (p process) waitFor(ctx context.Context, cmd *exec.Cmd, stop *Stop) Exit {
 		}
 	case <-stop.Done():
 		writing := p.Writing != nil && p.Writing()
-		if writing && !statOf(cmd.Process.Pid).paused { // the runner ends no pause but its own
+		// If somebody else has paused the runtime, skip our pause, because its SIGCONT would end theirs.
+		if writing && !statOf(cmd.Process.Pid).paused {
 			exit.Asked = true
 			if p.interruptBetweenRequests(cmd.Process, ended, stop.ladder().again) {
 				killGroup(cmd, ended, &exit)
@@ -188,7 +191,7 @@ func exitOf(state *os.ProcessState, exit Exit) Exit {
 	}
 	if usage, ok := state.SysUsage().(*syscall.Rusage); ok {
 		exit.MaxRSSKiB = usage.Maxrss
-		if goruntime.GOOS == "darwin" { // which counts bytes
+		if goruntime.GOOS == "darwin" { // macOS counts in bytes
 			exit.MaxRSSKiB >>= 10
 		}
 	}

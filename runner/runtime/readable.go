@@ -9,16 +9,16 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// readable turns one stream of a plan without -json into the events that it would have with it, and
-// sets its diff aside. A runtime prints only one of the two forms, and rendering a saved plan starts
-// every provider again.
+// readable parses one output stream of a plan that runs without -json. It produces the events that -json would have
+// given, and collects the diff for people. The runner needs both, but a runtime prints only one of the two forms, and
+// rendering the saved plan afterwards would start every provider again.
 type readable struct {
 	event func(Event)
 	diff  func(line string) // nil for standard error
 
 	section  section
 	diffSeen bool
-	lines    []string // of the diagnostic that is being read
+	lines    []string // the lines of the diagnostic that is being read
 	size     int
 }
 
@@ -28,7 +28,7 @@ const (
 	inProgress section = iota
 	inDiff
 	inDiagnostic
-	inAdvice // on how to apply the file
+	inAdvice // the closing advice on how to apply the saved plan
 )
 
 var (
@@ -39,7 +39,8 @@ var (
 	onLine    = lazyregexp.New(`^  on (.*) line (\d+)(?:, in (.*))?:$`)
 )
 
-// take reports whether it has dealt with a line. Values are indented, so none can start a section.
+// take parses one line, and reports false if the line is to be treated as ordinary text. Values in a diff are indented,
+// so none is mistaken for the start of a section.
 func (r *readable) take(line string) bool {
 	switch {
 	case strings.HasPrefix(line, "Error: "), strings.HasPrefix(line, "Warning: "):
@@ -60,7 +61,7 @@ func (r *readable) take(line string) bool {
 	case inDiff:
 		r.diff(line)
 	case inDiagnostic:
-		if r.size += len(line); r.lines == nil || r.size < maxLine { // as for an event
+		if r.size += len(line); r.lines == nil || r.size < maxLine { // the same size limit as for a line of -json
 			r.lines = append(r.lines, line)
 		}
 	case inProgress:
@@ -69,7 +70,8 @@ func (r *readable) take(line string) bool {
 			return line == ""
 		}
 		hook := &Hook{Resource: Resource{Addr: m[1]}}
-		if id := refreshed().FindStringSubmatch(line); id != nil { // the journal tells an old object from its replacement by it
+		// the journal needs this ID to tell an old object from its replacement
+		if id := refreshed().FindStringSubmatch(line); id != nil {
 			hook.IDValue = id[1]
 		}
 		r.event(Event{Type: refreshStart, Message: line, Hook: hook})

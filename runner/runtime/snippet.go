@@ -6,9 +6,9 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// snippets finds the source lines that readable errors quote from where values stand: a variables
-// file, the environment, or JSON, of which one line may be the whole file. Lines of .tf and .tofu
-// files are code, and stay.
+// snippets recognises the source lines that an error quotes from a place with values, which may be secret: a variables
+// file, the environment, or JSON, of which one line may be the whole file. Quoted lines of .tf and .tofu files are
+// code, and may be shown.
 type snippets struct{ ofValues bool }
 
 var (
@@ -16,7 +16,8 @@ var (
 	snippetLine  = lazyregexp.New(`^ *\d+: `)
 )
 
-// quotesValues reports whether the next line of the output is such a line.
+// quotesValues reports whether line quotes a source that holds values, and so must not be shown. Call it with each line
+// of the output in order, because an earlier line names the source.
 func (s *snippets) quotesValues(line []byte) bool {
 	if bytes.HasPrefix(line, []byte("  on ")) {
 		if m := snippetPlace().FindSubmatch(line); m != nil {

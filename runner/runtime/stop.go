@@ -10,10 +10,9 @@ import (
 // server hangs gives up by itself 5 s after the second SIGINT.
 const minBetween = 6 * time.Second
 
-// Stop is the stop budget of a run. The first SIGTERM or SIGINT,
-// or the deadline, starts the clock, and everything up to the last byte of the result must fit into
-// the budget. Create one with [NewStop]; the zero value is not usable. A Stop is safe for
-// concurrent use.
+// Stop is the request to end a run early, together with its budget: the time that the run has left after the request.
+// The first SIGTERM or SIGINT, or the deadline, starts the clock, and everything up to the last byte of the result must
+// fit into the budget. Create one with [NewStop]; the zero value is not usable. A Stop is safe for concurrent use.
 type Stop struct {
 	requested context.Context // ends with the request and has its cause
 	request   context.CancelCauseFunc
@@ -92,8 +91,8 @@ type ladder struct{ again, kill time.Duration }
 //	0 ........................ again ......... kill ........ budget
 //	  the child saves its state  6 s or more     rescue, result
 //
-// A quarter of the budget, 10 s at most, is kept for the rescue of the state and the result. A budget
-// too small for 6 s between the two is halved between waiting and pressing.
+// A quarter of the budget, 10 s at most, is kept for the rescue of the state and the result. If the rest is too short
+// for 6 s between the second SIGINT and SIGKILL, the second SIGINT comes halfway.
 func newLadder(budget time.Duration) ladder {
 	kill := budget - min(budget/4, 10*time.Second)
 	return ladder{again: max(kill-minBetween, kill/2), kill: kill}

@@ -59,8 +59,8 @@ func hasChildren() bool {
 // is the largest pipe that an unprivileged process may ask for.
 const keptOutput = 1 << 20
 
-// unbreakable replaces the writing end of a pipe with one that is also open for reading. If the
-// system does not support that, it returns w.
+// unbreakable replaces the writing end of a pipe with one that is also open for reading. The pipe then still has a
+// reader if the runner dies, so the child gets no SIGPIPE. If the system does not support that, it returns w.
 func unbreakable(w *os.File) *os.File {
 	fd, err := unix.Open(fmt.Sprintf("/proc/self/fd/%d", w.Fd()), unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {

@@ -16,7 +16,7 @@ func hasEndedChild() bool       { return false }
 func hasChildren() bool         { return false }
 func (Holder) kill(string) bool { return false }
 
-// unbreakable has nothing to do: the lifeline keeps a reader.
+// unbreakable returns w as it is. On these systems the lifeline's shell keeps reading the pipe if the runner dies.
 func unbreakable(w *os.File) *os.File { return w }
 
 // narrow leaves a pipe as it is, since it was never made wider.

@@ -13,8 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// waitDelay limits how long a command of terraform-exec may take after its SIGINT. It changes
-// nothing that is worth a longer wait.
+// waitDelay limits how long a command of terraform-exec may take after its SIGINT. Those commands, force-unlock and
+// state pull, have no state to save, so a longer wait gains nothing.
 const waitDelay = 10 * time.Second
 
 func newTerraformExec(dir, path string, env Environ, stop *Stop) (*tfexec.Terraform, error) {

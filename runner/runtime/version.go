@@ -13,7 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// maxVersion is the maximum size of the answer in bytes. It includes the versions of the providers.
+// maxVersion is the maximum size in bytes of the output of the version command, which also lists the providers'
+// versions.
 const maxVersion = 1 << 20
 
 // maxMessage is how many bytes of an unexpected answer go into an error.

@@ -19,8 +19,8 @@ type Done struct {
 	Plugin bool // the process is a provider
 }
 
-// What a process may do while it waits for an answer: keep its connection alive and collect
-// garbage.
+// The most I/O and CPU time that processes may use and still count as idle. A process that waits for an answer still
+// keeps its connection alive and collects garbage.
 const (
 	idleBytes = 4 << 10
 	idleCPU   = time.Second

@@ -16,7 +16,7 @@ var errEncrypted = errors.New("OpenTofu encrypted it: serial and lineage are rea
 // one counts, as it does for the runtimes.
 type document struct {
 	s           *jsonscan.Scanner
-	skipOutputs bool // they are the only part that takes memory
+	skipOutputs bool // do not keep the outputs, which are the only part that takes memory
 
 	envelope.Envelope
 	outputs   map[string]Output

@@ -7,9 +7,9 @@ import (
 
 const pointerPrefix = "captf: this state is kept in backend "
 
-// Pointer returns the data that stands in the place of a state which its root keeps in another type
-// of backend. It takes the state's own Secret, so an object can never have both, and it is not gzip,
-// so a runtime or an older runner fails on it instead of starting with an empty state.
+// Pointer returns the data to store in a state's Secret if the root module keeps the real state in another type of
+// backend. The pointer occupies the state's own Secret, so an object can never have both. It is not gzip, so a runtime
+// or an older runner fails on it instead of starting with an empty state.
 func Pointer(backend string) []byte { return []byte(pointerPrefix + backend) }
 
 // CheckPointer returns an error with the reason [Elsewhere] if a chunk is a [Pointer].

@@ -19,7 +19,7 @@ type Summary struct {
 	// Resources is the number of managed resources. A resource with count or for_each counts once;
 	// data sources do not count.
 	Resources int
-	// Instances is the number of their objects.
+	// Instances is the number of instances of the managed resources.
 	Instances int
 	// Size is the size of the decompressed state in bytes.
 	Size int64

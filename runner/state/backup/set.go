@@ -67,7 +67,7 @@ type Set struct {
 	// Size is the total size of the existing Secrets in bytes of compressed state.
 	Size int64
 
-	read copies.Set // it also knows which Secrets exist
+	read copies.Set // the set as package copies has read it, which also knows which Secrets exist
 }
 
 func setOf(c copies.Set) Set {
@@ -77,7 +77,8 @@ func setOf(c copies.Set) Set {
 	}
 }
 
-// stored is the inverse of setOf, for the fields that package copies goes by. A caller may have set them.
+// stored converts the set back to the type of package copies. It takes the fields that this package's functions rely on
+// from s, because a caller may have set them.
 func (s Set) stored() copies.Set {
 	c := s.read
 	c.Name, c.Origin, c.Parts = s.Name, copies.Origin(s.Origin), s.Parts

@@ -85,8 +85,8 @@ func (s Store) MarkEmpty(ctx context.Context, set Set) error {
 	return s.copies().MarkEmpty(ctx, set.stored())
 }
 
-// Renew dates a backup to now. Call it when the state has returned to that backup's content: the newest
-// one is taken for what a lost state had. A forgotten backup counts again.
+// Renew sets the time of a backup to now. Call it when the state has returned to that backup's content, because the
+// newest backup is what a lost state is assumed to have had. It also clears [Set.Forgotten].
 func (s Store) Renew(ctx context.Context, set Set) error {
 	return s.copies().Renew(ctx, set.stored())
 }
@@ -121,8 +121,8 @@ func (s Store) Accept(ctx context.Context, object naming.Object, lineage string)
 	return s.copies().Accept(ctx, object, lineage)
 }
 
-// Endorse records that a state has replaced another on purpose: it is backed up, accepted, and its
-// backup becomes the newest. The errors are those of [Store.Take].
+// Endorse records that the state in from has replaced another on purpose. It backs the state up, calls [Store.Accept]
+// for its lineage, and makes its backup the newest. The errors are those of [Store.Take].
 func (s Store) Endorse(ctx context.Context, from *chunks.Set) error {
 	return s.copies().Endorse(ctx, clientgo.State(from))
 }

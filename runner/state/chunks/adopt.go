@@ -39,7 +39,7 @@ type Adoption struct {
 	Relabel bool
 	// Disown removes the object's owner reference instead, so that the state outlives it.
 	Disown bool
-	// Lock is the lock Lease if the caller has just read it, which spares a request. It may be nil.
+	// Lock is the lock Lease if the caller has just read it, which saves a request. It may be nil.
 	Lock *coordinationv1.Lease
 }
 
@@ -50,8 +50,8 @@ type Adopted struct {
 	// Left is the name of the lock Lease if it was not written because the lock is held: the write
 	// could make the holder fail to release it.
 	Left string
-	// Set is the state as the adoption has left it, which spares gathering it again. It is nil if
-	// someone else has changed a Secret meanwhile, or if a chunk was hidden.
+	// Set is the state as the adoption has left it, so that the caller need not gather it again. It is nil if someone
+	// else has changed a Secret meanwhile, or if a chunk was in [Set.Hidden].
 	Set *Set
 }
 
@@ -91,8 +91,8 @@ func (a API) Adopt(ctx context.Context, set *Set, want Adoption) (Adopted, error
 	return done, nil
 }
 
-// adoptSecret replaces *gathered by what it has written. moved is true if someone else has changed
-// the Secret since it was gathered.
+// adoptSecret patches the metadata of one Secret as p says, and replaces *gathered by what it has written. moved is
+// true if someone else has changed the Secret since it was gathered.
 func (a API) adoptSecret(ctx context.Context, p plan, gathered *corev1.Secret) (changed, moved bool, err error) {
 	secret, hash := gathered, ""
 	if secret.Name == p.base {

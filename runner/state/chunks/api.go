@@ -1,12 +1,12 @@
-// Package chunks manages the Secrets of the API server that hold the chunks of a state.
+// Package chunks manages the Secrets of the API server that hold the chunks of a state. The first of them is called the
+// base. To adopt a state is to give its Secrets an owner reference to its object.
 //
 // A controller that calls Reconcile of package launch does not need this package, because the launcher uses it.
 //
-// [API.Gather] reads them live, and [Set.Read] summarises the state or says why it cannot be read.
-// [Set.CheckLabels] must succeed before a Job is launched: a runtime that does not find its state
-// by its labels starts with an empty one. [API.Adopt] makes the object an owner of the Secrets
-// after an apply or a restore, [API.Repair] does so again where that was lost, and [API.Delete]
-// removes them after a destroy.
+// [API.Gather] reads them live, and [Set.Read] summarises the state or says why it cannot be read. [Set.CheckLabels]
+// must succeed before a Job is launched: a runtime that does not find its state by its labels starts with an empty one.
+// [API.Adopt] makes the object an owner of the Secrets after an apply or a restore, [API.Repair] does so again where
+// that was lost, and [API.Delete] removes them after a destroy.
 //
 // [Secrets] and [Leases] must read live: with a cache behind them, none of this is safe.
 package chunks

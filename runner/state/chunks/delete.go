@@ -88,9 +88,9 @@ func (a API) delete(ctx context.Context, d Deletion) error {
 	return nil
 }
 
-// deleteChunks deletes the chunks in order, the base last. If there are several, it marks the base
-// first: without the other chunks the base no longer shows that the state may be deleted, and an
-// interrupted deletion has to be finished.
+// deleteChunks deletes the chunks in order, the first Secret (the base) last. If there are several, it first marks the
+// base with annotationDeleting. After an interrupted deletion the rest of the state cannot be read, so only that mark
+// shows that it had no resources and may be deleted.
 func (a API) deleteChunks(ctx context.Context, chunks []*corev1.Secret) error {
 	if n := len(chunks); n > 1 && !marked(chunks[n-1]) {
 		base, err := a.mark(ctx, chunks[n-1])
@@ -163,7 +163,8 @@ func (d Deletion) check(set *Set, leases []*coordinationv1.Lease) error {
 	}
 	sum, err := set.Read(true)
 	switch {
-	case errors.Is(err, state.Elsewhere): // only the pointer is deleted
+	// the state is in another backend, and only the Secret that points there is deleted
+	case errors.Is(err, state.Elsewhere):
 		return nil
 	case errors.Is(err, state.Encrypted) && d.EmptyVersion != "" && d.EmptyVersion == set.Version():
 		return nil

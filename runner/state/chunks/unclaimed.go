@@ -17,8 +17,8 @@ func (s *Set) Unclaimed() bool {
 	return len(s.Hidden) == 0 && len(s.Found) > 0 && trust.IsUnclaimed(s.Object, s.Found[0].Labels, s.Source(false))
 }
 
-// Claim gives a set that is [Set.Unclaimed] the labels by which the object's Jobs find it, and leaves
-// any other alone. If the Secret has changed since it was read, the error is the server's conflict.
+// Claim adds the labels by which the object's Jobs find the state, if the set is [Set.Unclaimed]. Otherwise it does
+// nothing. If the Secret has changed since it was read, the error is the server's conflict.
 func (a API) Claim(ctx context.Context, set *Set) error {
 	if !set.Unclaimed() {
 		return nil

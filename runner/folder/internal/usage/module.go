@@ -21,7 +21,7 @@ import (
 type module struct {
 	locals           hcl.Attributes
 	variables, calls map[string]hcl.Attributes // the arguments of each block, by its name
-	bodies           []*hclsyntax.Body         // of the files that are not JSON
+	bodies           []*hclsyntax.Body         // the bodies of the files that are not JSON
 }
 
 var schema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
@@ -68,7 +68,8 @@ func (w *walker) module(dir string) (*module, error) {
 	return m, nil
 }
 
-// addUnparsed records a read in a file whose calls are not walked, so that their paths are not known.
+// addUnparsed handles a file whose expressions are not evaluated, such as JSON or a template. If its text seems to call
+// a function that ignores missing files, it records a read with an unknown path.
 func (w *walker) addUnparsed(path string, src []byte) {
 	at := silentRead().FindIndex(src)
 	if at == nil {
@@ -78,8 +79,9 @@ func (w *walker) addUnparsed(path string, src []byte) {
 	w.Reads = append(w.Reads, Read{Where: w.where(hcl.Range{Filename: path, Start: line}), Glob: "*", Silent: true})
 }
 
-// configFiles returns the configuration files in dir with the overrides last, and those that the parser
-// must not get. A directory that is missing has none: the runtime reports that.
+// configFiles returns the configuration files in dir, the override files last. unsafe names the files that must not be
+// parsed, because they are invalid, too large or nested too deeply. A missing directory has no files, and is no error:
+// the runtime reports that.
 func configFiles(dir string) (names, unsafe []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -145,7 +147,8 @@ func rootValues(dir string, given []root.VarFile) (map[string]cty.Value, error) 
 	}
 	values := map[string]cty.Value{}
 	for _, file := range slices.Concat(first, auto, given) {
-		parts, _ := file.Split() // it refuses what the parser must not get, and the runtime reports the error
+		// Split returns nothing for a file that is unsafe to parse, and the runtime reports the error
+		parts, _ := file.Split()
 		for name, part := range parts {
 			body, _ := hclfile.Parse(part.Content, part.Name)
 			attributes, _ := body.JustAttributes()

@@ -14,7 +14,8 @@ import (
 	"github.com/zclconf/go-cty/cty/function/stdlib"
 )
 
-// here starts an absolute path that is derived from the root's directory, and so moves with it into a Job.
+// here is a marker at the start of an absolute path that is derived from the root module's directory, as by path.cwd.
+// Unlike other absolute paths, such a path still leads to the same files in a Job.
 const here = "/\x01"
 
 // scope evaluates expressions in one call of a module.
@@ -23,11 +24,11 @@ type scope struct {
 	module   *module
 	dir      string
 	argument func(name string) (cty.Value, bool)
-	known    map[string]cty.Value // by var.NAME and local.NAME
-	each     *cty.Value           // nil if it is not known
+	known    map[string]cty.Value // the values that were evaluated, by var.NAME and local.NAME
+	each     *cty.Value           // the value of each in this instance; nil if it is not known
 }
 
-// maxInstances bounds the work for one block.
+// maxInstances is the most instances of one for_each that are examined one by one.
 const maxInstances = 100
 
 // instances returns a scope for each instance of a resource whose for_each is known, and otherwise s.
@@ -51,7 +52,8 @@ func (s *scope) instances(block *hclsyntax.Block) (all []*scope) {
 	return all
 }
 
-// eval returns an unknown value for whatever it cannot evaluate. Of a string, the start may still be known.
+// eval evaluates an expression. It returns an unknown value for whatever it cannot evaluate. The start of an unknown
+// string may still be known; see [text].
 func (s *scope) eval(expr hcl.Expression) cty.Value {
 	module, _ := filepath.Rel(s.root, s.dir) // both are absolute
 	ctx := &hcl.EvalContext{Functions: s.functions, Variables: map[string]cty.Value{"path": cty.ObjectVal(map[string]cty.Value{
@@ -91,7 +93,7 @@ func (s *scope) lookUp(kind, name string) cty.Value {
 	if value, done := s.known[key]; done {
 		return value
 	}
-	s.known[key] = cty.DynamicVal // which ends a cycle
+	s.known[key] = cty.DynamicVal // so that a cycle of references ends
 	definition := s.module.locals[name]
 	switch {
 	case kind == "var":
@@ -115,7 +117,8 @@ func text(value cty.Value) (start string, whole bool) {
 	return value.Range().StringPrefix(), false
 }
 
-// end returns as much of the end of a string as is known, and can stand in a pattern.
+// end returns as much of the end of a string template as is known and has no brackets, braces or backslashes, so that
+// it can be used in a glob pattern.
 func (s *scope) end(expr hcl.Expression) (known string) {
 	template, ok := expr.(*hclsyntax.TemplateExpr)
 	if !ok {
@@ -157,8 +160,8 @@ func (w *walker) newFunctions() map[string]function.Function {
 	}
 }
 
-// lookup has an unknown result where cty's function fails. The runtime's own also takes a null default or
-// none, so an error here would make try choose a fallback that the runtime does not.
+// lookup is the function lookup, but returns an unknown value where cty's version fails. The runtime's version also
+// accepts a null default or none, so an error here would make try choose a fallback that the runtime does not.
 var lookup = function.New(&function.Spec{
 	VarParam: &function.Parameter{Type: cty.DynamicPseudoType, AllowNull: true},
 	Type:     function.StaticReturnType(cty.DynamicPseudoType),
@@ -171,7 +174,8 @@ var lookup = function.New(&function.Spec{
 	},
 })
 
-// declare gives any other function that is called an unknown result.
+// declare is a visitor for expressions. It defines each called function that is not implemented here as one that
+// returns an unknown value.
 func (w *walker) declare(node hclsyntax.Node) hcl.Diagnostics {
 	call, ok := node.(*hclsyntax.FunctionCallExpr)
 	if !ok {

@@ -38,29 +38,32 @@ type Read struct {
 	Fixed bool
 }
 
-// Usage is what a root does with the folders around it.
+// Usage is what a root module does with the files and folders on this machine.
 type Usage struct {
 	Reads []Read
 	// Values has the paths outside the root that arguments of resources and modules may mean.
 	Values []string
-	// Handed has the paths in the arguments of modules that are not on this machine.
+	// Handed has the paths that are passed as arguments to modules that are not on this machine.
 	Handed []string
-	// Passed has the directories that paths lead through, and that a Job must have under their names.
+	// Passed has the directories that paths such as ../prod/a lead through. A Job must have them under the same names.
 	Passed []string
 	// Name is true if the configuration can see the name of the root's folder.
 	Name bool
-	// Splits is true if it takes the path of that folder apart, and so sees the names of all folders above.
+	// Splits is true if the configuration takes the path of the root's folder apart, and so sees the names of all
+	// folders above it.
 	Splits bool
-	// Archives is true if it packs files, with their permissions.
+	// Archives is true if the configuration has an archive_file, which packs files with their permissions.
 	Archives bool
-	// Programs is true if it starts a program, which may read any file.
+	// Programs is true if the configuration starts a program, which may read any file.
 	Programs bool
-	// Remote is true if it calls a module that is not on this machine, and may do any of this.
+	// Remote is true if the configuration calls a module that is not on this machine. That module is not examined, and
+	// may do any of the above.
 	Remote bool
 }
 
-// Of examines the root in dir, which is absolute. variables override the root's own files, and each those
-// before it. unknown has the names of the variables that the environment may set; one may end in *.
+// Of examines the root module in dir, which is absolute. The files in variables override the root's own variables
+// files, and a later one overrides an earlier one. unknown has the names of the variables that the environment may set;
+// a name may end in *.
 func Of(dir string, variables []root.VarFile, unknown []string) (*Usage, error) {
 	given, err := rootValues(dir, variables)
 	if err != nil {
@@ -118,7 +121,7 @@ func (s *scope) call(arguments hcl.Attributes, callers []string) error {
 	if strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../") {
 		return s.visit(filepath.Join(s.dir, source), callers, argument)
 	}
-	s.Remote = s.Remote || !filepath.IsAbs(source) // which is a module in the image
+	s.Remote = s.Remote || !filepath.IsAbs(source) // an absolute source is a module in the image
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {
 		if name != "source" {
 			s.Handed = append(s.Handed, s.paths(s.eval(arguments[name].Expr), mayBePath)...)
@@ -127,7 +130,8 @@ func (s *scope) call(arguments hcl.Attributes, callers []string) error {
 	return nil
 }
 
-// examine records the reads in the body of a block, whose first label or else type is kind.
+// examine records the reads in the body of a block. kind is the resource type for a resource or a data source, and the
+// block's type for any other block.
 func (s *scope) examine(body *hclsyntax.Body, kind string) {
 	for _, name := range slices.Sorted(maps.Keys(body.Attributes)) {
 		a := body.Attributes[name]
@@ -145,7 +149,8 @@ func (s *scope) examine(body *hclsyntax.Body, kind string) {
 			inner = block.Labels[0]
 		}
 		s.Archives = s.Archives || inner == "archive_file"
-		if block.Type == "variable" { // a validation fails aloud
+		// a file that a validation misses causes an error, so it is not missed silently
+		if block.Type == "variable" {
 			continue
 		}
 		for _, instance := range s.instances(block) {
@@ -154,7 +159,7 @@ func (s *scope) examine(body *hclsyntax.Body, kind string) {
 	}
 }
 
-// excludes returns those of an archive_file, as far as they are known.
+// excludes returns the patterns in the argument excludes of an archive_file, as far as they are known.
 func (s *scope) excludes(archive *hclsyntax.Body) (patterns []string) {
 	a := archive.Attributes["excludes"]
 	if a == nil {
@@ -272,8 +277,8 @@ func (s *scope) addListing(at hcl.Range, dir, pattern hcl.Expression, excludes [
 	s.addPartlyKnown(read, start[len(fixed):], end)
 }
 
-// addPartlyKnown records a read of the paths below read.Path that have this start and this end. Its path
-// counts as unknown if it says no more than "somewhere around the root".
+// addPartlyKnown records a read whose path is only partly known: it is below read.Path, and has this start and this
+// end. If read.Path is merely a parent directory of the root module, the path counts as unknown.
 func (s *scope) addPartlyKnown(read Read, start, end string) {
 	if strings.Contains(end, "..") {
 		read.Path, end = "", ""
@@ -296,7 +301,8 @@ func mayBePath(written string) bool {
 	return strings.Contains(written, "/") || written == "." || written == ".."
 }
 
-// paths returns the places that the accepted strings in a value mean if they are paths.
+// paths treats each string in value for which accept is true as a path, and returns where it leads on this machine. It
+// skips absolute paths that are not derived from the root's directory.
 func (s *scope) paths(value cty.Value, accept func(string) bool) (found []string) {
 	for _, leaf := range cty.DeepValues(value) {
 		written, whole := text(leaf)

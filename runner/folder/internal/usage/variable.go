@@ -16,7 +16,7 @@ func (s *scope) variable(name string) cty.Value {
 		if declared["default"] == nil {
 			return cty.DynamicVal
 		}
-		value, _ = declared["default"].Expr.Value(nil) // the runtime reports an invalid one
+		value, _ = declared["default"].Expr.Value(nil) // the runtime reports an invalid default
 	}
 	if declared["type"] == nil {
 		return value
@@ -33,7 +33,7 @@ func (s *scope) isNullable(declared hcl.Attributes) bool {
 
 // withType converts a value to a type constraint, and fills in the defaults of its optional attributes.
 func withType(value cty.Value, constraint hcl.Expression) cty.Value {
-	// The runtimes still take these two without an element type.
+	// The runtimes still accept "list" and "map" without an element type.
 	switch hcl.ExprAsKeyword(constraint) {
 	case "list":
 		return converted(value, cty.List(cty.DynamicPseudoType))
@@ -50,7 +50,8 @@ func withType(value cty.Value, constraint hcl.Expression) cty.Value {
 	return converted(value, wanted)
 }
 
-// converted returns an unknown value for one that does not fit, which the runtime reports.
+// converted converts value to the wanted type. If it does not fit, converted returns an unknown value, and leaves the
+// error to the runtime.
 func converted(value cty.Value, wanted cty.Type) cty.Value {
 	value, err := convert.Convert(value, wanted)
 	if err != nil {

@@ -30,7 +30,7 @@ type Client interface {
 type Sender struct {
 	Client Client
 	Object naming.Object
-	// About is what the events are shown with. If it has no name, nothing is sent.
+	// About is the Kubernetes object that the events refer to. If it has no name, nothing is sent.
 	About corev1.ObjectReference
 	Now   func() time.Time
 	Log   *slog.Logger

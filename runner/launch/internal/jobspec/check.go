@@ -16,7 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 )
 
-// checkFixed returns an error if job differs from before in something that passes rely on.
+// checkFixed returns an error if job differs from before in something that the launcher relies on: one of the parts
+// that [fixed] returns, or an existing label or annotation.
 func checkFixed(before, job *batchv1.Job) error {
 	was := fixed(before)
 	is := fixed(job)
@@ -35,7 +36,7 @@ func checkFixed(before, job *batchv1.Job) error {
 	return nil
 }
 
-// markChange has labels or annotations that passes read, before and after a change.
+// markChange is one map of labels or annotations of a Job, before and after a patch or a hook has changed it.
 type markChange struct {
 	name    string
 	was, is map[string]string
@@ -54,10 +55,13 @@ type part struct {
 	value any
 }
 
-// fixed returns the parts of a Job that neither a patch nor a hook may change. A Job is found by its name and
-// owner, has exactly one pod, and stays until it is booked. The deadline and the grace period are
-// also arguments of the runner, whose termination message is the result. The pod's host name
-// identifies the holder of the lock.
+// fixed returns the parts of a Job that neither a patch nor a hook may change, for these reasons:
+//
+//   - The launcher finds a Job by its name and its owner. It needs the Job to have exactly one pod, and to stay until
+//     its outcome is recorded.
+//   - The deadline and the grace period are also arguments of the runner.
+//   - The runner's termination message is the result.
+//   - The pod's host name identifies the holder of the state lock.
 func fixed(job *batchv1.Job) []part {
 	spec := *job.Spec.DeepCopy()
 	pod := &job.Spec.Template.Spec
@@ -82,7 +86,8 @@ func fixed(job *batchv1.Job) []part {
 	)
 }
 
-// checkMarks refuses new labels and annotations that a pass would take for its own, and labels that are invalid.
+// checkMarks refuses invalid labels, and new labels and annotations with the prefix captf.io/, which the launcher would
+// mistake for its own.
 func checkMarks(was, is *batchv1.Job) error {
 	for _, m := range marks(was, is) {
 		for _, key := range slices.Sorted(maps.Keys(m.is)) {
@@ -101,8 +106,11 @@ func checkMarks(was, is *batchv1.Job) error {
 	return nil
 }
 
-// checkPod is stricter than [checkFixed], because a slip in a file is more likely than one in a hook: a
-// misspelt name adds a container. Only the work volume may be replaced, or get a limit.
+// checkPod returns an error if a patch has added a container to the pod, or has changed its ServiceAccount, containers
+// or volumes. Only the work volume may be replaced, or get a limit.
+//
+// A hook is not checked this strictly, because a slip is more likely in a patch file: there, a misspelt name adds a
+// container.
 func checkPod(was, is *corev1.PodSpec) error {
 	if is.ServiceAccountName != was.ServiceAccountName {
 		return errors.New("changed the ServiceAccount: name it with --service-account or Template.ServiceAccount")
@@ -144,7 +152,8 @@ func checkPod(was, is *corev1.PodSpec) error {
 	return nil
 }
 
-// extends reports whether a container still runs as it did.
+// extends reports whether the container is runs the same image and command as was, has no restart policy, and still has
+// all variables and mounts of was.
 func extends(is, was corev1.Container) bool {
 	return is.Name == was.Name && is.Image == was.Image && is.RestartPolicy == nil && slices.Equal(is.Command, was.Command) && slices.Equal(is.Args, was.Args) &&
 		hasAll(is.Env, was.Env) && hasAll(is.EnvFrom, was.EnvFrom) && hasAll(is.VolumeMounts, was.VolumeMounts)

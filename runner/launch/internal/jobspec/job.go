@@ -21,7 +21,8 @@ type Spec struct {
 	// Undisturbed asks autoscalers not to evict the pod.
 	Undisturbed bool
 
-	// Image has the runtime. The runner is copied into it from RunnerImage.
+	// Image is the image with tofu or terraform, in which the runner runs. An init container copies the runner from
+	// RunnerImage.
 	Image, RunnerImage string
 	PullPolicy         corev1.PullPolicy
 	PullSecrets        []string
@@ -52,7 +53,8 @@ func (s Spec) Job() *batchv1.Job {
 			PodFailurePolicy:      podFailurePolicy(),
 			Template: corev1.PodTemplateSpec{
 				ObjectMeta: metav1.ObjectMeta{
-					Labels:      maps.Clone(s.Meta.Labels), // a copy, because a hook may change either
+					// a copy, because a hook may change the labels of only the Job or only the pod
+					Labels:      maps.Clone(s.Meta.Labels),
 					Annotations: s.podAnnotations(),
 				},
 				Spec: s.pod(),
@@ -61,9 +63,11 @@ func (s Spec) Job() *batchv1.Job {
 	}
 }
 
-// podFailurePolicy makes the Job's condition preserve why the pod failed, since the pod may be gone
-// when someone looks. The first rule that matches counts. An error of a provider during a drain is still a
-// failure. But a runner exits with 3 after any stop, and only the disruption shows that no person wanted that.
+// podFailurePolicy makes the Job's condition preserve why the pod failed, since the pod may be gone when someone looks.
+//
+// The first rule that matches counts. The exit codes of real failures come before the rule for a disruption, because a
+// provider's error during a drain is still a failure. Exit code 3 comes last, because a runner exits with 3 after any
+// stop, and only the disruption shows that no person wanted the stop.
 func podFailurePolicy() *batchv1.PodFailurePolicy {
 	code := func(codes ...int32) batchv1.PodFailurePolicyRule {
 		return batchv1.PodFailurePolicyRule{

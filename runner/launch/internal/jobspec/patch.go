@@ -48,7 +48,8 @@ func Adjust(job *batchv1.Job, hook func(*batchv1.Job)) error {
 	return nil
 }
 
-// patched refuses a field that a Job does not have, which the API server would drop.
+// patched returns a copy of job with the patch in text applied. It returns an error for a field that a Job does not
+// have, which the API server would silently drop.
 func patched(job *batchv1.Job, text []byte) (*batchv1.Job, error) {
 	patch, err := ParsePatch(text)
 	if err != nil {
@@ -67,7 +68,8 @@ func patched(job *batchv1.Job, text []byte) (*batchv1.Job, error) {
 	return &after, errors.Join(append(unknown, err)...)
 }
 
-// merge turns the panics of strategicpatch into errors. An item of a list whose name is a map causes one.
+// merge applies a strategic merge patch to the JSON of a Job. It turns a panic of package strategicpatch into an error.
+// That package panics, for example, if the name of a list's item is a map.
 func merge(job, patch []byte) (merged []byte, err error) {
 	defer func() {
 		if recover() != nil {

@@ -17,7 +17,8 @@ import (
 const (
 	// RunnerContainer is the name of the container that runs captf-runner.
 	RunnerContainer = "runner"
-	// KeyFile is the key of the plan key in its Secret, and so its file in naming.KeyPath.
+	// KeyFile is the entry in the plan key's Secret that holds the key for plan hashes. It is also the name of the
+	// mounted file in naming.KeyPath.
 	KeyFile = "key"
 
 	copyContainer = "copy"
@@ -35,7 +36,8 @@ const (
 	envPod       = "POD_NAME"
 )
 
-// podAnnotations keeps the cluster autoscaler and Karpenter from interrupting a change to save a node.
+// podAnnotations returns, if s.Undisturbed is set, the annotations that keep the cluster autoscaler and Karpenter from
+// evicting the pod in order to remove its node.
 func (s Spec) podAnnotations() map[string]string {
 	if !s.Undisturbed {
 		return nil
@@ -56,12 +58,14 @@ func (s Spec) pod() corev1.PodSpec {
 		Volumes: s.volumes(),
 		InitContainers: []corev1.Container{{
 			Name: copyContainer, Image: s.RunnerImage, ImagePullPolicy: s.PullPolicy, Args: []string{"copy", runnerPath},
-			Resources:       *s.Resources.DeepCopy(), // free: a pod is charged for the larger of the two containers
+			// This reserves nothing extra: a pod needs the larger of its init container's and its main container's
+			// resources.
+			Resources:       *s.Resources.DeepCopy(),
 			SecurityContext: restricted(), VolumeMounts: []corev1.VolumeMount{{Name: "bin", MountPath: naming.BinPath}},
 		}},
 		Containers: []corev1.Container{s.container()},
 	}
-	if s.ProviderCache != "" { // or the kubelet changes the group of every file in it, for every pod
+	if s.ProviderCache != "" { // otherwise the kubelet changes the group of every file in the cache, for every pod
 		spec.SecurityContext.FSGroupChangePolicy = new(corev1.FSGroupChangeOnRootMismatch)
 	}
 	for _, name := range s.PullSecrets {
@@ -126,8 +130,9 @@ func (s Spec) volumes() []corev1.Volume {
 	return volumes
 }
 
-// config mounts the root and, for a restore, the chunks of the backup in a directory. The chunks are
-// not copied, because together they may be larger than a Secret.
+// config returns the volume with the root module's files and, for a restore, with the chunks of the backup in the
+// directory restore. The backup's own Secrets are mounted, because their chunks together may be too large to copy into
+// one Secret.
 func (s Spec) config() corev1.VolumeSource {
 	var sources []corev1.VolumeProjection
 	for _, name := range s.Root {
@@ -148,8 +153,9 @@ const (
 	tempPath   = "/tmp"
 )
 
-// AddTemp gives the runner a writable /tmp, where modules commonly write their archives. It follows a patch
-// and a hook, which may have mounted their own. needed has paths in the image that must not be hidden.
+// AddTemp gives the runner a writable /tmp, where modules commonly write their archives. Call it after the patch and
+// the hook, which may have mounted a /tmp of their own. needed has paths in the image that the run needs. If one of
+// them is below /tmp, nothing is mounted, because the mount would hide it.
 func AddTemp(job *batchv1.Job, needed ...string) {
 	pod := &job.Spec.Template.Spec
 	runner := runnerOf(pod)
@@ -161,8 +167,9 @@ func AddTemp(job *batchv1.Job, needed ...string) {
 	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: tempVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
 }
 
-// AddPodIdentity tells the runner which pod it is in, so that it refuses to run in a copy. It is only for a Job that
-// the launcher creates itself: whoever is given a manifest may create it as often as they like.
+// AddPodIdentity gives the runner its pod's UID, name and namespace, so that it can refuse to run in a copy of the pod,
+// as the restore of a cluster creates. Use it only for a Job that the launcher creates itself: whoever is given a
+// manifest may create that Job as often as they like.
 func AddPodIdentity(job *batchv1.Job) {
 	runner := runnerOf(&job.Spec.Template.Spec)
 	runner.Env = append(runner.Env,

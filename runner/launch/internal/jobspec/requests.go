@@ -13,8 +13,9 @@ import (
 // that the pod still fits a busy node.
 var defaultRequests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("64Mi")}
 
-// AddRequests gives the runner the default request for each resource of which its container says nothing. It follows
-// a patch and a hook. A limit counts too: Kubernetes takes it for the request, and refuses a request above it.
+// AddRequests gives the runner the default request for each resource for which its container has neither a request nor
+// a limit. A limit is enough, because Kubernetes uses it as the request, and would refuse a request above it. Call
+// AddRequests after the patch and the hook.
 func AddRequests(job *batchv1.Job) {
 	pod := &job.Spec.Template.Spec
 	if pod.Resources != nil {
@@ -36,7 +37,8 @@ func AddRequests(job *batchv1.Job) {
 }
 
 // ShareResources gives the init container the runner's resources, because a quota demands them of every container.
-// before is what both had. An init container that has got other resources since keeps them.
+// before is the resources that both containers had at first. If a patch or a hook has changed the init container's
+// resources since, it keeps them.
 func ShareResources(job *batchv1.Job, before corev1.ResourceRequirements) {
 	pod := &job.Spec.Template.Spec
 	for i, c := range pod.InitContainers {

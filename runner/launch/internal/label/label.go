@@ -15,7 +15,7 @@ const Prefix = "captf.io/"
 const (
 	// Op is the operation of a Job and its pod. The Jobs of CAPTF's own controller lack it.
 	Op = jobmark.Op
-	// Config is on a config Secret, and names its Job.
+	// Config is on each Secret with the root module of a Job. Its value is the Job's name.
 	Config = Prefix + "config-of"
 )
 
@@ -27,8 +27,8 @@ const (
 	AllJobs = Managed + "," + Op
 )
 
-// Of returns the labels of everything that belongs to the object's Jobs. Unlike the state, Jobs do not
-// move with the object.
+// Of returns the labels of everything that belongs to the object's Jobs. They are the labels of the state without the
+// one for clusterctl move, because Jobs do not move to another cluster with the object.
 func Of(o naming.Object) (map[string]string, error) {
 	all, err := naming.Labels(o)
 	if err != nil {

@@ -1,7 +1,8 @@
-// Package orphan finds out whether the deletion of an object has orphaned what the object owned.
+// Package orphan finds out whether an object was deleted with --cascade=orphan, which keeps what the object owned.
 //
-// Such a deletion leaves no trace on its object once the garbage collector is done, which may be before
-// the controller looks. So each object owns a Lease, its marker, which does nothing but show that.
+// An orphaning deletion leaves no trace on the object once the garbage collector is done, which may be before the
+// controller looks. So each object owns a Lease, its marker, which has no other purpose. If the marker has lost its
+// owner reference, the deletion was an orphaning one.
 package orphan
 
 import (
@@ -18,7 +19,8 @@ import (
 	"github.com/captf/captf-runner/runner/lease"
 )
 
-// annotationOrphaned is on a marker that was orphaned, and is owned again so that it goes with its object.
+// annotationOrphaned records on a marker that it was orphaned. [Registry.Ask] gives an orphaned marker its owner
+// reference back, so that it is deleted with its object, and only this annotation keeps the finding.
 const annotationOrphaned = "captf.io/orphaned"
 
 // Finding is what a marker shows.
@@ -26,7 +28,7 @@ type Finding int
 
 // The findings.
 const (
-	Owned    Finding = iota // the object has not lost what it owns
+	Owned    Finding = iota // the marker has not been orphaned
 	Orphaned                // the deletion has orphaned what the object owned
 	Missing                 // there is no marker
 )

@@ -41,7 +41,8 @@ type informer[T object] struct {
 	selector string
 	// trim removes what no pass needs from an object, before that is kept.
 	trim func(T)
-	// indexers has the indexes. One that is named like a label serves the selectors with that label.
+	// indexers has the indexes of the cache. An index that is named like a label is used for the selectors that require
+	// a value of that label.
 	indexers cache.Indexers
 	handler  cache.ResourceEventHandlerFuncs
 
@@ -61,7 +62,7 @@ type client struct {
 	watch cache.WatchFuncWithContext
 }
 
-// clientOf takes any client of client-go, whose lists have the type L.
+// clientOf wraps a typed or a metadata client of client-go, whose lists have the type L.
 func clientOf[L runtime.Object](c interface {
 	List(context.Context, metav1.ListOptions) (L, error)
 	Watch(context.Context, metav1.ListOptions) (watch.Interface, error)
@@ -108,7 +109,8 @@ func (i *informer[T]) start(ctx context.Context) error {
 	return nil
 }
 
-// report hands the first outcome to start, and returns it.
+// report passes the outcome of a list or watch request to [informer.start], which waits for the first one. It returns
+// err with the verb and the resource added.
 func (i *informer[T]) report(verb string, err error) error {
 	if err != nil {
 		err = fmt.Errorf("%s %s: %w", verb, i.resource, err)
@@ -120,12 +122,14 @@ func (i *informer[T]) report(verb string, err error) error {
 	return err
 }
 
-// list reads one page. The list is of the present, where a plain informer would take any age.
+// list reads one page of a list. It always asks for the newest data, whereas a plain informer would accept data of any
+// age.
 func (i *informer[T]) list(ctx context.Context, opts metav1.ListOptions) (runtime.Object, error) {
 	if opts.Continue == "" {
 		i.mu.Lock()
 		i.request = nil
-		i.expected = "" // the list includes it, or it is of a server that was restored since
+		// the new list includes that version, unless the server was restored and will never reach it
+		i.expected = ""
 		i.mu.Unlock()
 	}
 	list, err := i.client.list(ctx, metav1.ListOptions{LabelSelector: i.selector, Limit: PageSize, Continue: opts.Continue})
@@ -178,8 +182,8 @@ func (i *informer[T]) watchError() error {
 	return i.request.Err()
 }
 
-// expect makes every later answer at least as new as this version, which a request for one of the
-// watched objects has returned.
+// expect makes every later read from the cache wait until the cache has reached this resource version. The version
+// comes from the API server's answer to a request for the watched resource.
 func (i *informer[T]) expect(version string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -188,7 +192,8 @@ func (i *informer[T]) expect(version string) {
 	}
 }
 
-// reached reports whether version is goal or a later one. If they cannot be compared, it is not.
+// reached reports whether the resource version is goal or a later one. It reports true for an empty goal, and false if
+// the two cannot be compared.
 func reached(version, goal string) bool {
 	if goal == "" {
 		return true

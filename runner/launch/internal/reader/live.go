@@ -28,7 +28,7 @@ func (l Live) Clients() Clients { return l.clients }
 
 func (l Live) Jobs(ctx context.Context) ([]*batchv1.Job, error) { return l.jobs(ctx, label.Op) }
 
-// JobsOfAnyone also returns the Jobs of CAPTF's own controller.
+// JobsOfAnyone is like Jobs, but also returns the object's Jobs that CAPTF's own controller has created.
 func (l Live) JobsOfAnyone(ctx context.Context) ([]*batchv1.Job, error) { return l.jobs(ctx) }
 
 func (l Live) jobs(ctx context.Context, required ...string) ([]*batchv1.Job, error) {

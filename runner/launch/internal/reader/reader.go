@@ -1,9 +1,10 @@
-// Package reader lists the Jobs, pods and Secrets of an object, either live or from a watch.
+// Package reader lists the Jobs, pods and Secrets of an object, either live, which means from the API server, or from
+// the cache of a watch. It serves the passes of package launch, each of which is one step of reconciling one object.
 //
-// To answer a list the API server goes through the whole namespace, so live lists make n objects cost
-// n². A watch is cheap, but may be behind. To wait or to report on that basis is harmless, because the
-// next event corrects it. Before anything else, a pass tells its [Reader] what it relies on, and is
-// repeated with a live one if the watch cannot vouch for that.
+// To answer a list the API server goes through the whole namespace, so live lists make n objects cost n². A watch is
+// cheap, but may be behind. A pass may wait or report on that basis, because the next event corrects it. Before any
+// other action, the pass tells its [Reader] what it relies on. If the watch cannot guarantee that, the reader returns
+// [ErrUnproven], and the pass is repeated with a live reader.
 package reader
 
 import (
@@ -19,13 +20,14 @@ import (
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// ErrUnproven means that the pass has to be repeated with the next reader. A live reader never returns it.
+// ErrUnproven means that the watch may be too far behind for what the pass is about to do, so that the pass has to be
+// repeated with a live reader. A live reader never returns it.
 var ErrUnproven = errors.New("the watch is no sufficient basis")
 
 // Reader reads for one pass over one object. The caller must not change what it returns.
 type Reader interface {
-	// Clients returns the clients for all other requests of the pass. The reader serves their lists of
-	// Secrets, and no list is older than what they have written.
+	// Clients returns the clients for all other requests of the pass. Their lists of Secrets may come from the watch.
+	// Later lists always show what was written through these clients.
 	Clients() Clients
 	// Jobs returns the launcher's Jobs that have the object's labels.
 	Jobs(ctx context.Context) ([]*batchv1.Job, error)
@@ -36,11 +38,13 @@ type Reader interface {
 
 	// RequireLive fails unless all lists are live.
 	RequireLive() error
-	// RequireSecret fails if the lists of Secrets may be from before this one was created.
+	// RequireSecret returns [ErrUnproven] if the lists of Secrets may be from before the named Secret was created.
 	RequireSecret(ctx context.Context, name string) error
-	// Confirm fails if a list of Secrets has missed a change that came before the pass's last write.
+	// Confirm returns [ErrUnproven] if a list of Secrets that the pass has used had missed a change which came before
+	// the pass's last write.
 	Confirm(ctx context.Context) error
-	// NoticesChanges reports whether Confirm also fails for a Secret that was written after its list.
+	// NoticesChanges reports whether Confirm also fails if somebody else has written a Secret after the pass has listed
+	// the Secrets. A live reader does not notice that.
 	NoticesChanges() bool
 }
 
@@ -78,7 +82,8 @@ type Session struct {
 	watch *Watch
 	// secrets has what the API server has last returned for each name.
 	secrets map[string]*corev1.Secret
-	// deleted has the Jobs that the passes have deleted. That request returns no version to wait for.
+	// deleted has the UIDs of the Jobs that the passes have deleted, so that lists from the watch can leave them out. A
+	// delete request returns no resource version that the watch could wait for.
 	deleted []types.UID
 }
 

@@ -12,8 +12,9 @@ import (
 	"github.com/captf/captf-runner/runner/launch/internal/label"
 )
 
-// FinishedAt returns when a Job completed or failed, or was left to its sidecars, and false if it still runs.
-// A copy never runs.
+// FinishedAt returns when a Job completed or failed, or when its runner ended if only sidecars kept it running. It
+// returns false if the Job still runs. The copy of a Job, as the restore of a cluster creates, always counts as
+// finished.
 func FinishedAt(job *batchv1.Job) (time.Time, bool) {
 	of, isCopy := store.OriginalOf(job)
 	if isCopy {

@@ -14,20 +14,22 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// watchedSecrets are the [Secrets] of one pass. A list takes the names from the watch, and reads each
-// Secret by its name. It is never older than any Secret that was read or written before.
+// watchedSecrets is the [Secrets] client of one pass. Its List takes the names from the watch, which has only metadata,
+// and then reads each Secret by its name. A list is never older than any Secret that was read or written before.
 type watchedSecrets struct {
 	Secrets
 	informer *informer[*metav1.PartialObjectMetadata]
 	suffix   string
 	// cached is shared with the other passes of the session.
 	cached map[string]*corev1.Secret
-	// listed has the lists that the watch has answered, and written the versions that the pass has made.
+	// listed has the lists that the watch has answered. written has the resource version of each Secret that the pass
+	// has written, by name.
 	listed  []listing
 	written map[string]string
 	// behind is true once the watch has failed to answer, so that the pass waits for it only once.
 	behind bool
-	// unconfirmable is true once the server has answered a list, which confirm does not look at again.
+	// unconfirmable is true once a list has come from the API server instead of the watch. confirm cannot check such a
+	// list.
 	unconfirmable bool
 }
 
@@ -36,7 +38,8 @@ type listing struct {
 	found    []*metav1.PartialObjectMetadata
 }
 
-// List asks the server if the watch is behind, so the Secrets are always of one moment.
+// List lists the Secrets with the help of the watch. If the watch is behind, it asks the API server instead, so that
+// the result is always a consistent snapshot.
 func (s *watchedSecrets) List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error) {
 	list, err := s.listByName(ctx, opts)
 	if errors.Is(err, ErrUnproven) {
@@ -73,11 +76,12 @@ func (s *watchedSecrets) listByName(ctx context.Context, opts metav1.ListOptions
 	return list, nil
 }
 
-// maxByName is the most Secrets that are read one by one. The reader of a longer list has pages, and
-// can stop.
+// maxByName is the most Secrets that a list reads one by one. A longer list goes to the API server, which returns it in
+// pages, so that the caller can stop early.
 const maxByName = 32
 
-// names leaves out the rescue sets of other objects, which no selector can do.
+// names returns the metadata of the Secrets that match the selector, from the watch. In a list of rescue sets it leaves
+// out those of other objects, which no selector can do, because only their names tell whose they are.
 func (s *watchedSecrets) names(ctx context.Context, selector labels.Selector) ([]*metav1.PartialObjectMetadata, error) {
 	if s.behind {
 		return nil, ErrUnproven
@@ -94,8 +98,9 @@ func (s *watchedSecrets) names(ctx context.Context, selector labels.Selector) ([
 	}), err
 }
 
-// confirm fails unless every list still holds, but for what the pass has written itself. Call it
-// after a write: it waits until the watch has seen that, so it misses nothing that happened before.
+// confirm returns [ErrUnproven] unless every list that the watch has answered would still have the same result, apart
+// from the pass's own writes. Call it after a write: it waits until the watch has seen that write, and so misses no
+// change that came before it.
 func (s *watchedSecrets) confirm(ctx context.Context) error {
 	own := func(m *metav1.PartialObjectMetadata) bool { return s.written[m.Name] != "" }
 	same := func(a, b *metav1.PartialObjectMetadata) bool { return a.ResourceVersion == b.ResourceVersion }

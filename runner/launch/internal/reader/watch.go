@@ -31,7 +31,7 @@ type Timing struct {
 type WatchOptions struct {
 	Timing
 	Namespace string
-	// Booked reports whether no pass will look at a Job's spec again, which then takes no memory.
+	// Booked reports whether the launcher is done with a Job. The watch then drops the Job's spec, to save memory.
 	Booked func(*batchv1.Job) bool
 	// JobChanged is called with a Job that has appeared, finished or gone, once the lists show that.
 	JobChanged func(*batchv1.Job)
@@ -78,12 +78,13 @@ func StartWatch(ctx context.Context, config *rest.Config, o WatchOptions) (*Watc
 			trim:     func(pod *corev1.Pod) { pod.Spec = corev1.PodSpec{RestartPolicy: pod.Spec.RestartPolicy} },
 		},
 		secrets: &informer[*metav1.PartialObjectMetadata]{
-			Timing: o.Timing, resource: "secrets", // no selector: a stray Secret need not have our labels
+			// no selector: a Secret that gets in the way of a state need not have our labels
+			Timing: o.Timing, resource: "secrets",
 			client:   clientOf(untyped.Resource(corev1.SchemeGroupVersion.WithResource("secrets")).Namespace(o.Namespace)),
 			indexers: byLabels(naming.LabelOwnerName, naming.LabelStateSuffix, naming.LabelCopySuffix, naming.LabelRescue),
 			handler:  stateHandler(o.StateDeleted),
 			trim: func(s *metav1.PartialObjectMetadata) {
-				s.Annotations = nil // kubectl copies the data into one
+				s.Annotations = nil // kubectl apply copies the Secret's data into an annotation
 				s.OwnerReferences = nil
 			},
 		},
@@ -142,7 +143,8 @@ func stateHandler(deleted func(suffix string)) cache.ResourceEventHandlerFuncs {
 	})}
 }
 
-// onDelete also calls deleted for a deletion that only a new list has shown.
+// onDelete returns an informer's DeleteFunc that calls deleted with the object. That includes a deletion which the
+// watch has missed, and which only a new list has shown.
 func onDelete[T object](deleted func(T)) func(any) {
 	return func(item any) {
 		missed, ok := item.(cache.DeletedFinalStateUnknown)

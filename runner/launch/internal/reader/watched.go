@@ -76,7 +76,8 @@ func (w watched) Confirm(ctx context.Context) error { return w.secrets.confirm(c
 
 func (w watched) NoticesChanges() bool { return !w.secrets.unconfirmable }
 
-// trackedJobs is a client whose writes every later list from the watch shows.
+// trackedJobs is a client for Jobs that tells the session about each write, so that every later list from the watch
+// shows that write.
 type trackedJobs struct {
 	Jobs
 	session *Session
@@ -97,7 +98,8 @@ func (j trackedJobs) wrote(job *batchv1.Job, err error) (*batchv1.Job, error) {
 	return job, err
 }
 
-// Delete tracks only a deletion that names the Job's UID.
+// Delete deletes a Job. Later lists from the watch leave the Job out at once only if opts has its UID as a
+// precondition.
 func (j trackedJobs) Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error {
 	err := j.Jobs.Delete(ctx, name, opts)
 	gone := err == nil || absent.Is(err) || apierrors.IsConflict(err)

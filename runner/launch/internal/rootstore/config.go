@@ -30,14 +30,16 @@ func ConfigNames(job string, parts int) []string {
 	return names
 }
 
-// Config is what each config Secret says about the root of its Job.
+// Config is the metadata that each config Secret of a Job carries beside the root module's files.
 type Config struct {
 	Job string
-	// Record is the caller's description of a root that is to become the applied one, or empty.
+	// Record is the caller's description of the root module, if that is to be kept as a [Copy] after the apply.
+	// Otherwise it is empty.
 	Record string
-	// Keep is true if the root is to stay after a success.
+	// Keep is true if the config Secrets are to stay after the Job has succeeded.
 	Keep bool
-	// WrittenAt makes every write a new version, which [Store.TakeBack] relies on.
+	// WrittenAt is the time of the write. It gives the Secret a new resource version even if the files are the same, by
+	// which [Store.TakeBack] notices that another launcher has written it.
 	WrittenAt time.Time
 }
 
@@ -53,8 +55,8 @@ func (c ConfigSecret) First() bool { return c.Name == ConfigName(c.Job) }
 // maxRewritten is how many bytes of files the first config Secret may hold.
 const maxRewritten = 32 << 10
 
-// SplitConfig is [Split] for the root of a Job. [Store.HandOver] makes etcd store the first Secret a second
-// time, so a large root leaves that Secret empty.
+// SplitConfig is like [Split], for the config Secrets of a Job. If the first part would be large, it puts an empty part
+// in front: [Store.HandOver] patches the first Secret, which makes etcd store all of that Secret a second time.
 func SplitConfig(files map[string][]byte) (Parts, error) {
 	parts, err := Split(files)
 	if err != nil {
@@ -70,8 +72,8 @@ func SplitConfig(files map[string][]byte) (Parts, error) {
 	return parts, nil
 }
 
-// WriteConfig writes the config Secrets of a Job that does not exist yet, and overwrites any that a
-// dead launcher has left. The first Secret owns the others. After an error it returns those that it has written.
+// WriteConfig writes the config Secrets of a Job that does not exist yet, and overwrites any that a dead launcher has
+// left. The first Secret owns the others. It returns the Secrets that it has written, also with an error.
 func (s Store) WriteConfig(ctx context.Context, c Config, parts Parts, owners []metav1.OwnerReference) ([]ConfigSecret, error) {
 	marks, err := label.Of(s.Object)
 	if err != nil {
@@ -166,7 +168,7 @@ func (s Store) ListConfig(ctx context.Context) ([]ConfigSecret, error) {
 	return all, nil
 }
 
-// Files returns the whole root that begins in first.
+// Files returns all files of a Job's root module. first is the Job's first config Secret.
 func (s Store) Files(ctx context.Context, first ConfigSecret) (map[string][]byte, error) {
 	return s.joinParts(ctx, first.Secret)
 }

@@ -23,8 +23,8 @@ const (
 	Targeted   = rootslot.Targeted
 )
 
-// Copy is the root of an apply, kept beyond its Job. Its Secrets have no owner: a foreground
-// deletion would collect them before the destroy that needs them.
+// Copy is the root module of an apply, kept in Secrets that outlive the Job. These Secrets have no owner, because a
+// foreground deletion of the object would delete them before the destroy that needs them.
 type Copy struct {
 	// Record is the caller's description of the root.
 	Record string
@@ -49,7 +49,7 @@ func (s Store) Read(ctx context.Context, slot Slot) (*Copy, error) {
 	return kept, nil
 }
 
-// Peek is [Store.Read] without the files, so it also works after a write was cut short.
+// Peek is like [Store.Read] without the files, so it also works after a write was interrupted.
 func (s Store) Peek(ctx context.Context, slot Slot) (*Copy, error) {
 	kept, _, err := s.firstPart(ctx, slot)
 	return kept, err

@@ -1,5 +1,5 @@
-// Package rootstore keeps the files of a root module in Secrets. Each Job has config Secrets, which
-// its pod mounts, and each object may have copies of the roots of its last applies.
+// Package rootstore keeps the files of a root module, or root, in Secrets. The config Secrets of a Job hold the root
+// that its pod mounts. A [Copy] holds the root of one of an object's last applies, and outlives that Job.
 package rootstore
 
 import (
@@ -34,7 +34,8 @@ type Store struct {
 const (
 	// AnnotationWritten is the time at which a config Secret was written.
 	AnnotationWritten = "captf.io/written-at"
-	// annotationKeep is [Config.Keep]. It is stored because another launcher may book the run.
+	// annotationKeep holds [Config.Keep]. It is stored because the launcher that handles the end of the Job may not be
+	// the one that created it.
 	annotationKeep = "captf.io/keep"
 	// annotationRecord is [Config.Record] and [Copy.Record].
 	annotationRecord = rootslot.Annotation

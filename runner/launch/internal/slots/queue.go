@@ -11,19 +11,20 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// An object may vanish while it waits, and nobody says so.
+// An object may be deleted while it waits, and nobody tells the queue. These limits keep it from blocking a slot.
 const (
-	// turn is how long a free slot is kept for an object. After that it is passed over, but has its
+	// turn is how long a free slot is kept for a waiting object. After that the object is passed over, but it has its
 	// old place when it asks again.
 	turn = 30 * time.Second
-	// forgotten is how long after its turn an object keeps that place.
+	// forgotten is how long an object that does not ask again stays in the queue, from when a slot was first kept for
+	// it.
 	forgotten = 15 * time.Minute
 )
 
-// queue decides whose turn it is. It does no I/O, and has no clock.
+// queue decides which object gets the next free slot. It does no I/O, and has no clock.
 //
-// It has the objects that wait for a slot, in the order in which they first asked, and the Jobs
-// that have a slot but may not exist yet. It is safe for concurrent use, and its zero value is empty.
+// It has the objects that wait for a slot, in the order in which they first asked, and the Jobs that have a slot but
+// may not exist yet. It is safe for concurrent use, and its zero value is empty.
 type queue struct {
 	mu      sync.Mutex
 	waiting []*waiter
@@ -34,12 +35,13 @@ type queue struct {
 type waiter struct {
 	id    naming.Object
 	ref   corev1.ObjectReference
-	since time.Time // when its turn began; zero if it has not
+	since time.Time // since when a free slot is kept for the object; zero until then
 	told  bool
 }
 
-// Ask gives the object one of the free slots for its Job, unless they are for objects that have
-// waited longer. It then waits in the queue. After true, call [queue.Release] or [queue.Expire].
+// Ask reserves one of the free slots for the object's Job, and returns true. If all free slots are kept for objects
+// that have waited longer, it puts the object into the queue and returns false. After true, call [queue.Release] or
+// [queue.Expire].
 func (q *queue) Ask(id naming.Object, ref corev1.ObjectReference, job string, free int, now time.Time) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -61,7 +63,8 @@ func (q *queue) Ask(id naming.Object, ref corev1.ObjectReference, job string, fr
 	return true
 }
 
-// Call returns the objects whose turn has come since the last call, oldest first.
+// Call returns the waiting objects for which a free slot is kept now, and which no earlier call has returned. The one
+// that has waited longest comes first.
 func (q *queue) Call(free int, now time.Time) (called []corev1.ObjectReference) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -18,11 +18,12 @@ import (
 const (
 	// unansweredFor is how long a Job keeps its slot if the request that creates it had no clear answer.
 	unansweredFor = 10 * time.Second
-	// callEvery is how often the queue is looked at without a cause: turns and reservations run out.
+	// callEvery is how often [Pool.CallWaiting] looks at the queue without being nudged. A slot also comes free when a
+	// reservation expires, or when a waiting object does not take it in time.
 	callEvery = 5 * time.Second
 )
 
-// Namespace is what a [Pool] has to know. It asks anew for each decision.
+// Namespace is what a [Pool] has to know about its namespace. The pool calls these functions again for each decision.
 type Namespace struct {
 	// Limit returns the number of slots.
 	Limit func() int
@@ -77,7 +78,7 @@ func (p *Pool) Leave(id naming.Object) {
 	}
 }
 
-// Nudge tells [Pool.CallWaiting] that the turn of a waiting object may have come.
+// Nudge tells [Pool.CallWaiting] that a slot may have come free.
 func (p *Pool) Nudge() {
 	select {
 	case p.nudged <- struct{}{}:
@@ -85,7 +86,7 @@ func (p *Pool) Nudge() {
 	}
 }
 
-// CallWaiting wakes the objects whose turn has come, until ctx ends.
+// CallWaiting calls wake with each waiting object as soon as a slot is free for it, until ctx ends.
 func (p *Pool) CallWaiting(ctx context.Context, wake func(corev1.ObjectReference), log *slog.Logger) {
 	for {
 		select {
@@ -108,8 +109,9 @@ func (p *Pool) CallWaiting(ctx context.Context, wake func(corev1.ObjectReference
 	}
 }
 
-// free counts the slots that no Job other than own has or has reserved. It reads the reservations
-// first: one that ends meanwhile is counted, whether or not its Job is seen.
+// free counts the slots that are neither used by a running Job nor reserved. A reservation for the Job named own does
+// not count. It reads the reservations before the Jobs, so that a Job which is created in between is counted at least
+// once.
 func (p *Pool) free(ctx context.Context, own string) (int, error) {
 	reserved := p.queue.Starting(p.namespace.Now())
 	running, err := p.namespace.Running(ctx)

@@ -29,20 +29,21 @@ const (
 	annotationPlain = "captf.io/plain-outputs"
 )
 
-// Outputs is the Secret with the outputs of an object.
+// Outputs describes the Secret with the outputs of an object, for [Clients.WriteOutputs].
 type Outputs struct {
 	Secret string
 	Of     naming.Object
 	Owners []metav1.OwnerReference
 	Values map[string]state.Output
-	// Plain has the outputs that anybody may see.
+	// Plain has the outputs that are not sensitive. Their keys are marked, so that the Secret's readers need not hide
+	// them.
 	Plain map[string]json.RawMessage
 	// KeepExisting writes the Secret only if it is missing.
 	KeepExisting bool
 }
 
-// plainMark vouches for one value of a key. It says nothing about what a person or an older controller
-// writes there later.
+// plainMark returns the entry of annotationPlain that marks one value of a key as not sensitive. It contains a digest
+// of the value, so it no longer matches if a person or an older controller writes another value there.
 func plainMark(key string, value []byte) string {
 	sum := sha256.Sum256(value)
 	return fmt.Sprintf("%s=%x", key, sum[:8])
@@ -58,7 +59,8 @@ func (o Outputs) plainMarks(data map[string][]byte) string {
 	return strings.Join(marks, " ")
 }
 
-// WriteOutputs creates or updates the Secret. It leaves one alone that it has not made for this object.
+// WriteOutputs creates or updates the Secret with the outputs. If a Secret of that name exists and is not for this
+// object's outputs, it returns an error and changes nothing.
 func (c Clients) WriteOutputs(ctx context.Context, o Outputs) error {
 	have, err := c.Secrets.Get(ctx, o.Secret, metav1.GetOptions{})
 	suffix := naming.Suffix(o.Of)
@@ -87,8 +89,8 @@ func (c Clients) WriteOutputs(ctx context.Context, o Outputs) error {
 	return err
 }
 
-// outputData returns the data of that Secret, and its keys that hold JSON. The members of
-// naming.ModuleOutput stand for that, if it is the only output.
+// outputData converts Terraform outputs to Secret data. Strings are stored as they are. Other values are stored as
+// JSON, and listed in jsonKeys. If the only output is naming.ModuleOutput, each of its attributes becomes a key.
 func outputData(outputs map[string]state.Output) (data map[string][]byte, jsonKeys []string) {
 	var values map[string]json.RawMessage
 	if len(outputs) != 1 || json.Unmarshal(outputs[naming.ModuleOutput].Value, &values) != nil {
@@ -105,7 +107,7 @@ func outputData(outputs map[string]state.Output) (data map[string][]byte, jsonKe
 			continue
 		}
 		var compact bytes.Buffer
-		_ = json.Compact(&compact, values[name]) // it was read as JSON
+		_ = json.Compact(&compact, values[name]) // cannot fail: the value was parsed as JSON
 		data[name] = compact.Bytes()
 		jsonKeys = append(jsonKeys, name)
 	}

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// minSecret is redact.MinLength, from which the runner hides a value too. Importing that package would
-// make every controller link go-cty.
+// minSecret is the length from which a secret value is hidden. It repeats redact.MinLength, which the runner uses,
+// because importing that package would make every controller link go-cty.
 const minSecret = 4
 
 // Secrets are values, as JSON, that no status may show.

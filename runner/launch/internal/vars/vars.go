@@ -31,8 +31,8 @@ type Clients struct {
 	}
 }
 
-// The extensions of a variable's file. The applied record keeps the file's name, and so remembers
-// whether the runner has to hide the value.
+// The extensions of the file that sets a variable. The extension says whether the runner has to hide the value. The
+// record of an apply keeps the file's name, so later runs hide the value too.
 const (
 	plainExt  = ".tfvars.json"
 	hiddenExt = ".hidden.tfvars.json"
@@ -60,8 +60,8 @@ type Values struct {
 // File sets one variable.
 type File struct {
 	Name string
-	// HashedName stands for Name in a hash. It does not depend on whether an output is hidden, which is no
-	// reason to apply.
+	// HashedName replaces Name in the inputs hash. Name changes when an output of another object turns out not to be
+	// sensitive. HashedName does not, because that is no reason to apply again.
 	HashedName string
 	Content    []byte
 }
@@ -74,8 +74,11 @@ type Missing struct {
 
 func (m Missing) Error() string { return fmt.Sprintf("variable %s: %v", m.Variable, m.Why) }
 
-// Resolve returns the plain variables, and the variables from the sources. salt returns a secret that outlives
-// the sources and the object. Resolve cannot fail, since that would also stop a booking or a deletion.
+// Resolve returns a file for each of the plain variables, and for each variable from the sources. salt returns the
+// secret for [Values.Salt], which must outlive the sources and the object.
+//
+// Resolve returns no error, because that would also keep the launcher from recording a Job's outcome or deleting the
+// object. It lists a variable that it cannot read in [Values.Missing].
 func (c Clients) Resolve(ctx context.Context, plain map[string]json.RawMessage, sources []Source, salt func(context.Context) ([]byte, error)) Values {
 	var v Values
 	given := map[string]bool{}
