@@ -18,7 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// These checks depend on the run's profile. They are in the order in which a run makes them.
+// This file has the checks that depend on the kind of run (see [profile]), in the order in which a run makes them.
 
 // refuseCopy ends the run if its pod or its Job is a copy of an earlier one, as the restore of a cluster from a backup
 // creates. The check comes before the backend is connected, so that a copy neither releases a lock nor overwrites the

@@ -23,7 +23,7 @@ const (
 	byLauncher                  // captf launch, or a controller
 	byCAPTF                     // CAPTF's own controller: the run has its dialect, and no Job name of a launcher
 	locally                     // with --local
-	forDebugging                // by Debug
+	forDebugging                // the function Debug, for captf debug
 )
 
 // profile holds every setting that depends on the kind of a run: who has started it, where, and for which operation.
@@ -58,7 +58,7 @@ type profile struct {
 	stopsOnSought, trustsTags      bool // see StopOnSought and IsOwnObject of operation.Request
 	checkMustSave                  bool // see CheckMustSave of operation.Request
 	namesDeletes                   bool // see NamesDeletes of operation.Approval
-	dropsApprovals                 bool // a successful destroy deletes the Secret of approvals, if the state has CAPTF's labels
+	dropsApprovals                 bool // a successful destroy deletes the approvals of a CAPTF object
 }
 
 // profileOf is the only place that infers what kind of run this is.

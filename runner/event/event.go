@@ -28,8 +28,8 @@ const (
 	OwnerReferencesRepaired Reason = "OwnerReferencesRepaired"
 	// StateBackedUp: a new serial of the state was backed up.
 	StateBackedUp Reason = "StateBackedUp"
-	// StateBackupFailed: the state could not be backed up, so no operation that changes it may
-	// start.
+	// StateBackupFailed: the state could not be backed up, because it cannot be read or has unexpectedly replaced
+	// another state.
 	StateBackupFailed Reason = "StateBackupFailed"
 	// StateRescued: a run could not save its state to the backend. The message says where the state is now.
 	StateRescued Reason = "StateRescued"

@@ -140,7 +140,7 @@ func (d *differ) compare(after instance) error {
 
 // rest handles the instances and outputs that only one state has.
 func (d *differ) rest() error {
-	gone := map[string][]instance{} // by moveKey
+	gone := map[string][]instance{} // the instances that only the first state has, by moveKey
 	for _, i := range d.before {
 		gone[i.moveKey()] = append(gone[i.moveKey()], i)
 	}

@@ -138,7 +138,7 @@ func (r *reader) module(dir, top string) error {
 type declared struct {
 	required map[string][]hcl.Expression // the entries of required_providers, by local name
 	calls    map[string]string           // the source of each module call
-	users    map[string]string           // for each provider, resource, data and ephemeral block, the local name of its provider
+	users    map[string]string           // the local name of the provider that each block uses
 }
 
 // add records what one block says about providers. overrides is true for a block in an override file. Such a block

@@ -122,8 +122,9 @@ func waitForRoot(message string) *Decision {
 // The decisions below overrule [decide]. They depend on what other launchers do at the same time, which a pass finds
 // out only while it carries out its decision.
 
-// atJobLimit is the decision if the namespace already has limit running Jobs. A watch triggers a pass when it is the
-// object's turn. Without a watch, the next pass is due sooner, so that the object does not miss its turn.
+// atJobLimit is the decision to wait if the namespace already has limit running Jobs. A watch triggers a pass as soon
+// as a slot is free for the object. Without a watch, the next pass is due sooner, because a free slot is kept for the
+// object only for a short time.
 func atJobLimit(o Observed, limit int, watched bool) Decision {
 	d := Decision{Action: Wait, Reason: ReasonTooManyJobs, After: leaseAfter,
 		Message: fmt.Sprintf("%s is due, but the namespace is at its limit of running jobs (%d)", o.Desired.Op, limit)}

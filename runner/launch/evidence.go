@@ -117,7 +117,7 @@ func (c Clients) configMap(ctx context.Context, name string) (*corev1.ConfigMap,
 // how the run ended.
 func (w workload) evidence() Evidence {
 	_, isCopy := store.OriginalOf(w.job)
-	if isCopy { // its conditions and its pods say nothing about the original
+	if isCopy { // a copy's conditions and pods say nothing about the original Job
 		return Evidence{copied: true}
 	}
 	e := jobEvidence(w.job)

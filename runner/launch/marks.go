@@ -29,7 +29,7 @@ const (
 	AnnotationTick        = "captf.io/tick"
 	AnnotationApproval    = jobmark.Approval
 	AnnotationForceUnlock = "captf.io/force-unlock" // ID of the stale lock that the Job has to release
-	// AnnotationScope is [Desired.Scope] as JSON.
+	// AnnotationScope holds the Job's targets, replacements and similar limits: [Desired.Scope] as JSON.
 	AnnotationScope = jobmark.Scope
 	// AnnotationLockVersion is the resource version of the lock Lease when the Job was created, or
 	// "none". If it is unchanged afterwards, the Job changed nothing.
@@ -37,7 +37,7 @@ const (
 	// AnnotationStateVersion is the chunks.Set.Version of the state when the Job was created. It is
 	// missing if there was no state.
 	AnnotationStateVersion = "captf.io/state-version"
-	// AnnotationBaseHash is [Order.BaseHash].
+	// AnnotationBaseHash holds the inputs hash of the state that an apply starts from, or that a restore brings back.
 	AnnotationBaseHash = "captf.io/base-inputs-hash"
 	// AnnotationOwnerName is the name of the object if it is too long for a label.
 	AnnotationOwnerName = jobmark.OwnerName

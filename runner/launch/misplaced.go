@@ -51,7 +51,8 @@ func (p *pass) gatherMisplaced(ctx context.Context) error {
 	return err
 }
 
-// findMisplaced returns a state of the object under another suffix that may stand for resources, or nil.
+// findMisplaced returns a state that has the object's labels but another suffix, and may have resources. It returns nil
+// if there is none.
 func (c Clients) findMisplaced(ctx context.Context, o naming.Object) (*misplacedState, error) {
 	selector, err := label.Selector(o, naming.LabelState+"=true", naming.LabelStateSuffix+"!="+naming.Suffix(o))
 	if err != nil {

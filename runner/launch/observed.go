@@ -33,14 +33,14 @@ type Observed struct {
 	History History
 	// Copy describes the backup to restore. It is set only if a restore is due.
 	Copy CopyView
-	// WaitForForeignLock is [Launcher.WaitForForeignLock].
+	// WaitForForeignLock is true if no Job may start while someone other than the object's Jobs holds the state lock.
 	WaitForForeignLock bool
 
 	// recovered is true if a [Completer] desires a recovery, but there is nothing to recover, so that no Job is needed.
 	recovered bool
 	// misplaced is the object's state under another suffix, if it has none under its own.
 	misplaced *misplacedState
-	// questions is [Status.Questions].
+	// questions has the open questions for a person, for [Status.Questions]. It is nil if they are not known.
 	questions []Question
 	// asked holds the IDs of the questions, as recorded in an annotation of the state.
 	asked question.Record
@@ -273,7 +273,8 @@ func (o Observed) carriesDesired() bool {
 	return o.State.inputsHash() == o.Desired.InputsHash
 }
 
-// usesApplied reports whether what is desired runs with the last applied root instead of today's.
+// usesApplied reports whether the desired operation runs with the root module of the last apply instead of the current
+// one.
 func (o Observed) usesApplied() bool {
 	d := o.Desired
 	return d.UseApplied && d.Maintains()

@@ -124,9 +124,8 @@ func conclude(e Evidence) Outcome {
 	return o
 }
 
-// Limits of the strings in an outcome, in bytes. Code in the module can write something that passes
-// for a result, and an outcome that is too large for the annotations of a Job could never be
-// booked.
+// Limits of the strings in an outcome, in bytes. They are needed because code in the module can write a fake result of
+// any size, and an outcome that is too large for the annotations of a Job could never be recorded.
 const (
 	maxReason  = 64
 	maxMessage = 1024

@@ -46,7 +46,7 @@ type pass struct {
 	report    Report
 }
 
-// renderFunc is [Object.Files].
+// renderFunc returns the files of the root module, as [Object.Files] does.
 type renderFunc func(context.Context) (map[string][]byte, error)
 
 func fixedFiles(files map[string][]byte) renderFunc {

@@ -48,8 +48,9 @@ type Spec struct {
 	// Reread reads the object from the API server, never from a cache. Nothing is started, booked, repaired or
 	// deleted unless it still has the UID and the ResourceVersion of Owner. If Reread is nil, the spec is trusted.
 	Reread func(context.Context) (metav1.Object, error)
-	// Peers lists the objects in the namespace, never from a cache. A destroy waits for those that read the Secret of
-	// OutputsTo. Only their Owner, VariablesFrom, OutputsTo and Schedule.Deleting count. If Peers is nil, none waits.
+	// Peers lists the objects in the namespace, never from a cache. The destroy of this object waits for the peers that
+	// read its Secret OutputsTo. Only their Owner, VariablesFrom, OutputsTo and Schedule.Deleting are used. If Peers is
+	// nil, a destroy never waits for other objects.
 	Peers func(context.Context) ([]Spec, error)
 }
 
@@ -78,9 +79,9 @@ const SourceInterval = 30 * time.Second
 // state's owner references, and start the next Job.
 const passesAtOnce = 3
 
-// Reconcile is [Launcher.Pass] with a [Schedule] to choose the operation. Call it whenever the
-// object or one of its Jobs changes, and after Status.After. With an error, the status has a Ready
-// condition that names it if it kept an apply or a destroy from starting.
+// Reconcile does all that is due for one object: it makes passes as [Launcher.Pass] does, and lets the spec's
+// [Schedule] choose the operation. Call it whenever the object or one of its Jobs changes, and after Status.After. If
+// an error has kept an apply or a destroy from starting, the returned status has a Ready condition with that error.
 func (l *Launcher) Reconcile(ctx context.Context, s Spec) (Status, error) {
 	status, err := l.reconcile(ctx, s)
 	status.ApplyStarted = status.ApplyStarted || s.Schedule.hasStartedApply()

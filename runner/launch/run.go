@@ -31,7 +31,7 @@ type Run struct {
 	// Owner is the object that the Job was created for. It has no UID if the Job was started by
 	// hand.
 	Owner corev1.ObjectReference
-	// ByCAPTF is true for a Job of CAPTF's own controller. Only [Clients.Look] returns those.
+	// ByCAPTF is true if CAPTF's own controller has created the Job. Only [Clients.Look] returns such runs.
 	ByCAPTF bool
 
 	Finished   bool // the Job has the condition Complete or Failed, or only injected sidecars are left

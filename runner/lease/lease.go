@@ -60,7 +60,7 @@ type Leases interface {
 // Job is the state of the Job that holds a lease. The zero value means that the Job does not exist.
 type Job struct {
 	Exists   bool
-	Finished bool // it has the condition Complete or Failed
+	Finished bool // the Job has the condition Complete or Failed
 	// PodRuns is true if a pod of the Job is in any phase but Succeeded and Failed, even if it is
 	// terminating. A deleted Job can leave such a pod behind for its whole grace period.
 	PodRuns bool

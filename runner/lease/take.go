@@ -15,8 +15,8 @@ import (
 
 // taken is the outcome of an attempt to take a lease.
 type taken struct {
-	lease  *coordinationv1.Lease // as written; nil if it was not taken
-	fresh  bool                  // it did not belong to this Job before
+	lease  *coordinationv1.Lease // the Lease as it was written; nil if it was not taken
+	fresh  bool                  // the Job did not already hold the lease
 	at     time.Time             // just before the write
 	holder string                // the live Job that holds the lease, if it was not taken; empty if another writer was faster
 }

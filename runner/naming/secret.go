@@ -13,9 +13,8 @@ const (
 	partInfix     = "-part-"
 )
 
-// AnnotationFenced is set on every Secret of a state when the lock of a dead holder is released. Setting it changes the
-// resource version, so that a write which that holder has already prepared fails. Its value is the ID of the holder's
-// lock.
+// AnnotationFenced is set on every Secret of a state by a run that takes over from a dead lock holder. Setting it
+// changes the resource version, so that a late write of that holder fails. Its value is the ID of the holder's lock.
 const AnnotationFenced = "captf.io/fenced-lock"
 
 // Suffix returns the secret_suffix of the object's state: the first 16 hex characters of the

@@ -48,10 +48,15 @@ type Redactor struct {
 // New returns a Redactor without any values.
 func New() *Redactor { return &Redactor{} }
 
-// Add adds values to replace. If a value has several lines, each line is replaced on its own too.
-// Both are also replaced as they appear in quotes in JSON, HCL and Go, and in URLs, and whole
-// values in base64. So is the text that a value in base64 stands for, and what [FromSettings] finds
-// in either. Add ignores values that are too short or too common, see the package comment.
+// Add adds values to replace. Besides the value itself, these are replaced too:
+//
+//   - each line of a value with several lines;
+//   - the value and its lines as they appear in quotes in JSON, HCL and Go, and in URLs;
+//   - the whole value in base64;
+//   - the decoded text, if the value is base64;
+//   - the secret settings that [FromSettings] finds in the value or its decoded text.
+//
+// Add ignores values that are too short or too common, see the package comment.
 func (r *Redactor) Add(values ...string) { r.add(values, 0) }
 
 // minScriptLine is the length in bytes from which a line of a script is replaced on its own.

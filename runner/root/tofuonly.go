@@ -11,7 +11,7 @@ import (
 
 // TofuOnly is what Terraform misses of a module, because it ignores .tofu and .tofu.json files.
 type TofuOnly struct {
-	// Files has the names of those files, sorted.
+	// Files has the names of the module's .tofu and .tofu.json files, sorted.
 	Files []string
 	// Everything is true if Terraform finds no file at all, or if only Files declare resources or
 	// call modules. Terraform would destroy all that OpenTofu has made of the module.

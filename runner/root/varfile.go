@@ -49,8 +49,8 @@ func (f VarFile) Split() (map[string]VarFile, error) {
 	return files, err
 }
 
-// Assign is [Variable.Assign] for NAME=VALUE. Like a runtime, it returns an error if the module
-// declares no such variable.
+// Assign returns a variables file that has the effect of -var NAME=VALUE; see [Variable.Assign]. Like a runtime, it
+// returns an error if the module declares no such variable.
 func (m *Module) Assign(assignment string) (VarFile, error) {
 	name, value, ok := strings.Cut(assignment, "=")
 	variable, declared := m.Variables[name]

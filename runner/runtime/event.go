@@ -109,8 +109,7 @@ func (e Event) HoldsLock() bool {
 	return false
 }
 
-// BeforeLock reports whether a step may print such a line before it holds the lock and has read the
-// state.
+// BeforeLock reports whether a step may print a line of this kind before it holds the lock and has read the state.
 func (e Event) BeforeLock() bool {
 	switch e.Type {
 	case versionLine, stateLockAcquire, "log":

@@ -83,7 +83,7 @@ type killProvider = func(provider string) bool
 type pauseSink interface {
 	// NeedsPause reports whether a stop begins with a pause even if no create or update is in flight.
 	NeedsPause(sofar *Output) bool
-	// Guarding is [process.Guarding].
+	// Guarding reports whether a Terraform action is running that a change waits for; see [process.Guarding].
 	Guarding(sofar *Output) bool
 	// EndingPause is called before the paused providers continue. It may kill some of them with kill.
 	EndingPause(sofar *Output, kill killProvider)

@@ -30,7 +30,8 @@ type Runtime struct {
 	// [Output.Outputs] is needed.
 	Outputs bool
 
-	// Readable is for a command of [Args.ReadablePlan] or [Args.ShowText], and sets [Output.Diff].
+	// Readable makes a step parse output for people in place of -json, and set [Output.Diff]. Set it for a command of
+	// [Args.ReadablePlan] or [Args.ShowText].
 	Readable bool
 	// MaxPlanned, unless it is 0, stops an apply before its first change if it announces more changes
 	// than this, and sets [Output.TooLarge]. A plan of up to 200 more may get through.

@@ -28,7 +28,7 @@ const (
 	Encrypted Reason = "StateEncrypted"
 	// WithoutInputsHash: the state does not say which inputs it was made from.
 	WithoutInputsHash Reason = "StateWithoutInputsHash"
-	// InputsChanged: the state was made from other inputs than today's.
+	// InputsChanged: the state was made from other inputs than the current ones.
 	InputsChanged Reason = "InputsChanged"
 	// Locked: the state's lock is held by someone other than the object's Jobs.
 	Locked Reason = "StateLocked"

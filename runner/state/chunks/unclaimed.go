@@ -11,8 +11,8 @@ import (
 	"github.com/captf/captf-runner/internal/state/trust"
 )
 
-// Unclaimed reports whether the only Secret has no label of an owner, and provably nothing in it. A
-// terraform_remote_state leaves such a Secret if it reads a state that does not exist.
+// Unclaimed reports whether the state is a single Secret that lacks the labels of an owning object, and is provably
+// empty. A terraform_remote_state leaves such a Secret if it reads a state that does not exist.
 func (s *Set) Unclaimed() bool {
 	return len(s.Hidden) == 0 && len(s.Found) > 0 && trust.IsUnclaimed(s.Object, s.Found[0].Labels, s.Source(false))
 }

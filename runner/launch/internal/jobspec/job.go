@@ -29,7 +29,7 @@ type Spec struct {
 	ServiceAccount     string
 	Resources          corev1.ResourceRequirements
 
-	// Args, Env and EnvFrom are for the runner's container.
+	// Args, Env and EnvFrom are the arguments and the environment of the runner's container.
 	Args    []string
 	Env     []corev1.EnvVar
 	EnvFrom []corev1.EnvFromSource

@@ -36,7 +36,7 @@ type object interface {
 // so it has then seen everything before those versions too.
 type informer[T object] struct {
 	Timing
-	resource string // for errors
+	resource string // the name of the resource, such as "jobs", for error messages
 	client   client
 	selector string
 	// trim removes what no pass needs from an object, before that is kept.

@@ -37,9 +37,10 @@ const (
 	// annotationKeep holds [Config.Keep]. It is stored because the launcher that handles the end of the Job may not be
 	// the one that created it.
 	annotationKeep = "captf.io/keep"
-	// annotationRecord is [Config.Record] and [Copy.Record].
+	// annotationRecord holds the description of the root module: [Config.Record] or [Copy.Record].
 	annotationRecord = rootslot.Annotation
-	// annotationOrigin is [Copy.Origin]. It is the same on all parts of one copy.
+	// annotationOrigin holds [Copy.Origin]. It is the same on all Secrets of one copy, so that a partly overwritten
+	// copy is recognised.
 	annotationOrigin = "captf.io/copy-of"
 )
 
