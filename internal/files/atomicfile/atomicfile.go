@@ -16,8 +16,8 @@ func Write(path string, content io.Reader, mode fs.FileMode) error {
 	return WriteVia(path, content, mode, os.Rename)
 }
 
-// WriteVia is [Write] with a last step of the caller's: place gets a complete temporary file in the
-// directory of path, and moves or links it there, or refuses to.
+// WriteVia is like [Write], but the caller puts the file in place. place gets a complete temporary file in the
+// directory of path. It moves or links that file to path, or returns an error to refuse the write.
 func WriteVia(path string, content io.Reader, mode fs.FileMode, place func(temporary, path string) error) error {
 	file, err := os.CreateTemp(filepath.Dir(path), ".captf-*")
 	if err != nil {
@@ -43,8 +43,9 @@ func syncDir(path string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// ifPossible drops the error of a file system that has no modes or cannot flush a directory, as some
-// network shares do, and that of a directory that may be written but not read.
+// ifPossible returns nil for the errors that mean that a chmod or a sync cannot be done here, and any other error
+// unchanged. Some network shares have no file modes or cannot flush a directory, and a directory may be writable but
+// not readable.
 func ifPossible(err error) error {
 	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL) || errors.Is(err, fs.ErrPermission) {
 		return nil

@@ -13,15 +13,15 @@ import (
 	"github.com/hashicorp/hcl/v2/json"
 )
 
-// MaxSize is the maximum size of a file to parse. A parsed file takes about a hundred times its
-// size in memory, of which the runner uses little; real files are far smaller.
+// MaxSize is the maximum size of a file to parse. A parsed file takes about a hundred times its size in memory, and the
+// runner is meant to use little memory. Real files are far smaller.
 const MaxSize = 1 << 20
 
 // maxDepth is the maximum nesting depth of a file to parse. The parser is recursive, and a much
 // deeper file would crash the process with a stack overflow.
 const maxDepth = 10_000
 
-// These errors of [Read] are due to the file itself.
+// [Read] returns these errors for a file that is not safe to parse, as opposed to an I/O error.
 var (
 	ErrTooLarge   = errors.New("the file is larger than 1 MiB or nested too deep")
 	ErrNotRegular = errors.New("not a regular file")
@@ -51,8 +51,8 @@ func Read(path string) ([]byte, error) {
 	return src, err
 }
 
-// TooDeep reports whether src may be nested deeper than maxDepth, by brackets or by consecutive
-// unary operators. It also counts those in strings and comments, which only makes it stricter.
+// TooDeep reports whether src may be nested deeper than maxDepth, by brackets or by consecutive unary operators. It
+// also counts the brackets and operators in strings and comments, which only makes it stricter.
 func TooDeep(src []byte) bool {
 	depth, unary := 0, 0
 	for _, c := range src {
@@ -93,8 +93,8 @@ func parse(src []byte, name string, isJSON bool) (hcl.Body, hcl.Diagnostics) {
 	return f.Body, diags
 }
 
-// Attributes returns those of a file that may have nothing else, such as a variable file. An error names the line, and
-// has no value.
+// Attributes parses a file that may contain only attributes, such as a variable file, and returns them. An error names
+// the line, but quotes no value, since values may be secret.
 func Attributes(src []byte, name string, isJSON bool) (hcl.Attributes, error) {
 	if len(src) > MaxSize || TooDeep(src) {
 		return nil, fmt.Errorf("%s: %w", name, ErrTooLarge)
@@ -108,12 +108,14 @@ func Attributes(src []byte, name string, isJSON bool) (hcl.Attributes, error) {
 		return attributes, nil
 	}
 	if !isJSON {
-		diags[0].Summary = "Unexpected block" // without its name, which may be part of a value
+		// The original summary names the block, and that name may be part of a secret value.
+		diags[0].Summary = "Unexpected block"
 	}
 	return nil, SyntaxError(name, diags)
 }
 
-// SyntaxError leaves out the detail of the first error, which may quote the source.
+// SyntaxError turns the first diagnostic into an error with the file's name, the position and the summary. It leaves
+// out the diagnostic's detail, which may quote secrets from the source.
 func SyntaxError(name string, diags hcl.Diagnostics) error {
 	if at := diags[0].Subject; at != nil {
 		name = fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column)

@@ -18,19 +18,21 @@ func Split(name string) (base, ext string) {
 	return name, ""
 }
 
-// IsOverride reports whether the file of this name changes the blocks of the other files in its module.
+// IsOverride reports whether name is that of a Terraform override file, such as override.tf or x_override.tf.
 func IsOverride(name string) bool {
 	base, _ := Split(name)
 	return base == "override" || strings.HasSuffix(base, "_override")
 }
 
-// OverridesLast puts the sorted names of a module's files into the order in which a runtime merges them.
+// OverridesLast moves the override files to the end of a module's sorted file names, which is the order in which
+// Terraform merges the files.
 func OverridesLast(names []string) []string {
 	ordinary := slices.DeleteFunc(slices.Clone(names), IsOverride)
 	return append(ordinary, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !IsOverride(name) })...)
 }
 
-// Blocks returns those that a schema names in the file at path, as far as the file is valid.
+// Blocks reads the file at path, and returns its blocks of the types that schema lists. After a syntax error it returns
+// the blocks that could be parsed, together with the error.
 func Blocks(path string, schema *hcl.BodySchema) (hcl.Blocks, error) {
 	src, err := Read(path)
 	if err != nil {

@@ -1,7 +1,6 @@
-// Package ignore applies a .terraformignore as HashiCorp's go-slug does, for which such files are written.
-// That library does not export its rules. They look like those of a .gitignore, with two differences: a
-// pattern matches at any depth unless it starts with a slash, and ! brings back a file even from a
-// directory that is excluded.
+// Package ignore applies a .terraformignore as HashiCorp's go-slug does, the library for which these files are written.
+// go-slug does not export its rules. They look like those of a .gitignore, with two differences: a pattern matches at
+// any depth unless it starts with a slash, and ! brings back a file even from a directory that is excluded.
 package ignore
 
 import (
@@ -11,19 +10,19 @@ import (
 	"strings"
 )
 
-// Rules are the patterns that hold in a directory. A later one wins.
+// Rules are the ignore patterns that apply in a directory. If several match a path, the last one wins.
 type Rules []rule
 
 type rule struct {
 	names   []string // patterns for the elements of a path; ** stands for any number of them
-	keeps   bool     // it starts with !
-	dirOnly bool     // it ends with /, and stands for all that is in such a directory
+	keeps   bool     // the pattern starts with !, so it includes what it matches
+	dirOnly bool     // the pattern ends with /, so it matches only directories, with all that is in them
 }
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// With returns the rules with those of a file added. dir is its directory, with slashes, in the form
-// of the paths that [Rules.Match] gets.
+// With returns a copy of r with the rules of one more ignore file added. text is the file's content. dir is the file's
+// directory, with slashes, in the same form as the paths that [Rules.Match] gets.
 func (r Rules) With(dir, text string) (Rules, error) {
 	r = slices.Clone(r)
 	var base []string
@@ -40,7 +39,8 @@ func (r Rules) With(dir, text string) (Rules, error) {
 		if !strings.HasPrefix(line, "/") {
 			line = "**/" + line
 		}
-		if strings.HasSuffix(line, "/**") && !next.dirOnly { // what is inside, and not the directory itself
+		// "dir/**" matches what is inside dir, but not dir itself.
+		if strings.HasSuffix(line, "/**") && !next.dirOnly {
 			line += "/*"
 		}
 		line = strings.ReplaceAll(strings.TrimPrefix(line, "/"), "[!", "[^")
@@ -55,11 +55,11 @@ func (r Rules) With(dir, text string) (Rules, error) {
 
 var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 
-// Match reports whether the rules exclude a file or directory. wanted is a directory above it that the
-// caller takes in any case, or "": rules for that one and those above it do not count.
+// Match reports whether the rules exclude a file or directory. wanted is a directory above file that the caller
+// includes in any case, or "". Rules that exclude wanted, or a directory above it, are ignored.
 //
-// A file that no rule matches shares the fate of its directory. go-slug would upload the files of a
-// directory that a rule names without a final slash, such as "secrets", which nobody means.
+// A file that no rule matches is excluded if its directory is. This differs from go-slug, which would upload the files
+// of a directory that a rule names without a final slash, such as "secrets". Nobody who writes that rule wants that.
 func (r Rules) Match(file string, isDir bool, wanted string) bool {
 	names, floor := strings.Split(file, "/"), len(strings.Split(wanted, "/"))
 	for ; len(names) > floor; names, isDir = names[:len(names)-1], true {
@@ -70,7 +70,8 @@ func (r Rules) Match(file string, isDir bool, wanted string) bool {
 	return false
 }
 
-// last returns the last rule for a path. Its first floor elements are wanted.
+// last returns the last rule that matches the path with these elements. The first floor elements are the wanted
+// directory of [Rules.Match], so a rule that excludes that directory or one above it does not count.
 func (r Rules) last(names []string, isDir bool, floor int) (rule, bool) {
 	for _, rule := range slices.Backward(r) {
 		if (isDir || !rule.dirOnly) && match(rule.names, names) {
@@ -85,7 +86,7 @@ func (r Rules) last(names []string, isDir bool, floor int) (rule, bool) {
 	return rule{}, false
 }
 
-// HasExceptions reports whether a directory that is excluded may have files that are not.
+// HasExceptions reports whether any rule starts with !, so that an excluded directory may contain included files.
 func (r Rules) HasExceptions() bool {
 	return slices.ContainsFunc(r, func(one rule) bool { return one.keeps })
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/zclconf/go-cty/cty/function"
 )
 
-// CheckSettings returns an error if Terragrunt would run another module than dir, or may give one of the unset
-// variables a value that [Check] cannot see.
+// CheckSettings returns an error if the Terragrunt configuration in dir names another module than dir as its source. It
+// also returns one if a variable in unset may get a value in a way that [Check] cannot see: from extra_arguments, or
+// from an included file that cannot be read.
 func CheckSettings(dir string, unset []string) error {
 	s := readSettings(dir)
 	variables := strings.Join(slices.Sorted(slices.Values(unset)), ", ")
@@ -29,8 +30,9 @@ func CheckSettings(dir string, unset []string) error {
 	return nil
 }
 
-// CheckRemoteState returns an error if Terragrunt may give dir a backend. It matters for a root that declares
-// none, while the run's state has no resources: they are probably in that backend.
+// CheckRemoteState returns an error if the Terragrunt configuration in dir may configure a backend. Call it when the
+// root module declares no backend and the run's state has no resources. The resources are then probably in Terragrunt's
+// backend, and an apply would create them again.
 func CheckRemoteState(dir string) error {
 	s := readSettings(dir)
 	var backend string
@@ -50,15 +52,15 @@ func CheckRemoteState(dir string) error {
 		"declare that backend in a .tf file, or bring the state in with captf state push")
 }
 
-// settings has what a configuration and its included files say besides their inputs.
+// settings holds what a Terragrunt configuration and its included files set, apart from their inputs.
 type settings struct {
 	file             string
-	source           hcl.Expression // nil if there is none
+	source           hcl.Expression // the source in the terraform block; nil if there is none
 	extraArguments   bool
 	remoteState      bool
 	generatesBackend bool
 	unreadInclude    bool
-	unparsed         bool // nothing else is known then
+	unparsed         bool // the file could not be parsed, so the other settings are unknown
 }
 
 func readSettings(dir string) settings {
@@ -73,7 +75,8 @@ func readSettings(dir string) settings {
 	}
 	included, all := includedBy(dir, own.Body)
 	s.unreadInclude = !all
-	for _, file := range append(included, own) { // the last source counts
+	// The own file comes last, so that its source overrides that of an included file.
+	for _, file := range append(included, own) {
 		s.remoteState = s.remoteState || len(sections(file.Body, "remote_state")) > 0
 		s.generatesBackend = s.generatesBackend || generatesBackend(file)
 		for _, terraform := range sections(file.Body, "terraform") {
@@ -91,7 +94,8 @@ func readSettings(dir string) settings {
 // contents are often a template, so it looks at their source.
 func generatesBackend(file *hcl.File) bool {
 	var places []hcl.Range
-	attributes, _ := file.Body.JustAttributes() // see [sections]
+	// the error only complains about blocks; the attributes are still returned
+	attributes, _ := file.Body.JustAttributes()
 	if attributes["generate"] != nil {
 		places = append(places, attributes["generate"].Range)
 	}
@@ -109,13 +113,15 @@ func (s settings) refuse(why string) error {
 	return fmt.Errorf("%s is not read, and %s; %s", s.file, why, moveIn)
 }
 
-// section has the attributes of a block by name. A nested block is there too, with a nil expression.
+// section maps the names of a block's attributes to their expressions. A nested block has an entry too, under its type,
+// with a nil expression.
 type section map[string]hcl.Expression
 
-// sections returns the blocks of one type. JSON writes a block as an attribute, and Terragrunt allows that for
-// remote_state in its own syntax too.
+// sections returns the blocks of the type name in body, also if they are written as an attribute. JSON writes every
+// block that way, and Terragrunt allows it for remote_state in HCL too.
 func sections(body hcl.Body, name string) (found []section) {
-	attributes, _ := body.JustAttributes() // it objects to the blocks, and still returns the attributes
+	// the error only complains about blocks; the attributes are still returned
+	attributes, _ := body.JustAttributes()
 	if attributes[name] != nil {
 		found = objectsIn(attributes[name].Expr)
 	}

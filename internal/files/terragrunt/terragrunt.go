@@ -1,4 +1,5 @@
-// Package terragrunt finds the variables and settings that a root would lose because no run reads its terragrunt.hcl.
+// Package terragrunt finds the variables and settings that a root module would lose because the runner does not read
+// its terragrunt.hcl.
 package terragrunt
 
 import (
@@ -20,9 +21,11 @@ import (
 const moveIn = "to move in, use the folder with the module's .tf files as the root, put the inputs into its terraform.tfvars or a --var-file, " +
 	"pass on what any extra_arguments set, add the files that Terragrunt generates, and remove Terragrunt's own file"
 
-// Check returns a warning if dir has a configuration of Terragrunt, which no run reads. unset names the
-// declared variables that get no value. It returns an error if that configuration sets one of them, because its
-// default may destroy resources, or if dir has nothing else to run.
+// Check returns a warning if dir has a Terragrunt configuration, because the runner does not read it. unset names the
+// root module's variables that get no value in this run.
+//
+// It returns an error if Terragrunt's inputs set one of these variables, because falling back to the variable's default
+// may destroy resources. It also returns an error if dir has no Terraform configuration to run.
 func Check(dir string, unset []string) (warning string, err error) {
 	name := configFile(dir)
 	if name == "" {
@@ -45,7 +48,7 @@ func Check(dir string, unset []string) (warning string, err error) {
 		return "", fmt.Errorf("%s, and may set %s (%w): %s", warning, strings.Join(unset, ", "), err, moveIn)
 	}
 	inputs := inputsOf(own.Body)
-	included, _ := includedBy(dir, own.Body) // CheckSettings objects to the others
+	included, _ := includedBy(dir, own.Body) // [CheckSettings] reports the included files that cannot be read
 	for _, other := range included {
 		inputs.names = append(inputs.names, inputsOf(other.Body).names...)
 	}
@@ -59,7 +62,7 @@ func Check(dir string, unset []string) (warning string, err error) {
 	return warning, nil
 }
 
-// configFile returns "" if dir has none.
+// configFile returns the name of the Terragrunt configuration file in dir, or "" if there is none.
 func configFile(dir string) string {
 	for _, name := range []string{"terragrunt.hcl", "terragrunt.hcl.json"} {
 		if exists(filepath.Join(dir, name)) {
@@ -69,11 +72,12 @@ func configFile(dir string) string {
 	return ""
 }
 
-// inputSet has the names of the inputs, as far as they can be told without running Terragrunt.
+// inputSet collects the names of a Terragrunt configuration's inputs, as far as they can be found without running
+// Terragrunt.
 type inputSet struct {
 	names      []string
 	incomplete bool
-	locals     map[string]hcl.Expression // those that have not been followed yet
+	locals     map[string]hcl.Expression // the locals whose expressions have not been searched for inputs yet
 }
 
 func parse(dir, name string) (*hcl.File, error) {
@@ -85,7 +89,8 @@ func parse(dir, name string) (*hcl.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if hclfile.TooDeep(src) { // UTF-16 hides a part of that from Read
+	// Read has checked the depth, but it misses some nesting while the file is still in UTF-16.
+	if hclfile.TooDeep(src) {
 		return nil, hclfile.ErrTooLarge
 	}
 	body, diags := hclfile.Parse(src, name)
@@ -96,7 +101,8 @@ func parse(dir, name string) (*hcl.File, error) {
 }
 
 func inputsOf(body hcl.Body) *inputSet {
-	attributes, _ := body.JustAttributes() // it objects to the blocks, and still returns the attributes
+	// the error only complains about blocks; the attributes are still returned
+	attributes, _ := body.JustAttributes()
 	in := &inputSet{locals: map[string]hcl.Expression{}, incomplete: attributes["include"] != nil}
 	if native, ok := body.(*hclsyntax.Body); ok {
 		in.addBlocks(native.Blocks)
@@ -111,7 +117,8 @@ func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 	for _, block := range blocks {
 		switch block.Type {
 		case "include":
-			in.incomplete = true // a Job does not have the folders above its root
+			// the included file may set inputs, and a Job lacks the folders above its root module
+			in.incomplete = true
 		case "locals":
 			for name, a := range block.Body.Attributes {
 				in.locals[name] = a.Expr
@@ -120,8 +127,8 @@ func (in *inputSet) addBlocks(blocks hclsyntax.Blocks) {
 	}
 }
 
-// includedBy returns those included files that can be found and read, and whether these are all. Terragrunt lets
-// them include no others.
+// includedBy parses the files that the include blocks in body name. It skips a file that cannot be found or read, and
+// all is then false. It does not recurse, because Terragrunt allows no include in an included file.
 func includedBy(dir string, body hcl.Body) (included []*hcl.File, all bool) {
 	includes := sections(body, "include")
 	for _, include := range includes {
@@ -163,7 +170,7 @@ func includeCandidates(dir string, path hcl.Expression) (files []string) {
 	return files
 }
 
-// constantText returns "" unless an expression is a constant string.
+// constantText returns the value of an expression that is a constant string, and otherwise "".
 func constantText(expr hcl.Expression) string {
 	v, diags := expr.Value(nil)
 	if diags.HasErrors() || v.Type() != cty.String || v.IsNull() || !v.IsKnown() {
@@ -172,7 +179,7 @@ func constantText(expr hcl.Expression) string {
 	return v.AsString()
 }
 
-// add adds the keys that the value of an expression may have.
+// add records, as names of inputs, the keys that the value of expr may have.
 func (in *inputSet) add(expr hcl.Expression) {
 	switch e := expr.(type) {
 	case *hclsyntax.ParenthesesExpr:
@@ -206,7 +213,7 @@ func (in *inputSet) addLocal(path hcl.Traversal) {
 		in.incomplete = true
 		return
 	}
-	delete(in.locals, last.Name) // it may refer to itself
+	delete(in.locals, last.Name) // follow each local only once, since it may refer to itself
 	in.add(value)
 }
 

@@ -45,11 +45,12 @@ func read(name string, r io.Reader, limit int64) ([]byte, error) {
 	return Decode(name, data)
 }
 
-// Decode returns the content of a file as UTF-8 without a byte order mark. An error has the name
-// and the cause, but none of the content.
+// Decode returns the content of a file as UTF-8 without a byte order mark. An error has the file's name and the cause,
+// but none of the content.
 //
-// A JSON object in an 8-bit encoding is refused: which one cannot be known, and JSON parsers
-// silently replace such bytes. Other formats may have them in comments, so their parsers judge.
+// A JSON object in an 8-bit encoding such as Windows-1252 is refused: the encoding cannot be known, and JSON parsers
+// silently replace bytes that are not UTF-8. Other formats may have such bytes in comments, so Decode leaves them to
+// their parsers.
 func Decode(name string, data []byte) ([]byte, error) {
 	if bytes.HasPrefix(data, []byte("\x1f\x8b")) {
 		return nil, fmt.Errorf("%s: it is gzip: decompress it first, as with gunzip", name)
@@ -70,7 +71,8 @@ func Decode(name string, data []byte) ([]byte, error) {
 // TrimLine removes what a file adds to a value of one line: a byte order mark and the line ending.
 func TrimLine(value string) string { return strings.TrimRight(strings.TrimPrefix(value, bom), "\r\n") }
 
-// utf16Order returns the byte order if data begins with a mark or an ASCII character in UTF-16.
+// utf16Order returns the byte order of data if it begins with a UTF-16 byte order mark or with an ASCII character in
+// UTF-16. Otherwise it returns nil.
 func utf16Order(data []byte) binary.ByteOrder {
 	if len(data) < 2 {
 		return nil
@@ -83,7 +85,8 @@ func utf16Order(data []byte) binary.ByteOrder {
 	return nil
 }
 
-// fromUTF16 also undoes PowerShell's line endings, so that a state gets its own bytes back.
+// fromUTF16 converts UTF-16 to UTF-8, and CRLF to LF. That restores the original bytes of a state that was saved with
+// PowerShell's ">".
 func fromUTF16(data []byte, order binary.ByteOrder) ([]byte, error) {
 	text := make([]byte, 0, len(data)/2)
 	for len(data) >= 2 {

@@ -12,8 +12,8 @@ import (
 
 const (
 	size = 8 // Secrets per page, of up to 1 MiB each
-	// tries is how often a list is started before giving up because the server no longer has its
-	// next page.
+	// tries is how often a list is started from its first page. It has to start again if its continue token has
+	// expired.
 	tries = 4
 )
 
@@ -22,8 +22,8 @@ type Lister interface {
 	List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error)
 }
 
-// Secrets returns the Secrets that match selector, read live. It stops after the page that brings
-// their number above limit. An error is that of the API server.
+// Secrets returns the Secrets that match selector, read from etcd and not from a cache. It reads no further page once
+// it has more than limit Secrets. It returns the API server's errors unwrapped.
 func Secrets(ctx context.Context, from Lister, selector string, limit int) (found []corev1.Secret, err error) {
 	try := func() error {
 		found = nil
@@ -43,7 +43,7 @@ func Secrets(ctx context.Context, from Lister, selector string, limit int) (foun
 			}
 		}
 	}
-	// No pauses: the pages of a new list are kept for minutes.
+	// Retry without a pause: the continue token of a new list is valid for minutes.
 	err = backoff.Retry(try, backoff.WithContext(backoff.WithMaxRetries(&backoff.ZeroBackOff{}, tries-1), ctx))
 	return found, err
 }

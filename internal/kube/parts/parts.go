@@ -1,4 +1,4 @@
-// Package parts deletes content that continues in several Secrets, which [naming.Part] names.
+// Package parts deletes content that is split over several Secrets. [naming.Part] gives the name of each part.
 package parts
 
 import (
@@ -17,8 +17,8 @@ type Secrets interface {
 	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
 }
 
-// Drop deletes the parts from this index on. It starts with the last, so that it finds the rest
-// again after an error.
+// Drop deletes the parts with the index from and higher. first is the name of the Secret with part 0. Drop deletes the
+// last part first, so that an error leaves no gap, and a second call finds the remaining parts.
 func Drop(ctx context.Context, secrets Secrets, first string, from int) error {
 	name := naming.Part(first, from)
 	_, err := secrets.Get(ctx, name, metav1.GetOptions{})

@@ -7,7 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Obstacle returns what a container waits for, such as ImagePullBackOff. An ordinary start has none.
+// Obstacle returns why a container of the pod is waiting, such as ImagePullBackOff. It returns empty strings for a pod
+// that is starting normally.
 func Obstacle(pod *corev1.Pod) (reason, message string) {
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		w := s.State.Waiting

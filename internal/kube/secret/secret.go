@@ -1,5 +1,5 @@
-// Package secret has a Secret for the code that both the runner and the launcher use. The runner must not link the
-// type of k8s.io/api, which would add 3 MB to it.
+// Package secret defines a small Secret type for the code that both the runner and the launcher use. The runner must
+// not link the Secret of k8s.io/api, which would add 3 MB to its binary.
 package secret
 
 import (
@@ -8,7 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Secret has the fields of kube.Secret, so that each converts to the other.
+// Secret is a Kubernetes Secret. It has the same fields as the runner's kube.Secret, so that a Go conversion turns
+// either type into the other.
 type Secret struct {
 	metav1.TypeMeta
 	metav1.ObjectMeta

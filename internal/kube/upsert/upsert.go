@@ -16,8 +16,9 @@ type Client[T any] interface {
 	Update(ctx context.Context, object *T, opts metav1.UpdateOptions) (*T, error)
 }
 
-// MayExist reports whether the object may exist whose create has returned err. The API server checks
-// quotas before names, so a full quota forbids the create even of an object that exists.
+// MayExist reports whether err, the error of a create, may mean that the object exists already. That includes
+// Forbidden: the API server checks quotas before names, so a full quota forbids the create even of an object that
+// exists.
 func MayExist(err error) bool { return apierrors.IsAlreadyExists(err) || apierrors.IsForbidden(err) }
 
 // Put creates an object, or overwrites it.

@@ -1,5 +1,5 @@
-// Package viaproxy tells the errors of a proxy from those of the API server behind it. Go reports a refused
-// tunnel by its bare status, and "Forbidden" reads like a missing right.
+// Package viaproxy distinguishes the errors of an HTTP proxy from those of the API server behind it. Go reports a
+// tunnel that the proxy refuses only by its status text, and "Forbidden" reads like a missing RBAC permission.
 package viaproxy
 
 import (
@@ -38,7 +38,8 @@ func (e *Error) Refused() bool {
 	return incurable.IsProxyRefusal(e.cause.Error())
 }
 
-// Explain returns a wrapper for rest.Config.Wrap. configured is rest.Config.Proxy, which may be nil.
+// Explain returns a wrapper for rest.Config.Wrap that turns a failure at the proxy into an [*Error]. configured is
+// rest.Config.Proxy. If it is nil, the proxy comes from the environment.
 func Explain(configured func(*http.Request) (*url.URL, error)) func(http.RoundTripper) http.RoundTripper {
 	return func(next http.RoundTripper) http.RoundTripper {
 		if configured == nil {
@@ -71,7 +72,8 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return nil, &Error{proxy: proxy.Host, server: req.URL.Hostname(), fromEnv: t.fromEnv, cause: err}
 }
 
-// isServerUntrusted reports whether err is about the certificate at the far end of the tunnel, and not the proxy's own.
+// isServerUntrusted reports whether err says that the API server's certificate could not be verified. It returns false
+// for an error about the proxy's own certificate.
 func isServerUntrusted(err error) bool {
 	op, isOp := errors.AsType[*net.OpError](err)
 	atProxy := isOp && op.Op == "proxyconnect"

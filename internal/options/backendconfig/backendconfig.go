@@ -25,7 +25,8 @@ import (
 // Setting is one setting of a backend.
 type Setting struct {
 	Key, Value string
-	// FromFile is true if a file has the setting. Nobody has then chosen to show its value.
+	// FromFile is true if the setting comes from a file and not from a key=value argument. Its value may then be a
+	// secret, and must not be shown.
 	FromFile bool
 	// IsJSON is true if Value is the JSON of something other than a string.
 	IsJSON bool
@@ -34,13 +35,15 @@ type Setting struct {
 // String returns the setting as key=value.
 func (s Setting) String() string { return s.Key + "=" + s.Value }
 
-// IsNull reports whether a file unsets the setting, whatever the backend block or an earlier value has said.
+// IsNull reports whether a file sets the key to null. That unsets it, even if the backend block or an earlier
+// --backend-config gave it a value.
 func (s Setting) IsNull() bool { return s.IsJSON && s.Value == "null" }
 
 // Null returns the setting that unsets a key.
 func Null(key string) Setting { return Setting{Key: key, Value: "null", FromFile: true, IsJSON: true} }
 
-// Read returns the settings in the order in which they are given, so a key may occur more than once. An error has no value.
+// Read parses the values of --backend-config, and returns the settings in the order in which they are given, so a key
+// may occur more than once. An error never quotes a setting's value.
 func Read(args []string) ([]Setting, error) {
 	var all []Setting
 	for i, arg := range args {
@@ -54,7 +57,8 @@ func Read(args []string) ([]Setting, error) {
 			continue
 		}
 		content, err := textfile.ReadFile(arg, hclfile.MaxSize)
-		if unread, ok := errors.AsType[*fs.PathError](err); ok { // what names no file may be a password
+		// Do not quote arg: if it names no file, it may be a password.
+		if unread, ok := errors.AsType[*fs.PathError](err); ok {
 			return nil, fmt.Errorf("setting %d of %d is neither key=value nor a file that can be read: %w", i+1, len(args), unread.Err)
 		}
 		if err != nil {
@@ -83,7 +87,8 @@ func Effective(all []Setting) []Setting {
 func parse(path string, content []byte) ([]Setting, error) {
 	// A heredoc would keep each CR, and needs a line ending after its last line.
 	content = append(bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n")), '\n')
-	if before, _, found := bytes.Cut(content, []byte("\r")); found { // a comment would hide all that follows
+	// The parser does not end a line at a lone CR, so a comment would hide all settings after it.
+	if before, _, found := bytes.Cut(content, []byte("\r")); found {
 		return nil, fmt.Errorf("%s:%d: the line ends with CR alone: save the file with LF or CRLF", path, bytes.Count(before, []byte("\n"))+1)
 	}
 	isJSON := hclfile.IsJSON(root.VarFile{Name: path, Content: content}.Ext())
@@ -108,7 +113,7 @@ func parse(path string, content []byte) ([]Setting, error) {
 func settingOf(a *hcl.Attribute) (Setting, error) {
 	value, diags := a.Expr.Value(nil)
 	switch {
-	case !hclsyntax.ValidIdentifier(a.Name): // JSON takes any
+	case !hclsyntax.ValidIdentifier(a.Name): // a file in JSON can have any string as a key
 		return Setting{}, errors.New("the key is not the name of a setting")
 	case diags.HasErrors():
 		return Setting{}, errors.New("the value is not a constant: put text in double quotes")

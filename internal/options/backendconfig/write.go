@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// blocks has, by backend, the setting that is a nested block. A file in JSON gives it as it gives any other.
+// blocks names, for each backend, the setting that HCL must write as a nested block. In a JSON file, that setting looks
+// like any other.
 var blocks = map[string]string{"kubernetes": "exec", "remote": "workspaces", "cos": "assume_role", "oss": "assume_role"}
 
 // File returns the settings of this type of backend as a file for init, or nil if there are none. It is in HCL, because
@@ -38,7 +39,7 @@ func File(backend string, settings []Setting) (file []byte) {
 
 var jsonString = lazyregexp.New(`"(\\.|[^"\\])*"`)
 
-// expression turns valid JSON into HCL. They differ only inside strings.
+// expression turns a valid JSON value into an HCL expression. The two syntaxes differ only in how strings are escaped.
 func expression(value string) string {
 	return jsonString().ReplaceAllStringFunc(value, func(quoted string) (text string) {
 		_ = json.Unmarshal([]byte(quoted), &text)

@@ -7,10 +7,11 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// Cause is why git has failed, whether it fetched a root or, for a runtime, a module.
+// Cause is why a git command has failed, either when the runner fetched a root module, or when Terraform fetched a
+// module.
 type Cause int
 
-// The causes.
+// The causes of a git failure that [CauseOf] recognises.
 const (
 	Unknown Cause = iota
 	DiskFull
@@ -21,7 +22,7 @@ const (
 	NoRef
 	NoRepository
 	Redirected
-	Unanswered // the only one that passes by itself
+	Unanswered // a network or server error; the only cause that may go away by itself
 )
 
 // causes has what git, curl, ssh and the usual servers say about a failure. The first match counts,
@@ -43,7 +44,8 @@ var causes = []struct {
 		`empty reply|early EOF|unexpected disconnect|hung up unexpectedly|transfer closed|not closed cleanly|non-properly terminated|unexpected eof|SSL_ERROR_SYSCALL`)},
 }
 
-// CauseOf returns the cause in what git has said, which a runtime may have wrapped.
+// CauseOf finds the cause of a failure in git's error output. It ignores line breaks, because Terraform may have
+// wrapped the lines.
 func CauseOf(said string) Cause {
 	said = strings.Join(strings.Fields(said), " ")
 	for _, c := range causes {

@@ -16,10 +16,11 @@ import (
 
 const prefix = "git::"
 
-// Example is a source for messages.
+// Example is a valid source, which messages show as an example.
 const Example = prefix + "https://example.com/infra.git//envs/prod?ref=main"
 
-// The variables with the login. They are no flags, because everybody can read the arguments of a process.
+// These environment variables hold the git credentials. They are not flags, because everybody can read the arguments of
+// a process.
 const (
 	EnvToken      = "CAPTF_GIT_TOKEN"
 	EnvUsername   = "CAPTF_GIT_USERNAME"
@@ -27,23 +28,23 @@ const (
 	EnvKnownHosts = "CAPTF_GIT_KNOWN_HOSTS"
 )
 
-// IsLogin reports whether a variable is one of those.
+// IsLogin reports whether name is one of the environment variables that hold the git credentials.
 func IsLogin(name string) bool {
 	return name == EnvToken || name == EnvUsername || name == EnvSSHKey || name == EnvKnownHosts
 }
 
-// Source is a directory in one revision of a repository. None of its parts is a credential, and git
-// takes none for an option.
+// Source is a directory in one revision of a repository. [Parse] ensures that no field contains a credential, and that
+// git cannot mistake a field for an option.
 type Source struct {
-	Remote string // as git takes it
-	Host   string // with the port only if that is the one for HTTPS
-	SSH    bool   // otherwise it is HTTPS
-	Dir    string // empty for the top
+	Remote string // the repository's address, as it is passed to git
+	Host   string // the server's name; it includes a port only if an HTTPS URL has one
+	SSH    bool   // true for SSH, false for HTTPS
+	Dir    string // the directory in the repository; empty for its top level
 	Ref    string // a branch, a tag or a commit; empty for the default branch
 }
 
-// Is reports whether text is meant to be a source in git. That includes a URL without the prefix, so
-// that [Parse] says what it lacks, and no other message quotes its password.
+// Is reports whether text is meant to be a git source. It is also true for a URL without the prefix "git::". [Parse]
+// then says what the URL lacks, and no other error message gets to quote a password in it.
 func Is(text string) bool { return meant().MatchString(text) }
 
 var meant = lazyregexp.New(`^(` + prefix + `|\w+://|git@|` + hoster + `/)`)
@@ -51,10 +52,12 @@ var meant = lazyregexp.New(`^(` + prefix + `|\w+://|git@|` + hoster + `/)`)
 // hoster matches the hosts whose repositories a module block names without a scheme.
 const hoster = `(?:github\.com|bitbucket\.org)`
 
-// shortForm captures the repository, the directory and the query of such a source.
+// shortForm matches a source without a scheme, such as github.com/org/repo//dir?ref=main. It captures the repository,
+// the directory and the query.
 var shortForm = lazyregexp.New(`^(` + hoster + `/[^/?]+/[^/?]+?)(?:\.git)?(?:/+([^?]*))?(\?.*)?$`)
 
-// expand returns the long form of a source that a module block may write in a short one.
+// expand turns a short source that a module block allows, such as git@HOST:PATH or github.com/org/repo, into the long
+// form with "git::". It returns any other text unchanged.
 func expand(text string) string {
 	if strings.HasPrefix(text, "git@") {
 		return prefix + text
@@ -73,8 +76,8 @@ const (
 	rest = `[^\x00-\x20\x7f#]*$`
 )
 
-// Each form of a remote captures the host and the path. Only a form with a user can be told from
-// git's TRANSPORT::ADDRESS and from a URL of another scheme.
+// httpsForm, sshForm and scpForm match the forms of a remote, and capture its host and its path. scpForm requires a
+// user, because HOST:PATH alone cannot be told from git's TRANSPORT::ADDRESS or from a URL of another scheme.
 var (
 	httpsForm = lazyregexp.New(`^https://(` + host + port + `)(/[^/\x00-\x20\x7f#]` + rest + `)`)
 	sshForm   = lazyregexp.New(`^ssh://` + user + `(` + host + `)` + port + `(/[^/\x00-\x20\x7f#]` + rest + `)`)
@@ -120,7 +123,7 @@ func parseRef(query string) (string, error) {
 	for name := range values {
 		switch name {
 		case "ref":
-		case "depth": // the history is not fetched in any case
+		case "depth": // accepted but ignored, since the history is never fetched
 			if _, err := strconv.ParseUint(values.Get(name), 10, 31); err != nil {
 				return "", errors.New("depth is not a number")
 			}
@@ -154,8 +157,8 @@ func Pinned(root string) bool {
 	return err == nil && (len(s.Ref) == 40 || len(s.Ref) == 64) && strings.Trim(s.Ref, "0123456789abcdef") == ""
 }
 
-// Pin returns a source in git with the commit in the place of its ref. Without a commit, and for any
-// other root, it returns root.
+// Pin returns the git source root with its ref replaced by commit. It returns root unchanged if commit is empty, or if
+// root is not a git source.
 func Pin(root, commit string) string {
 	s, err := Parse(root)
 	if err != nil || commit == "" {

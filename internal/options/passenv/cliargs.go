@@ -7,10 +7,11 @@ import (
 	"unicode"
 )
 
-// limitingFlags are the runtimes' flags that keep resources out of an operation.
+// limitingFlags are Terraform's and OpenTofu's flags that limit an operation to some of the resources.
 var limitingFlags = []string{"target", "target-file", "exclude", "exclude-file"}
 
-// The flags of init, plan, apply and destroy that change neither the state's place nor the plan's content.
+// These flags of init, plan, apply and destroy are harmless to drop: they change neither where the state is nor what
+// the plan contains.
 var (
 	harmlessSwitches = []string{
 		"auto-approve", "compact-warnings", "concise", "consolidate-errors", "consolidate-warnings", "detailed-exitcode", "get",
@@ -21,8 +22,12 @@ var (
 	harmlessDefaults = []string{"backend", "backend=true", "refresh", "refresh=true"}
 )
 
-// CheckCLIArgs returns an error unless the flags in TF_CLI_ARGS and its forms for single commands are harmless. No
-// runtime gets those variables. The one for plan counts too, because a script may have applied a saved plan.
+// CheckCLIArgs returns an error if TF_CLI_ARGS or TF_CLI_ARGS_<command> has a flag that the run must not lose. The
+// runner never passes these variables to Terraform, so an apply that was meant to have -target, for example, would
+// change all resources.
+//
+// A strict rule (see [Rule.IsStrict]) refuses every flag that is not known to be harmless. It also checks the variables
+// for init and plan, because the user's script may have applied a saved plan.
 func (r Rule) CheckCLIArgs(getenv func(string) string) error {
 	if r.op == "" || r.reviewed {
 		return nil
@@ -56,7 +61,7 @@ func harmfulFlags(words []string) (flags []string) {
 		switch {
 		case valueFollows:
 			valueFollows = false
-		case name == flag: // it may be secret
+		case name == flag: // The word is not a flag. Do not quote it, since it may be a secret.
 			flags = append(flags, "a word that is no flag")
 		case slices.Contains(harmlessSwitches, name), slices.Contains(harmlessDefaults, strings.TrimLeft(word, "-")):
 		case slices.Contains(harmlessWithValue, name):

@@ -9,17 +9,20 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Rule says which variables a run must not go without. The zero value allows a run to drop any.
+// Rule says which environment variables a run must not drop, that is, withhold from Terraform. If one of them is set
+// and not passed on, the run is refused. The zero value allows a run to drop any variable.
 type Rule struct {
-	// OnlyLimits refuses nothing but the flags that keep resources out of the operation.
+	// OnlyLimits relaxes the rule, so that it refuses only -target, -exclude and the like in TF_CLI_ARGS.
 	OnlyLimits bool
 
-	op       naming.Op // empty if nothing is refused
+	op       naming.Op // apply or destroy; empty if the rule refuses nothing
 	targeted bool
 	reviewed bool
 }
 
-// RuleFor returns the rule for a run. Only an apply or a destroy can do harm. A review of its plan excuses what a plan shows.
+// RuleFor returns the rule for a run. Only an apply or a destroy is ever refused, since other operations do no harm.
+// isReviewed says that somebody reviews the run's plan. The run may then drop the variables whose effect shows in a
+// plan.
 func RuleFor(op naming.Op, scope *naming.Scope, isReviewed bool) Rule {
 	if op != naming.Apply && op != naming.Destroy {
 		return Rule{}
@@ -27,24 +30,28 @@ func RuleFor(op naming.Op, scope *naming.Scope, isReviewed bool) Rule {
 	return Rule{op: op, targeted: scope.Targeted(), reviewed: isReviewed}
 }
 
-// IsStrict reports whether the run goes on only if all that it drops is harmless.
+// IsStrict reports whether the rule refuses every dropped flag that is not known to be harmless. That holds for an
+// apply or a destroy without a review, unless OnlyLimits is set.
 func (r Rule) IsStrict() bool { return r.op != "" && !r.OnlyLimits && !r.reviewed }
 
-// Use says what a root would have taken from the environment.
+// Use describes a root module's variables and backend, so that [Rule.Check] can tell which environment variables would
+// have affected it.
 type Use struct {
 	// NeedsValue reports whether the root may have a variable of this name that nothing else sets.
 	NeedsValue func(variable string) bool
-	Backend    string   // its type
+	Backend    string   // the type of the root module's backend
 	Settings   []string // the keys of the backend's settings that have a value
 }
 
-// backendVariable gives a backend a setting, unless one of the settings in overriddenBy has a value.
+// backendVariable describes an environment variable that supplies one setting of a backend. The variable has no effect
+// if that setting, or one in overriddenBy, has a value.
 type backendVariable struct {
 	backend, setting string
 	overriddenBy     []string
 }
 
-// backendVariables has those without which a backend works all the same, but in another cluster, or without taking or releasing its lock.
+// backendVariables lists the environment variables whose loss causes no error: the backend still works, but in another
+// cluster, or without taking or releasing its lock.
 var backendVariables = map[string]backendVariable{
 	"KUBE_CONFIG_PATH":       {"kubernetes", "config_path", []string{"config_paths", "in_cluster_config", "host"}},
 	"KUBE_CONFIG_PATHS":      {"kubernetes", "config_paths", []string{"config_path", "in_cluster_config", "host"}},
@@ -61,8 +68,8 @@ func (v backendVariable) mattersTo(use Use) bool {
 	return v.backend == use.Backend && !slices.ContainsFunc(use.Settings, isSet)
 }
 
-// Check returns an error if the run would do something else than the bare runtime does with the dropped variables. The
-// error names a variable, and has no value.
+// Check returns an error if the run would behave differently from plain Terraform because of dropped, the environment
+// variables that it does not pass on. The error names a variable, but never its value.
 func (r Rule) Check(dropped map[string]string, use Use) error {
 	if err := r.CheckCLIArgs(func(name string) string { return dropped[name] }); err != nil || r.op == "" || r.OnlyLimits {
 		return err
@@ -70,7 +77,8 @@ func (r Rule) Check(dropped map[string]string, use Use) error {
 	for _, name := range slices.Sorted(maps.Keys(dropped)) {
 		variable, isVariable := strings.CutPrefix(name, VariablePrefix)
 		forBackend, isForBackend := backendVariables[name]
-		showsInPlan := name != "TF_ENCRYPTION" && forBackend.backend != "http" // no plan shows how its state is stored or locked
+		// A plan does not show whether the state is encrypted or locked, so a review cannot notice the loss of these.
+		showsInPlan := name != "TF_ENCRYPTION" && forBackend.backend != "http"
 		switch {
 		case r.reviewed && showsInPlan:
 		case isVariable && use.NeedsValue(variable): // an empty value counts too

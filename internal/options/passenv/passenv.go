@@ -1,5 +1,6 @@
-// Package passenv has the rules of --pass-env: which variables of the container a user may hand to
-// the runtime, although its environment is kept clean. A pattern is a name, or a prefix and a *.
+// Package passenv has the rules of --pass-env. The runner starts Terraform with a clean environment, and this flag
+// names the container's variables to pass on nevertheless. A pattern is a name, or a prefix and a *. A variable that is
+// set but not passed on is called dropped.
 package passenv
 
 import (
@@ -39,11 +40,12 @@ func Check(patterns []string) error {
 // kube matches the variables that providers for Kubernetes share with the backend kubernetes.
 const kube = "KUBE_*"
 
-// InCluster stands for the type kubernetes with in_cluster_config. That backend reads no kubeconfig.
+// InCluster is given in place of a backend's type for the kubernetes backend with in_cluster_config, which reads no
+// kubeconfig.
 const InCluster = "kubernetes in a pod"
 
-// Redirects reports whether a variable would redirect a backend of this type, which is empty if it is
-// not known.
+// Redirects reports whether the environment variable name could point a backend of this type at another cluster.
+// backend is empty if the type is not known, which is treated like kubernetes.
 func Redirects(name, backend string) bool {
 	choosesKubeconfig := Match("KUBE_CONFIG_PATH*", name) || Match("KUBE_CTX*", name)
 	return Match(kube, name) && (backend == "kubernetes" || backend == "" || (backend == InCluster && !choosesKubeconfig))
@@ -81,7 +83,7 @@ func whyBarred(name string) string {
 	return ""
 }
 
-// Match reports whether a pattern stands for a name.
+// Match reports whether name equals pattern or, if the pattern ends in *, starts with the rest of it.
 func Match(pattern, name string) bool {
 	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
 		return strings.HasPrefix(name, prefix)
@@ -92,7 +94,8 @@ func Match(pattern, name string) bool {
 // VariablePrefix starts the name of an environment variable that sets a variable of the root.
 const VariablePrefix = "TF_VAR_"
 
-// Variables returns the root's variables that the patterns pass. A name may end in *.
+// Variables returns the names of the Terraform variables that the TF_VAR_ patterns among patterns pass. A name may end
+// in *.
 func Variables(patterns []string) (names []string) {
 	for _, pattern := range patterns {
 		if name, isVariable := strings.CutPrefix(pattern, VariablePrefix); isVariable {

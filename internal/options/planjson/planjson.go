@@ -33,8 +33,9 @@ func Write(path string, document []byte) error {
 	return atomicfile.Write(path, bytes.NewReader(document), 0o600)
 }
 
-// Digest returns the name by which a result ties the document to its plan hash.
+// Digest returns the SHA-256 of a plan's JSON. A run's result has this digest next to the plan hash, so that a reader
+// can verify that the document belongs to that plan.
 func Digest(document []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(document)) }
 
-// Beside returns the file in which a run keeps the JSON of a saved plan while it reads it.
+// Beside returns the path, next to a saved plan, at which a run keeps that plan's JSON while it reads it.
 func Beside(savedPlan string) string { return savedPlan + ".json" }

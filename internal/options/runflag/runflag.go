@@ -8,16 +8,17 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Role says what becomes of a flag when a later run is made from a Job.
+// Role says whether a flag of a Job is carried over to later runs, such as a captf debug of that Job.
 type Role int
 
 const (
-	// Duty belongs to one run: it may release a lock, approve a change or report in the name of the
-	// Job. No other run gets it.
+	// Duty marks a flag that applies to one run only, and that no other run gets. Repeating it could release a lock,
+	// approve a change or report in the name of the Job.
 	Duty Role = iota
-	// Input decides what a plan says, so captf debug repeats it.
+	// Input marks a flag that affects what a plan says, so captf debug repeats it.
 	Input
-	// Root is an input that belongs to the root module, so the applied record keeps it too.
+	// Root marks an input that is part of the root module or its variables. captf debug repeats it, and the record of
+	// the last applied root module keeps it too.
 	Root
 )
 
@@ -131,24 +132,25 @@ func IsPlanHash(text string) bool {
 	return (version == "p3" || version == "p2") && len(digits) == 64 && strings.Trim(digits, "0123456789abcdef") == ""
 }
 
-// TakesPolicy reports whether [Policy] checks a run, whose scope may be nil. Ordinary rules fail on a destroy and on its
-// plan, and would block a deletion for ever.
+// TakesPolicy reports whether the flag [Policy] applies to a run. It applies to an apply and to a plan, but not to a
+// destroy or its plan: ordinary policy rules fail on those, and would block a deletion for ever. scope may be nil.
 func TakesPolicy(op naming.Op, scope *naming.Scope) bool {
 	plansDestroy := scope != nil && scope.Destroy
 	return op == naming.Apply || (op == naming.Plan && !plansDestroy)
 }
 
-// AssignmentExt ends the name of a [VarFile] that holds one NAME=VALUE, as [Var] takes it. It keeps a
-// value out of the Job if only the runner can see the variable's type.
+// AssignmentExt is the extension of a [VarFile] that holds one NAME=VALUE, as [Var] takes it. This keeps a value out of
+// the Job's arguments when it cannot be written as a .tfvars file, because only the runner can see the variable's type.
 const AssignmentExt = ".assignment"
 
 // ArchiveExt ends the name of an archive in the value of [Source].
 const ArchiveExt = ".tar.gz"
 
-// TopFolder is the name of the directory into which a Job puts an upload.
+// TopFolder is the name of the directory into which a Job unpacks the files that the launcher has uploaded.
 const TopFolder = "root"
 
-// CalledPrefix and the name of a module's call are that of the directory, beside [TopFolder], with the module's copy.
+// CalledPrefix starts the name of a directory, next to [TopFolder], that holds the copy of a called module. The name of
+// the module call follows the prefix.
 const CalledPrefix = ".called-"
 
 // InArchive returns the value of [Source] for a directory in an archive.

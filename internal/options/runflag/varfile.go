@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// captf launch gives each variable a [VarFile] of its own. So the applied record can leave one out
-// without parsing anything, and a later launch can replace one.
+// varPrefix starts the name of a [VarFile] that holds a single variable. captf launch gives each variable a file of its
+// own, so that the record of an apply can leave one out without parsing anything, and a later launch can replace one.
 const varPrefix = "var-"
 
-// VarFileName returns the name of that file, which is a key of a Secret. ext starts with a dot.
+// VarFileName returns the name of the file that holds one variable. The name must be a valid key of a Secret, so a
+// variable's name with other characters is encoded in hex. ext starts with a dot.
 func VarFileName(variable, ext string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 	if strings.Trim(variable, plain) != "" || strings.HasPrefix(variable, "-") {

@@ -10,12 +10,14 @@ import (
 	"github.com/captf/captf-runner/runner/redact"
 )
 
-// InFile marks a credential whose environment variable a provider reads too. The provider would then work
-// in the account of the state, so init gets the credential in a file.
+// InFile takes the place of a variable's name in [Credentials], for a credential that init must get in a file. A
+// provider reads the same environment variable as the backend, so setting it would make the provider work in the
+// account that holds the state.
 const InFile = "-"
 
-// Credentials has the secret settings of each backend, which must not be arguments. Where it can, it names
-// an environment variable, because init writes all other settings in clear text to its data directory.
+// Credentials lists, for each backend, the secret settings, which must not be command-line arguments. Each maps to the
+// environment variable that carries it, or to [InFile]. A variable is preferred, because init writes all other settings
+// in clear text to its data directory.
 var Credentials = map[string]map[string]string{
 	"http":       {"password": "TF_HTTP_PASSWORD", "client_private_key_pem": "TF_HTTP_CLIENT_PRIVATE_KEY_PEM"},
 	"kubernetes": {"token": InFile, "password": InFile, "client_key": InFile},
@@ -31,7 +33,8 @@ var Credentials = map[string]map[string]string{
 	"oss":    {"access_key": InFile, "secret_key": InFile, "security_token": InFile},
 }
 
-// ProviderVariables has the variable from which a provider reads each credential that is [InFile].
+// ProviderVariables maps each credential that is marked [InFile], by backend, to the environment variable from which a
+// provider reads it.
 var ProviderVariables = map[string]map[string]string{
 	"kubernetes": {"token": "KUBE_TOKEN", "password": "KUBE_PASSWORD", "client_key": "KUBE_CLIENT_KEY_DATA"},
 	"s3":         {"access_key": "AWS_ACCESS_KEY_ID", "secret_key": "AWS_SECRET_ACCESS_KEY", "token": "AWS_SESSION_TOKEN"},
@@ -69,7 +72,7 @@ var urls = []string{"address", "lock_address", "unlock_address", "host", "proxy_
 var (
 	userInfo         = regexp.MustCompile(`://[^/?#\s"]*@`)
 	userInfoOfServer = regexp.MustCompile(`^[^/?#]*@`)
-	// webToken matches a secret inside a map of the s3 backend.
+	// webToken matches the key of the secret inside the s3 backend's assume_role_with_web_identity.
 	webToken = regexp.MustCompile(`\bweb_identity_token\b`)
 )
 
@@ -85,7 +88,7 @@ func CheckPublic(kind, key, value string) error {
 	return nil
 }
 
-// Exposes reports whether a setting has a secret, for whichever backend it is.
+// Exposes reports whether a setting may hold a secret, when the type of its backend is not known.
 func Exposes(key, value string) bool {
 	public := CheckPublic("", key, value) == nil
 	for kind, secrets := range Credentials {
@@ -109,5 +112,6 @@ func Locates(key string) bool {
 	return slices.Contains(Locating, key) || key == "workspace_key_prefix" || key == "workspace_dir"
 }
 
-// Placing has the settings by which a launcher names an object's place in its cluster.
+// Placing lists the settings of the kubernetes backend that a launcher sets itself, to say where in the cluster a
+// stack's state is.
 var Placing = []string{"secret_suffix", "namespace", "labels", "in_cluster_config", "config_path"}

@@ -1,5 +1,5 @@
-// Package statecmd decides which commands of the runtime the operation exec runs, and with which flags.
-// Whatever it does not list is refused, so a new command or flag of a runtime is never let in unseen.
+// Package statecmd decides which Terraform commands the runner's operation exec may run, and with which flags. Whatever
+// it does not list is refused, so a command or flag that a new Terraform adds is never allowed by accident.
 package statecmd
 
 import (
@@ -12,21 +12,21 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The commands that others have to tell apart.
+// These are the values of [Command.Name] that other packages treat specially.
 const (
 	Import          = "import"
 	Move            = "state mv"
 	ReplaceProvider = "state replace-provider"
 )
 
-// rule is what a command may be given.
+// rule describes an allowed command, with its operands and flags.
 type rule struct {
 	name        string
-	usage       string // of its operands
-	least, most int    // operands
+	usage       string // the operands, as an error message shows them
+	least, most int    // the minimum and maximum number of operands
 	locks       bool
-	flags       []string // the user's; one that ends in = has a value
-	always      []string // what keeps it from asking
+	flags       []string // the flags that a user may give; one that ends in = takes a value
+	always      []string // the flags that are always added, so that the command does not prompt
 }
 
 var rules = []rule{
@@ -43,10 +43,10 @@ var rules = []rule{
 
 const dryRun = "-dry-run"
 
-// implied are the flags that ask for what exec does anyway.
+// implied are the flags that are accepted and ignored, because they ask for what exec does anyway.
 var implied = []string{"-no-color", "-input=false", "-auto-approve", "-lock=true"}
 
-// instead has the way to what a refused command or flag would do.
+// instead maps a refused command or flag to the advice that its error gives.
 var instead = map[string]string{
 	"apply":         "use the operation apply",
 	"destroy":       "use the operation destroy",
@@ -72,17 +72,18 @@ type Refusal struct{ Name, Instead string }
 
 func (r Refusal) Error() string { return fmt.Sprintf("exec does not run %q: %s", r.Name, r.Instead) }
 
-// Command is a command that may run.
+// Command is a parsed Terraform command that exec is allowed to run.
 type Command struct {
 	Name     string
 	Operands []string
-	Locks    bool // it takes the lock
-	Edits    bool // it may write the state
+	Locks    bool // the command takes the state lock
+	Edits    bool // the command may write the state
 
 	flags []string
 }
 
-// Of returns the command of an operation, which is the zero value for any but exec. scope may be nil.
+// Of parses and checks the command in scope if op is exec. For any other operation it returns the zero Command. scope
+// may be nil.
 func Of(op naming.Op, scope *naming.Scope) (Command, error) {
 	switch {
 	case op != naming.Exec:
@@ -93,7 +94,8 @@ func Of(op naming.Op, scope *naming.Scope) (Command, error) {
 	return parse(scope.Command)
 }
 
-// parse reads the arguments of the runtime. A flag may stand anywhere before a --, with one dash or two.
+// parse reads a Terraform command line, without the program's name. A flag may stand anywhere before a --, with one
+// dash or two.
 func parse(args []string) (Command, error) {
 	if len(args) == 0 {
 		return Command{}, errors.New("exec needs a command of the runtime after --: " + allowed())
@@ -150,7 +152,8 @@ func allowed() string {
 	return "use one of " + strings.Join(names, ", ")
 }
 
-// Args returns the arguments of the runtime. lockTimeout is the flag for a command that takes the lock.
+// Args returns the arguments with which to start Terraform. lockTimeout is the whole -lock-timeout flag, which is added
+// only if the command takes the lock.
 func (c Command) Args(lockTimeout string) []string {
 	args := slices.Concat(strings.Fields(c.Name), []string{"-no-color"}, c.flags)
 	if c.Locks {
@@ -162,7 +165,7 @@ func (c Command) Args(lockTimeout string) []string {
 	return append(args, c.Operands...)
 }
 
-// Destination returns the address at which the command puts an object, or "" if it puts none.
+// Destination returns the resource address that an import or a state mv writes to, and "" for any other command.
 func (c Command) Destination() string {
 	switch c.Name {
 	case Import:

@@ -33,7 +33,8 @@ func Instance(resource string, key json.RawMessage) string {
 // module.a.module.b.
 func WithoutKeys(address string) string { return strings.Join(AroundKeys(address), "") }
 
-// AroundKeys returns what stands before, between and after the instance keys.
+// AroundKeys splits an address at its instance keys, and returns the pieces without the keys. For module.a[0].b.c these
+// are "module.a" and ".b.c".
 func AroundKeys(address string) (parts []string) {
 	var out strings.Builder
 	inKey, inQuotes := false, false
@@ -80,10 +81,11 @@ var templateMarks = strings.NewReplacer("${", "$${", "%{", "%%{")
 // Literal escapes what would start an expression in a string of a configuration.
 func Literal(text string) string { return templateMarks.Replace(text) }
 
-// Key returns a string key as the runtimes write it.
+// Key returns a string instance key as it appears in an address, such as ["a"].
 func Key(key string) string { return "[" + Quote(key) + "]" }
 
-// Quote returns a string in HCL, which knows fewer escapes than Go or JSON do.
+// Quote returns text as a quoted HCL string. HCL knows fewer escapes than Go or JSON do, so their quoting cannot be
+// used.
 func Quote(text string) string {
 	var b strings.Builder
 	for _, r := range Literal(text) {

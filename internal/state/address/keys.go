@@ -19,7 +19,8 @@ func Keys(address string) (keys []string) {
 	return keys
 }
 
-// ShareKeys reports whether two instances have the same keys, as far as both have any.
+// ShareKeys reports whether two addresses have the same instance keys, from the outermost module inwards. If one
+// address has more keys than the other, its further keys are ignored.
 func ShareKeys(one, other string) bool {
 	a := Keys(one)
 	b := Keys(other)

@@ -1,5 +1,5 @@
-// Package barestate finds the states that a runtime without a backend has left in a root. A run that
-// does not start from them would create everything again.
+// Package barestate finds the local state files that plain Terraform, without a backend, has left in a root module's
+// directory. A run that ignored them would create all their resources again.
 package barestate
 
 import (
@@ -16,19 +16,19 @@ import (
 	"github.com/captf/captf-runner/internal/state/envelope"
 )
 
-// File is the name of such a state.
+// File is the name of Terraform's local state file.
 const File = "terraform.tfstate"
 
 // workspaces is the folder that has the states of other workspaces than default.
 const workspaces = File + ".d"
 
-// OfWorkspace returns the path of the state of such a workspace.
+// OfWorkspace returns the path of the local state file of a workspace other than default.
 func OfWorkspace(root, workspace string) string {
 	return filepath.Join(root, workspaces, workspace, File)
 }
 
-// Find returns the first state of any workspace that may hold resources, or "" if there is none. That
-// of the preferred workspace comes first.
+// Find returns the path of a local state file in root that may hold resources, or "" if there is none. It looks at all
+// workspaces, and at the preferred one first.
 func Find(root, preferred string) (string, error) {
 	entries, err := os.ReadDir(filepath.Join(root, workspaces))
 	if err != nil && !absent(err) {
@@ -61,7 +61,7 @@ func Workspace(root, path string) string {
 // Selected returns the workspace that `workspace select` has left in a root, or "" if it has left none.
 func Selected(root string) string { return SelectedIn(filepath.Join(root, ".terraform")) }
 
-// SelectedIn is like [Selected], for the runtime's data directory.
+// SelectedIn is like [Selected], but takes Terraform's data directory, which is usually .terraform.
 func SelectedIn(data string) string {
 	name, _ := os.ReadFile(filepath.Join(data, "environment"))
 	return strings.TrimSpace(string(name))

@@ -1,4 +1,4 @@
-// Package chunked has the order in which the Secrets of a live state are written.
+// Package chunked splits a state over the Secrets of the kubernetes backend, and writes them in a safe order.
 package chunked
 
 import (
@@ -13,10 +13,12 @@ func Split(compressed []byte) [][]byte {
 	return slices.Collect(slices.Chunk(compressed, state.ChunkSize))
 }
 
-// Write puts the chunks in the place of the existing parts, and stops at the first error.
+// Write replaces the stored parts of a state with chunks, and stops at the first error. existing yields the indexes of
+// the stored parts.
 //
-// New parts come first: a quota may refuse one, and a reader ignores what follows the end of the old state. If Write is
-// cut short, the state reads as the old one, the new one or damaged, and never as missing or empty.
+// It creates the additional parts before it overwrites any. A quota may refuse a new part, and the old state is then
+// still intact, because a reader ignores what follows its end. If Write is interrupted, the state reads as the old one,
+// as the new one or as damaged, but never as missing or empty.
 func Write(chunks [][]byte, existing iter.Seq[int], put func(part int, data []byte) error, remove func(part int) error) error {
 	old := slices.Sorted(existing)
 	var added, overwritten []int

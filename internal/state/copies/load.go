@@ -15,7 +15,7 @@ import (
 // ErrIncomplete means that some Secrets of a set are missing.
 var ErrIncomplete = errors.New("it is incomplete")
 
-// Load reads a set of the state with this suffix, and checks its digest.
+// Load reads the content of set, a copy of the state with this suffix, and checks its digest.
 func (s Store) Load(ctx context.Context, suffix string, set Set) (*Content, error) {
 	content, err := s.load(ctx, suffix, set)
 	if err != nil {

@@ -9,7 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// CheckMissing returns an error with the reason [state.Lost] unless the newest copy shows that the state was empty.
+// CheckMissing decides whether a stack that has no state has lost it. It returns nil if there is no copy, or if the
+// newest copy has no resources. Otherwise it returns an error with the reason [state.Lost], because an apply would
+// create the resources again. Copies of a forgotten state do not count.
 func (s Store) CheckMissing(ctx context.Context, object naming.Object) error {
 	sets, err := s.List(ctx, object)
 	sets = withoutForgotten(sets)

@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// ReplacedError is the cause of an error with the reason [state.Replaced].
+// ReplacedError says that the state has another lineage than the newest backup with resources, so the real state may
+// have been erased. It is wrapped in an error with the reason [state.Replaced].
 type ReplacedError struct {
 	Namespace string
 	// Lineage is the lineage of the current state.
@@ -27,7 +28,9 @@ func (e *ReplacedError) Error() string {
 		"restore that backup, or keep the state with: %s", e.Lineage, e.Backup.Name, e.Backup.Lineage, keep)
 }
 
-// CheckReplaced returns a [*ReplacedError] if the state with this lineage has taken the place of one with resources.
+// CheckReplaced returns a [*ReplacedError] if the current state, which has this lineage, has replaced a state that
+// still had resources. It goes by the backups. A replacement is allowed if a later backup shows that the old resources
+// were destroyed, or if [Store.Accept] has accepted it.
 func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage string) error {
 	suffix := naming.Suffix(object)
 	secrets, err := s.Secrets.List(ctx, backupLabels(suffix).String())
@@ -41,7 +44,8 @@ func (s Store) CheckReplaced(ctx context.Context, object naming.Object, lineage 
 	destroyed := map[string]bool{}
 	for _, b := range backups {
 		switch content, err := s.Load(ctx, suffix, b); {
-		case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)): // it proves nothing
+		// An incomplete or damaged backup proves nothing, so it is skipped.
+		case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)):
 		case err != nil:
 			return err
 		case b.isEmpty(content):
@@ -60,7 +64,8 @@ func (s Set) isEmpty(content *Content) bool {
 	return s.Empty || !content.Encrypted && content.Summary.Resources == 0
 }
 
-// Accept makes [Store.CheckReplaced] accept this lineage.
+// Accept marks the newest backup with resources as superseded by this lineage, so that [Store.CheckReplaced] no longer
+// reports a replacement. It does nothing if none is reported.
 func (s Store) Accept(ctx context.Context, object naming.Object, lineage string) error {
 	err := s.CheckReplaced(ctx, object, lineage)
 	if replaced, ok := errors.AsType[*ReplacedError](err); ok {
@@ -69,7 +74,8 @@ func (s Store) Accept(ctx context.Context, object naming.Object, lineage string)
 	return err
 }
 
-// Endorse backs up and accepts a state that has replaced another on purpose.
+// Endorse records that a state has replaced another on purpose, as after a restore. It backs the state up, calls
+// [Store.Accept] for its lineage, and makes that backup the newest.
 func (s Store) Endorse(ctx context.Context, from State) error {
 	set, _, err := s.Take(ctx, from)
 	if err != nil {

@@ -8,17 +8,17 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Run is a run that may have written a state.
+// Run describes, for [Store.AfterRun], the finished run that may have written the state.
 type Run struct {
 	Op        naming.Op
 	Succeeded bool
 }
 
-// AfterRun backs up the state that a run has left, and prunes the old backups. take calls [Store.Take], and reports
-// what has come of that.
+// AfterRun backs up left, the state after a run, and prunes the old backups. The caller's take must call [Store.Take],
+// and can report the outcome.
 //
-// A state that has replaced another one gets no backup, because the next run would then miss the replacement. The
-// error has the reason [state.Replaced] in that case.
+// If the state has replaced one with resources, AfterRun makes no backup, and returns an error with the reason
+// [state.Replaced]. A backup would hide the replacement from the next run.
 func (s Store) AfterRun(ctx context.Context, left State, run Run, take func() error) (removed []string, err error) {
 	sum, _ := left.Source.Read()
 	if sum != nil && left.Mislabelled == nil && run.Op != naming.Restore {

@@ -1,5 +1,9 @@
-// Package copies has the rules and the stored format of the backups and rescue sets of a state. The runner uses it
-// directly, and launchers through the public package backup, which describes each method in full.
+// Package copies has the rules and the stored format of the copies of a state. The runner uses it directly, and
+// launchers through the public package backup, which describes each method in full.
+//
+// A set is one copy of a state, in one or more Secrets, which are its parts. A set is either a backup, or a rescue set:
+// a state that a runner could not save to its backend. A set is forgotten if captf state forget has removed the state
+// that it copies. The suffix is the backend's secret_suffix, and an object is a stack.
 package copies
 
 import (
@@ -49,8 +53,8 @@ type Set struct {
 
 	supersededBy string // the value of naming.AnnotationSupersededBy
 
-	there []int // existing parts, in order
-	stray []int // leftover parts of another set of the same name
+	there []int // the indexes of the parts that exist, in order
+	stray []int // the indexes of leftover parts that belong to another set of the same name
 }
 
 // Complete reports whether all Secrets of the set exist. Only a complete set can be restored.
@@ -72,7 +76,9 @@ func (s Set) names(parts []int) []string {
 // ErrLineage means that a copy has another lineage than the state that it would replace.
 var ErrLineage = errors.New("the copy has another lineage")
 
-// CheckLineage returns [ErrLineage] if the set must not replace the current state, which may be nil.
+// CheckLineage returns [ErrLineage] if restoring the set would bring in an unexpected lineage. asked is the lineage
+// that the user has requested, and the set must have it. If asked is empty, the set must have the lineage of the
+// current state. current is nil if there is no state.
 func (s Set) CheckLineage(current *state.Summary, asked string) error {
 	switch {
 	case asked != "" && asked != s.Lineage:
@@ -98,7 +104,7 @@ func sets(suffix string, secrets []secret.Secret) []Set {
 	var all []Set
 	for _, p := range parts {
 		if n := len(all); n == 0 || all[n-1].Name != p.set.Name {
-			all = append(all, p.set) // described by its first part
+			all = append(all, p.set) // the set's metadata comes from its first existing part
 		}
 		s := &all[len(all)-1]
 		if s.same(p.set) {

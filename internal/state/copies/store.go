@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Secrets reads and writes the Secrets of one namespace, live. Its errors are those of the API server.
+// Secrets reads and writes the Secrets of one namespace, without a cache. Its methods return the API server's errors.
 type Secrets interface {
 	Get(ctx context.Context, name string) (*secret.Secret, error)
 	// List may leave out the data, which only [Set.Size] needs.
@@ -43,10 +43,12 @@ func (s Store) List(ctx context.Context, object naming.Object) ([]Set, error) {
 	return s.list(ctx, object, backupLabels(naming.Suffix(object)), rescueLabels)
 }
 
-// rescueLabels lacks the suffix, with which a runner does not label its rescue sets.
+// rescueLabels selects the rescue sets of all states in the namespace, because a runner does not label a rescue set
+// with its state's suffix.
 var rescueLabels = labels.Set{naming.LabelRescue: "true"}
 
-// ListBySuffix is [Store.List] for a state that need not have an object.
+// ListBySuffix is like [Store.List], but names the state by its secret_suffix, so it also works for a state that
+// belongs to no stack.
 func (s Store) ListBySuffix(ctx context.Context, suffix string) ([]Set, error) {
 	return s.listAt(ctx, "the suffix "+suffix, suffix, backupLabels(suffix), rescueLabels)
 }
@@ -84,12 +86,14 @@ func (s Store) Remove(ctx context.Context, set Set) error {
 	return nil
 }
 
-// MarkEmpty records that an encrypted state has no resources.
+// MarkEmpty records on a copy of an encrypted state that the state has no resources, which cannot be read from the copy
+// itself.
 func (s Store) MarkEmpty(ctx context.Context, set Set) error {
 	return s.annotate(ctx, set, naming.AnnotationEmpty, "true")
 }
 
-// Renew dates a backup to now.
+// Renew sets a backup's time to now, which makes it the newest. It also clears the mark that captf state forget has
+// left on it.
 func (s Store) Renew(ctx context.Context, set Set) error {
 	if set.Forgotten {
 		if err := s.annotate(ctx, set, forgotten.Annotation, "false"); err != nil {
@@ -106,8 +110,7 @@ func (s Store) annotate(ctx context.Context, set Set, key, value string) error {
 	return nil
 }
 
-// Abandoned is the age from which an incomplete set is no longer considered to be still being
-// written.
+// Abandoned is the age after which an incomplete backup may be pruned. A younger one may still be being written.
 const Abandoned = 15 * time.Minute
 
 // Prune removes the backups beyond the newest keep, and returns their names.
@@ -125,7 +128,9 @@ func (s Store) Prune(ctx context.Context, object naming.Object, keep int) (remov
 	return removed, nil
 }
 
-// surplus returns the sets to remove. The argument is sorted, newest first.
+// surplus returns the backups to remove from all, which is sorted with the newest first. These are the complete backups
+// beyond the newest keep, and the abandoned incomplete ones. The newest forgotten backup of each lineage stays, and
+// does not count towards keep.
 func surplus(all []Set, keep int, now time.Time) (gone []Set) {
 	keptForgotten := map[string]bool{} // by lineage
 	for _, set := range all {

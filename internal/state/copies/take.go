@@ -23,9 +23,9 @@ import (
 type State struct {
 	Object naming.Object
 	Source state.Source
-	// Owners are those of its first Secret.
+	// Owners are the owner references of the state's first Secret.
 	Owners []metav1.OwnerReference
-	// Mislabelled is not nil if Source lacks a chunk that has lost its labels.
+	// Mislabelled is not nil if one of the state's Secrets has lost its labels, and is therefore missing from Source.
 	Mislabelled error
 }
 
@@ -101,7 +101,7 @@ func (s Store) newCopy(from State) (copied, error) {
 }
 
 var (
-	// errOther means that the name belongs to the copy of another state.
+	// errOther means that a backup of a different state already has the Secret's name.
 	errOther = errors.New("it contains another state with this serial")
 	// errReplaced means that another writer replaced a part again and again.
 	errReplaced = errors.New("others keep writing it: try again in the next pass")
@@ -110,9 +110,11 @@ var (
 // storeTries is how often a part is written before giving up.
 const storeTries = 4
 
-// store writes the missing parts. If there are none, made is false and the set gets the time of the
-// existing backup. Parts of the same state that was split differently, into more Secrets, may
-// remain: they do not belong to this set, but are removed with it.
+// store writes the parts of a backup that do not exist yet. If all exist, made is false, and c.set gets the time of the
+// existing backup.
+//
+// If the same state was once split into more Secrets, the further ones may remain. They do not belong to this set, but
+// are removed with it.
 func (s Store) store(ctx context.Context, c *copied) (made bool, err error) {
 	for part := range c.data {
 		stored := c.secret(part)
@@ -129,8 +131,9 @@ func (s Store) store(ctx context.Context, c *copied) (made bool, err error) {
 	return made, nil
 }
 
-// storePart creates a Secret. If an identical one exists, it returns that one; if one exists that
-// belongs to the same state but was split differently, it replaces it.
+// storePart creates the Secret of one part of a backup. If an identical Secret exists, it returns that Secret. If the
+// existing Secret is of the same state, but split differently, it replaces it. If it is of another state, the error is
+// errOther.
 func (s Store) storePart(ctx context.Context, part *secret.Secret) (there *secret.Secret, err error) {
 	for range storeTries {
 		there, err = s.Secrets.Get(ctx, part.Name)

@@ -8,10 +8,11 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// keepAtLeast takes the place of [Keep] when a quota is full.
+// keepAtLeast is the number of backups to keep, instead of [Keep], when the namespace's quota is full.
 const keepAtLeast = 2
 
-// Thin is [Store.Prune] for a full quota. It returns the names of the backups that it has removed.
+// Thin removes backups to make room in a full quota, and returns their names. It keeps fewer than [Store.Prune] does,
+// but never removes the newest backup with resources of a lineage.
 func (s Store) Thin(ctx context.Context, suffix string) (removed []string, err error) {
 	secrets, err := s.Secrets.List(ctx, backupLabels(suffix).String())
 	if err != nil {
@@ -34,8 +35,9 @@ func (s Store) Thin(ctx context.Context, suffix string) (removed []string, err e
 	return removed, nil
 }
 
-// lastOfLineages names the newest backup with resources of each lineage. If that lineage was destroyed later, it also
-// names the backup that shows it, without which [Store.CheckReplaced] would take the resources for lost.
+// lastOfLineages returns the names of the backups that [Store.Thin] must keep: the newest backup with resources of each
+// lineage. If those resources were destroyed later, it adds the empty backup that shows this. Without the empty backup,
+// [Store.CheckReplaced] would report the resources as lost.
 func (s Store) lastOfLineages(ctx context.Context, suffix string, all []Set) (map[string]bool, error) {
 	names, found, destroyedIn := map[string]bool{}, map[string]bool{}, map[string]string{}
 	for _, set := range all {
@@ -43,7 +45,8 @@ func (s Store) lastOfLineages(ctx context.Context, suffix string, all []Set) (ma
 			continue
 		}
 		switch content, err := s.load(ctx, suffix, set); {
-		case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)): // nobody can restore it
+		// An incomplete or damaged backup cannot be restored, so it need not be kept.
+		case errors.Is(err, ErrIncomplete) || errors.As(err, new(state.Reason)):
 		case err != nil:
 			return nil, err
 		case !set.isEmpty(content):

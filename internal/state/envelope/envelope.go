@@ -15,18 +15,21 @@ import (
 // Version is the only version of the state format whose content this module reads.
 const Version = 4
 
-// Envelope has the zero value for each field that a state lacks.
+// Envelope holds the top-level fields that identify a state. A field that the state lacks has its zero value.
 type Envelope struct {
-	Version    uint64 // of the format; an encrypted state does not show it
+	Version    uint64 // the version of the state format; an encrypted state does not show it
 	Tool       string // the version of the runtime that wrote the state
 	Serial     uint64
 	Lineage    string
 	Encryption string // the version of OpenTofu's format for encrypted states
 
-	HasSerial, HasLineage bool // a state that was never saved has both, as 0 and ""
+	// HasSerial and HasLineage are true if the state has the field with a value other than null. A state that was never
+	// saved has both fields, as 0 and "".
+	HasSerial, HasLineage bool
 }
 
-// Encrypted applies OpenTofu's own rule, for which encrypted_data does not count.
+// Encrypted reports whether OpenTofu has encrypted the state. Like OpenTofu, it goes by encryption_version alone, and
+// ignores encrypted_data.
 func (e Envelope) Encrypted() bool { return e.Encryption != "" }
 
 // Check returns an error unless the state has the known version or is encrypted.
@@ -40,17 +43,19 @@ func (e Envelope) Check() error {
 	return fmt.Errorf("it has version %d, this program reads %d", e.Version, Version)
 }
 
-// Parse is [Read] for a state in memory whose other fields only have to be JSON.
+// Parse is like [Read], for a state in memory. Of the fields outside the envelope, it only checks that they are valid
+// JSON.
 func Parse(state []byte) (Envelope, error) {
 	s := jsonscan.Of(state)
 	return Read(s, func([]byte) error { return s.Skip() })
 }
 
-// Read reads a whole state, and calls other to read the value of each top-level key that is not part
-// of the envelope. With an error it returns the fields that it could read.
+// Read reads a whole state, and calls other to read the value of each top-level key that is not part of the envelope.
+// With an error it returns the fields that it could read.
 //
-// It follows the rules of encoding/json, as the runtimes do: the case of a key does not matter, the
-// last value that is not null counts, and one of the wrong type does not end the reading.
+// It follows the rules of encoding/json, as Terraform does. The case of a key does not matter. If a key is repeated,
+// its last value that is not null counts. After a value of the wrong type, Read continues, and returns the error at the
+// end.
 func Read(s *jsonscan.Scanner, other func(key []byte) error) (Envelope, error) {
 	var e Envelope
 	var wrongType error

@@ -1,4 +1,7 @@
 // Package home says where local runs keep the state of a module.
+//
+// A home is the place of one module's state: a .captf directory, and the state's name in it. An environment is a name
+// that is given with --state, so that one module can have several states.
 package home
 
 import (
@@ -22,8 +25,8 @@ const Folder = ".captf"
 // States is the subdirectory of a home for the states.
 const States = "state"
 
-// environments is the subdirectory of a Folder for the names of --state. Each has a directory there that
-// is laid out like the Folder itself, so no name can collide with the path of a module.
+// environments is the subdirectory of [Folder] that has a directory for each name given with --state. Each of these is
+// laid out like Folder itself, so an environment's name cannot collide with the path of a module.
 const environments = "env"
 
 // Default is the environment of a run without --state.
@@ -31,13 +34,13 @@ const Default = "default"
 
 // Home is where the state of a module is.
 type Home struct {
-	Dir  string // the Folder or the directory of Env in it, absolute
-	Name string // of the state in it
-	Env  string `json:",omitempty"` // empty for Default
+	Dir  string // the absolute path of the .captf directory, or of Env's directory inside it
+	Name string // the name of the state in Dir
+	Env  string `json:",omitempty"` // the environment that --state names; empty for [Default]
 }
 
-// CheckEnv returns an error if name cannot be that of an environment. Upper case is left out, because
-// two names must not share a directory on any file system.
+// CheckEnv returns an error if name is not a valid name for an environment. Upper case is not allowed, because two
+// names would share a directory on a file system that ignores case.
 func CheckEnv(name string) error {
 	if name != plainName(strings.ToLower(name)) {
 		return fmt.Errorf("%q is not a name: use up to 64 lower-case letters, digits, dots, dashes and underscores, and start with no dot or dash", name)
@@ -61,7 +64,7 @@ func (h Home) Of(env string) Home {
 	return Home{Dir: EnvDir(h.Top(), env), Name: h.Name, Env: env}
 }
 
-// Top returns the Folder that the home is in.
+// Top returns the path of the .captf directory that contains the home.
 func (h Home) Top() string {
 	if h.Env == "" {
 		return h.Dir
@@ -75,13 +78,13 @@ func (h Home) StateDir() string { return filepath.Join(h.Dir, States, Flat(h.Nam
 // StatePath returns the file of the current state.
 func (h Home) StatePath() string { return filepath.Join(h.StateDir(), "state.tfstate") }
 
-// Flat returns the name of a state as a single file name. With a directory for each part of the
-// name, one state could be inside the directory of another.
+// Flat escapes the slashes in a state's name, so that it is a single file name. Otherwise the directory of the state
+// "a/b" would be inside that of the state "a".
 func Flat(name string) string { return strings.ReplaceAll(name, "/", "%2F") }
 
-// In returns the home that a module gets if its first run starts in the directory start. Both
-// paths are absolute. For a module below start the name is the relative path, so that modules of the
-// same name have different states. For any other it is the last part of the path and a hash.
+// In returns the home that a module gets if its first run starts in the directory start. Both paths are absolute. For a
+// module below start, the state's name is the relative path, so that modules of the same name have different states.
+// For any other module, the name is the last part of its path and a hash.
 func In(start, module string) Home {
 	relative, _ := filepath.Rel(start, module)
 	h := Home{Dir: filepath.Join(start, Folder), Name: filepath.ToSlash(relative)}
@@ -96,8 +99,8 @@ func In(start, module string) Home {
 	return h
 }
 
-// isPlain reports whether a path can be the name of a state, and an argument that is not taken for
-// a flag.
+// isPlain reports whether path is a valid name for a state, and does not start with a dash, which would make it look
+// like a flag.
 func isPlain(path string) bool {
 	return statesrv.CheckName(path) == nil && !strings.HasPrefix(path, "-")
 }
@@ -124,11 +127,13 @@ func Candidates(start, module, env string) (all []Home) {
 	return all
 }
 
-// OfOtherNames returns the homes with resources that runs have made inside a module's folder while that had another
-// name, as it has on another mount point.
+// OfOtherNames finds states with resources that runs have left in the module's own .captf directory while the module's
+// folder had another name, as it may on another mount point. The folder's name is part of the state's name, so
+// [Candidates] misses them.
 func OfOtherNames(module, env string) (found []Home) {
 	own := In(module, module).Of(env)
-	hash := own.Name[strings.LastIndexByte(own.Name, '-'):] // it is the same for every folder
+	// for a run started in the module itself, the hash does not depend on the folder
+	hash := own.Name[strings.LastIndexByte(own.Name, '-'):]
 	states, _ := os.ReadDir(filepath.Join(own.Dir, States))
 	for _, state := range states {
 		other := Home{Dir: own.Dir, Name: state.Name(), Env: own.Env}
@@ -145,12 +150,13 @@ func (h Home) Holds() bool {
 	return h.Dir != "" && (holds || err != nil)
 }
 
-// NoteFile returns the file in a module that names a home which is not among its candidates.
+// NoteFile returns the path of the file in a module that points to the module's home, for a home that [Candidates]
+// would not find.
 func NoteFile(module, env string) string {
 	return filepath.Join(EnvDir(filepath.Join(module, Folder), env), "elsewhere.json")
 }
 
-// Note is the content of that file. A note of an older release has only the home.
+// Note is the content of a [NoteFile]. A note that an older release has written has only the Home.
 type Note struct {
 	Home
 	// Resources is true if the state with this Lineage had resources when a run last saw it, or was encrypted.
@@ -165,8 +171,8 @@ func Noted(module, env string) (n Note) {
 	return n
 }
 
-// Holding returns a home for each environment in which local runs have made resources of a module.
-// That of Default comes first.
+// Holding returns the homes of a module whose states may have resources, at most one for each environment. The home in
+// the environment [Default] comes first.
 func Holding(start, module string) (found []Home) {
 	envs := []string{""}
 	for _, h := range Candidates(start, module, "") {
@@ -185,8 +191,8 @@ func Holding(start, module string) (found []Home) {
 	return found
 }
 
-// State returns the file of a state with resources that local runs have made of a module, or "". Of
-// several, it prefers that of env.
+// State returns the path of a state file with resources that local runs of the module have written, or "" if there is
+// none. If several environments have one, it prefers env.
 func State(start, module, env string) string {
 	homes := Holding(start, module)
 	if len(homes) == 0 {

@@ -12,14 +12,16 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Custody says who looks after a stack. A plain Job would apply another root than theirs, and pass by their approvals.
+// Custody holds the evidence that a controller or the CLI manages a stack. A standalone Job must not change a managed
+// stack: it would apply another root module than the recorded one, and bypass the approvals.
 type Custody struct {
-	// Owners are those of the state's first Secret.
+	// Owners are the owner references of the state's first Secret.
 	Owners []metav1.OwnerReference
-	// Roots has the first Secret of each root that a launcher has recorded.
+	// Roots has the metadata of the first Secret of each root module that a launcher has recorded.
 	Roots            []metav1.ObjectMeta
 	RequiresApproval bool
-	// Applying names a launcher's apply that is under way, or that has ended and whose root is not recorded yet.
+	// Applying is the name of a launcher's apply Job that is running, or that has ended but whose root module is not
+	// recorded yet. It is empty if there is none.
 	Applying string
 	Runs     []history.Run
 }
@@ -54,8 +56,9 @@ func checkLauncher(r Run, f Facts) (string, bool) {
 	return fmt.Sprintf("stack %s %s, so --stack allows only plan and drift: use %s launch", r.Stack.Name, evidence, r.Captf), true
 }
 
-// hasPlainApply reports whether a plain Job is known to have changed resources of the stack, since that was last destroyed
-// or forgotten. A killed apply does not count: it may have died beside a launcher's first one, before it was refused.
+// hasPlainApply reports whether a standalone Job is known to have changed resources of the stack, since the stack was
+// last destroyed or forgotten. A killed apply does not count: it may have started at the same time as a launcher's
+// first apply, and died before it could be refused.
 func hasPlainApply(runs []history.Run, forgottenAt time.Time) bool {
 	for _, r := range slices.Backward(runs) {
 		hasDestroyedAll := r.Op == naming.Destroy && r.Succeeded() && !r.Targeted

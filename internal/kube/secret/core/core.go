@@ -11,7 +11,7 @@ import (
 	"github.com/captf/captf-runner/internal/kube/secret"
 )
 
-// From takes the results of a request.
+// From converts the Secret that a client-go call has returned, or passes on that call's error.
 func From(s *corev1.Secret, err error) (*secret.Secret, error) {
 	if err != nil {
 		return nil, err
@@ -19,7 +19,7 @@ func From(s *corev1.Secret, err error) (*secret.Secret, error) {
 	return &secret.Secret{ObjectMeta: s.ObjectMeta, Immutable: s.Immutable, Data: s.Data, Type: string(s.Type)}, nil
 }
 
-// To returns the Secret for a request.
+// To converts s to the type that client-go takes.
 func To(s *secret.Secret) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: s.ObjectMeta, Immutable: s.Immutable, Data: s.Data, Type: corev1.SecretType(s.Type)}
 }
@@ -27,7 +27,7 @@ func To(s *secret.Secret) *corev1.Secret {
 // perPage is how many Secrets, of up to 1 MiB each, are in memory at once.
 const perPage = 32
 
-// Each reads the Secrets of a client page by page.
+// Each returns a [secret.Each] that lists Secrets through client, page by page.
 func Each(client page.Lister) secret.Each {
 	return func(ctx context.Context, selector string, visit func(*secret.Secret)) error {
 		opts := metav1.ListOptions{LabelSelector: selector, Limit: perPage}

@@ -17,7 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// State returns a state that [chunks.API.Gather] has read.
+// State converts the Secrets of a state, as [chunks.API.Gather] has read them, to a [copies.State].
 func State(set *chunks.Set) copies.State {
 	s := copies.State{Object: set.Object, Source: set.Source(false)}
 	if len(set.Found) > 0 {
@@ -29,7 +29,7 @@ func State(set *chunks.Set) copies.State {
 	return s
 }
 
-// Secrets is a [copies.Secrets].
+// Secrets implements [copies.Secrets] with a client of client-go.
 type Secrets struct {
 	Client interface {
 		page.Lister
