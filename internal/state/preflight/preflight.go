@@ -1,5 +1,9 @@
 // Package preflight has the checks before a run, as one table of pure functions. A caller asks [Run.Needs] which facts
-// to read, and gives them to [Check]. Launchers do so before they create a Job, and the runner once it has its turn.
+// to read, and gives them to [Check]. Launchers do so before they create a Job. A runner with --stack does so once it
+// holds the Lease that lets one run of a stack work at a time.
+//
+// A plain Job is a standalone Job, which no launcher has created. A twin is another state of the namespace that manages
+// some of the same resources. A state is forgotten once captf state forget has removed it and left its resources.
 package preflight
 
 import (
@@ -9,15 +13,16 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Starter is who has started a run.
+// Starter says who has started a run. Each rule applies only to some starters.
 type Starter int
 
 const (
 	Launch Starter = iota
 	Controller
-	// PlainJob is a runner with --stack.
+	// PlainJob is a standalone Job, whose runner has the flag --stack.
 	PlainJob
-	// Queue has started another pod for the Job of a launcher, which was not asked.
+	// Queue is a Job queue that has suspended and resumed a launcher's Job. That starts a second pod without the
+	// launcher's checks.
 	Queue
 )
 
@@ -27,29 +32,32 @@ type Run struct {
 	Stack naming.Object
 	Op    naming.Op
 	Scope naming.Scope
-	// Approved is true if the run has the hash of a plan, and Asks if it waits for an answer to its own.
+	// Approved is true if the run was given the hash of an approved plan. Asks is true if the run shows its own plan,
+	// and waits for a person to approve it.
 	Approved, Asks bool
-	// OwnBackend is true if its root has a backend of its own.
+	// OwnBackend is true if the run's root module configures its own backend.
 	OwnBackend bool
-	// Captf is how the commands in advice begin.
+	// Captf is how the commands that messages suggest begin, such as "captf".
 	Captf string
 }
 
-// Facts has what was read for each rule. The zero value of a field passes.
+// Facts holds what the caller has read for the rules. A field that has its zero value lets its rule pass.
 type Facts struct {
-	// Lost is the error of copies.Store.CheckMissing or CheckReplaced, if that has a reason.
+	// Lost is the error of copies.Store.CheckMissing or CheckReplaced, if it says that the state is lost or replaced.
+	// It is never an error of the API server.
 	Lost      error
 	Twin      *twin.Twin
 	Custody   Custody
 	Forgotten Forgotten
-	// Unclaimed is true if there is only the empty state that a reader has left. A run that passes has to claim it.
+	// Unclaimed is true if the stack has only the empty state that a terraform_remote_state creates when it finds none.
+	// A run that passes the checks has to give that state the stack's labels.
 	Unclaimed bool
 }
 
-// Rule names a row of the table.
+// Rule identifies one of the checks.
 type Rule int
 
-// The rules, in their order.
+// The rules, in the order in which [Check] applies them.
 const (
 	LostState Rule = iota
 	SharedObjects
@@ -59,7 +67,7 @@ const (
 	RepeatedReplace
 )
 
-// Finding is what a rule has to say about a run.
+// Finding is a refusal or a warning, with the rule that has raised it.
 type Finding struct {
 	Rule Rule
 	Text string
@@ -73,7 +81,8 @@ type row struct {
 	check func(Run, Facts) (text string, refuses bool)
 }
 
-// table has the rules. TestEveryRuleForEveryStarter says why each starter is missing where it is.
+// table lists each rule with the starters and the runs to which it applies. TestEveryRuleForEveryStarter says why a
+// rule does not apply to the other starters.
 var table = []row{
 	{LostState, []Starter{PlainJob}, Run.buildsOnState, checkLost},
 	{SharedObjects, []Starter{Launch, Controller, PlainJob}, Run.destroysOrPlansTo, checkTwin},
@@ -115,12 +124,14 @@ func (r Run) destroysOrPlansTo() bool { return r.Op == naming.Destroy || r.Scope
 
 func (r Run) mayChange() bool { return r.Op != naming.Plan && r.Op != naming.Drift }
 
-// createsOrPlansTo leaves out a root with a backend of its own, which is where a forgotten state is meant to go.
+// createsOrPlansTo reports whether the run is an apply or a plan that may create resources. It is false for a root
+// module with its own backend, because a state is often forgotten in order to move it to such a backend.
 func (r Run) createsOrPlansTo() bool {
 	return (r.Op == naming.Apply || r.Op == naming.Plan) && !r.Scope.Destroy && !r.OwnBackend
 }
 
-// ReplacesUnapproved reports whether a second attempt at the run would replace its objects again.
+// ReplacesUnapproved reports whether the run is an apply with --replace and without an approval. A second attempt at
+// such a run would replace the same resources again.
 func (r Run) ReplacesUnapproved() bool {
 	return r.Op == naming.Apply && len(r.Scope.Replace) > 0 && !r.Approved && !r.Asks
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// These rules are about a state that does not stand for its resources, or not alone.
+// The rules in this file are about a state that is lost or forgotten, or whose resources another state manages too.
 
 func checkLost(r Run, f Facts) (string, bool) {
 	if f.Lost == nil {
@@ -40,7 +40,8 @@ func checkTwin(r Run, f Facts) (string, bool) {
 	return text + "; a destroy of the shared objects needs --approve", true
 }
 
-// DescribeTwin says why a stack with this twin must not be destroyed, and how to part the two.
+// DescribeTwin returns the message for a stack that shares resources with the state other. It says why the stack must
+// not be destroyed, and how to separate the two states.
 func DescribeTwin(o naming.Object, other twin.Twin, captf string) string {
 	name, target := other.Names()
 	return fmt.Sprintf("%[1]s and %[2]s both manage %[3]s, so a destroy of one takes the objects of the other: "+
@@ -49,24 +50,26 @@ func DescribeTwin(o naming.Object, other twin.Twin, captf string) string {
 		stackname.Full(o), name, other.Shared, captf, o.Namespace, target)
 }
 
-// Forgotten says whether the state of a stack was forgotten, and what has become of its name since.
+// Forgotten says whether captf state forget has removed a stack's state, and whether the stack was used again since.
 type Forgotten struct {
-	// At is zero if it was never forgotten. The other fields need not be read then.
+	// At is when the state was last forgotten. If it never was, At is zero, and the caller need not fill the other
+	// fields.
 	At time.Time
-	// Inexact is true if the forget came some time after At.
+	// Inexact is true if the exact time is not known, and the state was forgotten at some time after At.
 	Inexact bool
 	// Empty is true if the stack has no state, or one without resources.
 	Empty bool
 	Runs  []history.Run
 }
 
-// Note takes the time of the last forget from one of the stack's backups.
+// Note updates At from the annotations of one of the stack's backups, so that At is the latest time at which the state
+// was forgotten. Call it for each backup.
 func (f *Forgotten) Note(backup metav1.ObjectMeta) {
 	if backup.Annotations[forgotten.Annotation] != "true" {
 		return
 	}
 	at, err := time.Parse(time.RFC3339, backup.Annotations[forgotten.At])
-	if err != nil { // an earlier release has set the mark
+	if err != nil { // An earlier release has marked the backup, without a time.
 		at = backup.CreationTimestamp.Time
 	}
 	if !at.Before(f.At) {
@@ -74,7 +77,8 @@ func (f *Forgotten) Note(backup metav1.ObjectMeta) {
 	}
 }
 
-// Describe returns "" unless the state was forgotten, and the name has not been put to use since.
+// Describe returns a warning if the state was forgotten, the stack is still empty, and no apply has succeeded since.
+// Otherwise it returns "".
 func (f Forgotten) Describe(o naming.Object) string {
 	hasAppliedSince := func(r history.Run) bool { return r.Op == naming.Apply && r.Succeeded() && r.Finished.After(f.At) }
 	if f.At.IsZero() || !f.Empty || slices.ContainsFunc(f.Runs, hasAppliedSince) {

@@ -1,5 +1,6 @@
-// Package stacklock judges the lock of a stack for the launcher and for captf. It knows two kinds of holder: the
-// pods of launched Jobs, by their names, and the pods that have put themselves on record with --unlock-stale.
+// Package stacklock decides whether the holder of a stack's state lock is still alive, for the launcher and for captf.
+// It recognises two kinds of holder: the pod of a launcher's Job, by its name, and a pod with --unlock-stale, which
+// records its name in a Lease (see package podlease).
 package stacklock
 
 import (
@@ -15,7 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Pods reads the pods of one namespace, live.
+// Pods reads the pods of one namespace, without a cache.
 type Pods interface {
 	Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Pod, error)
 }
@@ -24,7 +25,8 @@ type Pods interface {
 type Checker struct {
 	Leases lock.Getter
 	Pods   Pods
-	// Launched returns the phase of a launched Job's pod, in which the runner's container is known.
+	// Launched returns the phase of the pod of a launcher's Job. In these pods it is known which container is the
+	// runner, so that container's status can count too.
 	Launched lock.Pods
 }
 
@@ -45,8 +47,9 @@ func (c Checker) Check(ctx context.Context, stack naming.Object, suffix string) 
 	return lock.Check(ctx, c.Leases, naming.LockLease(suffix), record.Has, c.phase)
 }
 
-// CheckBare returns the verdict on the lock of a state that belongs to no stack. Any pod of the holder's name keeps it
-// alive, but only one on record makes it stale, because another machine may have the name of a pod that has ended.
+// CheckBare returns the verdict on the lock of a state that belongs to no stack. The holder counts as alive if any pod
+// with its name has not ended. The lock counts as stale only if the Lease of package podlease names that pod, because
+// the holder may be another machine whose name equals that of a pod that has ended.
 func (c Checker) CheckBare(ctx context.Context, suffix string) (lock.Finding, error) {
 	mayBePod := func(host string) bool { return len(validation.IsDNS1123Subdomain(host)) == 0 }
 	found, err := lock.Check(ctx, c.Leases, naming.LockLease(suffix), mayBePod, c.phase)
@@ -63,7 +66,8 @@ func (c Checker) CheckBare(ctx context.Context, suffix string) (lock.Finding, er
 	return found, nil
 }
 
-// phase ignores the status of the containers. In a pod that somebody else has written, any of them may be the runner.
+// phase returns the phase of a pod that no launcher has created. It ignores the status of the containers, because it is
+// not known which of them is the runner.
 func (c Checker) phase(ctx context.Context, name string) (lock.PodPhase, error) {
 	pod, err := c.Pods.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {

@@ -6,17 +6,18 @@ import (
 	"strings"
 )
 
-// asidePrefix starts the key of an object that is set aside. Its own key follows as JSON, so that a later
-// run can put the object back.
+// asidePrefix starts the instance key that [Document.SetAside] gives an object. The original key follows as JSON, so
+// that even a later run can put the object back.
 const asidePrefix = "captf-replaced:"
 
-// deletedSuffix ends that key if the object was to be deleted before its successor was created. It is a space, so that
-// an older runner still finds valid JSON in the key, and can put the object back.
+// deletedSuffix ends the key of an object that is set aside, if its replacement deletes the old object before it
+// creates the new one. It is a space, so that an older runner still finds valid JSON in the key, and can put the object
+// back.
 const deletedSuffix = " "
 
-// SetAside gives the objects at these addresses keys that no configuration has, to make room for the import
-// of their successors. A deposed object would still be in the way. deleted has those of the addresses whose
-// replacement deletes first.
+// SetAside moves the objects at these addresses to instance keys that no configuration has, so that their replacements
+// can be imported at the original addresses. Deposing them would not do, since a deposed object still blocks an import.
+// deleted has the addresses whose replacement deletes the old object first. [Document.PutBack] undoes the move.
 func (d *Document) SetAside(addresses, deleted map[string]bool) {
 	for _, r := range d.resources {
 		for _, i := range r.instances {
@@ -32,9 +33,11 @@ func (d *Document) SetAside(addresses, deleted map[string]bool) {
 	}
 }
 
-// PutBack gives all such objects their keys again. One whose successor has been imported is deposed, so that
-// an apply deletes it only once the successor is complete. If its replacement deletes first, it is dropped instead: it
-// may have the successor's name, and then the delete of the deposed object would remove the successor.
+// PutBack restores the keys of all objects that [Document.SetAside] has moved. If an object's replacement has been
+// imported meanwhile, the old object is deposed, so that an apply deletes it only once the replacement is complete.
+//
+// If the replacement deletes first, the old object is removed from the state instead. It may have the same name as the
+// new object, and then deleting the deposed object would delete the new one.
 func (d *Document) PutBack() {
 	successors := d.current()
 	for _, r := range d.resources {
@@ -42,7 +45,8 @@ func (d *Document) PutBack() {
 		for _, i := range r.instances {
 			if key, isAside := strings.CutPrefix(i.text("index_key"), asidePrefix); isAside {
 				key, wasDeleted := strings.CutSuffix(key, deletedSuffix)
-				i["index_key"] = json.RawMessage(cmp.Or(key, "null")) // an older runner leaves the key null out
+				// for an instance without a key, an older runner wrote nothing instead of null
+				i["index_key"] = json.RawMessage(cmp.Or(key, "null"))
 				if i["deposed"] == nil && successors[r.addressOf(i)] != nil {
 					if wasDeleted {
 						continue
@@ -56,7 +60,7 @@ func (d *Document) PutBack() {
 	}
 }
 
-// HasAside reports whether the state has an object that is set aside.
+// HasAside reports whether the state has an object that [Document.SetAside] has moved and that was not put back.
 func (f File) HasAside() bool {
 	for at := range f.Instances {
 		if strings.Contains(at, `["`+asidePrefix) {

@@ -62,7 +62,7 @@ func (r *resource) addressOf(instance object) string {
 	return address.Instance(r.address, instance["index_key"])
 }
 
-// Remove forgets the objects at these addresses, except deposed ones.
+// Remove removes the objects at these addresses from the state, except deposed ones.
 func (d *Document) Remove(addresses map[string]bool) {
 	for _, r := range d.resources {
 		r.instances = slices.DeleteFunc(r.instances, func(i object) bool { return i["deposed"] == nil && addresses[r.addressOf(i)] })
@@ -78,7 +78,7 @@ func (d *Document) Taint(addresses map[string]bool) {
 	}
 }
 
-// Untaint removes that mark from the objects at these addresses.
+// Untaint clears the tainted status of the objects at these addresses.
 func (d *Document) Untaint(addresses map[string]bool) {
 	for at, i := range d.current() {
 		if addresses[at] {
@@ -87,7 +87,7 @@ func (d *Document) Untaint(addresses map[string]bool) {
 	}
 }
 
-// Refresh takes the objects at these addresses from a refreshed version of the state.
+// Refresh copies the objects at these addresses from refreshed, which is the same state after a refresh.
 func (d *Document) Refresh(addresses map[string]bool, refreshed *Document) {
 	fresh := refreshed.current()
 	for at, i := range d.current() {
@@ -97,7 +97,8 @@ func (d *Document) Refresh(addresses map[string]bool, refreshed *Document) {
 	}
 }
 
-// Set gives the objects at these addresses these attributes, each by a path such as access_config.0.mode.
+// Set overwrites attributes of objects. attributes maps an object's address to the new values, each under a path such
+// as access_config.0.mode.
 func (d *Document) Set(attributes map[string]map[string]json.RawMessage) {
 	for at, i := range d.current() {
 		for path, value := range attributes[at] {
@@ -106,7 +107,8 @@ func (d *Document) Set(attributes map[string]map[string]json.RawMessage) {
 	}
 }
 
-// MarkSensitive gives the objects at these addresses these sensitive paths, each as JSON.
+// MarkSensitive sets the sensitive_attributes of objects. paths maps an object's address to its sensitive paths, each
+// in the state's JSON form.
 func (d *Document) MarkSensitive(paths map[string][]string) {
 	for at, i := range d.current() {
 		if len(paths[at]) > 0 {
@@ -115,7 +117,8 @@ func (d *Document) MarkSensitive(paths map[string][]string) {
 	}
 }
 
-// withValue returns JSON with the value at a path. It changes nothing if what should contain the value is missing.
+// withValue returns the JSON outer with value set at path. It changes nothing if the object or list that should contain
+// the value is missing.
 func withValue(outer json.RawMessage, path []string, value json.RawMessage) json.RawMessage {
 	if len(path) == 0 {
 		return value
@@ -134,8 +137,8 @@ func withValue(outer json.RawMessage, path []string, value json.RawMessage) json
 	return encode(list)
 }
 
-// Depend records on which resources the objects at these addresses depend. A destroy goes by that if
-// the root no longer declares them.
+// Depend sets the dependencies of objects. on maps an object's address to the resources that it depends on. Terraform
+// orders a destroy by these if the configuration no longer declares the resources.
 func (d *Document) Depend(on map[string][]string) {
 	for _, r := range d.resources {
 		for _, i := range r.instances {
@@ -146,8 +149,8 @@ func (d *Document) Depend(on map[string][]string) {
 	}
 }
 
-// After returns the document as the version that follows base, so that a backend which has moved on
-// refuses it.
+// After encodes the document as the state that follows base, with base's lineage and the next serial. So the push of it
+// is refused if the backend has got a newer state than base meanwhile.
 func (d *Document) After(base File) File {
 	resources := make([]object, len(d.resources))
 	for i, r := range d.resources {

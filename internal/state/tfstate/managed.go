@@ -8,13 +8,15 @@ import (
 	"github.com/captf/captf-runner/internal/text/jsonscan"
 )
 
-// Managed has the resources of a state. With the zero value nothing is known about them.
+// Managed lists the managed resources of a state, as far as they could be read. The zero value means that nothing is
+// known.
 type Managed struct {
-	Addresses []string // without keys
-	Complete  bool     // there are no others
+	Addresses []string // the resources' addresses, without instance keys
+	Complete  bool     // the whole state was read, so it has no other managed resources
 }
 
-// ReadManaged reads as many of the managed resources as the start of a state has.
+// ReadManaged lists the managed resources of a state. If the state is truncated or damaged, it returns the resources
+// that come before the damage.
 func ReadManaged(state io.Reader) (m Managed) {
 	s := jsonscan.New(state)
 	resource := func() error {

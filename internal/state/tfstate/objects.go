@@ -9,16 +9,19 @@ import (
 // Object is an object in a state, or what a data source has read.
 type Object struct {
 	Address    string
-	Deposed    string // the key that tells it from the current object at its address
+	Deposed    string // the deposed key; empty for the current object at the address
 	Data       bool
 	Attributes json.RawMessage
-	// ProviderInstance is the address of its provider, with the key. Only a provider with for_each has one.
+	// ProviderInstance is the address of the object's provider, with the instance key. It is set only if the provider
+	// has for_each.
 	ProviderInstance string
 
-	format string // its provider's address, and the versions of its schema and of its identity's
+	// The provider's address, the schema version and the identity schema version, joined for [ChangesFormat] to
+	// compare.
+	format string
 }
 
-// Objects returns all that a state has, deposed ones included.
+// Objects returns all objects and data sources of a state, deposed objects included.
 func Objects(state []byte) (all []Object, err error) {
 	d, err := Edit(state)
 	if err != nil {
@@ -35,8 +38,9 @@ func Objects(state []byte) (all []Object, err error) {
 	return all, nil
 }
 
-// ChangesFormat reports whether an object of the stored state has another provider address or schema version in the next
-// one. The provider or runtime that wrote the stored state may fail on that. It is false if a state cannot be read.
+// ChangesFormat reports whether an object has another provider address or schema version in the state next than in
+// stored. The provider or Terraform version that wrote stored may then be unable to read next. It returns false if
+// either state cannot be read.
 func ChangesFormat(stored, next []byte) bool {
 	old, _ := Objects(stored)
 	objects, _ := Objects(next)

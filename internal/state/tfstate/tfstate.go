@@ -18,13 +18,13 @@ import (
 	"github.com/captf/captf-runner/internal/state/envelope"
 )
 
-// File is a state.
+// File is the content of a state file, with the facts that [Parse] has read from it.
 type File struct {
 	Bytes     []byte
 	Serial    uint64
 	Lineage   string
 	Encrypted bool
-	Empty     bool // it is known to have no resources at all
+	Empty     bool // the state is known to have no resources or data sources
 	// Instances has the managed resources by address. It is nil if they cannot be read: the state is
 	// encrypted, or not a valid one of version 4.
 	Instances map[string][]Instance
@@ -32,15 +32,16 @@ type File struct {
 
 // Instance is an object in a state.
 type Instance struct {
-	ID      string // by which a runtime identifies it: its id, or else its name
+	ID      string // the object's id attribute, or else its name, as Terraform's output shows it
 	Deposed bool
 	Tainted bool
-	// CreatesFirst is the mark of create_before_destroy, which an object also gets from a dependent.
+	// CreatesFirst is the state's create_before_destroy. Terraform also sets it if a dependent resource has that
+	// setting.
 	CreatesFirst bool
 }
 
-// Parse returns false if data is not a state, such as one that is cut off. It accepts any version,
-// since a state that the runner does not understand must be saved all the same.
+// Parse reads a state. It returns false if data is not a state, for example because it is truncated. It accepts any
+// format version, since even a state that the runner does not understand must be saved.
 func Parse(data []byte) (File, bool) {
 	e, err := envelope.Parse(data)
 	if err != nil && !json.Valid(data) {
@@ -78,7 +79,7 @@ func Parse(data []byte) (File, bool) {
 	return f, true
 }
 
-// text is an attribute if it is a string, and otherwise empty.
+// text decodes a JSON string, and stays empty, without an error, for a value of any other type.
 type text string
 
 func (t *text) UnmarshalJSON(data []byte) error {
@@ -114,7 +115,7 @@ func (f File) CreatesFirst(address string) bool {
 	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return !i.Deposed && i.CreatesFirst })
 }
 
-// HasDeposed reports whether address has an object that waits to be deleted after its successor.
+// HasDeposed reports whether address has a deposed object, which is one that is replaced but not yet deleted.
 func (f File) HasDeposed(address string) bool {
 	return slices.ContainsFunc(f.Instances[address], func(i Instance) bool { return i.Deposed })
 }
@@ -127,8 +128,8 @@ func (f File) Objects() (n int) {
 	return n
 }
 
-// WithLineage gives a lineage to a state that was never in a backend: without one, the runtimes
-// would push it over any other state. An encrypted state stays as it is.
+// WithLineage returns the state with a new random lineage if it has none, as a state that was never in a backend does.
+// Terraform would push a state without a lineage over any other state. An encrypted state is returned unchanged.
 func (f File) WithLineage() File {
 	var fields map[string]json.RawMessage
 	if f.Lineage != "" || f.Encrypted || json.Unmarshal(f.Bytes, &fields) != nil {
@@ -148,8 +149,9 @@ func NewUUID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// SameContent reports whether two states have the same resources and outputs. The serials may
-// differ, because a pushed state gets a new one, and so may the lineages if one state had none.
+// SameContent reports whether two states have the same resources and outputs. It is false for states without resources.
+// It ignores the serials, because a pushed state gets a new one, and the lineages, because one of the states may have
+// had none.
 func SameContent(one, other []byte) bool {
 	var a, b struct {
 		Resources []any
@@ -173,7 +175,8 @@ func Compress(state []byte) []byte {
 // maxState is the maximum size of a decompressed state in bytes.
 const maxState = 64 << 20
 
-// Decompress reads only the first member. What follows is a chunk left behind by a larger state.
+// Decompress returns the state in a gzip stream. It reads only the first gzip member, because what follows it is a
+// leftover chunk of an earlier, larger state.
 func Decompress(compressed io.Reader) ([]byte, error) {
 	z, err := gzip.NewReader(compressed)
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 // DeposedMark follows the address of a deposed object in a message.
 const DeposedMark = " (deposed)"
 
-// SameValues reports whether a refresh has found every object and data source of a state as it was. A
-// data source that only one of the two has comes from a change to the root, and does not count.
+// SameValues compares a state before and after a refresh, and reports whether every object and data source is
+// unchanged. missing has the addresses of the objects that the refresh has removed. A data source that only one of the
+// states has is ignored, because it comes from a change to the configuration.
 func SameValues(before, after []byte) (same bool, missing []string) {
 	old, errOld := Objects(before)
 	objects, errNow := Objects(after)
@@ -36,14 +37,14 @@ func sameJSON(a, b json.RawMessage) bool {
 	decode := func(data []byte) (v any) {
 		d := json.NewDecoder(bytes.NewReader(data))
 		d.UseNumber()
-		_ = d.Decode(&v) // it was read as JSON
+		_ = d.Decode(&v) // cannot fail: the data comes from a parsed state
 		return withoutEmpty(v)
 	}
 	return bytes.Equal(a, b) || reflect.DeepEqual(decode(a), decode(b))
 }
 
-// withoutEmpty turns empty collections into null. Many providers return the one from a create and the
-// other from a read.
+// withoutEmpty turns empty lists and maps in v into null, so that they compare equal. Many providers return an empty
+// collection from a create and null from a read, or the reverse.
 func withoutEmpty(v any) any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -1,5 +1,7 @@
-// Package trust answers whether a Job may build on a state. The launcher and a runner with --stack act on the answer,
-// and captf doctor predicts them by it.
+// Package trust decides whether a stack's state is sound enough for a Job to start from it. The launcher and a runner
+// with --stack act on the verdict, and captf doctor uses it to predict what they will do.
+//
+// A state is unclaimed if it is only the empty state that a terraform_remote_state creates when it finds none.
 package trust
 
 import (
@@ -12,16 +14,17 @@ import (
 
 var errUnclaimed = errors.New("it has only the empty state that a terraform_remote_state leaves if it finds none")
 
-// State is what was read of a state.
+// State is the result of reading a stack's state from its Secrets.
 type State struct {
-	Summary   *state.Summary // nil if it cannot be read
-	Err       error          // why it cannot be read or trusted
-	Unfilled  bool           // there is only a Secret that an init was going to fill
-	Unclaimed bool           // there is only the empty state that a reader has left, which counts as none
-	Encrypted bool           // OpenTofu has encrypted it, even if Err names something worse
+	Summary   *state.Summary // nil if the state cannot be read
+	Err       error          // why the state cannot be read or trusted, or nil
+	Unfilled  bool           // there is only the empty Secret that an init has created and not yet filled
+	Unclaimed bool           // there is only the empty state that a terraform_remote_state has left; it counts as no state
+	Encrypted bool           // OpenTofu has encrypted the state; true even if Err reports a worse problem
 }
 
-// IsUnclaimed reports whether a state is one Secret, with these labels, that has no label of an owner and provably nothing in it.
+// IsUnclaimed reports whether a state looks like the empty one that a terraform_remote_state creates: it is a single
+// Secret, has none of the labels of the stack o, and is known to be empty. labels are that Secret's labels.
 func IsUnclaimed(o naming.Object, labels map[string]string, source state.Source) bool {
 	own, err := naming.Labels(o)
 	if err != nil || len(source.Chunks) != 1 || source.Chunks[0].Name != naming.StateSecret(source.Suffix, 0) {
@@ -36,7 +39,8 @@ func IsUnclaimed(o naming.Object, labels map[string]string, source state.Source)
 	return source.Chunks[0].Data == nil || err == nil && sum.Serial <= 1 && sum.Resources == 0 && len(sum.Outputs) == 0
 }
 
-// Secrets is a chunks.Set, which the runner must not link.
+// Secrets is the Secrets of one state. chunks.Set implements it. It is an interface because the runner must not link
+// package chunks.
 type Secrets interface {
 	Read(applied bool) (*state.Summary, error)
 	Source(applied bool) state.Source
@@ -44,14 +48,14 @@ type Secrets interface {
 	Unfilled() bool
 }
 
-// Copies are the backups of a namespace.
+// Copies checks a state against the backups in its namespace. copies.Store implements it.
 type Copies interface {
 	CheckMissing(ctx context.Context, o naming.Object) error
 	CheckReplaced(ctx context.Context, o naming.Object, lineage string) error
 }
 
-// Read reads the Secrets of a state. applied says that there must be one, and labels is what is
-// wrong with their labels, if anything.
+// Read reads the Secrets of a state. applied says that the stack was applied before, so that a missing state is an
+// error. labels is the error from checking the Secrets' labels, or nil.
 func Read(set Secrets, applied bool, labels error) State {
 	if set.Unclaimed() {
 		_, err := state.Source{Applied: applied}.Read()
@@ -65,8 +69,9 @@ func Read(set Secrets, applied bool, labels error) State {
 	return s
 }
 
-// Compare adds what the copies show: that a missing state is lost, or that an intact one has taken
-// the place of another. Its error is that of the API server.
+// Compare checks the state against its backups. The returned State has an Err if they show that a missing state is
+// lost, or that an intact state has replaced one with resources. The returned error is only for a failed request to the
+// API server.
 func (s State) Compare(ctx context.Context, copies Copies, o naming.Object) (_ State, err error) {
 	switch {
 	case intact(s.Err):
@@ -83,5 +88,6 @@ func (s State) Compare(ctx context.Context, copies Copies, o naming.Object) (_ S
 
 func (s State) missing() bool { return s.Unfilled || errors.Is(s.Err, state.NotFound) }
 
-// intact reports whether a runtime can read the state. It has the key of an encrypted one.
+// intact reports whether Terraform can read a state for which our own read has returned err. That includes an encrypted
+// state, since OpenTofu has the key.
 func intact(err error) bool { return err == nil || errors.Is(err, state.Encrypted) }

@@ -10,25 +10,25 @@ import (
 // Verdict says whether a Job may build on a state.
 type Verdict string
 
-// The verdicts. A Job may start after the first four.
+// The verdicts on a state. A Job may start only if the verdict is Sound, Unwritten, Torn or Elsewhere.
 const (
 	Sound     Verdict = "sound"
 	Unwritten Verdict = "unwritten" // there is no state, and none is expected
-	Torn      Verdict = "torn"      // a killed run has damaged it, and the next Job mends it
-	Elsewhere Verdict = "elsewhere" // it is in its root's own backend, which only a Job sees
-	Changing  Verdict = "changing"  // it looks damaged, but the holder of the lock may be writing it
-	Lost      Verdict = "lost"      // only the Jobs or the object show that there should be a state
-	Unsound   Verdict = "unsound"   // a person has to act on State.Err
+	Torn      Verdict = "torn"      // a killed run has left the state partly written, and the next Job repairs it
+	Elsewhere Verdict = "elsewhere" // the state is in the root module's own backend, which only a Job can read
+	Changing  Verdict = "changing"  // the state looks damaged, but the holder of the lock may be writing it
+	Lost      Verdict = "lost"      // there is no state, but the stack's Jobs or custom resource show that there was one
+	Unsound   Verdict = "unsound"   // a person has to fix the problem in [State.Err]
 )
 
 // Trusted reports whether a Job may start.
 func (v Verdict) Trusted() bool { return v == Sound || v == Unwritten || v == Torn || v == Elsewhere }
 
-// Circumstances is what is known besides the state and its copies.
+// Circumstances holds what [State.Verdict] needs to know besides the state and its backups.
 type Circumstances struct {
-	Applied  bool          // the object or its Jobs say that there must be a state
-	Lock     *lock.Finding // nil if it was not read
-	Mendable bool          // the journal names a copy that may replace a damaged state
+	Applied  bool          // the stack's Jobs or custom resource show that it was applied, so it must have a state
+	Lock     *lock.Finding // the verdict on the state lock; nil if the lock was not read
+	Mendable bool          // the journal names a copy of the state with which a Job can repair a damaged one
 }
 
 // held reports whether someone who may be alive holds the lock.

@@ -1,5 +1,6 @@
-// Package twin finds another state of the namespace that has the same objects, as between the push and the forget of
-// a rename.
+// Package twin finds a state's twin: another state in the namespace that manages some of the same objects. Renaming a
+// stack causes that for a while, after the state was pushed to the new name and before it is forgotten under the old
+// one.
 package twin
 
 import (
@@ -21,10 +22,10 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Stored is a state of the namespace.
+// Stored identifies a state that is stored in the namespace.
 type Stored struct {
 	Suffix string
-	Object naming.Object // according to its labels
+	Object naming.Object // the stack that the state belongs to, according to its labels
 	Serial uint64
 }
 
@@ -39,12 +40,12 @@ func (s Stored) Names() (name, target string) {
 // Twin is a state that shares an object with another.
 type Twin struct {
 	Stored
-	// Shared is the address of the first such object.
+	// Shared is the address of the first object that both states have.
 	Shared string
 }
 
-// Find returns nil if the state with this suffix has no twin. A state that cannot be read has none. The error is that
-// of the API server.
+// Find returns another state with the same lineage that shares an object with the state of this suffix, or nil if there
+// is none. States that cannot be parsed are ignored. The error is only for a failed request to the API server.
 func Find(ctx context.Context, each secret.Each, suffix string) (*Twin, error) {
 	own, err := read(ctx, each, suffix)
 	if err != nil || len(own.Instances) == 0 {
@@ -79,7 +80,8 @@ func OthersOfLineage(ctx context.Context, each secret.Each, lineage, suffix stri
 	return others, nil
 }
 
-// withLineage reads only the start of a state, which is in its first Secret.
+// withLineage reports whether s is the first Secret of a state with this lineage, and describes that state. The first
+// Secret is enough, because the lineage is at the start of a state.
 func withLineage(s *secret.Secret, lineage string) (Stored, bool) {
 	suffix := s.Labels[naming.LabelStateSuffix]
 	if s.Name != naming.StateSecret(suffix, 0) {
@@ -87,14 +89,14 @@ func withLineage(s *secret.Secret, lineage string) (Stored, bool) {
 	}
 	plain, err := gzip.NewReader(bytes.NewReader(s.Data[state.DataKey]))
 	if err != nil {
-		return Stored{}, false // a pointer, or a damaged state
+		return Stored{}, false // the state is damaged, or the Secret only points to another backend
 	}
 	header := tfstate.ReadHeader(plain)
 	return Stored{Suffix: suffix, Object: history.OwnerOf(s.ObjectMeta), Serial: header.Serial}, header.Lineage == lineage
 }
 
-// sharedObject returns the first address at which two states have the same ID, or "". For a type without IDs, such
-// as kubernetes_manifest, the address has to do.
+// sharedObject returns the first address at which two states have the same ID, or "". For a type without IDs, such as
+// kubernetes_manifest, the same address is enough.
 func sharedObject(one, other tfstate.File) string {
 	for _, at := range slices.Sorted(maps.Keys(one.Instances)) {
 		isInOther := func(i tfstate.Instance) bool { return other.Has(at, i.ID) }
@@ -105,7 +107,8 @@ func sharedObject(one, other tfstate.File) string {
 	return ""
 }
 
-// read returns a file without instances if the state is missing, damaged, encrypted or in another backend.
+// read reads and parses the state with this suffix. It returns a file without instances, and no error, if the state is
+// missing, damaged, encrypted or in another backend.
 func read(ctx context.Context, each secret.Each, suffix string) (tfstate.File, error) {
 	source := state.Source{Suffix: suffix}
 	err := each(ctx, labels.Set(naming.StateSelector(suffix)).String(), func(s *secret.Secret) {
@@ -118,7 +121,7 @@ func read(ctx context.Context, each secret.Each, suffix string) (tfstate.File, e
 	if err != nil {
 		return tfstate.File{}, nil
 	}
-	text, _ := io.ReadAll(plain) // Parse finds nothing in a part of a state
+	text, _ := io.ReadAll(plain) // after an error the text is truncated, so Parse finds no instances
 	file, _ := tfstate.Parse(text)
 	return file, nil
 }

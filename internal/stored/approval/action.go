@@ -6,10 +6,10 @@ import "slices"
 type Action struct {
 	Action   string `json:"action"`
 	Resource string `json:"resource"`
-	Event    string `json:"event"` // such as AfterUpdate
+	Event    string `json:"event"` // the event that triggers the action, such as AfterUpdate
 }
 
-// AddActions puts those on record that are not there yet.
+// AddActions adds actions to [Ledger.Actions], skipping the ones that are there already.
 func (r *Ledger) AddActions(actions []Action) {
 	for _, a := range actions {
 		if !slices.Contains(r.Actions, a) {
@@ -18,7 +18,7 @@ func (r *Ledger) AddActions(actions []Action) {
 	}
 }
 
-// DropActions takes actions off the record.
+// DropActions removes actions from [Ledger.Actions].
 func (r *Ledger) DropActions(actions []Action) {
 	r.Actions = slices.DeleteFunc(r.Actions, func(a Action) bool { return slices.Contains(actions, a) })
 }

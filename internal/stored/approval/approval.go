@@ -1,7 +1,12 @@
-// Package approval is the stored format of what has become of a stack's approvals: which are used up, and how
-// far the apply of the last one has got.
+// Package approval is the stored format of what has become of a stack's approvals: which are used up, and how far the
+// apply of the last one has got. An approval is the hash of a plan that a person has reviewed.
 //
-// The runner writes the record, and captf only ends an approval, a wait or a doubt in it. Like the history, it outlives a destroy.
+// The record is the [Ledger]. It also tracks the updates and actions that were cut off, which means interrupted. An
+// update is in doubt if nothing has confirmed its result even after later applies. It holds up an apply if that apply
+// stops because of it.
+//
+// The runner writes the record. captf only changes it to end an approval, a wait for an update, or a doubt. Like the
+// history, the record outlives a destroy.
 package approval
 
 import (
@@ -13,34 +18,38 @@ import (
 	"time"
 )
 
-// Ledger belongs to one state. In the zero value no approval has been used.
+// Ledger is the record of one state's approvals, and of its interrupted updates and actions. In the zero value no
+// approval has been used.
 type Ledger struct {
-	// Used has the first digits of the hashes that approve no new apply.
+	// Used has the first digits of each plan hash that is used up, and so cannot approve another apply.
 	Used []string `json:"used,omitempty"`
-	// Generation counts how often Used was full and has been emptied. Each generation has hashes of its own.
+	// Generation counts how often Used was full and has been emptied. It goes into every plan hash (see
+	// [Ledger.Unused]), so emptying Used does not make an old approval valid again.
 	Generation int `json:"generation,omitempty"`
-	// Last is nil until an approved apply has begun.
+	// Last is the most recent approved apply or destroy. It is nil until one has begun.
 	Last *Apply `json:"last,omitempty"`
-	// CutOff has the updates that were not seen to succeed, by address, also those of applies without an approval.
-	// They stay until an apply succeeds, and longer if they are [Update.InDoubt].
+	// CutOff has the updates that were begun and not seen to succeed, by address. It includes updates of applies
+	// without an approval. They stay until an apply succeeds, and longer if they are [Update.InDoubt].
 	CutOff map[string]Update `json:"cutOff,omitempty"`
-	// Actions has the Terraform actions whose change has begun, and that were not seen to end. One that has failed
-	// stays until a run has ended with that. They are lost if an older program writes the record.
+	// Actions has the Terraform actions that were not seen to end, although the change that triggers them has begun. A
+	// failed action stays until a run has reported its failure. The field is lost if an older program writes the
+	// record.
 	Actions []Action `json:"actions,omitempty"`
 }
 
 // Apply is an approved apply or destroy that has begun. It may take several runs.
 type Apply struct {
-	// Hashes has each form of the approved hash. The first is the form that a plan reports.
+	// Hashes has the approved plan's hash in each format that approves it. The first is the one that a plan reports.
 	Hashes []string `json:"hashes"`
-	// Content is the hash that the plan would have had in an empty record.
+	// Content is the hash of the plan's content, before [Ledger.Unused] has derived an unused hash from it.
 	Content string    `json:"content"`
 	Began   time.Time `json:"began"`
 	// Summary counts the changes of the whole plan, for people.
 	Summary string `json:"summary"`
 	// Scope is a digest of the operation, and of the flags that say what it plans.
 	Scope string `json:"scope"`
-	// Root is a digest by which a run without the key of the hash recognises the root.
+	// Root is a digest of the root module. A run that lacks the key for plan hashes uses it to recognise the same root
+	// module.
 	Root string `json:"root"`
 	// Run identifies the newest run that has begun to carry the plan out.
 	Run      string   `json:"run"`
@@ -50,19 +59,21 @@ type Apply struct {
 	State string `json:"state,omitempty"`
 
 	Succeeded bool `json:"succeeded,omitempty"`
-	// EndedBy names what has ended the approval before it succeeded, such as "a cancel".
+	// EndedBy names what has ended the approval before its apply succeeded, such as "a cancel". It is empty otherwise.
 	EndedBy string `json:"endedBy,omitempty"`
 }
 
-// Unfinished reports whether the approval still covers the rest of its plan. The apply may be nil.
+// Unfinished reports whether the apply has neither succeeded nor been ended, so that its approval still covers the rest
+// of its plan. It is false for a nil Apply.
 func (a *Apply) Unfinished() bool { return a != nil && !a.Succeeded && a.EndedBy == "" }
 
-// ApprovedBy reports whether hash is a form of the apply's hash. The apply may be nil.
+// ApprovedBy reports whether hash is one of [Apply.Hashes], whatever its prefix. It is false for a nil Apply.
 func (a *Apply) ApprovedBy(hash string) bool {
 	return a != nil && slices.ContainsFunc(a.Hashes, func(form string) bool { return digits(form) == digits(hash) })
 }
 
-// digits leaves out the prefix, because a hash has another one for an older launcher.
+// digits returns a plan hash without its prefix, such as "p3:". The prefix must not count in comparisons, because an
+// older launcher is given the same hash with another prefix.
 func digits(hash string) string {
 	_, hex, _ := strings.Cut(hash, ":")
 	return hex
@@ -70,7 +81,7 @@ func digits(hash string) string {
 
 func shortened(hash string) string { return fmt.Sprintf("%.16s", digits(hash)) }
 
-// Clone returns a record whose fields, and whose last apply's fields, can be set without changing r.
+// Clone returns a copy of r. The copy's fields, and the fields of its Last, can be set without changing r.
 func (r *Ledger) Clone() Ledger {
 	clone := Ledger{Used: slices.Clone(r.Used), Generation: r.Generation, CutOff: maps.Clone(r.CutOff), Actions: slices.Clone(r.Actions)}
 	if r.Last != nil {
@@ -79,13 +90,14 @@ func (r *Ledger) Clone() Ledger {
 	return clone
 }
 
-// maxUsed keeps the record small, since an apply writes it many times.
+// maxUsed is how many hashes [Ledger.Used] may have before a new generation begins. It keeps the record small, since an
+// apply writes it many times.
 const maxUsed = 512
 
-// IsUsed reports whether a hash of this generation approves no new apply.
+// IsUsed reports whether a plan hash is used up. It knows only the hashes of the current [Ledger.Generation].
 func (r *Ledger) IsUsed(hash string) bool { return slices.Contains(r.Used, shortened(hash)) }
 
-// Use notes that these hashes approve no new apply.
+// Use marks plan hashes as used up, so that they cannot approve another apply.
 func (r *Ledger) Use(hashes ...string) {
 	for _, hash := range hashes {
 		if hash != "" && !r.IsUsed(hash) {
@@ -101,8 +113,9 @@ func (r *Ledger) Release(hashes ...string) {
 	}
 }
 
-// Unused returns the hash by which a plan is approved now, given the hash of its content. The two are the same
-// until that hash has been used, so an approval from a runner without a record holds.
+// Unused turns the hash of a plan's content into the hash that approves the plan now. It derives new hashes until one
+// is not used up, so the same plan needs a new approval each time. At first the two hashes are equal, so an approval
+// from a runner that kept no record stays valid.
 func (r *Ledger) Unused(hash string) string {
 	if r.Generation > 0 {
 		hash = r.derive(hash)
@@ -117,8 +130,10 @@ func (r *Ledger) derive(hash string) string {
 	return fmt.Sprintf("p3:%x", sha256.Sum256(fmt.Appendf(nil, "%d %s", r.Generation, digits(hash))))
 }
 
-// Begin uses an approval, which takes the place of the last one. It gives up the updates that have held up an apply,
-// because each plan that is made after an update was cut off names that update to its reviewer.
+// Begin records that an approved apply begins: it uses up the apply's hashes, and makes it [Ledger.Last].
+//
+// It also sets [GivenUp] on the updates that have held up an earlier apply, so that they do not stop this one. That is
+// safe because every plan made after an update was interrupted shows that update to its reviewer.
 func (r *Ledger) Begin(a Apply) {
 	if len(r.Used) >= maxUsed {
 		r.Generation++

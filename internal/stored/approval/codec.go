@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// Label marks both Secrets. Its value is the suffix of the state.
+	// Label marks the Secrets that [SecretName] and [PlanSecretName] name. Its value is the suffix of the state.
 	Label = "captf.io/approvals"
-	// CutOffLabel marks the Secret of a [Ledger] that may have cut-off updates, so that a list need not read the
-	// others. Its value is the suffix too. Older runners do not set it.
+	// CutOffLabel marks the Secret of a [Ledger] that may have interrupted updates, so that a list of stacks need not
+	// read the other ledgers. Its value is the suffix of the state. Older runners do not set it.
 	CutOffLabel = "captf.io/cut-off"
-	// DataKey is the key of the document in either Secret.
+	// DataKey is the key of the gzipped JSON in the Secrets that [SecretName] and [PlanSecretName] name.
 	DataKey = "json.gz"
 )
 
@@ -28,7 +28,7 @@ func FileName(base string) string { return base + ".approvals" }
 // PlanSecretName returns the name of the Secret with the digests of the plan whose apply is unfinished.
 func PlanSecretName(suffix string) string { return "captf-approved-plan-" + suffix }
 
-// version changes only if a reader of today would misunderstand a document.
+// version is the version of the stored format. Raise it only if existing readers would misunderstand a new document.
 const version = 1
 
 // maxSize limits a document's JSON, in bytes.
@@ -59,7 +59,8 @@ func (r *Ledger) Stored() []byte {
 	return Encode(r)
 }
 
-// HasCutOff reports whether a stored record has cut-off updates. It skips the progress, which can be large.
+// HasCutOff reports whether a stored [Ledger] has interrupted updates. It does not decode the last apply's progress,
+// which can be large.
 func HasCutOff(data []byte) bool {
 	record, _ := Decode[struct{ CutOff map[string]Update }](data)
 	return len(record.CutOff) > 0

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// Update is an update that was begun, and not seen to succeed.
+// Update records the update of a resource that was begun, and not seen to succeed.
 type Update struct {
 	Stage Stage `json:"stage"`
-	// Began is [Steps.UpdateBegan].
+	// Began is when the update started, in Unix seconds. It is copied from [Steps.UpdateBegan].
 	Began int64 `json:"began,omitempty"`
 	Wait  Wait  `json:"wait,omitempty"`
 
@@ -18,29 +18,32 @@ type Update struct {
 	Doubt Doubt `json:"doubt,omitempty"`
 	// Unreported is true for an update that has failed, until a run has ended with that failure.
 	Unreported bool `json:"unreported,omitempty"`
-	// HeldUp is set once the update has stopped an apply or outlasted its wait, and was not given up for that. It has the
-	// first digits of that apply's approval, or [noApproval].
+	// HeldUp is set once an apply has stopped because of this update, or because the wait for it timed out, unless that
+	// made the run give the update up. It has the first digits of that apply's approval, or [noApproval].
 	HeldUp string `json:"heldUp,omitempty"`
-	// RanOnce is true if what has failed is not an update, but the create of an object that runs once, such as a Job.
-	// It is tainted, so the next apply would run it again.
+	// RanOnce is true if the entry is not about an update, but about the failed create of an object that runs once,
+	// such as a Kubernetes Job. That object is tainted, so the next apply would run it again.
 	RanOnce bool `json:"ranOnce,omitempty"`
-	// Inputs has a salt, a colon, and a digest of the root, the variables and the [Apply.Scope] of the apply that has
-	// begun the update. A retry has the same digest.
+	// Inputs identifies the inputs of the apply that has begun the update, so that a retry can be recognised. It has a
+	// salt, a colon, and a digest of the root module, the variables and the [Apply.Scope].
 	Inputs string `json:"inputs,omitempty"`
-	// LastingInputs is that digest without the ephemeral variables, which each pod may get anew. It is empty if there are none.
+	// LastingInputs is like Inputs, but leaves out the ephemeral variables, whose values may differ in each pod. It is
+	// empty if there are no ephemeral variables.
 	LastingInputs string `json:"lastingInputs,omitempty"`
-	// Group has a salt, a colon, and a digest of the arguments that start the instance refresh of an autoscaling group,
-	// as the state had them before its first open update. It is [GroupChanged] once a run has seen others.
+	// Group is set for an AWS autoscaling group. It has a salt, a colon, and a digest of the arguments whose change
+	// starts an instance refresh, as the state had them before the first unfinished update. It becomes [GroupChanged]
+	// once a run has seen other values.
 	Group string `json:"group,omitempty"`
 }
 
-// GroupChanged is the [Update.Group] that fits no group. A revert needs an instance refresh too.
+// GroupChanged is a value of [Update.Group] that matches no digest. So the group still counts as changed if its
+// arguments are reverted later, since a revert needs an instance refresh too.
 const GroupChanged = "changed"
 
 // noApproval is the value of [Update.HeldUp] for an apply without an approval.
 const noApproval = "none"
 
-// IsAnsweredBy reports whether an approval is another one than that which the update has held up.
+// IsAnsweredBy reports whether the update has stopped an apply, and hash is a different approval than that apply had.
 func (u Update) IsAnsweredBy(hash string) bool {
 	return u.HeldUp != "" && hash != "" && u.HeldUp != shortened(hash)
 }
@@ -48,29 +51,31 @@ func (u Update) IsAnsweredBy(hash string) bool {
 // HoldsUp reports whether the next apply would stop at the update again.
 func (u Update) HoldsUp() bool { return u.HeldUp != "" && u.Wait != GivenUp }
 
-// Doubt says why an [Update] stays on record although applies succeed.
+// Doubt says why an [Update] stays in the [Ledger] even after later applies have succeeded.
 type Doubt string
 
-// The doubts. A later change of the resource that succeeds ends each of them.
+// The reasons for a doubt. Either ends when a later change of the resource succeeds.
 const (
-	Unready   Doubt = "unready"   // it also ends once an apply sees the object ready
-	Unchecked Doubt = "unchecked" // no status shows what may be missing, so a person has to check
+	Unready   Doubt = "unready"   // the object was not seen to be ready; also ends once an apply sees it ready
+	Unchecked Doubt = "unchecked" // no status shows whether the update is complete, so a person has to check
 )
 
 // InDoubt reports whether the update stays on record after an apply has succeeded.
 func (u Update) InDoubt() bool { return u.Doubt != "" || u.Wait == GivenUp }
 
-// Wait says what has become of the last wait for the object of an [Update].
+// Wait says what has become of the last wait for the object of an [Update] to become ready.
 type Wait string
 
 // The values of a Wait.
 const (
 	NotAwaited Wait = ""
 	Awaited    Wait = "begun"    // a run is waiting, or was evicted or killed while it waited
-	GivenUp    Wait = "given-up" // the update holds up no further apply, unless that resumes its plan
+	GivenUp    Wait = "given-up" // the update stops no further apply, except one that resumes its plan
 )
 
-// NoteUpdates brings [Ledger.CutOff] up to date with the progress of an apply that has these [Update.Inputs] and [Update.LastingInputs].
+// NoteUpdates updates [Ledger.CutOff] from the progress of an apply. It adds the updates that have begun and not
+// succeeded, and removes the entries of resources that were since updated, deleted or created anew. inputs and lasting
+// become [Update.Inputs] and [Update.LastingInputs].
 func (r *Ledger) NoteUpdates(resources map[string]Steps, inputs, lasting string) {
 	for at, steps := range resources {
 		known := r.CutOff[at]
@@ -97,8 +102,9 @@ func (r *Ledger) put(at string, update Update) {
 	r.CutOff[at] = update
 }
 
-// NoteDoubt keeps an update on record. It adds one that was dismissed, or not seen to begin, because a resumed apply
-// judges those too.
+// NoteDoubt sets the doubt of the update at this address, so that it stays in the ledger. An [Unchecked] doubt is never
+// replaced. If the ledger has no such update, NoteDoubt adds one, because a resumed apply also judges updates that were
+// dismissed or not seen to begin.
 func (r *Ledger) NoteDoubt(at string, doubt Doubt) {
 	update := cmp.Or(r.CutOff[at], Update{Stage: Begun})
 	if update.Doubt != Unchecked {
@@ -107,7 +113,8 @@ func (r *Ledger) NoteDoubt(at string, doubt Doubt) {
 	r.put(at, update)
 }
 
-// NoteHeldUp keeps an update on record that has ended an apply with this approval, which may be empty.
+// NoteHeldUp records that the update at this address has stopped an apply, and keeps the update in the ledger. hash is
+// that apply's approval, or empty if it had none.
 func (r *Ledger) NoteHeldUp(at, hash string) {
 	r.NoteDoubt(at, Unready)
 	update := r.CutOff[at]
@@ -116,7 +123,7 @@ func (r *Ledger) NoteHeldUp(at, hash string) {
 	r.put(at, update)
 }
 
-// NoteRanOnce puts the failed create of an object that runs once on record.
+// NoteRanOnce records the failed create of an object that runs once, such as a Kubernetes Job. See [Update.RanOnce].
 func (r *Ledger) NoteRanOnce(at string) { r.put(at, Update{Stage: Failed, RanOnce: true}) }
 
 // NoteReported notes that a run has ended with the failure of the update at this address, if there is one.
@@ -151,12 +158,12 @@ func (r *Ledger) Dismiss(addresses ...string) (dismissed bool) {
 	return dismissed
 }
 
-// Updates returns the sorted addresses of the cut-off updates that match.
+// Updates returns the sorted addresses of the updates in [Ledger.CutOff] for which match returns true.
 func (r *Ledger) Updates(match func(Update) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.CutOff)), func(at string) bool { return !match(r.CutOff[at]) })
 }
 
-// NoteWait sets the wait of a cut-off update, if there is one at this address.
+// NoteWait sets [Update.Wait], if there is an update at this address.
 func (r *Ledger) NoteWait(at string, wait Wait) {
 	if update, isCutOff := r.CutOff[at]; isCutOff {
 		update.Wait = wait
@@ -164,7 +171,7 @@ func (r *Ledger) NoteWait(at string, wait Wait) {
 	}
 }
 
-// CancelWaits gives up the waits that have begun, and reports whether there were any.
+// CancelWaits changes each [Awaited] update to [GivenUp], and reports whether there were any.
 func (r *Ledger) CancelWaits() (cancelled bool) {
 	for at, update := range r.CutOff {
 		if update.Wait == Awaited {

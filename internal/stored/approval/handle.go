@@ -11,7 +11,7 @@ import (
 // Handle reads and changes a [Ledger] from outside a run.
 type Handle struct{ Store journal.Store }
 
-// Read returns the record, which is zero if there is none.
+// Read returns the stored ledger, or the zero Ledger if none is stored.
 func (h Handle) Read(ctx context.Context) (record Ledger, err error) {
 	err = h.Update(ctx, func(stored *Ledger) bool {
 		record = *stored
@@ -20,7 +20,8 @@ func (h Handle) Read(ctx context.Context) (record Ledger, err error) {
 	return record, err
 }
 
-// Update stores the record if change reports that it has changed it. After a conflict it calls change again.
+// Update loads the ledger, calls change, and stores the ledger if change returns true. After a conflict with another
+// writer it starts again, so change may be called several times.
 func (h Handle) Update(ctx context.Context, change func(*Ledger) bool) error {
 	err := swap.Repeat(ctx, func() error {
 		data, version, err := h.Store.Load(ctx)

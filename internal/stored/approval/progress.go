@@ -10,10 +10,10 @@ import (
 type Progress struct {
 	// Resources has the resource instances that a run has begun to change, by address.
 	Resources map[string]Steps `json:"resources,omitempty"`
-	// Exact is true if the last run has seen its runtime end and save the state. Otherwise a change may be
-	// further than Resources says, and the state may lack a change that has ended.
+	// Exact is true if the last run has seen Terraform exit and save the state. Otherwise a change may be further along
+	// than Resources says, and the state may lack a change that has finished.
 	Exact bool `json:"exact,omitempty"`
-	// Made has digests of the identities that interrupted runs have seen their own creates get.
+	// Made has digests that identify the objects which interrupted runs of this apply are known to have created.
 	Made []string `json:"made,omitempty"`
 }
 
@@ -26,12 +26,14 @@ func (p *Progress) NoteMade(kind string, identities ...string) {
 	}
 }
 
-// HasMade reports whether [Progress.NoteMade] has noted an identity.
+// HasMade reports whether the apply is known to have created the object of this type and identity. See
+// [Progress.NoteMade].
 func (p *Progress) HasMade(kind, identity string) bool {
 	return slices.Contains(p.Made, madeDigest(kind, identity))
 }
 
-// madeDigest has no key, because a run that only recovers has none.
+// madeDigest returns the entry of [Progress.Made] for an object. It is a plain hash and not keyed, because a run that
+// only recovers does not get the key for plan hashes.
 func madeDigest(kind, identity string) string {
 	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(kind+" "+identity)))
 }
@@ -43,9 +45,10 @@ type Steps struct {
 	Delete Stage `json:"delete,omitempty"`
 	// UpdateBegan is when the last update started, in Unix seconds. It is 0 if an older runner has started it.
 	UpdateBegan int64 `json:"updateBegan,omitempty"`
-	// Revision is the revision that a Helm release had in the plan of that update.
+	// Revision is, for a Helm release, the revision that it had in the plan of the last update.
 	Revision int `json:"revision,omitempty"`
-	// Provisioned is true if the create has reached a provisioner, and Deprovisioned if the delete has.
+	// Provisioned is true if a provisioner of the create has started, and Deprovisioned if a provisioner of the delete
+	// has.
 	Provisioned   bool `json:"provisioned,omitempty"`
 	Deprovisioned bool `json:"deprovisioned,omitempty"`
 	// Recovered is true if the state lacked the object of the create, so that only a recovery can have added it.
@@ -59,12 +62,12 @@ type Stage string
 
 // The stages.
 const (
-	Waiting Stage = ""        // it was not seen to begin
-	Begun   Stage = "begun"   // it was not seen to end
-	Stopped Stage = "stopped" // a request to stop the run has cancelled it
-	Failed  Stage = "failed"  // it has failed by itself
-	Ended   Stage = "ended"   // it has succeeded
+	Waiting Stage = ""        // the step was not seen to begin
+	Begun   Stage = "begun"   // the step has begun, and was not seen to end
+	Stopped Stage = "stopped" // a request to stop the run has cancelled the step
+	Failed  Stage = "failed"  // the step has failed with an error of its own
+	Ended   Stage = "ended"   // the step has succeeded
 )
 
-// WasCutOff reports whether a kill or a stop has ended a step that was seen to begin.
+// WasCutOff reports whether the step was interrupted after it had begun, by a kill or by a request to stop the run.
 func (s Stage) WasCutOff() bool { return s == Begun || s == Stopped }

@@ -16,7 +16,7 @@ const Key = "gzip"
 
 const (
 	partSize = 900 << 10
-	maxParts = 16 // which keeps one Job from filling etcd
+	maxParts = 16 // keeps one Job from filling etcd
 )
 
 // ErrTooLarge means that a document needs too many Secrets.
@@ -25,17 +25,18 @@ var ErrTooLarge = errors.New("too large for the Secrets of a Job")
 // PlanJSON returns the name of the first Secret with the JSON of a Job's plan.
 func PlanJSON(job string) string { return job + "-plan-json" }
 
-// Diff returns the name of the first Secret with the whole diff of the review in this Secret.
+// Diff returns the name of the first Secret with a plan's whole diff. review is the name of the Secret that has the
+// plan's review, with only the start of a long diff.
 func Diff(review string) string { return review + "-diff" }
 
 // Backup returns the name of the first Secret with the state that a Job found before it edited it.
 func Backup(job string) string { return job + "-backup" }
 
-// Split returns the parts of a document.
+// Split compresses a document, and cuts it into parts that each fit into a Secret.
 func Split(document []byte) ([][]byte, error) {
 	var compressed bytes.Buffer
 	z := gzip.NewWriter(&compressed)
-	_, _ = z.Write(document) // a buffer takes everything
+	_, _ = z.Write(document) // a write to a bytes.Buffer cannot fail
 	_ = z.Close()
 	if compressed.Len() > maxParts*partSize {
 		return nil, fmt.Errorf("%w: %d bytes when compressed, and the limit is %d", ErrTooLarge, compressed.Len(), maxParts*partSize)
@@ -43,7 +44,7 @@ func Split(document []byte) ([][]byte, error) {
 	return slices.Collect(slices.Chunk(compressed.Bytes(), partSize)), nil
 }
 
-// Join is the inverse of [Split]. part returns nil after the last one.
+// Join is the inverse of [Split]. It calls part for n = 0, 1 and so on, until part returns nil.
 func Join(part func(n int) ([]byte, error)) ([]byte, error) {
 	var compressed bytes.Buffer
 	for n := range maxParts {

@@ -1,7 +1,7 @@
-// Package cause is the stored format of why a run has stopped. It makes no requests.
+// Package cause is the stored format of why a run has stopped for a person to act. It makes no requests.
 //
-// The runner writes a [Stop] into its result, and a launcher copies that into the history. It has facts about
-// objects, and neither commands nor values: package next turns it into advice when somebody asks.
+// The runner writes a [Stop] into its result, and a launcher copies it into the history. A Stop has facts about
+// objects, but no commands and no attribute values. Package next turns it into advice when somebody asks.
 package cause
 
 import (
@@ -13,57 +13,62 @@ import (
 	"time"
 )
 
-// Stop says which objects have stopped a run. A run that has stopped for any other reason has none.
+// Stop lists the objects because of which a run has stopped. A run that has failed for any other reason has no Stop.
 type Stop struct {
 	Objects []Object `json:"objects"`
-	// More counts the objects that did not fit.
+	// More counts the further objects that were left out to keep the result small.
 	More int `json:"more,omitempty"`
-	// NeedsPlan is true if the same command will not go on, even once the objects are dealt with.
+	// NeedsPlan is true if repeating the command will not work even once the objects are dealt with, so that a new plan
+	// is needed.
 	NeedsPlan bool `json:"needsPlan,omitempty"`
-	// ByName is true if --adopt-by-name would end every question.
+	// ByName is true if a run with --adopt-by-name would settle the questions about all of the objects.
 	ByName bool `json:"byName,omitempty"`
 }
 
 // Kind is what is wrong with an object. A reader ignores a [Stop] with a kind that it does not know.
 type Kind string
 
-// The kinds.
+// The kinds of problem with which an object can stop a run.
 const (
-	Question    Kind = "question"     // a create may have left an object, and only a person can tell
-	LostSecret  Kind = "lost-secret"  // an import of the object would lose its Attribute
-	HalfMade    Kind = "half-made"    // the state has the object, and the runner may neither keep nor replace it
+	Question   Kind = "question"    // a create may have left an object, and only a person can tell
+	LostSecret Kind = "lost-secret" // an import of the object would lose the secret in its Attribute
+	// The object is partly created and in the state, and the runner may neither keep nor replace it.
+	HalfMade    Kind = "half-made"
 	HelmPending Kind = "helm-pending" // Helm refuses to upgrade the Release
-	Busy        Kind = "busy"         // the cloud was still working on it when the wait ended
-	Deleting    Kind = "deleting"     // its delete was started, and it still exists
-	Stuck       Kind = "stuck"        // its rollout has failed or timed out
-	RanOnce     Kind = "ran-once"     // as Stuck, for an object that the next apply would run again
-	Unconfirmed Kind = "unconfirmed"  // its change was cut off, and nothing shows that this has succeeded
-	Unsent      Kind = "unsent"       // the state has a value for its Attribute that may never have been sent
-	StaleSecret Kind = "stale-secret" // its Attribute keeps a secret that Source makes anew
-	Action      Kind = "action"       // it is a Terraform action that was not seen to succeed, and that no plan invokes again
+	Busy        Kind = "busy"         // the cloud was still changing the object when the wait for it ended
+	Deleting    Kind = "deleting"     // the object's delete was started, but it still exists
+	Stuck       Kind = "stuck"        // the object's rollout has failed or timed out
+	RanOnce     Kind = "ran-once"     // like Stuck, for an object that the next apply would run again, such as a Job
+	Unconfirmed Kind = "unconfirmed"  // the object's change was interrupted, and nothing shows that it has succeeded
+	Unsent      Kind = "unsent"       // the state has a value for Attribute that the object may never have received
+	// the object's Attribute keeps an old secret, while Source generates a new one
+	StaleSecret Kind = "stale-secret"
+	Action      Kind = "action" // a Terraform action was not seen to succeed, and no plan invokes it again
 )
 
 var kinds = []Kind{Question, LostSecret, HalfMade, HelmPending, Busy, Deleting, Stuck, RanOnce, Unconfirmed, Unsent, StaleSecret, Action}
 
-// Object is one resource instance, or an action.
+// Object is a resource instance or a Terraform action that has stopped a run.
 type Object struct {
 	Kind    Kind   `json:"kind"`
 	Address string `json:"address"`
-	// Attribute is the name of a secret, and Source the address of the resource that makes it.
+	// Attribute is the name of the attribute that holds a secret, for the kinds that are about one. Source is the
+	// address of the resource that generates the secret.
 	Attribute string `json:"attribute,omitempty"`
 	Source    string `json:"source,omitempty"`
-	// Candidates has the import IDs of the objects that may be the one.
+	// Candidates has the import IDs of existing objects that the interrupted create may have made.
 	Candidates []string `json:"candidates,omitempty"`
-	// Listed is true if its one candidate lacks only a proof. Made is when that was made, if it says so.
+	// Listed is true if there is a single candidate that fits, and only the proof is missing that the killed run made
+	// it. Such objects are shown in one list, to be accepted together. Made is the candidate's creation time, if known.
 	Listed bool      `json:"listed,omitempty"`
 	Made   time.Time `json:"made,omitzero"`
-	// Doubt says what else speaks against an import.
+	// Doubt gives any further reasons against importing the candidate, as text for people.
 	Doubt string `json:"doubt,omitempty"`
 	// Answered is the [Mark] of the import ID that a person had given before the run.
 	Answered string `json:"answered,omitempty"`
 	// NoImport is true if the provider has said that it cannot import the type.
 	NoImport bool `json:"noImport,omitempty"`
-	// Tainted is true if an untaint keeps a half-made object.
+	// Tainted is true if a [HalfMade] object is tainted, so that a person can keep it with untaint.
 	Tainted bool    `json:"tainted,omitempty"`
 	Release Release `json:"release,omitzero"`
 }
@@ -77,11 +82,13 @@ type Release struct {
 	Deployed int `json:"deployed,omitempty"`
 	// Hook is true if the pending revision has a hook that runs with an upgrade.
 	Hook bool `json:"hook,omitempty"`
-	// Superseded is true if the run's plan has other values for the release than the approved plan of the pending revision.
+	// Superseded is true if this run plans other values for the release than did the approved plan that has left the
+	// pending revision.
 	Superseded bool `json:"superseded,omitempty"`
 }
 
-// Mark tells one import ID from the next. It is too short to give away an ID that is a secret.
+// Mark returns a short digest of an import ID, which shows whether a person has given another ID since. It is too short
+// to give away an ID that is a secret.
 func Mark(importID string) string {
 	if importID == "" {
 		return ""
@@ -106,8 +113,8 @@ func (s Stop) Encode() json.RawMessage {
 	return nil
 }
 
-// Decode is the inverse of [Stop.Encode]. It returns nil unless it understands all of the text, because advice for
-// a part of the cause would be wrong.
+// Decode is the inverse of [Stop.Encode]. It returns nil unless it understands all of the text, because advice that is
+// based on only some of the objects would be wrong.
 func Decode(text json.RawMessage) *Stop {
 	var s Stop
 	if len(text) > maxSize || json.Unmarshal(text, &s) != nil || !s.IsUnderstood() {
@@ -116,10 +123,13 @@ func Decode(text json.RawMessage) *Stop {
 	return &s
 }
 
-// IsUnderstood reports whether there are objects, and this version knows their kinds. s may be nil.
+// IsUnderstood reports whether s has objects, this version knows all their kinds, and no release name starts with a
+// dash. It is false for a nil Stop.
 func (s *Stop) IsUnderstood() bool {
 	isStrange := func(o Object) bool {
-		wouldBeFlag := strings.HasPrefix(o.Release.Name, "-") // a module's code can write a result, and a person pastes the name
+		// A module's code can forge a result, and a person pastes this name into a command, where it must not act as a
+		// flag.
+		wouldBeFlag := strings.HasPrefix(o.Release.Name, "-")
 		return wouldBeFlag || !slices.Contains(kinds, o.Kind)
 	}
 	return s != nil && len(s.Objects) > 0 && !slices.ContainsFunc(s.Objects, isStrange)

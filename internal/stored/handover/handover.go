@@ -7,40 +7,44 @@ package handover
 
 import "cmp"
 
-// DataKey is the key of the JSON in the Secret. A format that today's reader would misunderstand needs another key.
+// DataKey is the key of the JSON in the Secret. A new format that existing readers would misunderstand needs another
+// key.
 const DataKey = "handover.json"
 
 // SecretName returns the name of the Secret with a Job's [Facts].
 func SecretName(job string) string { return job + "-handover" }
 
-// Facts describe one run.
+// Facts are what a launcher needs to decide whether to repeat a run, and to repeat it with the same code.
 type Facts struct {
-	// Commit is set for a root from git.
+	// Commit is the commit that the run has fetched, if its root module comes from git.
 	Commit string `json:"commit,omitempty"`
-	// Providers has the installed versions by source, once init has ended.
+	// Providers maps each provider's source address to the installed version. It is set once init has ended.
 	Providers map[string]string `json:"providers,omitempty"`
-	// SaveFailed is true if nothing but a transient error in saving the state has ended the run, and the backend
-	// has the last state after all.
+	// SaveFailed is true if the run has failed only because of a transient error in saving the state, and the latest
+	// state has reached the backend in the end.
 	SaveFailed bool `json:"saveFailed,omitempty"`
 	Hazards
 }
 
 // Hazards names the resources that a person has to look at before the run is repeated. The texts are for people.
 type Hazards struct {
-	// Provisioners names the resources whose provisioners may have been cut off.
+	// Provisioners names the resources whose provisioners may have been interrupted.
 	Provisioners string `json:"provisioners,omitempty"`
-	// WriteOnly names the resources that share a generated secret, which only some of them may have got.
+	// WriteOnly names the resources that share a generated write-only secret, which only some of them may have
+	// received.
 	WriteOnly string `json:"writeOnly,omitempty"`
-	// Actions names the Terraform actions that may have been cut off. Set it with [Hazards.WithActions].
+	// Actions names the Terraform actions that may have been interrupted. Set it with [Hazards.WithActions].
 	Actions string `json:"actions,omitempty"`
 }
 
-// WithActions sets Actions. An older launcher does not know that field, so Provisioners has to stop it.
+// WithActions returns h with Actions set. If Provisioners is empty, it sets that to the same text: an older launcher
+// does not know Actions, and would otherwise repeat the run.
 func (h Hazards) WithActions(actions string) Hazards {
 	h.Actions = actions
 	h.Provisioners = cmp.Or(h.Provisioners, actions)
 	return h
 }
 
-// HasProvisioners reports whether Provisioners does more than stand in for Actions.
+// HasProvisioners reports whether Provisioners really names resources with provisioners, and is not just the copy of
+// Actions that [Hazards.WithActions] makes.
 func (h Hazards) HasProvisioners() bool { return h.Provisioners != "" && h.Provisioners != h.Actions }

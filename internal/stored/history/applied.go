@@ -8,8 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// AppliedHashes returns the hashes of the approved applies that have succeeded. It leaves out a hash that a later plan
-// has had again, as only an older runner allows, because that approval may be waiting.
+// AppliedHashes returns the plan hashes of the approved applies that have succeeded. It leaves out a hash that a later
+// plan has reported again, because that plan may be waiting for its approval. Only an older runner reports a hash
+// twice.
 func (h History) AppliedHashes() []string {
 	applied := map[string]bool{}
 	for _, r := range h.Runs {
@@ -24,12 +25,14 @@ func (h History) AppliedHashes() []string {
 	return slices.Sorted(maps.Keys(applied))
 }
 
-// ApprovalEnded is [approval.Ledger.Ended] for the approval of the run, if it had one.
+// ApprovalEnded reports whether the run's approval is spent, and why, as [approval.Ledger.Ended] does. It is false for
+// a run without an approval.
 func (r Run) ApprovalEnded(record *approval.Ledger) (cause string, ended bool) {
 	if r.Approved != "" {
 		return record.Ended(r.Approved)
 	}
-	if r.Asks && r.Unfinished && record.Last != nil { // the hash of its yes was lost with its result
+	// The run was approved while it waited, but the hash was lost with its result. Go by the last approved apply.
+	if r.Asks && r.Unfinished && record.Last != nil {
 		return record.Last.EndedBy, !record.Last.Unfinished()
 	}
 	return "", false

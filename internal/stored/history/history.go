@@ -1,9 +1,13 @@
-// Package history is the stored format of what has happened to a state: its runs, and the ends of their
-// logs. It makes no requests; package store does.
+// Package history is the stored format of what has happened to a state: its runs, and the ends of their logs. It makes
+// no requests; package store does.
 //
-// The runs of a state are in one Secret, which launchers and runners with --stack write. Each log is in a Secret of its own, which
-// the runner writes. Both are found by the state's suffix. Neither has an owner, because they outlive the
-// Jobs and the object.
+// The runs of a state are in one Secret, which launchers and runners with --stack write. Each log is in a Secret of its
+// own, which the runner writes. Both are found by the state's suffix. Neither has an owner, because they outlive the
+// Jobs and the stack's custom resource.
+//
+// A plain run is one of a standalone Job, which no launcher has created. The digest is a short form of the history,
+// with only the runs that [Summarize] needs, which is kept in an annotation. An incident is an apply or a destroy that
+// has stopped, and that no later run has made up for.
 package history
 
 import (
@@ -22,13 +26,13 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// version changes only if a reader of today would misunderstand a document.
+// version is the version of the stored format. Raise it only if existing readers would misunderstand a new document.
 const version = 1
 
 // The bounds of what is kept for one state. With [MaxLogs] logs of [MaxLog] bytes, that is under 1 MiB.
 const (
 	MaxRuns = 100
-	maxSize = 256 << 10 // of the encoded runs
+	maxSize = 256 << 10 // the maximum size of the runs as JSON, in bytes
 	// Retention is how long a history stays after its state was destroyed.
 	Retention = 90 * 24 * time.Hour
 )
@@ -47,8 +51,8 @@ const (
 // SecretName returns the name of the Secret with the runs of a state.
 func SecretName(suffix string) string { return "captf-history-" + suffix }
 
-// OwnerOf returns the object that the labels of a Job or a Secret name. A name that is too long for a label
-// is in an annotation.
+// OwnerOf returns the stack that a Job or a Secret belongs to, according to its labels. A name that is too long for a
+// label is read from an annotation.
 func OwnerOf(meta metav1.ObjectMeta) naming.Object {
 	return naming.Object{
 		Kind: naming.Kind(meta.Labels[naming.LabelOwnerKind]), Namespace: meta.Namespace,
@@ -69,8 +73,9 @@ type document struct {
 	History
 }
 
-// With returns the history with these runs, which may be known already, in any order and at any stage:
-// launchers race, and repeat their steps. What is known of a run is replaced only by a later stage of it.
+// With returns the history with these runs added. Launchers race and repeat their steps, so a run may be known already,
+// and the runs may come in any order. A known run is replaced only by a later stage of it, so a finished run never
+// turns back into a running one.
 func (h History) With(runs ...Run) History {
 	all := slices.Clone(h.Runs)
 	for _, r := range runs {
@@ -91,11 +96,12 @@ func (h History) With(runs ...Run) History {
 	return h
 }
 
-// WithJobs returns the history as a reader is to see it, given the runs of all Jobs that exist now. The
-// history may be a digest. Plain runs need [History.WithPods] too.
+// WithJobs returns the history for display, merged with the runs of all Jobs that exist now. A running run whose Job is
+// gone becomes [Unknown]. h may be a digest from [DecodeDigest]. For standalone runs, call [History.WithPods] too.
 func (h History) WithJobs(jobs []Run) History {
-	// An ended Job that started no later than the newest recorded run was recorded with that. If it is missing,
-	// it decides nothing, and within one second it could not be put in its place.
+	// Skip a Job with a recorded outcome that h lacks, if it started no later than the newest run in h. It was stored
+	// together with that run and then left out, so it does not affect the summary. Adding it could put it in the wrong
+	// place, since start times have only whole seconds.
 	superseded := func(r Run) bool {
 		return len(h.Runs) > 0 && r.stage() == stageRecorded && !r.Started.After(h.Runs[len(h.Runs)-1].Started) && !slices.ContainsFunc(h.Runs, r.is)
 	}
@@ -108,7 +114,8 @@ func (h History) WithJobs(jobs []Run) History {
 	return h
 }
 
-// Encode returns the metadata and the data of the object's Secret. It leaves out the runs that exceed the bounds.
+// Encode returns the metadata and the data of the Secret with the history of the stack o. It drops runs until the
+// history is within [MaxRuns] and the size limit.
 func (h History) Encode(o naming.Object) (metav1.ObjectMeta, map[string][]byte, error) {
 	labels, err := naming.Labels(o)
 	if err != nil {

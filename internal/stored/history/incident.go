@@ -11,20 +11,22 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Incident is a run that has stopped, with the later runs that matter for going on. Those may be nil.
+// Incident is a run that has stopped before its work was done, together with the other runs that decide what a person
+// should do next. Every run but Run may be nil.
 type Incident struct {
 	Run *Run
-	// Retry is the newest attempt to go on. It has stopped too, before it changed anything.
+	// Retry is the newest attempt to repeat or recover Run, if that attempt has stopped too, before it changed
+	// anything.
 	Retry *Run
-	// Plan is the newest plan, whatever its scope.
+	// Plan is the newest plan after Run, whatever its scope, if it has succeeded and is still of use.
 	Plan *Run
-	// Exec is the newest exec, if that came after the last stop and has succeeded.
+	// Exec is the newest exec, if it has succeeded and came after both Run and Retry.
 	Exec *Run
 	// Since is the start of the last apply or destroy that has succeeded for the whole stack. It is zero without one.
 	Since time.Time
-	// CutOff is the newest apply since then that was stopped or killed during its changes. It is often Run itself.
+	// CutOff is the newest apply after Since that was interrupted during its changes. It is often Run itself.
 	CutOff *Run
-	// Superseded is true if a plan after that apply had other values for a Helm release that it has left pending.
+	// Superseded is true if CutOff has left a Helm release pending, and a later run has planned other values for it.
 	Superseded bool
 }
 
@@ -36,7 +38,7 @@ func (in Incident) Latest() *Run {
 	return in.Run
 }
 
-// Includes reports whether the Job with this UID is one of the incident's stops. in may be nil.
+// Includes reports whether the Job with this UID is the incident's Run or Retry. It is false for a nil Incident.
 func (in *Incident) Includes(uid string) bool {
 	return in != nil && (in.Run.UID == uid || in.Latest().UID == uid)
 }
@@ -44,8 +46,10 @@ func (in *Incident) Includes(uid string) bool {
 // decidesIncident has a test for each kind of run that [incidentOf] needs. Only the newest run of each kind matters.
 var decidesIncident = []func(Run) bool{isAttempt, leftMark, wasCutOffMidway, supersedes, hasOp(naming.Recover), hasOp(naming.Plan), hasOp(naming.Exec)}
 
-// incidentOf returns nil if there is none, or if a run is under way that may end it. unfinished is [Summary.Unfinished].
-// An apply that succeeds also ends the incident of a destroy, which is how a person gives that destroy up.
+// incidentOf returns the open incident of a state. It returns nil if there is none, or if a run is under way that may
+// end it. unfinished is [Summary.Unfinished].
+//
+// A successful apply also ends the incident of a destroy. That is how a person abandons a destroy.
 func incidentOf(runs []Run, unfinished *Run) *Incident {
 	if change := newest(runs, decidesChange); change == nil || change.Outcome == Running {
 		return nil
@@ -61,7 +65,8 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 	case !isLater(latest, in.Run) || latest.Outcome == succeeded || latest.Reason == string(result.ReasonDeclined):
 	case in.Run != nil && latest.repeats(*in.Run):
 		in.Retry = latest
-	case latest == newest(runs, anyRun) && (latest.isCutOffUnasked() || latest.Cause != nil): // it has changed nothing
+	// The newest run has changed nothing, but was interrupted or has stopped at an object, so it is the incident.
+	case latest == newest(runs, anyRun) && (latest.isCutOffUnasked() || latest.Cause != nil):
 		in.Run = latest
 	}
 	if in.Run == nil {
@@ -86,7 +91,8 @@ func incidentOf(runs []Run, unfinished *Run) *Incident {
 	return in
 }
 
-// UnfinishedDestroy returns the last run that may have changed resources if that is a destroy without success, and otherwise nil.
+// UnfinishedDestroy looks at the last run that may have changed resources. It returns that run if it is a destroy that
+// has not succeeded, and otherwise nil.
 func UnfinishedDestroy(runs []Run) *Run {
 	if mark := newest(runs, leftMark); mark != nil && mark.Op == naming.Destroy && mark.Outcome != succeeded {
 		return mark
@@ -94,7 +100,7 @@ func UnfinishedDestroy(runs []Run) *Run {
 	return nil
 }
 
-// indexOf returns -1 for nil.
+// indexOf returns the index of the element of runs that r points to, or -1 if r is nil.
 func indexOf(runs []Run, r *Run) int {
 	for i := range runs {
 		if &runs[i] == r {
@@ -104,7 +110,7 @@ func indexOf(runs []Run, r *Run) int {
 	return -1
 }
 
-// CutOff reports whether the run was stopped or killed, and has not failed by itself.
+// CutOff reports whether the run was interrupted or killed, as opposed to failing with an error of its own.
 func (r Run) CutOff() bool {
 	return r.Outcome == interrupted || slices.Contains([]string{string(result.ReasonKilled), "oom-killed", jobmark.ReasonResumed}, r.Reason)
 }

@@ -56,7 +56,7 @@ func (l Log) Data() map[string][]byte {
 
 // DecodeLog is the inverse of [Log.Data].
 func DecodeLog(data map[string][]byte) Log {
-	omitted, _ := strconv.ParseInt(string(data[omittedKey]), 10, 64) // the text is of use without it
+	omitted, _ := strconv.ParseInt(string(data[omittedKey]), 10, 64) // the log is still useful without this number
 	return Log{Text: data[logKey], Omitted: omitted}
 }
 

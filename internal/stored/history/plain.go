@@ -8,26 +8,27 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// maxScope is how many entries are kept of each list in a scope.
+// maxScope is how many entries of the lists Replace and Command are kept in [Plain.Scope].
 const maxScope = 8
 
-// Plain is what a run keeps if no launcher has created its Job. Each start of the runner is a run of its own then.
+// Plain holds the extra fields of a standalone run, whose Job no launcher has created. For such a Job, each start of
+// the runner is a run of its own.
 type Plain struct {
 	Pod    string `json:"pod"`
 	PodUID string `json:"podUID"`
-	// Scope has no targets, and only the start of a long list.
+	// Scope is the run's scope, shortened: it has no targets, and only the first entries of each other list.
 	Scope naming.Scope `json:"scope,omitzero"`
-	// Reusable is true if the run's approval may be given again, as it may without --approve-once.
+	// Reusable is true if the run had no --approve-once, so that its approval can be used again.
 	Reusable bool `json:"reusable,omitempty"`
 }
 
-// NewPlain returns a run that starts now. Its Job is empty, since a pod need not have one.
+// NewPlain returns a standalone run that starts now. It leaves [Run.Job] empty, since a pod need not belong to a Job.
 func NewPlain(uid string, op naming.Op, plain Plain, now time.Time) Run {
 	scope := plain.Scope
 	plain.Scope = naming.Scope{Destroy: scope.Destroy, Replace: shorten(scope.Replace), Command: shorten(scope.Command)}
 	return Run{
 		UID: uid, Op: op, Targeted: scope.Targeted(), Targets: digestTargets(scope), Plain: &plain,
-		Started: now.UTC().Truncate(time.Second), Outcome: Running, // a Job's time has no fraction either
+		Started: now.UTC().Truncate(time.Second), Outcome: Running, // whole seconds, like the times of a Job
 	}
 }
 
@@ -38,7 +39,7 @@ func shorten(all []string) (some []string) {
 	return some
 }
 
-// Name returns that of the run's Job, or else that of its pod.
+// Name returns the name of the run's Job or, if it has no Job, the name of its pod.
 func (r Run) Name() string {
 	if r.Job == "" && r.Plain != nil {
 		return r.Plain.Pod
@@ -46,7 +47,7 @@ func (r Run) Name() string {
 	return r.Job
 }
 
-// Ended returns a plain run with the outcome of its final result.
+// Ended returns r, a standalone run, as finished at now, with the outcome that its final result gives.
 func (r Run) Ended(res *result.Result, now time.Time) Run {
 	o := Outcome{Untouched: r.Untouched}
 	o.Verdict, o.Reason, o.Message = Judge(res)
@@ -59,17 +60,18 @@ func (r Run) Ended(res *result.Result, now time.Time) Run {
 	return r
 }
 
-// RunsInPod reports whether only its pod can tell if a run is still running.
+// RunsInPod reports whether r is a standalone run that is recorded as running. Only its pod can show whether it still
+// is.
 func (r Run) RunsInPod() bool { return r.Plain != nil && r.Outcome == Running }
 
-// Pod is what has become of the pod with some name. It is zero if there is none.
+// Pod is the status of a pod that was looked up by name. It is zero if no pod has that name.
 type Pod struct {
 	UID   string
 	Ended bool
 }
 
-// WithPods returns the history in which each plain run that has died without recording its end is interrupted. pods has
-// those that were read, by name. The history may be a digest.
+// WithPods returns the history with the outcome Interrupted for each standalone run that has died without recording its
+// end. pods has the pods that the caller has looked up, by name. h may be a digest from [DecodeDigest].
 func (h History) WithPods(pods map[string]Pod) History {
 	h.Runs = slices.Clone(h.Runs)
 	for i := range h.Runs {
@@ -95,7 +97,8 @@ func (r Run) sharesPod(other Run) bool {
 	return other.Plain != nil && other.Plain.PodUID == r.Plain.PodUID
 }
 
-// interrupt assumes that an apply has begun its changes, because nothing shows how far it got.
+// interrupt marks the run as interrupted. An apply is also marked as unfinished, because nothing shows whether it had
+// begun its changes.
 func (r *Run) interrupt(reason, message string) {
 	r.SetOutcome(Outcome{Verdict: interrupted, Reason: reason, Message: message, Unfinished: r.Op == naming.Apply}, nil)
 }

@@ -17,13 +17,14 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// MaxText is the length in bytes of a note, and that at which other text is cut.
+// MaxText is the maximum length of a run's note, in bytes. The run's other texts are cut to this length.
 const MaxText = 256
 
 // The outcomes of a run, besides the verdicts of package launch.
 const (
 	Running = "Running"
-	// Unknown is for a Job that was deleted before a launcher saw its end, or whose pod cannot be read. It is never stored.
+	// Unknown is the outcome of a Job that was deleted before a launcher saw its end, or whose pod cannot be read. It
+	// is only displayed, and never stored.
 	Unknown = "Unknown"
 )
 
@@ -37,7 +38,8 @@ const (
 	stateUnsaved = "StateUnsaved"
 )
 
-// reasonUnrecorded marks an outcome that has only the Job's condition to go by.
+// reasonUnrecorded is the reason of a finished Job whose outcome no launcher has recorded, so that only the Job's
+// Complete or Failed condition is known.
 const reasonUnrecorded = "unrecorded"
 
 // ReasonStopping marks a [Running] Job whose pod has been told to stop. It is never stored.
@@ -46,12 +48,14 @@ const ReasonStopping = "stopping"
 // ReasonPending marks a [Running] Job whose pod cannot start, for the cause in its message. It is never stored.
 const ReasonPending = "pending"
 
-// ReasonRunnerEnded marks a [Running] plain run whose pod only a sidecar keeps alive. It is never stored.
+// ReasonRunnerEnded marks a [Running] standalone run whose runner has exited, while a sidecar keeps its pod alive. It
+// is never stored.
 const ReasonRunnerEnded = "runner-ended"
 
 // Run is what is kept of one Job of a launcher, or of one start of a runner with --stack.
 type Run struct {
-	UID      string    `json:"uid"` // of the Job, whose name may be used again
+	// the UID of a launcher's Job; it identifies the run, since a Job's name may be used again
+	UID      string    `json:"uid"`
 	Job      string    `json:"job"`
 	Op       naming.Op `json:"operation"`
 	Targeted bool      `json:"targeted,omitempty"`
@@ -59,12 +63,13 @@ type Run struct {
 	Targets  string    `json:"targets,omitempty"`
 	Started  time.Time `json:"started"`
 	Finished time.Time `json:"finished,omitzero"`
-	// Unplaced is true for the copy of a Job whose own UID and times are not known. No history takes such a run.
+	// Unplaced is true if the Job is a copy, as from a cluster restore, and the UID and times of its original are not
+	// known. [History.With] ignores such a run.
 	Unplaced bool `json:"-"`
-	// Settled is set by [History.Settle].
+	// Settled is true if a restore has succeeded after this run. [History.Settle] sets it.
 	Settled bool `json:"-"`
 
-	// Plain is nil for the Job of a launcher.
+	// Plain has the extra fields of a standalone run. It is nil for the Job of a launcher.
 	Plain *Plain `json:"plain,omitempty"`
 
 	Who          string `json:"who,omitempty"`
@@ -85,13 +90,14 @@ type Run struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Untouched is true if the run never held the state's lock.
 	Untouched bool `json:"untouched,omitempty"`
-	// Cause is nil unless the runner has said which objects have stopped it.
+	// Cause lists the objects because of which the run has stopped. It is nil if the runner has named none.
 	Cause *cause.Stop `json:"cause,omitempty"`
-	// Obstacles is nil unless the runner has seen objects that would stop the next apply.
+	// Obstacles lists the objects that the runner has seen would stop the next apply. It is nil if there are none.
 	Obstacles *cause.Stop `json:"obstacles,omitempty"`
 	// Recovered counts the objects of earlier runs that this run has imported.
 	Recovered int `json:"recovered,omitempty"`
-	// Keyless is true for a plan that has no hash only because its run had no key. Any other plan without one awaits a recovery.
+	// Keyless is true for a plan that has no hash only because the run lacked the key for plan hashes. If any other
+	// plan has no hash, a recovery has to come first.
 	Keyless bool `json:"keyless,omitempty"`
 	// Changes, Plan and Drift have only the counts of the result, and the plan's hash.
 	Changes *result.Changes `json:"changes,omitempty"`
@@ -108,7 +114,7 @@ func (r Run) Succeeded() bool { return r.Outcome == succeeded }
 // Unrecorded reports whether the Job has ended, and no launcher has judged how.
 func (r Run) Unrecorded() bool { return r.Reason == reasonUnrecorded }
 
-// Stopping reports whether the run has [ReasonStopping].
+// Stopping reports whether the run's pod has been told to stop. See [ReasonStopping].
 func (r Run) Stopping() bool { return r.Reason == ReasonStopping }
 
 func digestTargets(scope naming.Scope) string {
@@ -121,7 +127,8 @@ func digestTargets(scope naming.Scope) string {
 
 func (r Run) is(other Run) bool { return r.UID == other.UID }
 
-// The stages of what is known of one run, in their order.
+// The stages say how much is known of a run: it is running, it has ended, or its outcome is recorded. A later stage
+// replaces an earlier one.
 const (
 	stageRunning = iota
 	stageEnded
@@ -144,8 +151,8 @@ type End struct {
 	Complete bool
 }
 
-// FromJob returns the run that a Job's metadata describes. It reads the Jobs of every release, and leaves
-// out what it cannot read.
+// FromJob returns the run that a Job's metadata describes. It accepts the Jobs of every release, and ignores
+// annotations that it cannot parse.
 func FromJob(job metav1.ObjectMeta, end End) Run {
 	text := func(key string) string { return result.Cut(job.Annotations[key], MaxText) }
 	var scope naming.Scope
@@ -180,8 +187,8 @@ func FromJob(job metav1.ObjectMeta, end End) Run {
 	return r
 }
 
-// IsApproval reports whether a run that expects this hash is approved. A controller expects a hash of zeros if it allows
-// no change at all.
+// IsApproval reports whether hash, the value of --expect-plan, approves a plan. An empty hash does not. Nor does a hash
+// of zeros, which a controller passes to allow no change at all.
 func IsApproval(hash string) bool {
 	_, digits, _ := strings.Cut(hash, ":")
 	return strings.Trim(digits, "0") != ""
@@ -223,7 +230,8 @@ func (r *Run) SetOutcome(o Outcome, res *result.Result) {
 		if res.AwaitsRecovery() { // the runner reports a hash only for the sake of older launchers
 			r.Plan.Hash = ""
 		}
-		if r.Asks && r.Changes != nil && !p.Empty() && r.Outcome != blocked { // only a yes leads to changes
+		// A run that asks makes changes only after a person has approved its plan.
+		if r.Asks && r.Changes != nil && !p.Empty() && r.Outcome != blocked {
 			r.Approved = r.Plan.Hash
 		}
 	}

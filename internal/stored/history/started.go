@@ -1,6 +1,6 @@
 package history
 
-// StartedHashes returns the hashes that hold only once, that Jobs were started with, and that they have not applied to the end.
+// StartedHashes returns the single-use approvals with which a run was started that has not succeeded.
 func (h History) StartedHashes() (hashes []string) {
 	for _, r := range h.Runs {
 		isReusable := r.Plain != nil && r.Plain.Reusable

@@ -7,7 +7,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Wait is what a state needs from a person.
+// Wait says what a person has to do next for a state.
 type Wait string
 
 const (
@@ -16,31 +16,33 @@ const (
 	Approval Wait = "approval" // a plan has changes, or a guard has stopped a run
 	Destroy  Wait = "destroy"  // a destroy is unfinished, and nothing else has to come first
 	Plan     Wait = "plan"     // an apply is unfinished, and it was cancelled or its approval has ended
-	Recovery Wait = "recovery" // a run has stopped at what a killed one has left
+	Recovery Wait = "recovery" // a run has stopped at objects that a killed run has left
 	Restore  Wait = "restore"  // a run could not save its state
 )
 
-// Summary says how a state stands.
+// Summary is the current status of a state, as its runs show it.
 type Summary struct {
-	// Last is nil if no run is known.
+	// Last is the newest run. It is nil if no run is known.
 	Last *Run
 	// Check is the last drift check that succeeded. It is nil if the resources were changed since.
 	Check *Run
-	// Waits is empty if no person is needed. It is never [Answer], which only another Secret shows.
-	// With an Incident, package next has the last word.
+	// Waits is what a person has to do, or empty if no person is needed. [Summarize] never sets [Answer], because the
+	// history does not show it. If there is an Incident, package next makes the final decision.
 	Waits Wait
 	// Cause is the run that Waits is about, or nil.
 	Cause *Run
-	// Unfinished is the newest apply that has begun to change resources, unless a success has made up for it.
+	// Unfinished is the newest apply that has begun to change resources and did not succeed. It is nil if there is
+	// none, or if a later successful run has covered the same resources.
 	Unfinished *Run
 	// Applied is the last successful apply without targets. It is nil if all was destroyed since.
 	Applied *Run
-	// Incident is nil unless an apply or a destroy has stopped, and nothing has made up for it.
+	// Incident describes an apply or a destroy that has stopped. It is nil if there is none, or if a later run has made
+	// up for it.
 	Incident *Incident
 }
 
-// Summarize is the one rule for how a state stands. runs has all that are known, and jobs those whose Jobs
-// exist. Both are sorted oldest first.
+// Summarize computes the status of a state, so that all callers agree on it. runs has all known runs, and jobs has the
+// runs whose Jobs still exist. Both are sorted oldest first.
 func Summarize(runs, jobs []Run) Summary {
 	s := Summary{Last: newest(runs, anyRun)}
 	check := newest(runs, decidesDrift)
@@ -128,8 +130,8 @@ func unfinished(runs []Run) (open []*Run) {
 	return open
 }
 
-// decisive returns the runs that [Summarize] looks at. Each is the newest of its kind, so they give the
-// same summary as all runs do, also together with any further runs.
+// decisive returns the few runs that [Summarize] looks at, which make up the digest. Each is the newest of its kind, so
+// they give the same summary as all runs do, even after further runs are added.
 func decisive(runs []Run) (few []Run) {
 	wanted := append(unfinished(runs), newest(runs, anyRun), newest(runs, decidesDrift), newest(runs, isComplete), newest(runs, decidesChange))
 	for _, matches := range decidesIncident {

@@ -7,8 +7,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Unsaved reports whether only a person can save the state of jobs[i]. The launcher refuses to build on the
-// state until a restore succeeds or that Job is deleted. jobs has the runs of the Jobs that exist, oldest first.
+// Unsaved reports whether jobs[i] could not save its state, and a person still has to restore it. The launcher refuses
+// to build on the stored state until a restore succeeds or that Job is deleted. jobs has the runs of the Jobs that
+// exist, oldest first.
 func Unsaved(jobs []Run, i int) bool {
 	r := jobs[i]
 	return r.NeedsRestore() && !r.Settled && !slices.ContainsFunc(jobs[i+1:], hasRestored)
@@ -19,13 +20,14 @@ func (r Run) NeedsRestore() bool { return r.Outcome == stateUnsaved && !r.Journa
 
 func hasRestored(r Run) bool { return r.Op == naming.Restore && r.Outcome == succeeded }
 
-// Settle marks the runs after which a restore has succeeded, so that [Unsaved] does not depend on the Job of that
-// restore: the backup of a cluster brings back the Jobs that have failed, but not those that have completed.
-// A digest is not enough for this.
+// Settle sets [Run.Settled] on each of jobs after which, according to the history, a restore has succeeded. So
+// [Unsaved] is right even if the Job of that restore is gone: restoring a cluster's backup brings back the failed Jobs,
+// but not the completed ones. h must be the whole history, and not a digest.
 func (h History) Settle(jobs []Run) {
 	for i, job := range jobs {
 		for at, r := range slices.Backward(h.Runs) {
-			// Of all Jobs with one name, only the last can have been copied.
+			// A copy without its original's UID is matched by name. Of all Jobs with one name, only the last can have
+			// been copied.
 			if r.is(job) || (job.Unplaced && r.Job == job.Job) {
 				jobs[i].Settled = slices.ContainsFunc(h.Runs[at+1:], hasRestored)
 				break

@@ -9,7 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// DeadlineMessage says in which step the deadline ended a run. What the runtime has printed may not say so.
+// DeadlineMessage returns the message for a run that has reached its deadline. It names the step, because Terraform's
+// own output may not mention the deadline.
 func DeadlineMessage(e *result.Error) string {
 	where := "before its first step"
 	if e.Step != "" {
@@ -31,10 +32,12 @@ func Judge(r *result.Result) (verdict, reason, message string) {
 	case r.Succeeded():
 		return succeeded, "", ""
 	case r.State == nil && (reason == string(result.ReasonStateDamaged) || reason == string(result.ReasonStateTooLarge)):
-		// Nothing is unsaved, and the next pass sees for itself whether the state has been repaired.
-	case r.State == nil && reason == string(result.ReasonRecovery): // only another attempt shows whether a person has helped
+		// This case and the next three count as failed, and not as an unsaved state. Here nothing is unsaved, and the
+		// launcher checks for itself whether the state has been repaired.
+	case r.State == nil && reason == string(result.ReasonRecovery):
 	case reason == string(result.ReasonCopy):
-	case reason == jobmark.ReasonResumed: // Blocked would say that the Job has changed nothing, but its first pod has
+	// not Blocked, which means that nothing has changed: the Job's first pod has made changes
+	case reason == jobmark.ReasonResumed:
 	case r.ExitCode() == result.ExitPerson && !refused:
 		return stateUnsaved, string(result.ReasonStateWrite), whereState(r, message)
 	case r.Error.Kind == result.KindInterrupted:
@@ -66,7 +69,9 @@ func whereState(r *result.Result, message string) string {
 	return strings.TrimSuffix(fmt.Sprintf("the state is in %s: %s", Place(r.State), message), ": ")
 }
 
-// unsavedCreates leaves out updates and deletes, whose objects the state has. A change that is not listed may be a create.
+// unsavedCreates counts the unsaved changes that may have created an object, and returns the address of one. Updates
+// and deletes do not count, since the state has their objects. A change that u counts but does not list may be a
+// create. Without any listed create, it returns 0.
 func unsavedCreates(u *result.Unsaved) (count int, example string) {
 	if u == nil {
 		return 0, ""

@@ -1,32 +1,33 @@
-// Package jobmark names the labels and annotations of a Job that both the launcher and the history of
-// runs read. Package launch describes those that are public.
+// Package jobmark names the labels and annotations of a Job that both the launcher and the history of runs read.
+// Package launch documents the public ones.
 package jobmark
 
 const (
-	Op       = "captf.io/op" // a label
+	Op       = "captf.io/op" // the label with the operation; all other keys here are annotations
 	Approval = "captf.io/approval"
 	Scope    = "captf.io/scope"
 	Outcome  = "captf.io/outcome"
-	// OwnerName is the name of the object, if that is too long for a label.
+	// OwnerName has the stack's name, if that is too long for a label.
 	OwnerName = "captf.io/owner-name"
 
 	// Who is the name that the API server gave the creator of the Job.
 	Who = "captf.io/started-by"
-	// Commit is the commit of the folder that was uploaded.
+	// Commit is the git commit of the folder that was uploaded as the root module.
 	Commit = "captf.io/commit"
-	// LocalChanges is "true" if the upload differed from that commit.
+	// LocalChanges is "true" if the uploaded files differed from [Commit].
 	LocalChanges = "captf.io/local-changes"
 	// Cancelled is "true" once somebody has cancelled the Job.
 	Cancelled = "captf.io/cancelled"
 	// Command is the command line of the launch, as package relaunch encodes it.
 	Command = "captf.io/command"
-	// PodForbidden says why the Job can never get a pod, once a launch has stopped it for that.
+	// PodForbidden is set when a launch stops a Job because it can never get a pod. Its value is the reason.
 	PodForbidden = "captf.io/pod-forbidden"
 	// Note is the value of --note.
 	Note = "captf.io/note"
 	// Original is the UID and the times of the Job that a launcher has created, as package original encodes them.
 	Original = "captf.io/original"
-	// RunnerEnded is on a Job that an injected sidecar has kept running. It is the time at which the runner ended.
+	// RunnerEnded is set on a Job that an injected sidecar has kept running after the runner exited. Its value is the
+	// time of that exit.
 	RunnerEnded = "captf.io/runner-ended"
 )
 
@@ -39,8 +40,10 @@ const ReasonPodRejected = "pod-rejected"
 // ReasonPodForbidden is the reason of a Job with [PodForbidden].
 const ReasonPodForbidden = "pod-forbidden"
 
-// ReasonResumed is the reason if a later pod of a Job has refused to repeat what an earlier pod was cut off in.
+// ReasonResumed is the reason if a later pod of a Job has refused to repeat the work during which an earlier pod was
+// interrupted.
 const ReasonResumed = "resumed"
 
-// PolicyMatched is in the message with which the Job controller fails a Job for its pod's end. It tells a person nothing.
+// PolicyMatched is part of the Job controller's message when a podFailurePolicy has failed a Job. It identifies that
+// message, which tells a person nothing about the cause.
 const PolicyMatched = "matching FailJob rule"

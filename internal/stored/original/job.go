@@ -17,9 +17,11 @@ import (
 	"github.com/captf/captf-runner/internal/stored/jobmark"
 )
 
-// Job is what a Job has lost once it is copied. It is stored in the annotation [jobmark.Original].
+// Job holds the UID and the times of an original Job, which a copy of the Job does not keep. It is stored in the
+// annotation [jobmark.Original].
 type Job struct {
-	// UID is empty for the copy of a released version's Job, unless the history has told it.
+	// UID is empty if the original was created by an earlier release, which recorded none, and the history does not
+	// have it either.
 	UID     types.UID `json:"uid,omitempty"`
 	Created time.Time `json:"created"`
 	// Finished is zero until the outcome is recorded.
@@ -34,13 +36,13 @@ func (j Job) Encode() string {
 	return string(text)
 }
 
-// OfJob reports whether a Job is a copy, and if so of what. ended says that it has the condition Complete or
-// Failed. The copy's own creation stands in for the times that are not on record.
+// OfJob reports whether a Job is a copy, and if so returns what is known of its original. ended says that the Job has
+// the condition Complete or Failed. A time that was not recorded is replaced by the copy's creation time.
 func OfJob(job metav1.ObjectMeta, ended bool) (of Job, isCopy bool) {
 	err := json.Unmarshal([]byte(job.Annotations[jobmark.Original]), &of)
 	if err == nil {
 		isCopy = of.UID != job.UID
-	} else { // a released version has kept no record, but it gives an outcome only to a Job that has ended
+	} else { // earlier releases kept no record, but set an outcome only on a Job that had ended
 		of = Job{}
 		isCopy = job.Annotations[jobmark.Outcome] != "" && !ended && job.Annotations[jobmark.RunnerEnded] == ""
 	}

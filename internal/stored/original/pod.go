@@ -8,33 +8,37 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Variables of the runner. Only a Job that a launcher has created itself has them, and an older runner ignores them.
+// These environment variables tell the runner which pod it is in. Only a Job that a launcher has created itself has
+// them, and an older runner ignores them.
 const (
 	EnvPodUID       = "CAPTF_POD_UID"
 	EnvPodName      = "CAPTF_POD_NAME"
 	EnvPodNamespace = "CAPTF_POD_NAMESPACE"
 )
 
-// Annotations of a Job's first config Secret. The launcher writes that Secret anew for each Job, so no record
-// outlives the Job if its name is used again.
+// These annotations of a Job's first config Secret record the UIDs of the originals. The launcher writes that Secret
+// anew for each Job, so a later Job of the same name does not inherit them.
 const (
 	annotationJob = "captf.io/job-uid"
-	// annotationSecret is the Secret's own UID. It gives away the restored pod of a backup that was taken before
-	// the runner had started: that pod is not on record, and its labels still name the original Job.
+	// annotationSecret has the Secret's own UID, which differs once the Secret is restored. That reveals a pod restored
+	// from a backup that was taken before the runner had started. Nothing else would: the pod's UID was not recorded
+	// yet, and its labels still name the original Job.
 	annotationSecret = "captf.io/secret-uid"
-	// podPrefix is followed by the name of a pod. A Job gets a second pod if a queue suspends and resumes it.
+	// podPrefix and a pod's name form the key of the annotation with that pod's UID. There may be several, because a
+	// Job gets a second pod if a queue suspends and resumes it.
 	podPrefix = "pod.captf.io/"
 )
 
-// ConfigSecret returns the name of the Secret that has the record for the pods of a Job.
+// ConfigSecret returns the name of a Job's first config Secret, whose annotations record the UIDs of the Job and its
+// pods.
 func ConfigSecret(job string) string { return job + "-config" }
 
-// ForJob returns the annotations that bind a config Secret to its Job.
+// ForJob returns the annotations for a config Secret that record the Secret's own UID and that of its Job.
 func ForJob(secret, job types.UID) map[string]string {
 	return map[string]string{annotationSecret: string(secret), annotationJob: string(job)}
 }
 
-// Pod is what a runner knows about itself.
+// Pod identifies the pod that a runner is in, and that pod's Job.
 type Pod struct {
 	Name string
 	UID  types.UID
@@ -43,7 +47,7 @@ type Pod struct {
 	JobUID types.UID
 }
 
-// Record returns the annotations that bind a config Secret to the pod and its Job.
+// Record returns the annotations for a config Secret that record the UIDs of the Secret, the pod and its Job.
 func (p Pod) Record(secret types.UID) map[string]string {
 	record := ForJob(secret, p.JobUID)
 	record[podPrefix+p.Name] = string(p.UID)

@@ -1,6 +1,9 @@
-// Package ownoutputs defines the copy of the outputs that a Job leaves of a state which captf cannot read. For
-// a state in its root's own backend, the copy is in the Secret of the [state.Pointer]. For an encrypted state it
-// has a Secret of its own. It has no value of a sensitive output: the team has chosen to protect those.
+// Package ownoutputs is the format of a copy of a state's outputs. A Job stores this copy if captf cannot read the
+// state itself. For a state in the root module's own backend, the copy is in the Secret of the [state.Pointer]. For an
+// encrypted state, it has a Secret of its own.
+//
+// The copy omits the values of sensitive outputs, since whoever chose such a backend or encryption wants them
+// protected.
 package ownoutputs
 
 import (
@@ -12,13 +15,13 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Key is the key of the copy in that Secret.
+// Key is the key under which a Secret holds the copy of the outputs.
 const Key = "outputs"
 
-// maxSize leaves room in a Secret of 1 MiB.
+// maxSize is the maximum size of the encoded outputs. It leaves room for other data in a Secret of 1 MiB.
 const maxSize = 900 << 10
 
-// Encode returns the copy for a state.
+// Encode returns the outputs of an unencrypted state as JSON, with null in place of each sensitive value.
 func Encode(plain []byte) ([]byte, error) {
 	summary, err := state.ReadJSON(bytes.NewReader(plain))
 	if err != nil {
@@ -38,19 +41,21 @@ func Encode(plain []byte) ([]byte, error) {
 	return text, err
 }
 
-// Decode returns the outputs in the data of that Secret, and false if it has no copy.
+// Decode returns the outputs that a Secret's data has under [Key], and false if it has none.
 func Decode(data map[string][]byte) (outputs map[string]state.Output, found bool) {
 	found = json.Unmarshal(data[Key], &outputs) == nil
 	return outputs, found
 }
 
-// digestKey has the SHA-256 of the encrypted state that a copy was made from.
+// digestKey is the key, in the Secret with the outputs, of the SHA-256 of the encrypted state that they were copied
+// from.
 const digestKey = "state-digest"
 
-// SecretName returns the name of the Secret with the copy for an encrypted state.
+// SecretName returns the name of the Secret with the copy of an encrypted state's outputs.
 func SecretName(suffix string) string { return "captf-outputs-" + suffix }
 
-// ForEncrypted returns the data of that Secret. stateData is the data of the state's first Secret.
+// ForEncrypted returns the data for the Secret that [SecretName] names. encoded comes from [Encode]. stateData is the
+// data of the state's first Secret, whose digest is stored so that a reader notices an outdated copy.
 func ForEncrypted(encoded []byte, stateData map[string][]byte) map[string][]byte {
 	return map[string][]byte{Key: encoded, digestKey: digest(stateData)}
 }

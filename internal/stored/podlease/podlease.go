@@ -1,10 +1,10 @@
 // Package podlease is the stored format of the Lease in which runs with --unlock-stale record their pods.
 //
-// A lock names only the host of its holder. The record is the proof that this host is a pod of the state's
-// namespace, so that the end of the pod means the end of the holder.
+// A state lock names only the host of its holder. This Lease proves that the host is a pod in the state's namespace, so
+// that the holder is dead once that pod has ended.
 //
-// The Lease has none of the stack's labels. With them it would be moved to another cluster along with the state,
-// where a pod that still runs is not found.
+// The Lease has none of the stack's labels. With them it would be moved to another cluster along with the state. A pod
+// that still runs would not be found there, and its lock would be taken for stale.
 package podlease
 
 import (
@@ -30,16 +30,17 @@ func Name(suffix string) string { return "captf-pod-" + suffix }
 
 // Record is the content of the Lease.
 type Record struct {
-	// Run is the ID of the run whose turn it is, and Pod the name of its pod. Both are empty between two runs.
+	// Run is the ID of the run that holds the Lease and may work now, and Pod is the name of its pod. Both are empty
+	// between two runs.
 	Run, Pod string
 	// Earlier has the pods of earlier runs that may have left the state's lock.
 	Earlier []string
 }
 
-// Has reports whether a pod is on record. It is a [lock.Owns].
+// Has reports whether the record names this pod, as the current or an earlier one. It can be passed as a [lock.Owns].
 func (r Record) Has(pod string) bool { return pod == r.Pod || slices.Contains(r.Earlier, pod) }
 
-// Stored is a record as it was read.
+// Stored is a [Record] together with the Lease that it was read from, so that [Stored.Replace] can detect a conflict.
 type Stored struct {
 	Record
 	lease *coordinationv1.Lease

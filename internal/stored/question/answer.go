@@ -8,22 +8,25 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Records are where the questions of one stack come from, and where its answers go.
+// Records gives access to the journal and the approvals of one stack. Its questions are derived from these two, and
+// answers are written to them.
 type Records struct {
 	Journal   *journal.Handle
 	Approvals approval.Handle
 }
 
-// Answer is an import by this ID, or a dismissal if that is empty.
+// Answer is a person's answer to the question To. It imports the object with the ID in Import. If Import is empty, it
+// dismisses the question.
 type Answer struct {
 	To     Question
 	Import string
 }
 
-// ErrOutdated means that a question is no longer the one that was read.
+// ErrOutdated means that a run or another answer has changed a question since it was read.
 var ErrOutdated = errors.New("a run or another answer has just changed the question")
 
-// Take stores answers. If one about a create is [ErrOutdated], it stores none.
+// Take stores answers. If a question about a create has changed since it was read, Take stores none of the answers, and
+// returns [ErrOutdated].
 func (r Records) Take(ctx context.Context, answers ...Answer) error {
 	var creates []Answer
 	var others []string

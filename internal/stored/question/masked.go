@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// placeholder is what the runner puts into a result in place of a secret. The journal and the approvals have the secret.
+// placeholder is what the runner puts into a result in place of a secret, even inside an address. The journal and the
+// approvals have the real address.
 const placeholder = "(sensitive)"
 
-// fits reports whether masking can turn the address into the name.
+// fits reports whether name, an address from a result in which secrets may be masked, can stand for address.
 func fits(name, address string) bool {
 	start, rest, isMasked := strings.Cut(name, placeholder)
 	if !isMasked {
@@ -29,7 +30,8 @@ func fits(name, address string) bool {
 	return strings.HasSuffix(address, parts[len(parts)-1])
 }
 
-// nameOf returns what the last run's error calls an address. isShared is true if that name may mean another address too.
+// nameOf returns an address as the last run's error shows it, which may be with a secret masked. isShared is true if
+// the masked name may stand for another address too.
 func (f Facts) nameOf(address string) (name string, isShared bool) {
 	if f.Error == nil {
 		return address, false
@@ -54,7 +56,8 @@ func (f Facts) nameOf(address string) (name string, isShared bool) {
 	return name, len(f.addressesOf(name)) > 1 || isRepeated(ofObjects) || isRepeated(ofResources)
 }
 
-// addressesOf returns the addresses on record that a name in a result may mean.
+// addressesOf returns the addresses in the journal and the approvals that name, a possibly masked address from a
+// result, can stand for.
 func (f Facts) addressesOf(name string) []string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(entriesOf(f.Journal))), maps.Keys(f.Approvals.CutOff))
 	for _, a := range f.Approvals.Actions {

@@ -1,5 +1,8 @@
-// Package question has the one list of what a person can settle about a stack, and the one way to answer. It is also the
-// stored format of the IDs by which a controller's user answers.
+// Package question lists the questions about a stack, and stores their answers. A question is about an interrupted
+// create, update or action whose result only a person can determine. The answer is an import or a dismissal. The CLI
+// and controllers all use this package, so they agree.
+//
+// It is also the stored format of the IDs by which a controller's user refers to a question.
 package question
 
 import (
@@ -18,29 +21,30 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Facts is what the questions of one stack follow from.
+// Facts holds the stored data from which the questions of one stack are derived.
 type Facts struct {
 	Journal   journal.Journal
 	Approvals approval.Ledger
-	// State has no instances if it cannot be read.
+	// State is the stack's state. It has no instances if it cannot be read.
 	State tfstate.File
-	// Error is that of the last run which could have asked. It may be nil.
+	// Error is the error of the last run that could have raised a question. It may be nil.
 	Error *result.Error
-	// Destroyed is true if the state is destroyed, so that an object in the journal keeps the stack from going.
+	// Destroyed is true if the state is destroyed. An object with a known ID in the journal then blocks the removal of
+	// the stack.
 	Destroyed bool
 }
 
-// Question is about a create, an update or an action that is on record.
+// Question asks a person about a create in the journal, or about an update or an action in the approvals' ledger.
 type Question struct {
 	advice.Question
 	// Key is a digest of what the question is about.
 	Key string
-	// Name is the address as the last run has shown it, which masks a secret in it.
+	// Name is the address as the last run has shown it, with any secret in it masked.
 	Name string
 	Text string
-	// ObjectID is that of a created object, if the journal has it.
+	// ObjectID is the ID of the created object, if the journal has it.
 	ObjectID string
-	// Since is zero if the record has no time.
+	// Since is when the interrupted update began. It is zero if that is not known, and for other questions.
 	Since time.Time
 	// IsOpen is false if the question has its answer, or if a run may still settle it.
 	IsOpen bool
@@ -53,10 +57,10 @@ type Question struct {
 	findings []string
 }
 
-// maxOpen keeps a status and a [Record] small.
+// maxOpen is the most questions that [Facts.Open] returns. It keeps a custom resource's status and a [Record] small.
 const maxOpen = 100
 
-// All returns everything that takes an answer: the creates, then the updates, and then the actions.
+// All returns all questions, open or not: first the creates, then the updates, and then the actions.
 func (f Facts) All() []Question {
 	all := slices.Concat(f.aboutCreates(), f.aboutUpdates(), f.aboutActions())
 	for i := range all {
@@ -65,7 +69,7 @@ func (f Facts) All() []Question {
 	return all
 }
 
-// Open returns the first open questions, beginning with those that block.
+// Open returns the open questions, at most maxOpen of them. The ones that block a run come first.
 func (f Facts) Open() []Question {
 	all := slices.DeleteFunc(f.All(), func(q Question) bool { return !q.IsOpen })
 	blocking := slices.DeleteFunc(slices.Clone(all), func(q Question) bool { return !q.Blocks })
@@ -73,7 +77,8 @@ func (f Facts) Open() []Question {
 	return all[:min(len(all), maxOpen)]
 }
 
-// isAnswered reports whether the entries of an address have an answer to what a run has asked about it.
+// isAnswered reports whether the journal's entries for an address have a new answer to the question that a run has
+// asked about it.
 func isAnswered(entries []entry, asked cause.Object) bool {
 	return slices.ContainsFunc(entries, func(e entry) bool {
 		switch asked.Kind {
@@ -103,17 +108,19 @@ func entriesOf(j journal.Journal) map[string][]entry {
 	return all
 }
 
-// stops reports whether the last run has stopped for a person.
+// stops reports whether the last run has stopped because its recovery needs a person.
 func (f Facts) stops() bool { return f.Error != nil && f.Error.Reason == result.ReasonRecovery }
 
-// stoppedBy returns the objects that have stopped the last run, and whether those are all.
+// stoppedBy returns the objects that have stopped the last run. complete is false if the run's result does not list all
+// of them.
 func (f Facts) stoppedBy() (objects []cause.Object, complete bool) {
 	if !f.stops() {
 		return nil, true
 	}
 	stop := cause.Decode(f.Error.Cause)
 	if stop == nil {
-		return nil, len(f.Error.Resources) == 0 // a stop that names no resource is about something else
+		// if the error names no resource either, no object has stopped the run
+		return nil, len(f.Error.Resources) == 0
 	}
 	return stop.Objects, stop.More == 0
 }
@@ -132,12 +139,13 @@ func (f Facts) why(address string) string {
 	return ""
 }
 
-// IsAboutCreate reports whether the journal takes the answer to a run's stop at this object.
+// IsAboutCreate reports whether o has stopped a run because of its create. The answer then goes into the journal, and
+// not into the approvals' ledger.
 func IsAboutCreate(o cause.Object) bool {
 	return o.Kind == cause.Question || o.Kind == cause.LostSecret || o.Kind == cause.HalfMade
 }
 
-// stopHasAnswer reports whether something that has stopped the last run is answered.
+// stopHasAnswer reports whether a person has answered at least one of the questions that stopped the last run.
 func (f Facts) stopHasAnswer() bool {
 	objects, _ := f.stoppedBy()
 	all := f.All()
@@ -182,7 +190,8 @@ func (f Facts) aboutCreates() (questions []Question) {
 			asked.Text = words(q, f.why(at))
 			asked.TakesImport = q.Kind != cause.HalfMade && !q.NoImport
 		}
-		if len(q.Candidates) > 0 && q.Kind == cause.Question { // a cause has only the first few, and none that is masked
+		// The run's result has only the first few candidates, and none with a masked secret.
+		if len(q.Candidates) > 0 && q.Kind == cause.Question {
 			asked.Text += "; the job's log may have more candidates" + advice.Aside(strings.Join(advice.Times(f.Journal, at), "; "))
 		}
 		asked.findings = f.findings(all[at], q.Candidates)
@@ -201,15 +210,18 @@ func (f Facts) findings(entries []entry, candidates []string) (all []string) {
 	return all
 }
 
-// isOccupied reports whether the state has no room for an import of the entry's object.
-// It cannot see into an encrypted state or a root module's own backend. An import is then taken, and the next apply stops.
+// isOccupied reports whether the state already has an object at the entry's address, so that no import is possible. An
+// old object that the create replaces does not count.
+//
+// It cannot see into an encrypted state or a root module's own backend. There it returns false, so an import is
+// accepted as an answer, and the next apply stops.
 func (f Facts) isOccupied(e journal.Entry) bool {
 	id, occupied := f.State.Current(e.Address)
 	replacesStored := e.Replaces && id == e.OldID
 	return occupied && !replacesStored
 }
 
-// guess returns the question about an entry as far as the journal shows it.
+// guess derives the question about an entry from the journal alone, without a run's result.
 func guess(e journal.Entry) cause.Object {
 	switch {
 	case e.LostSecret != "" && !e.WithoutSecret:
@@ -220,9 +232,9 @@ func guess(e journal.Entry) cause.Object {
 	return cause.Object{Kind: cause.Question, Address: e.Address}
 }
 
-// words returns the question with its answers.
+// words returns the text of a question, followed by its possible answers.
 func words(q advice.Question, why string) string {
-	q.Candidates = nil // their answers are about commands
+	q.Candidates = nil // with candidates, the answers would refer to commands that this text lacks
 	parts := []string{q.Statement(why)}
 	for _, answer := range q.Answers() {
 		if answer.Flags == "" {
@@ -233,7 +245,8 @@ func words(q advice.Question, why string) string {
 	return strings.Join(parts, "; ")
 }
 
-// aboutUpdates also asks about the failed Jobs that an apply would run again.
+// aboutUpdates returns a question for each interrupted update. It includes the failed creates of objects that an apply
+// would run again, such as Kubernetes Jobs.
 func (f Facts) aboutUpdates() (all []Question) {
 	for _, at := range slices.Sorted(maps.Keys(f.Approvals.CutOff)) {
 		update := f.Approvals.CutOff[at]
@@ -274,7 +287,8 @@ func (f Facts) aboutActions() (all []Question) {
 	return all
 }
 
-// createKey covers all entries of an address, because a dismissal removes them all.
+// createKey returns the [Question.Key] for a create. It is a digest of all journal entries of the address, because a
+// dismissal removes them all.
 func createKey(entries []entry) string {
 	parts := []string{"create"}
 	for _, e := range entries {

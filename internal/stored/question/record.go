@@ -7,28 +7,31 @@ import (
 	"strings"
 )
 
-// Annotation is on the first Secret of a state, and holds its [Record]. Programs that do not know it leave it alone.
+// Annotation is the annotation on a state's first Secret that holds the [Record] as JSON. Older programs leave it
+// alone.
 const Annotation = "captf.io/questions"
 
 // Record gives each question an ID. The IDs are random, and an answer uses its ID up. So no answer fits a later
 // question, even if that looks the same, or if the record is lost.
 type Record struct {
-	// IDs has them by [Question.Key].
+	// IDs maps each [Question.Key] to the question's ID.
 	IDs map[string]string `json:"ids,omitempty"`
-	// Findings has, by key, what was known when the question got its ID. Anything new gives it another ID, because whoever
-	// has answered has not seen that.
+	// Findings maps each [Question.Key] to digests of what was known when the question got its ID. A new finding gives
+	// the question another ID, because whoever answers with the old ID has not seen that finding.
 	Findings map[string][]string `json:"findings,omitempty"`
-	// Masked has, by key, the address as a run has masked it. It outlasts the result of that run.
+	// Masked maps a [Question.Key] to the address with its secret masked, as a run has shown it. It is kept here so
+	// that the address stays masked once that run's result is gone.
 	Masked map[string]string `json:"masked,omitempty"`
-	// Unsettled is true if anything is on record that is a question, or may become one.
+	// Unsettled is true if the journal or the approvals have anything that is a question, or may become one.
 	Unsettled bool `json:"unsettled,omitempty"`
-	// Job is the UID of the last Job that could have asked.
+	// Job is the UID of the last Job that could have raised a question.
 	Job string `json:"job,omitempty"`
-	// Answered is true if a question has been answered since that Job.
+	// Answered is true if a question has been answered since [Record.Job] ran.
 	Answered bool `json:"answered,omitempty"`
 }
 
-// Decode returns the zero value for a text that it cannot read, so that the questions get new IDs.
+// Decode parses the value of [Annotation]. It returns the zero Record for a text that it cannot read, so that the
+// questions get new IDs.
 func Decode(text string) Record {
 	var r Record
 	if json.Unmarshal([]byte(text), &r) != nil {
@@ -43,8 +46,11 @@ func (r Record) Encode() string {
 	return string(text)
 }
 
-// Next returns the record for these facts, after the Job with this UID. repeats is true if that Job has stopped just as the
-// one before it. What only seems to be an answer then ends no further backoff.
+// Next returns the record updated for these facts, with an ID for each open question. job is the UID of the last Job
+// that could have raised a question.
+//
+// repeats is true if that Job has stopped for the same cause as the Job before it. The facts alone then do not set
+// Answered, so that an apparent answer that does not help cannot end the controller's backoff again and again.
 func (r Record) Next(f Facts, job string, repeats bool) Record {
 	keys := map[string]bool{}
 	for _, q := range f.All() {
@@ -54,7 +60,8 @@ func (r Record) Next(f Facts, job string, repeats bool) Record {
 	if r.Job == job {
 		next.Answered = r.Answered
 	} else {
-		next.Answered = !repeats && f.stopHasAnswer() // a person was quicker than the controller
+		// a person may have answered before the controller saw the Job's end
+		next.Answered = !repeats && f.stopHasAnswer()
 	}
 	for key, name := range r.Masked {
 		if keys[key] {
@@ -66,7 +73,8 @@ func (r Record) Next(f Facts, job string, repeats bool) Record {
 		case keys[key]:
 			next.IDs[key] = id
 			next.Findings[key] = r.Findings[key]
-		case r.Job == job || f.stops(): // any other Job may have settled it by itself
+		// The question is gone. That is an answer, unless a new Job has got past it and may have settled it by itself.
+		case r.Job == job || f.stops():
 			next.Answered = true
 		}
 	}

@@ -19,16 +19,17 @@ import (
 )
 
 const (
-	// AnnotationLifts is on a Job whose success lifts the requirement with this UID.
+	// AnnotationLifts is an annotation of a Job. Its value is the UID of a requirement's Secret, which is to be removed
+	// if the Job succeeds.
 	AnnotationLifts = "captf.io/lifts-require-approval"
 	// label marks the Secret. Its value is the suffix of the state.
 	label = "captf.io/require-approval"
 )
 
-// Store has the requirement of one stack.
+// Store reads, sets and lifts one stack's requirement of an approval.
 type Store struct {
 	Secrets store.Secrets
-	Suffix  string // of its state
+	Suffix  string // the suffix of the stack's state
 }
 
 func (s Store) name() string { return approval.RequirementSecret(s.Suffix) }
@@ -45,7 +46,7 @@ func (s Store) Read(ctx context.Context) (types.UID, error) {
 	return secret.UID, nil
 }
 
-// Set stores the requirement, unless the stack has it.
+// Set makes the stack require an approval. It does nothing if the stack already does.
 func (s Store) Set(ctx context.Context) error {
 	uid, err := s.Read(ctx) // a full quota refuses a create even if the Secret exists
 	if err != nil || uid != "" {
@@ -72,7 +73,8 @@ func (s Store) LabelForMove(ctx context.Context) error {
 	return nil
 }
 
-// Lift removes the requirement with this UID. One that has been set anew stays.
+// Lift deletes the requirement's Secret if it has this UID. So a requirement that somebody has set again meanwhile
+// stays.
 func (s Store) Lift(ctx context.Context, uid types.UID) error {
 	err := s.Secrets.Delete(ctx, s.name(), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid}})
 	if err != nil && !absent.Is(err) && !apierrors.IsConflict(err) {

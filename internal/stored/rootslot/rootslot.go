@@ -1,4 +1,5 @@
-// Package rootslot names the Secrets in which a launcher records the roots of a stack's applies.
+// Package rootslot names the Secrets in which a launcher records the root modules of a stack's applies. A stack has up
+// to three such records, each in a [Slot].
 package rootslot
 
 import (
@@ -9,22 +10,23 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Annotation has the JSON of launch.Record, on the first Secret of a root.
+// Annotation is the annotation with the JSON of launch.Record, on the first Secret of a recorded root module.
 const Annotation = "captf.io/module"
 
-// Slot says which of a stack's applies a recorded root is of.
+// Slot says which of a stack's applies a recorded root module belongs to.
 type Slot string
 
 const (
 	// Applied is the last apply that succeeded.
 	Applied Slot = "applied"
-	// Unfinished is the last apply without targets that has begun to change resources since, and did not succeed.
+	// Unfinished is the last apply without targets that came after [Applied], began to change resources, and did not
+	// succeed.
 	Unfinished Slot = "unfinished"
-	// Targeted is an apply with targets that came after both.
+	// Targeted is an apply with targets that came after both [Applied] and [Unfinished].
 	Targeted Slot = "targeted"
 )
 
-// All returns every slot. They go with the state, whether that is destroyed or forgotten.
+// All returns every slot. The Secrets of all slots are removed when the state is destroyed or forgotten.
 func All() []Slot { return []Slot{Applied, Unfinished, Targeted} }
 
 // Secret returns the name of the first Secret of the slot.
@@ -35,9 +37,11 @@ func (s Slot) Secret(suffix string) string {
 	return "captf-" + string(s) + "-" + suffix
 }
 
-// IsControllers reports whether the root in this Secret may be that of a controller, and not one that was launched by hand.
+// IsControllers reports whether a controller may have recorded the root module whose first Secret this is. It is false
+// only if the record says that a person launched the run.
 func IsControllers(first metav1.ObjectMeta) bool {
 	var record struct{ ByHand bool }
-	_ = json.Unmarshal([]byte(first.Annotations[Annotation]), &record) // a damaged record may be anybody's
+	// a damaged record may be a controller's, so it counts as one
+	_ = json.Unmarshal([]byte(first.Annotations[Annotation]), &record)
 	return !record.ByHand
 }

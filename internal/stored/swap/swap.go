@@ -1,4 +1,4 @@
-// Package swap has the one loop for changing a document that others write too.
+// Package swap has the shared retry loop for a compare-and-swap of a document that others write too.
 package swap
 
 import (
@@ -13,7 +13,8 @@ import (
 // ErrConflict means that a document is no longer at the version that was read.
 var ErrConflict = errors.New("somebody else has changed it")
 
-// Repeat calls try, which reads, changes and swaps a document, until that meets no [ErrConflict] or ctx ends.
+// Repeat calls try until it returns anything but [ErrConflict], or until ctx ends. try should read a document, change
+// it, and write it only if it is still at the version that was read.
 func Repeat(ctx context.Context, try func() error) error {
 	pauses := backoff.NewExponentialBackOff(backoff.WithInitialInterval(2*time.Millisecond), backoff.WithMaxInterval(250*time.Millisecond), backoff.WithMaxElapsedTime(0))
 	for {

@@ -49,7 +49,7 @@ func extract(compressed io.Reader, dir *os.Root) error {
 	for archive := tar.NewReader(plain); ; {
 		h, err := archive.Next()
 		if err == io.EOF {
-			_, err = io.Copy(io.Discard, plain) // the checksum comes last
+			_, err = io.Copy(io.Discard, plain) // read to the end, so that gzip verifies its checksum
 			return err
 		}
 		if err == nil {
@@ -61,8 +61,8 @@ func extract(compressed io.Reader, dir *os.Root) error {
 	}
 }
 
-// create keeps the permissions, which an archive that a module builds records. The owner may always
-// read and write.
+// create makes the file, directory or link of one archive entry. It keeps the entry's permissions, because a module may
+// build an archive of its own from these files, which records them. It always adds the owner's right to read and write.
 func create(dir *os.Root, h *tar.Header, content io.Reader) error {
 	name, mode := filepath.Clean(h.Name), h.FileInfo().Mode().Perm()
 	if err := dir.MkdirAll(filepath.Dir(name), 0o755); err != nil {

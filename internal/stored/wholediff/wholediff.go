@@ -20,7 +20,8 @@ type Secrets interface {
 	Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error)
 }
 
-// Load gives r, which was read from the Secret of this name, its whole diff. After an error, r still has the start.
+// Load replaces r.Diff, which may be only the start of a long diff, by the whole diff from its own Secrets. name is the
+// Secret that r was read from. After an error, r is unchanged.
 func Load(ctx context.Context, secrets Secrets, name string, r *review.Review) error {
 	if r.WholeDiff == "" {
 		return nil

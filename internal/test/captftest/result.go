@@ -1,5 +1,5 @@
-// Package captftest reads a result by the contract of CAPTF's controller. It shares no code with
-// package result, whose output it judges.
+// Package captftest parses a runner's result as CAPTF's controller does, with the same limits. It shares no code with
+// package result, so that it can check that package's output independently.
 package captftest
 
 import (
@@ -51,13 +51,15 @@ type Step struct {
 	Seconds float64
 }
 
-// OlderCounts are those that the older manager reads. A replacement is an add and a destroy.
+// OlderCounts are the counts that an older version of CAPTF's controller reads. In them, a replacement counts as one
+// add and one destroy.
 type OlderCounts struct{ Add, Change, Destroy int }
 
 // ErrInvalid means that CAPTF can read a result, but cannot write it into an object's status.
 var ErrInvalid = errors.New("the status would be refused")
 
-// Parse fails for a field of another type or another version, and with [ErrInvalid] for anything beyond its limit.
+// Parse decodes a result. It fails if a field has the wrong type or the version is not 1. It returns [ErrInvalid] if a
+// value exceeds a limit of CAPTF's status.
 func Parse(doc []byte) (r Result, err error) {
 	switch err = json.Unmarshal(doc, &r); {
 	case err != nil:

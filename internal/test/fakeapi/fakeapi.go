@@ -1,5 +1,6 @@
-// Package fakeapi is an API server in memory, for unit tests. It lets a pod die or a rival write between two given
-// requests, which a real server cannot do. A fake can drift, so the tests in e2e have the same runs on a real one.
+// Package fakeapi is a Kubernetes API server in memory, for unit tests. It lets a test kill a pod, or make a competing
+// write, between two given requests, which a real server does not allow. A fake may differ from the real thing, so the
+// tests in e2e repeat the same runs on a real server.
 package fakeapi
 
 import (
@@ -23,9 +24,10 @@ type Server struct {
 	URL string
 	// Before is called ahead of each request, such as "GET pods/a". It may return a status to fail the request with.
 	Before func(request string) int
-	// Refusal is the message of such a failure, if not that of its status.
+	// Refusal is the message of a failure that Before has asked for. If it is empty, the message is the status text.
 	Refusal string
-	// LoseAnswer is a kind of request. The next one is carried out, and answered with a timeout.
+	// LoseAnswer names a request, such as "GET pods/a". The next such request is carried out, but answered with a
+	// timeout.
 	LoseAnswer string
 
 	Objects  map[string]Object // by resource and name, such as pods/a
@@ -62,7 +64,7 @@ func (s *Server) Put(resource string, o Object) {
 // Has reports whether there is an object, such as pods/a.
 func (s *Server) Has(key string) bool { return s.Objects[key].Name != "" }
 
-// At calls do ahead of the nth request of this kind.
+// At calls do just before the nth request that equals request, such as "GET pods/a". It replaces Before.
 func (s *Server) At(n int, request string, do func()) {
 	s.Before = func(got string) int {
 		if got != request {
@@ -75,7 +77,7 @@ func (s *Server) At(n int, request string, do func()) {
 	}
 }
 
-// Fail answers each request of this kind with a status.
+// Fail answers each request that equals request, such as "GET pods/a", with this HTTP status. It replaces Before.
 func (s *Server) Fail(request string, status int) {
 	s.Before = func(got string) int { return map[string]int{request: status}[got] }
 }
@@ -107,7 +109,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body)
 }
 
-// answer returns the status of a request that fails, and otherwise 0.
+// answer carries out a request. It returns the response's body and 0, or the HTTP status of a failure.
 func (s *Server) answer(r *http.Request, key string) (body []byte, status int) {
 	resource, name, _ := strings.Cut(key, "/")
 	if r.Method == http.MethodGet && name == "" {
@@ -115,7 +117,7 @@ func (s *Server) answer(r *http.Request, key string) (body []byte, status int) {
 	}
 	var sent struct {
 		Object
-		Preconditions struct{ ResourceVersion string } // of a delete
+		Preconditions struct{ ResourceVersion string } // only a DELETE sends these
 	}
 	if r.Method != http.MethodGet && json.NewDecoder(r.Body).Decode(&sent) != nil {
 		return nil, http.StatusBadRequest

@@ -1,4 +1,4 @@
-// Package filetest makes files for tests, and folders that cannot be read, also for root.
+// Package filetest makes files for tests. It also makes folders that cannot be read, even if the tests run as root.
 package filetest
 
 import (
@@ -31,7 +31,7 @@ func Put(t *testing.T, path, text string) {
 	}
 }
 
-// Shut gives a directory to nobody and makes it unreadable, though still writable, for its owner.
+// Shut gives a directory to the user nobody, and makes it unreadable, though still writable, for its owner.
 func Shut(t *testing.T, dir string) {
 	t.Helper()
 	Give(t, dir)
@@ -41,8 +41,8 @@ func Shut(t *testing.T, dir string) {
 	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
 }
 
-// Give changes the owner of a directory to nobody. If the tests do not run as root, the user who
-// runs them stands in for nobody.
+// Give changes the owner of a directory to the user nobody. If the tests do not run as root, the directory keeps its
+// owner, who then plays the part of nobody.
 func Give(t *testing.T, dir string) {
 	t.Helper()
 	if err := os.Chown(dir, nobody, nobody); err != nil && os.Geteuid() == 0 {
@@ -72,8 +72,8 @@ func Exists(path string) bool {
 	return err == nil
 }
 
-// WantUnread checks that look does not take the contents of an unreadable directory, named root, for
-// missing: its error names the directory, and a state in it stays.
+// WantUnread checks that look does not mistake an unreadable directory for an empty one. look must return a permission
+// error that names the directory, and must not remove the state file in it.
 func WantUnread(t *testing.T, look func(dir string) error) {
 	t.Helper()
 	dir := filepath.Join(PublicDir(t), "root")

@@ -16,7 +16,8 @@ import (
 	"github.com/captf/captf-runner/internal/test/filetest"
 )
 
-// Token is the password of every user of [Repos.Handler]. It needs escaping in a URL and in a shell.
+// Token is the password that [Repos.Handler] accepts, for any user. It has characters that need escaping in a URL and
+// in a shell.
 const Token = "t0k3n/with:odd@chars'$x"
 
 // Repos is a directory of repositories, whose default branch is main.
@@ -25,7 +26,7 @@ type Repos struct {
 	dir string
 }
 
-// New returns one without repositories.
+// New returns an empty [Repos] in a temporary directory.
 func New(t *testing.T) Repos { return Repos{t, t.TempDir()} }
 
 // Git runs a command in a repository, which it creates if needed, and returns what that prints.
@@ -58,14 +59,15 @@ func (r Repos) Commit(repo string, files map[string]string) string {
 	return r.Git(repo, "rev-parse", "HEAD")
 }
 
-// Submodule commits the only submodule of a repository, in the directory sub.
+// Submodule adds a submodule to a repository, in the directory sub, and returns the new commit. It replaces any earlier
+// submodule.
 func (r Repos) Submodule(repo, url, commit string) string {
 	r.t.Helper()
 	r.Git(repo, "update-index", "--add", "--cacheinfo", "160000,"+commit+",sub")
 	return r.Commit(repo, map[string]string{".gitmodules": "[submodule \"sub\"]\npath = sub\nurl = " + url + "\n"})
 }
 
-// Handler serves the repositories to those who have the [Token].
+// Handler serves the repositories over HTTP to clients whose password is [Token].
 func (r Repos) Handler() http.Handler {
 	backend := &cgi.Handler{
 		Path:   filepath.Join(r.Git(".", "--exec-path"), "git-http-backend"),
@@ -82,7 +84,8 @@ func (r Repos) Handler() http.Handler {
 	})
 }
 
-// HTTPS starts a server. The variable makes git trust it, and every other one from here.
+// HTTPS starts a TLS server for h, and returns its URL. trust is an environment variable, as NAME=VALUE, that makes git
+// trust this server and every other one that HTTPS starts.
 func HTTPS(t *testing.T, h http.Handler) (url, trust string) {
 	server := httptest.NewTLSServer(h)
 	t.Cleanup(server.Close)

@@ -16,13 +16,13 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 )
 
-// Key is a key pair.
+// Key is an SSH key pair.
 type Key struct {
-	Private string // as in a file
+	Private string // the private key in PEM, as in a key file
 	signer  ssh.Signer
 }
 
-// NewKey makes one.
+// NewKey generates an Ed25519 key pair.
 func NewKey(t *testing.T) Key {
 	_, private, err := ed25519.GenerateKey(nil)
 	block, errBlock := ssh.MarshalPrivateKey(private, "")
@@ -38,10 +38,11 @@ func (k Key) KnownAs(address string) string {
 	return knownhosts.Line([]string{address}, k.signer.PublicKey())
 }
 
-// SSH serves the repositories to the owner of one key, and returns the server's address.
+// SSH starts an SSH server for the repositories on 127.0.0.1, and returns its address. host is the server's key, and
+// user the only key that may log in.
 func (r Repos) SSH(host, user Key) string { return r.SSHOn("127.0.0.1", host, user) }
 
-// SSHOn is SSH on another address of this machine.
+// SSHOn is like [Repos.SSH], but listens on ip, another address of this machine.
 func (r Repos) SSHOn(ip string, host, user Key) string {
 	config := &ssh.ServerConfig{PublicKeyCallback: func(_ ssh.ConnMetadata, key ssh.PublicKey) (*ssh.Permissions, error) {
 		if !bytes.Equal(key.Marshal(), user.signer.PublicKey().Marshal()) {
@@ -77,7 +78,8 @@ func (r Repos) connection(conn net.Conn, config *ssh.ServerConfig) {
 	}
 }
 
-// session ignores the client's variables, so git speaks its first protocol, as with many an sshd.
+// session runs git upload-pack for one SSH session. Like many an sshd, it ignores the client's environment variables,
+// so git falls back to its original protocol.
 func (r Repos) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 	defer channel.Close()
 	for request := range requests {
@@ -89,7 +91,8 @@ func (r Repos) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 		repo := strings.Trim(strings.TrimPrefix(asked.Command, "git-upload-pack "), "'")
 		cmd := exec.Command("git", "upload-pack", filepath.Join(r.dir, filepath.Base(repo)))
 		cmd.Env, cmd.Stdout, cmd.Stderr = environ(), channel, channel.Stderr()
-		if in, err := cmd.StdinPipe(); err == nil { // Run would wait for the end of a Stdin
+		// Use a pipe, because with cmd.Stdin set, Run would wait until the client closes its input.
+		if in, err := cmd.StdinPipe(); err == nil {
 			go func() { _, _ = io.Copy(in, channel); _ = in.Close() }()
 		}
 		_ = cmd.Run() // the client gets the exit code

@@ -89,7 +89,8 @@ func (b *Backup) empty(ctx context.Context) error {
 	})
 }
 
-// createAnew leaves it to the API server to drop the status.
+// createAnew creates an object without its old UID, resource version, creation time and owners. The API server drops
+// the status itself.
 func createAnew[T metav1.Object](ctx context.Context, create func(context.Context, T, metav1.CreateOptions) (T, error), object T) error {
 	object.SetUID("")
 	object.SetResourceVersion("")

@@ -27,15 +27,15 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Kubelet runs the Jobs of one object.
+// Kubelet simulates the runs of one stack's Jobs.
 type Kubelet struct {
 	Client kubernetes.Interface
 	Object naming.Object
 	// Node is the node of the pods, if any.
 	Node string
-	// Resources is the number of resources in the states that it writes.
+	// Resources is the number of resources in each state that the Kubelet writes.
 	Resources int
-	// Tainted is true if those resources are tainted.
+	// Tainted is true if the resources in the written states are tainted.
 	Tainted bool
 }
 
@@ -43,12 +43,12 @@ type Kubelet struct {
 type End struct {
 	Message string // the termination message
 	Code    int32
-	Reason  string // of the container, such as OOMKilled
+	Reason  string // the reason of the container's termination, such as OOMKilled
 	// Condition is the reason of the Job's Failed condition, empty for success.
 	Condition string
 	NoPod     bool   // the pod is gone
 	Serial    int    // serial of the state that the Job writes; 0 for no state
-	Outputs   string // outputs of that state, as JSON
+	Outputs   string // the outputs of the state that the Job writes, as JSON
 	Disrupted bool
 	Evicted   string // the message of the kubelet, if it has evicted the pod
 	Rejected  string // the reason of the kubelet, if it has refused to start the pod
@@ -141,7 +141,8 @@ func (k Kubelet) EndPod(ctx context.Context, pod *corev1.Pod, e End) error {
 	return err
 }
 
-// statusPatch leaves alone what a launcher or a controller has changed in the metadata meanwhile.
+// statusPatch returns a merge patch that sets only the status. Unlike an update, it does not conflict with a launcher
+// or a controller that has changed the metadata meanwhile.
 func statusPatch[T corev1.PodStatus | batchv1.JobStatus](status T) []byte {
 	patch, _ := json.Marshal(map[string]T{"status": status}) // cannot fail for these types
 	return patch

@@ -17,7 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Secrets reads and writes the Secrets of one namespace, live. Its errors are those of the API server.
+// Secrets reads and writes the Secrets of one namespace, without a cache. Its methods return the API server's errors.
 type Secrets interface {
 	Get(ctx context.Context, name string) (*secret.Secret, error)
 	Create(ctx context.Context, s *secret.Secret) error
@@ -33,7 +33,8 @@ func (s Store) Read(ctx context.Context, suffix string) (history.History, error)
 	return h, err
 }
 
-// read returns a nil Secret if there is none.
+// read returns the history of a state, and the Secret that holds it. If that Secret does not exist, it returns an empty
+// history and nil.
 func (s Store) read(ctx context.Context, suffix string) (history.History, *secret.Secret, error) {
 	name := history.SecretName(suffix)
 	stored, err := s.Secrets.Get(ctx, name)
@@ -50,7 +51,8 @@ func (s Store) read(ctx context.Context, suffix string) (history.History, *secre
 	return h, stored, nil
 }
 
-// Begin is [Store.Change] for an object that probably has no history yet, which then takes one request.
+// Begin is like [Store.Change], but tries to create the Secret without reading it first. That saves a request for a
+// stack that has no history yet.
 func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	err := s.write(ctx, o, change(history.History{}), nil)
 	if upsert.MayExist(err) {
@@ -59,8 +61,8 @@ func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.H
 	return err
 }
 
-// Change replaces the object's history by what change makes of it. If another writer comes between, it
-// starts again, until ctx ends. It leaves a Secret alone that it cannot read, and stores no history without runs.
+// Change replaces the stack's history by what change returns. After a conflict with another writer it starts again,
+// until ctx ends. It never overwrites a Secret that it cannot decode, and never stores a history without runs.
 func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	return swap.Repeat(ctx, func() error {
 		before, stored, err := s.read(ctx, naming.Suffix(o))
@@ -79,7 +81,8 @@ func (s Store) Change(ctx context.Context, o naming.Object, change func(history.
 	})
 }
 
-// write replaces exactly the Secret that was read, or creates one if that is nil.
+// write updates old, the Secret as it was read, and fails if that has changed since. If old is nil, it creates the
+// Secret.
 func (s Store) write(ctx context.Context, o naming.Object, h history.History, old *secret.Secret) error {
 	meta, data, err := h.Encode(o)
 	if err != nil {
@@ -93,7 +96,7 @@ func (s Store) write(ctx context.Context, o naming.Object, h history.History, ol
 	return s.Secrets.Update(ctx, old)
 }
 
-// overlay keeps the labels or annotations that others have added.
+// overlay merges ours into a copy of theirs, so that an update keeps the labels or annotations that others have added.
 func overlay(theirs, ours map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, theirs)

@@ -25,12 +25,13 @@ func (s Store) EndApproval(ctx context.Context, o naming.Object, cause, hash str
 	})
 }
 
-// CancelWaits records that a person has cancelled an apply's wait for updates that were cut off, if there was one.
+// CancelWaits records that a person has cancelled an apply while it waited for interrupted updates, so that the next
+// apply does not wait for them again. It does nothing if no apply was waiting.
 func (s Store) CancelWaits(ctx context.Context, o naming.Object) error {
 	return s.Approvals(naming.Suffix(o)).Update(ctx, (*approval.Ledger).CancelWaits)
 }
 
-// Approvals returns the record of a state.
+// Approvals returns a handle for the [approval.Ledger] of the state with this suffix.
 func (s Store) Approvals(suffix string) approval.Handle {
 	labels := map[string]string{approval.Label: suffix, naming.LabelMove: ""}
 	return approval.Handle{Store: &document{secrets: s.Secrets, name: approval.SecretName(suffix), key: approval.DataKey, labels: labels}}

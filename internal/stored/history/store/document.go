@@ -13,17 +13,19 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Journal returns the journal of a state. Only a run creates one.
+// Journal returns a handle for the journal of a state. The handle can change or delete the journal, but only a run
+// creates one.
 func (s Store) Journal(suffix string) *journal.Handle {
 	return &journal.Handle{Store: &document{secrets: s.Secrets, name: naming.JournalSecret(suffix), key: journal.DataKey}}
 }
 
-// document is a [journal.Store] in a Secret, whose metadata it keeps.
+// document is a [journal.Store] that keeps its data under one key of a Secret. An update preserves the Secret's
+// metadata.
 type document struct {
 	secrets   Secrets
 	name, key string
-	labels    map[string]string // of a new Secret; nil if none may be created
-	meta      metav1.ObjectMeta // as last read
+	labels    map[string]string // the labels for creating the Secret; nil if it must not be created
+	meta      metav1.ObjectMeta // the Secret's metadata, from the last Load
 }
 
 func (d *document) String() string { return "secret " + d.name }

@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/internal/stored/original"
 )
 
-// RunOf returns the run of a Job. For a copy that is the run of its original, which never counts as running.
+// RunOf returns the run of a Job. If the Job is a copy, as from a cluster restore, it returns the run of the original
+// Job, which never counts as running.
 func RunOf(job *batchv1.Job) history.Run {
 	of, isCopy := OriginalOf(job)
 	if !isCopy {
@@ -26,13 +27,14 @@ func RunOf(job *batchv1.Job) history.Run {
 	return run
 }
 
-// OriginalOf reports whether a Job is a copy, and if so of what.
+// OriginalOf reports whether a Job is a copy, as from a cluster restore. If so, it returns the UID and the times of the
+// original.
 func OriginalOf(job *batchv1.Job) (of original.Job, isCopy bool) {
 	_, ended := EndOf(job)
 	return original.OfJob(job.ObjectMeta, ended)
 }
 
-// EndOf returns what the conditions of a Job say, and whether Kubernetes is done with it.
+// EndOf reports whether a Job has the condition Complete or Failed, and returns which one and since when.
 func EndOf(job *batchv1.Job) (end history.End, ended bool) {
 	for _, c := range job.Status.Conditions {
 		if (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue {

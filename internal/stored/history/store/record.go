@@ -12,24 +12,24 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Read is [record.Store.Read].
+// Read returns the history of a state, which is empty if there is none. See [record.Store.Read].
 func (s Store) Read(ctx context.Context, suffix string) (history.History, error) {
 	return s.records().Read(ctx, suffix)
 }
 
-// Begin is [record.Store.Begin].
+// Begin is like [Store.Change], but saves a request if the stack has no history yet. See [record.Store.Begin].
 func (s Store) Begin(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	return s.records().Begin(ctx, o, change)
 }
 
-// Change is [record.Store.Change].
+// Change replaces the stack's history by what change returns, and retries after a conflict. See [record.Store.Change].
 func (s Store) Change(ctx context.Context, o naming.Object, change func(history.History) history.History) error {
 	return s.records().Change(ctx, o, change)
 }
 
 func (s Store) records() record.Store { return record.Store{Secrets: converted{s.Secrets}} }
 
-// converted is a [record.Secrets].
+// converted adapts a client of client-go to [record.Secrets].
 type converted struct{ client Secrets }
 
 func (c converted) Get(ctx context.Context, name string) (*secret.Secret, error) {

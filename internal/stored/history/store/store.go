@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Secrets is the part of client-go's SecretInterface that this package uses. It must read live.
+// Secrets is the part of client-go's SecretInterface that this package uses. It must not read from a cache.
 type Secrets interface {
 	Get(ctx context.Context, name string, opts metav1.GetOptions) (*corev1.Secret, error)
 	List(ctx context.Context, opts metav1.ListOptions) (*corev1.SecretList, error)
@@ -27,7 +27,8 @@ type Secrets interface {
 // Store has the histories of one namespace.
 type Store struct{ Secrets Secrets }
 
-// End adds these runs to the history, and records that the state was deleted. [Store.Expire] counts from then.
+// End adds these runs to the history, and records that the state was deleted at now. [Store.Expire] counts the
+// retention from that time.
 func (s Store) End(ctx context.Context, o naming.Object, now time.Time, runs ...history.Run) error {
 	return s.Change(ctx, o, func(h history.History) history.History {
 		h = h.With(runs...)
@@ -39,7 +40,7 @@ func (s Store) End(ctx context.Context, o naming.Object, now time.Time, runs ...
 }
 
 // Expire removes the histories, logs and used approvals of the states that were destroyed over [history.Retention] ago.
-// It first calls removeJobs with the object of each, and keeps the history if that fails.
+// For each such stack it first calls removeJobs, and keeps the history if that fails.
 func (s Store) Expire(ctx context.Context, now time.Time, removeJobs func(context.Context, naming.Object) error) error {
 	cutoff := now.Add(-history.Retention)
 	list, err := s.Secrets.List(ctx, metav1.ListOptions{LabelSelector: fmt.Sprintf("%s,%s<%d", history.Label, history.LabelDestroyed, cutoff.Unix())})
@@ -54,13 +55,14 @@ func (s Store) Expire(ctx context.Context, now time.Time, removeJobs func(contex
 	return nil
 }
 
-// remove deletes the Jobs and the logs first, since nothing leads to them afterwards.
+// remove deletes an expired history, with its stack's Jobs, logs and approvals. It deletes the history last, because
+// without it a later call would not find the rest.
 func (s Store) remove(ctx context.Context, expired metav1.ObjectMeta, cutoff time.Time, removeJobs func(context.Context, naming.Object) error) error {
 	suffix := expired.Labels[history.Label]
 	if expired.Name != history.SecretName(suffix) {
-		return nil // somebody's copy
+		return nil // somebody has copied the Secret under another name
 	}
-	// A push, or a launcher that keeps no history, may have given the object a new state.
+	// Keep everything if the stack has a state again, as after a push, or a run of a launcher that keeps no history.
 	_, err := s.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
 	if !absent.Is(err) {
 		return err
