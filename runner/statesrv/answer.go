@@ -30,8 +30,8 @@ func writeError(w http.ResponseWriter, status int, message string) {
 	fmt.Fprintln(w, message)
 }
 
-// fail answers with an error. If a lock is in the way, the body is the holder's lock info: without
-// it, a client neither waits nor says who holds the lock.
+// fail answers with an error. If the request was refused because somebody else holds the lock, the body is that
+// holder's lock info. Without it, Terraform neither waits for the lock nor says who holds it.
 func (h *handler) fail(w http.ResponseWriter, r *http.Request, err error) {
 	refusal := refusalOf(err)
 	switch {
@@ -47,8 +47,8 @@ func (h *handler) fail(w http.ResponseWriter, r *http.Request, err error) {
 	}
 }
 
-// fault answers with 503 for faults that may be transient, so that the client retries, and with 500
-// for damage. Clients retry both a few times, but people and monitoring can tell them apart.
+// fault answers a server-side error: with 500 for damaged data, and with 503 for anything else, which may be transient.
+// Clients retry both a few times, but people and monitoring can tell them apart.
 func (h *handler) fault(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusServiceUnavailable
 	if errors.Is(err, ErrDamaged) {
@@ -83,7 +83,7 @@ func ExplainErrors(next http.Handler) http.Handler {
 
 type explainer struct {
 	http.ResponseWriter
-	noPath bool // the answer of ServeMux to a path that does not exist is replaced
+	noPath bool // ServeMux has answered 404, so its body is dropped in favour of ours
 }
 
 const noSuchPath = "there is no such path; a slash in a state's name is written %2F"
@@ -96,7 +96,8 @@ func (e *explainer) Write(data []byte) (int, error) {
 }
 
 func (e *explainer) WriteHeader(status int) {
-	if status == http.StatusNotFound && e.Header().Get(ErrorHeader) == "" { // from ServeMux, not from a state
+	// A 404 without ErrorHeader comes from ServeMux for an unknown path, and not from a missing state.
+	if status == http.StatusNotFound && e.Header().Get(ErrorHeader) == "" {
 		e.noPath = true
 		writeError(e.ResponseWriter, http.StatusBadRequest, noSuchPath)
 		return
@@ -107,5 +108,5 @@ func (e *explainer) WriteHeader(status int) {
 	e.ResponseWriter.WriteHeader(status)
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap lets http.ResponseController reach the underlying writer.
 func (e *explainer) Unwrap() http.ResponseWriter { return e.ResponseWriter }

@@ -53,7 +53,8 @@ type OneUser struct {
 	sums [2][sha256.Size]byte
 }
 
-// passwordSum ignores what a file adds to a password: either side may have it from a Secret.
+// passwordSum returns the SHA-256 of a password without a byte order mark or a line ending. The server or the client
+// may have read the password from a file, such as a mounted Secret, which adds these.
 func passwordSum(password string) [sha256.Size]byte {
 	return sha256.Sum256([]byte(textfile.TrimLine(password)))
 }

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	stallTime  = 30 * time.Second // without a byte, until a body is given up
-	uploadTime = 15 * time.Minute // for a whole body
+	stallTime  = 30 * time.Second // how long a body may send nothing before the request fails
+	uploadTime = 15 * time.Minute // how long a whole body may take
 )
 
 const (
-	smallBody   = 1 << 20 // in bytes; a larger body waits for its turn
-	largeBodies = 4       // received at the same time, to limit the memory
+	smallBody   = 1 << 20 // in bytes; a larger body needs one of the largeBodies slots
+	largeBodies = 4       // how many large bodies may be received at the same time, to limit the memory
 	turnTime    = time.Minute
 )
 
@@ -33,7 +33,7 @@ func (b *buffers) take() *bytes.Buffer {
 	return &bytes.Buffer{}
 }
 
-// give returns a buffer that nobody reads from any more.
+// give puts a buffer back into the pool, unless it is large. The caller must not use it afterwards.
 func (b *buffers) give(buffer *bytes.Buffer) {
 	if buffer.Cap() <= smallBody {
 		buffer.Reset()
@@ -41,7 +41,8 @@ func (b *buffers) give(buffer *bytes.Buffer) {
 	}
 }
 
-// turns limits how many large bodies are received or stored at the same time.
+// turns is a semaphore that limits how many large bodies are received or stored at the same time. A turn is one of its
+// slots.
 type turns chan struct{}
 
 func (t turns) take(ctx context.Context) error {
@@ -55,9 +56,9 @@ func (t turns) take(ctx context.Context) error {
 	}
 }
 
-// readBody reads at most limit bytes into b. It refuses a longer body with 413, and one that stalls
-// or is cut short with 400. If a large body does not get its turn within a minute, it returns
-// errNoTurn. Call done once the body is no longer needed, so that others get their turn.
+// readBody reads at most limit bytes into b. It refuses a longer body with 413, and one that stalls or is cut short
+// with 400. A large body first needs a slot of the semaphore large, and readBody returns errNoTurn if none is free
+// within a minute. Call done once the body is no longer needed, to free the slot.
 func readBody(w http.ResponseWriter, r *http.Request, limit int64, large turns, b *bytes.Buffer) (done func(), err error) {
 	done = func() {}
 	if r.ContentLength > limit {
@@ -88,7 +89,7 @@ func (p *patient) all(length int64, b *bytes.Buffer) error {
 			return err
 		}
 	}
-	if length > 0 { // memory costs nothing until it is written to
+	if length > 0 { // Allocate for the whole body at once. Memory costs nothing until it is written to.
 		b.Grow(int(length) + bytes.MinRead)
 	}
 	_, err := b.ReadFrom(p)
@@ -113,7 +114,8 @@ func tooLarge(limit int64) *Refusal {
 	return &Refusal{Status: http.StatusRequestEntityTooLarge, Message: fmt.Sprintf("the body is longer than %d bytes", limit)}
 }
 
-// patient reads a body, and waits for each part of it, but not forever.
+// patient reads a request's body. It renews the connection's deadline before each read, so that a slow upload succeeds,
+// but a stalled or endless one fails.
 type patient struct {
 	r    io.Reader
 	conn *http.ResponseController
@@ -122,7 +124,7 @@ type patient struct {
 
 	ctx   context.Context
 	large turns
-	holds bool // whether it has a turn
+	holds bool // whether the request holds a slot of large
 }
 
 var errNoTurn = errors.New("try again")

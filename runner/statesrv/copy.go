@@ -15,18 +15,18 @@ import (
 
 // CopyOptions change what Copy does. The zero value is ready to use.
 type CopyOptions struct {
-	// Locked also copies locked states, with their locks: the holder can continue at the target.
-	// Without it, a locked state is a Refusal.
+	// Locked also copies locked states, with their locks, so that the holder can continue at the target. Without it,
+	// [Copy] returns a [Refusal] if any state is locked.
 	Locked bool
-	// Tell, if set, is called after each state is copied, one call at a time.
+	// Tell, if set, is called after each state is copied. The calls are never concurrent.
 	Tell func(CopiedState)
 }
 
 // CopiedState is one state that Copy has copied.
 type CopiedState struct {
 	Name string `json:"name"`
-	// Versions counts all versions, Pruned those without bytes, and Sent those whose bytes the
-	// target did not have yet.
+	// Versions counts all versions, and Pruned counts the versions whose content was pruned. Sent counts the versions
+	// whose content was copied now, because the target lacked it.
 	Versions int `json:"versions"`
 	Pruned   int `json:"pruned"`
 	Sent     int `json:"sent"`
@@ -78,7 +78,7 @@ type copying struct {
 
 	mu      sync.Mutex
 	copied  map[string]string // by name: the ID of the head that was copied
-	damaged []string          // one text per state with damaged versions, which names them
+	damaged []string          // for the final error: one text per state, which lists its damaged versions
 }
 
 // check compares the two stores before anything is written, and returns the names of the states.
@@ -87,7 +87,8 @@ func (c *copying) check(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	there, err := c.to.allHeads(ctx, c.to.loadRecord) // not load: an interrupted copy leaves versions without a head
+	// Use loadRecord, because load would report as damage the versions without a head that an interrupted copy leaves.
+	there, err := c.to.allHeads(ctx, c.to.loadRecord)
 	if err != nil {
 		return nil, err
 	}
@@ -174,8 +175,8 @@ func orNone(l *Lock) string {
 	return l.String()
 }
 
-// content returns everything that a head says about its state, without what only concerns its own
-// store.
+// content returns the JSON of the head's lock and versions, for comparing two stores. It leaves out the fields that
+// differ from store to store, such as the IDs and the position in the log.
 func (h *head) content() (string, error) {
 	kept := head{Lock: h.Lock, Current: h.Current, Deleted: h.Deleted, Last: h.Last, Pruned: h.Pruned, Recent: h.Recent}
 	var text bytes.Buffer

@@ -46,15 +46,15 @@ func (c *copying) state(ctx context.Context, name string) error {
 	return nil
 }
 
-// bodies copies the bytes of all versions that have any. Only those of the current version must be
-// intact.
+// bodies copies the content of all versions that are not pruned. Damage to the current version is an error. Other
+// damaged versions are listed in done.Damaged.
 func (c *copying) bodies(ctx context.Context, h *head, done *CopiedState) error {
 	for v, err := range c.from.backwards(ctx, h, 0) {
 		if err != nil {
 			return err
 		}
 		if v.Pruned {
-			break // and so are all older ones
+			break // all older versions are pruned too
 		}
 		sent, err := c.version(ctx, h.State, v)
 		switch {
@@ -69,7 +69,7 @@ func (c *copying) bodies(ctx context.Context, h *head, done *CopiedState) error 
 	return nil
 }
 
-// errSource means that bytes are damaged at the source.
+// errSource means that the content of a version is damaged in the source store.
 var errSource = errors.New("at the source")
 
 // version copies the bytes of one version, unless the target has them, and verifies them.
@@ -96,7 +96,7 @@ func (c *copying) body(ctx context.Context, name string, v Version) error {
 	}
 	_, err = c.to.store.Create(ctx, bodyKey(name, v.Body), data)
 	if errors.Is(err, store.ErrUnknown) || errors.Is(err, store.ErrExists) {
-		return nil // verify finds out
+		return nil // the caller verifies what the target really has
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func (s *States) verify(ctx context.Context, name string, v Version) error {
 	return errors.Join(err, c.Close())
 }
 
-// pages copies the records with older entries byte by byte.
+// pages copies, byte by byte, the records that hold the older entries of the version history.
 func (c *copying) pages(ctx context.Context, h *head) error {
 	for first := 1; first <= h.Last-len(h.Recent); first += pageSize {
 		key := pageKey(h.State, first)
@@ -161,7 +161,7 @@ func (c *copying) events(ctx context.Context, h *head) (int, error) {
 			}
 		}
 	}
-	for ev := range h.Events.values() { // may be missing from the log after a crash
+	for ev := range h.Events.values() { // The head has the latest events, which the log may lack after a crash.
 		if err := add(ev); err != nil {
 			return 0, err
 		}
@@ -169,7 +169,8 @@ func (c *copying) events(ctx context.Context, h *head) (int, error) {
 	return len(seen), c.to.log.Sync(ctx, eventsKey(h.State))
 }
 
-// head makes the state appear at the target. All of its events are in the log by then.
+// head writes the state's head record to the target, which makes the state appear there. The caller has already copied
+// all events to the target's log.
 func (c *copying) head(ctx context.Context, h *head) error {
 	next := &head{
 		State: h.State, Lock: h.Lock, Current: h.Current, Deleted: h.Deleted, Last: h.Last,

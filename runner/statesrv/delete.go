@@ -9,8 +9,8 @@ type DeleteRequest struct {
 	By Caller
 }
 
-// Delete deletes a state under the same lock rule as a write, and returns a [Refusal] if that does
-// not allow it. The history is kept and can be restored. Deleting an absent state succeeds.
+// Delete deletes a state. Like a write, it needs the ID of the lock if the state is locked, and otherwise returns a
+// [Refusal]. The history is kept and can be restored. Deleting an absent state succeeds.
 func (s *States) Delete(ctx context.Context, name string, req DeleteRequest) error {
 	ev := s.newEvent(ActionDelete, req.By)
 	ev.LockID = clip(req.ID)

@@ -19,7 +19,7 @@
 // Each state has one head record with the lock and the pointer to the current version. Every change
 // is one compare-and-swap of that record, so a writer who loses the lock in the middle of a write
 // cannot commit. The bytes of a version are written once and never change. If the store is a
-// directory, it also has plain files for people, which decide nothing.
+// directory, it also has convenience files for people to read, which are not authoritative.
 //
 // These are the records of a state. They are below its name, in which a slash is written %2F:
 //
@@ -28,7 +28,7 @@
 //	versions/000001-000032.json  the history entries of 32 versions
 //	events.jsonl                 the events; on S3, one object events.jsonl/TIME-ID for each
 //
-// The files for people are state.tfstate, lock.json and versions.json, whose field body names the
+// The convenience files are state.tfstate, lock.json and versions.json, whose field body names the
 // file of each version. They follow a write within about a second. At startup the server repairs
 // what a crash left. It removes only temporary files, pruned versions and unfinished writes, and
 // renames a version that the head does not know to versions/*.kept-TIME.

@@ -14,8 +14,8 @@ const maxLineage = 256
 type Document struct {
 	// Serial counts the writes of one lineage.
 	Serial uint64
-	// Lineage tells unrelated states apart. It is only empty for an opaque state whose envelope
-	// does not show it. Such a state has no order.
+	// Lineage tells unrelated states apart. It is empty only for an encrypted state that does not show its serial and
+	// lineage. The server cannot check the order of the writes of such a state.
 	Lineage string
 	// Opaque means that the client has encrypted the state.
 	Opaque bool

@@ -21,7 +21,7 @@ const (
 
 // Caller is who sent a request, as far as the server can tell.
 type Caller struct {
-	User  string `json:"user,omitempty"` // as authenticated
+	User  string `json:"user,omitempty"` // the authenticated user's name
 	Addr  string `json:"addr,omitempty"` // network address
 	Agent string `json:"agent,omitempty"`
 }
@@ -44,8 +44,7 @@ type Event struct {
 	Who       string `json:"who,omitempty"`
 	Operation string `json:"operation,omitempty"`
 
-	// Holder and HolderWho are the ID and Who of the lock that was in the way, or that was
-	// released.
+	// Holder and HolderWho are the ID and the Who of the lock that has caused the refusal, or that was released.
 	Holder    string `json:"holder,omitempty"`
 	HolderWho string `json:"holder_who,omitempty"`
 
@@ -76,7 +75,7 @@ func (e *Event) held(l *Lock) {
 
 func (e *Event) refuse(r *Refusal) {
 	e.Status, e.Refused = r.Status, r.Message
-	e.Version, e.Serial = 0, 0 // they may be left from a try before another writer was faster
+	e.Version, e.Serial = 0, 0 // an earlier attempt, which lost against another writer, may have set them
 	e.held(r.Holder)
 }
 

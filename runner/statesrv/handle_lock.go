@@ -17,8 +17,8 @@ func (h *handler) lock(w http.ResponseWriter, r request) error {
 	return writeJSON(w, http.StatusOK, held.Info)
 }
 
-// unlock releases a lock. ?force=true is for administrators and is sent by statesrv force-unlock:
-// it does not wait for uploads, and with ?any=true it releases any lock.
+// unlock releases a lock. statesrv force-unlock sends ?force=true, which is meant for administrators. Such a request
+// does not wait for the holder's writes in progress. If it also has ?any=true, it needs no lock ID.
 func (h *handler) unlock(w http.ResponseWriter, r request) error {
 	body, err := readLock(w, r.Request)
 	if err != nil {
@@ -35,8 +35,8 @@ func (h *handler) unlock(w http.ResponseWriter, r request) error {
 		return writeJSON(w, http.StatusOK, broken)
 	}
 	req := UnlockRequest{Body: body, ID: r.lockID(), By: r.by}
-	// A client may unlock while its last write is still in progress. A request that has nothing but
-	// the ID does not come from that client, and does not wait.
+	// A client may unlock while its last write is still in progress, so wait for that write. A request that has nothing
+	// but the ID is a force-unlock by somebody else, and does not wait.
 	if info, err := req.info(); err == nil && !info.onlyID() {
 		h.uploads.wait(r.Context(), upload{r.name, info.ID})
 	}

@@ -82,7 +82,8 @@ func (h *handler) post(w http.ResponseWriter, r request) error {
 	return writeJSON(w, http.StatusOK, written.Version)
 }
 
-// refused records a refusal that happened before the rules were applied.
+// refused records an event if err is a [Refusal], and returns err. It is for requests that the handler refuses itself,
+// such as one with too large a body, which never reach [States].
 func (h *handler) refused(r request, a Action, err error) error {
 	if refusal := refusalOf(err); refusal != nil {
 		ev := h.states.newEvent(a, r.by)

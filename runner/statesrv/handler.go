@@ -19,14 +19,13 @@ type HandlerOptions struct {
 	MaxBody int64
 	// Log receives faults and denied requests. nil discards them.
 	Log *slog.Logger
-	// OnFault, if set, is called for every fault of the store that a request was answered with. It
-	// must return quickly.
+	// OnFault, if set, is called with each error of the store that makes a request fail. It must return quickly.
 	OnFault func(error)
 	// OnRequest, if set, is called after every request. It must return quickly.
 	OnRequest func(RequestRecord)
 }
 
-// DefaultMaxBody is 64 MiB.
+// DefaultMaxBody is the default limit on the size of a state, 64 MiB.
 const DefaultMaxBody = 64 << 20
 
 // ErrorHeader is the header with the message of an error response.
@@ -156,9 +155,9 @@ func (h *handler) deny(w http.ResponseWriter, r *http.Request, err error) {
 	writeError(w, status, err.Error())
 }
 
-// cleanAddresses refuses paths that ServeMux would redirect, and queries that would be ignored in
-// part. Without its lock ID, a write would count as that of a client that does not lock; and of two
-// IDs or versions, the first may not be the intended one.
+// cleanAddresses refuses a path that ServeMux would redirect, and a query that is malformed or repeats a parameter.
+// Such a query would be ignored in part. A write that lost its lock ID that way would count as coming from a client
+// that does not lock. And of two IDs or versions, the first may not be the intended one.
 func cleanAddresses(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := r.URL.EscapedPath()

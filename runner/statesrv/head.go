@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// head is the record that decides. The lock and the pointer to the current version are in one
-// value, so that a single swap protects both.
+// head is a state's authoritative record, stored as head.json. It has both the lock and the pointer to the current
+// version, so that a single compare-and-swap protects both.
 type head struct {
 	// ID is new for each write of the record.
 	ID string `json:"id"`
@@ -26,32 +26,35 @@ type head struct {
 	Deleted bool     `json:"deleted,omitempty"`
 	// Last is the number of the newest version. Numbers are never reused.
 	Last int `json:"last"`
-	// Versions up to Pruned have lost their bytes, or are about to. Versions up to Removed
-	// certainly have.
+	// The content of the versions up to number Pruned is deleted, or is about to be. For the versions up to Removed,
+	// the deletion is known to be done.
 	Pruned  int `json:"pruned,omitempty"`
 	Removed int `json:"removed,omitempty"`
-	// Recent has the entries that are not in a page yet, oldest first.
+	// Recent has the newest entries of the version history, oldest first. Older entries are in separate records, called
+	// pages.
 	Recent series[Version] `json:"recent,omitempty"`
-	// Events has the events of the latest changes, until the log certainly has them.
+	// Events has the events of the latest changes, until they are known to be durable in the event log.
 	Events series[Event] `json:"events,omitempty"`
-	// Logged is a position in the log. If the log has any of Events, they are after it.
+	// Logged is a position in the event log. Any of Events that the log has come after it, so a search for them can
+	// start there.
 	Logged store.Cursor `json:"logged,omitempty"`
-	// Writes has the IDs of the last writes, newest first. A writer that lost the answer to its
-	// swap finds out here whether it was done.
+	// Writes has the IDs of the last writes of the head, newest first. A writer that got no answer from the store looks
+	// here to see whether its write has succeeded.
 	Writes []string `json:"writes"`
 }
 
 const (
-	pageSize  = 32 // how many entries leave the head together
+	pageSize  = 32 // how many history entries move from the head into one page
 	ringSize  = 16 // how many events the head keeps at most
 	keptIDs   = 8
-	swapTries = 64 // each failed try means that another writer was faster
+	swapTries = 64 // how often a change is tried; a try fails if another writer was faster
 )
 
-// load returns the head, or an empty one and no revision if there is none. It returns [ErrDamaged]
-// for a state that has versions but no head, because that state would otherwise be created a second
-// time. If the whole store is gone, it returns an error, because then nobody can tell whether a
-// state is absent.
+// load returns the state's head. If the state does not exist, it returns an empty head and no revision.
+//
+// It returns [ErrDamaged] for a state that has versions but no head, because a client would take that state for new,
+// and create its resources a second time. It also returns an error if the whole store is gone, because then nobody can
+// tell whether a state is absent.
 func (s *States) load(ctx context.Context, name string) (*head, store.Revision, error) {
 	h, rev, err := s.loadRecord(ctx, name)
 	if err != nil || rev != "" {
@@ -64,7 +67,7 @@ func (s *States) load(ctx context.Context, name string) (*head, store.Revision, 
 	if err != nil || left == "" {
 		return h, "", err
 	}
-	// Another writer may have created the head and that file in the meantime.
+	// Read the head again: another writer may have created it, and the file that was found, since the first read.
 	if h, rev, err = s.loadRecord(ctx, name); err != nil || rev != "" {
 		return h, rev, err
 	}
@@ -74,17 +77,18 @@ func (s *States) load(ctx context.Context, name string) (*head, store.Revision, 
 
 const headAgain = "put head.json back from a backup; or move the state's records away and push the newest of its versions"
 
-// sound returns an error if h, which has no version yet, was created in a store that is gone. While
-// a store is being emptied record by record, someone may still get a lock in it. The head created
-// for that lock must not suggest that there never was a state.
+// sound returns an error if h has no version yet and the store is gone. While somebody deletes a store record by
+// record, a client may still take a lock in it, which creates a new head. That head must not make the client believe
+// that there never was a state.
 func (s *States) sound(ctx context.Context, h *head) error {
-	if h.ID == "" || h.Last > 0 { // load has already asked, or there is nothing to ask
+	// load has checked the store if there is no head, and a head with versions is not in doubt.
+	if h.ID == "" || h.Last > 0 {
 		return nil
 	}
 	return s.present(ctx)
 }
 
-// present returns nil if the store is still where it was opened.
+// present returns an error if the store's directory, bucket or namespace is gone since the store was opened.
 func (s *States) present(ctx context.Context) error {
 	if p, ok := s.store.(store.Placed); ok {
 		return p.Present(ctx)
@@ -92,7 +96,7 @@ func (s *States) present(ctx context.Context) error {
 	return nil
 }
 
-// loadRecord is like load, but for callers that know what a missing head means.
+// loadRecord is like load, but returns an empty head for a missing record without checking whether it was lost.
 func (s *States) loadRecord(ctx context.Context, name string) (*head, store.Revision, error) {
 	rec, err := s.store.Get(ctx, headKey(name))
 	if errors.Is(err, store.ErrNotFound) {
@@ -144,7 +148,7 @@ func (s *States) swapLoop(ctx context.Context, name string, ev *Event, decide fu
 	asked := copied(ev)
 	for range swapTries {
 		if ev != nil {
-			*ev = *asked // without what an attempt that came too late has noted
+			*ev = *asked // discard what an earlier attempt, which lost against another writer, has added
 		}
 		h, rev, err := s.load(ctx, name)
 		if err != nil {
@@ -219,8 +223,8 @@ func (h *head) encode(b *bytes.Buffer) error {
 	return nil
 }
 
-// createHead stores the first head of a state. It only grants a lock that can be released on a full
-// disk.
+// createHead stores the first head of a state. If the head has a lock, it first reserves space for the next head, so
+// that the lock can be released even if the disk is full by then.
 func (s *States) createHead(ctx context.Context, name string, h *head, data []byte) (store.Revision, error) {
 	if h.Lock != nil {
 		if err := store.Reserve(ctx, s.store, headKey(name), data); err != nil {
@@ -230,9 +234,9 @@ func (s *States) createHead(ctx context.Context, name string, h *head, data []by
 	return s.store.Create(ctx, headKey(name), data)
 }
 
-// resolve finds out whether the write with this ID happened although its answer was lost. It also
-// looks at the IDs of earlier writes, because another writer may already have built on it. If it
-// did not happen, it returns answer.
+// resolve finds out whether the head with this ID was stored, although the store has returned the error answer. It
+// returns nil if so, and otherwise answer. It looks at the IDs of several past writes, because another writer may have
+// replaced that head already.
 func (s *States) resolve(ctx context.Context, name, id string, answer error) error {
 	now, _, err := s.load(ctx, name)
 	switch {

@@ -7,8 +7,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// headCache keeps the heads that this process stored last, so that they need not be decoded again.
-// It decides nothing: a head from it is only used if the store has just returned the same revision.
+// headCache keeps the heads that this process stored last, so that they need not be decoded again. It cannot be stale:
+// a cached head is used only if the store has just returned the same revision.
 type headCache struct {
 	mu     sync.Mutex
 	byName map[string]cachedHead
@@ -19,7 +19,7 @@ type cachedHead struct {
 	head *head
 }
 
-// cachedHeads limits the memory; a head has a few kilobytes.
+// cachedHeads is the maximum number of heads in the cache. A head has a few kilobytes.
 const cachedHeads = 256
 
 func (c *headCache) get(name string, rev store.Revision) (*head, bool) {
@@ -39,7 +39,7 @@ func (c *headCache) put(name string, rev store.Revision, h *head) {
 		c.byName = map[string]cachedHead{}
 	}
 	if _, ok := c.byName[name]; !ok && len(c.byName) >= cachedHeads {
-		for other := range c.byName { // any one will do
+		for other := range c.byName { // evict an arbitrary entry
 			delete(c.byName, other)
 			break
 		}
@@ -47,7 +47,8 @@ func (c *headCache) put(name string, rev store.Revision, h *head) {
 	c.byName[name] = cachedHead{rev, h.clone()}
 }
 
-// clone copies everything that a change may modify. A series is never modified.
+// clone returns a copy of h that a change may modify. Recent and Events are shared, since a series is never modified in
+// place.
 func (h *head) clone() *head {
 	c := *h
 	c.Lock, c.Current = copied(h.Lock), copied(h.Current)

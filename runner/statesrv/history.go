@@ -12,14 +12,14 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// The newest entries are in the head record. Once it has a full page of them, they move together
-// into a record that never changes: versions 1 to 32, 33 to 64 and so on. So a write costs the same
+// The newest entries of a state's version history are in its head record. Once the head has 32 of them, they move
+// together into a page, a record that never changes: versions 1 to 32, 33 to 64 and so on. So a write costs the same
 // however long the history is.
 
 // VersionPage is one page of a state's history, newest first.
 type VersionPage struct {
 	Versions []Version `json:"versions"`
-	// Next is the value of before for the next page, or 0 if this is the last one.
+	// Next is the argument before for the next call of [States.Versions], or 0 if this is the last page.
 	Next int `json:"next,omitempty"`
 }
 
@@ -102,7 +102,7 @@ func (s *States) backwards(ctx context.Context, h *head, before int) iter.Seq2[V
 	}
 }
 
-// firstOf returns the first number on the page that has number n.
+// firstOf returns the number of the first version on the page that contains version n.
 func firstOf(n int) int { return (n-1)/pageSize*pageSize + 1 }
 
 func pageKey(name string, first int) string {
@@ -112,7 +112,8 @@ func pageKey(name string, first int) string {
 func (s *States) page(ctx context.Context, name string, n int) ([]Version, error) {
 	key := pageKey(name, firstOf(n))
 	rec, err := s.store.Get(ctx, key)
-	if errors.Is(err, store.ErrNotFound) { // it is written before the head relies on it, and never removed
+	// This is damage, because a page is written before the head relies on it, and is never removed.
+	if errors.Is(err, store.ErrNotFound) {
 		return nil, damaged("state %s: %s is missing: put it back from a backup: %w", name, key, err)
 	}
 	if err != nil {
@@ -125,8 +126,8 @@ func (s *States) page(ctx context.Context, name string, n int) ([]Version, error
 	return entries, nil
 }
 
-// flushVersions moves a full page out of the head. Every writer that finds the page full stores the
-// same bytes, so it does not matter who is first.
+// flushVersions moves h.Recent into a page if there are enough entries to fill one. Concurrent writers store the same
+// bytes for a page, so it does not matter who is first.
 func (s *States) flushVersions(ctx context.Context, h *head) error {
 	if len(h.Recent) < pageSize {
 		return nil

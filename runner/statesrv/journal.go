@@ -13,8 +13,8 @@ import (
 // stored without the other. The log gets it right afterwards. An event only leaves the head once
 // the log has it durably. Refusals change nothing, and only go to the log.
 
-// settledTime is the age from which an event that is missing in the log is not just late: the
-// process that changed the head is gone.
+// settledTime is the age after which an event that is in the head but not in the log counts as lost in a crash. A
+// younger event may still be appended by the process that has changed the head.
 const settledTime = 2 * time.Second
 
 // EventPage is one page of a state's events, oldest first.
@@ -27,7 +27,7 @@ type EventPage struct {
 	Unreadable int `json:"unreadable,omitempty"`
 }
 
-// add adds a line of the log. seen has the IDs of the events on the page.
+// add adds the event in a line of the log to the page, unless its ID is in seen, the IDs that the page has already.
 func (p *EventPage) add(line store.Line, seen map[string]bool) {
 	p.Next = string(line.After)
 	ev, ok := parseEvent(line.Data)
@@ -80,7 +80,8 @@ func (s *States) LastEvents(ctx context.Context, name string, n int) (EventPage,
 	return page, nil
 }
 
-// readyLog adds the events that a crashed process could not add to the log.
+// readyLog prepares a state's event log for reading: it appends the events that a crashed process has left only in the
+// head.
 func (s *States) readyLog(ctx context.Context, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -119,8 +120,8 @@ func (s *States) recordRefusal(ctx context.Context, name string, ev *Event, r *R
 	}
 }
 
-// healLog appends the head's events that are older than before and missing in the log, and returns
-// how many.
+// healLog appends to the log the events of h that it lacks and that happened before the time before. It returns how
+// many it has appended.
 func (s *States) healLog(ctx context.Context, name string, h *head, before time.Time) (int, error) {
 	if id, ok := s.healed.Load(name); ok && id == h.ID || len(h.Events) == 0 {
 		return 0, nil
@@ -148,8 +149,8 @@ func (s *States) healLog(ctx context.Context, name string, h *head, before time.
 	return added, nil
 }
 
-// noteLogged records that the log has the last event of h. So it has all of them if it had all
-// events of the previous head.
+// noteLogged is called once the log has the last event of h. If the log is known to have the earlier events too, it
+// records that in s.healed, so that healLog need not search the log.
 func (s *States) noteLogged(name string, h *head) {
 	before, known := s.healed.Load(name)
 	if len(h.Events) == 1 || known && len(h.Writes) > 1 && h.Writes[1] == before {
@@ -170,7 +171,7 @@ func (s *States) loggedSince(ctx context.Context, name string, after store.Curso
 	return ids, nil
 }
 
-// flushEvents removes the events from a head that has many, once the log has them durably.
+// flushEvents empties h.Events once it has ringSize events. It first makes sure that the log has them durably.
 func (s *States) flushEvents(ctx context.Context, name string, h *head) error {
 	if len(h.Events) < ringSize {
 		return nil

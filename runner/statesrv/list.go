@@ -19,10 +19,10 @@ type Status struct {
 	Error string `json:"error,omitempty"`
 }
 
-// StatusPage is one page of states, sorted by name, with "/" as "%2F".
+// StatusPage is one page of the list of states. They are sorted by name, as if each "/" in a name were "%2F".
 type StatusPage struct {
 	States []Status `json:"states"`
-	// Next is the value of after for the next page, or "" if this is the last one.
+	// Next is the argument after for the next call of [States.List], or "" if this is the last page.
 	Next string `json:"next,omitempty"`
 }
 
@@ -69,7 +69,7 @@ func (s *States) List(ctx context.Context, after string, limit int, keep func(na
 			page.States = append(page.States, st)
 		}
 	}
-	if len(page.States) == 0 { // maybe the whole store is gone
+	if len(page.States) == 0 { // An empty list may also mean that the whole store is gone.
 		return page, s.present(ctx)
 	}
 	return page, nil

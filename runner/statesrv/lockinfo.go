@@ -13,7 +13,7 @@ import (
 const (
 	maxLockBody = 64 << 10
 	maxLockID   = 256
-	maxField    = 256 // for a field that is copied into versions and events
+	maxField    = 256 // the length to which a field is cut when it is copied into a version or an event
 )
 
 // LockInfo is the lock info that a client sends. It is stored and returned exactly as it was sent,
@@ -24,7 +24,7 @@ type LockInfo struct {
 	Info      string
 	Who       string
 	Version   string
-	Created   string // as sent; usually RFC 3339
+	Created   string // the time as the client has sent it; usually RFC 3339
 	Path      string
 
 	raw json.RawMessage
@@ -55,8 +55,8 @@ func ParseLockInfo(body []byte) (LockInfo, error) {
 	return l, checkLockID(l.ID)
 }
 
-// checkCreated returns a [Refusal] if clients could not parse the lock info. If they got it as the
-// holder's, they would neither wait nor say who holds the lock.
+// checkCreated returns a [Refusal] if the field Created in a lock info is not a valid time. Other clients get this lock
+// info when they find the state locked. If they could not parse it, they would neither wait nor say who holds the lock.
 func checkCreated(body []byte) error {
 	var record struct{ Created *time.Time }
 	if err := json.Unmarshal(body, &record); err != nil {
@@ -75,7 +75,7 @@ func checkLockID(id string) error {
 	return nil
 }
 
-// UnmarshalJSON also keeps the original bytes.
+// UnmarshalJSON parses a lock info, and keeps its original bytes for [LockInfo.MarshalJSON].
 func (l *LockInfo) UnmarshalJSON(data []byte) error {
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
 		return fmt.Errorf("want an object")
@@ -96,9 +96,9 @@ func (l LockInfo) MarshalJSON() ([]byte, error) {
 	return encode(lockFields{l.ID, l.Operation, l.Info, l.Who, l.Version, l.Created, l.Path})
 }
 
-// onlyID reports whether the lock info has nothing but an ID, as sent by OpenTofu's force-unlock.
-// Then it does not come from the holder, but from someone who knows the ID. OpenTofu also sends the
-// other fields, but empty, and Go's zero time.
+// onlyID reports whether the lock info has nothing but an ID, as OpenTofu's force-unlock sends it. Such a request does
+// not come from the holder, but from someone who knows the ID. Empty fields and Go's zero time count as absent, since
+// OpenTofu sends them too.
 func (l LockInfo) onlyID() bool {
 	created, err := time.Parse(time.RFC3339, l.Created)
 	return l.Operation == "" && l.Who == "" && (l.Created == "" || err == nil && created.IsZero())
@@ -109,7 +109,7 @@ type Lock struct {
 	Info LockInfo `json:"info"`
 	// Since is when it was granted, by the server's clock.
 	Since time.Time `json:"since"`
-	// By is who got it.
+	// By is the caller that has taken the lock.
 	By Caller `json:"by"`
 }
 

@@ -10,20 +10,21 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// The files for people, next to the records of a store.Plain.
+// These files are convenience copies for people to read, which a store.Plain keeps next to a state's records. They are
+// not authoritative: the head record is.
 const (
 	stateFile    = "state.tfstate"
 	lockFile     = "lock.json"
 	versionsFile = "versions.json"
 
-	// versions.json is an array with one entry per line. To add an entry, only its end is replaced,
-	// so a write costs the same however long the file is.
+	// arrayEnd is how versions.json ends. That file is an array with one entry per line. To add an entry, only this end
+	// is replaced, so a write costs the same however long the file is.
 	arrayEnd = "\n]\n"
 	// lineRoom is more than the longest line of versions.json, in bytes.
 	lineRoom = 16 << 10
 )
 
-// mirror updates the files for people to match the head.
+// mirror updates the convenience files state.tfstate, lock.json and versions.json to match the head.
 func (s *States) mirror(ctx context.Context, name string) error {
 	return s.withFiles(ctx, name, func(f store.Files, h *head) error {
 		_, err := mirrorLock(f, h)
@@ -31,8 +32,8 @@ func (s *States) mirror(ctx context.Context, name string) error {
 	})
 }
 
-// withFiles calls do with the files for people, if the store has any. It reads the head while
-// nobody else can use the files, so the last of several writers writes the current content.
+// withFiles calls do with a state's convenience files and its head. It does nothing if the store keeps no such files.
+// It reads the head while it has the files locked, so the last of several writers writes the current content.
 func (s *States) withFiles(ctx context.Context, name string, do func(store.Files, *head) error) error {
 	if s.plain == nil {
 		return nil
@@ -69,8 +70,8 @@ func mirrorLock(f store.Files, h *head) (changed bool, err error) {
 	return true, f.Put(lockFile, want)
 }
 
-// mirrorVersions updates state.tfstate before versions.json, because the end of versions.json tells
-// up to which version the files are correct.
+// mirrorVersions updates state.tfstate and versions.json to match the head. It writes versions.json last, because its
+// last entry is taken as proof that both files are up to date with that version.
 func (s *States) mirrorVersions(ctx context.Context, f store.Files, h *head) error {
 	if h.Current == nil {
 		if err := f.Remove(stateFile); err != nil {
@@ -113,7 +114,8 @@ func mirrored(f store.Files) (int, error) {
 	return v.Number, nil
 }
 
-// listVersions adds the entries after last to versions.json, or writes the whole file again.
+// listVersions appends to versions.json the entries after number last. If last is 0, or not below the head's newest
+// version, it rewrites the whole file.
 func (s *States) listVersions(ctx context.Context, f store.Files, h *head, last int) error {
 	if last > 0 && last < h.Last {
 		added, err := s.entryLines(ctx, h, last)

@@ -48,8 +48,8 @@ func validRune(r rune) bool {
 	return r == '.' || r == '_' || r == '-'
 }
 
-// The first segment of a state's keys is its name with "/" as "%2F", as in its URL. Names do not
-// contain "%", so two names never share a key.
+// escapedSlash replaces "/" in a state's name, as in its URL, to form the first segment of the state's keys. Names do
+// not contain "%", so two names never share a key.
 const escapedSlash = "%2F"
 
 func dirOf(name string) string { return strings.ReplaceAll(name, "/", escapedSlash) }

@@ -8,9 +8,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// PruneRules say which versions lose their bytes. Their entries stay. The zero value keeps
-// everything. The newest version is never pruned, and versions are pruned strictly from the oldest
-// on.
+// PruneRules say which old versions have their content deleted. Their entries in the history stay. The zero value keeps
+// everything. The newest version is never pruned, and versions are pruned strictly from the oldest on.
 type PruneRules struct {
 	// MaxVersions is how many versions of a state keep their bytes, including the newest. 0 means
 	// no limit.
@@ -19,8 +18,8 @@ type PruneRules struct {
 	MaxAge time.Duration
 }
 
-// PruneAll prunes every state and returns how many versions lost their bytes. It logs an error with
-// one state and continues with the others.
+// PruneAll prunes every state, and returns the number of versions whose content it has deleted. If one state fails, it
+// logs the error and continues with the others.
 func (s *States) PruneAll(ctx context.Context, rules PruneRules) (int, error) {
 	total := 0
 	for dir, err := range s.store.List(ctx, "") {
@@ -69,8 +68,7 @@ func (s *States) Prune(ctx context.Context, name string, rules PruneRules) (int,
 	return s.removePruned(ctx, h)
 }
 
-// prunable returns the number up to which the rules remove the bytes. That never includes the
-// newest version.
+// prunable returns the highest version number whose content the rules say to delete. That is never the newest version.
 func (s *States) prunable(ctx context.Context, h *head, rules PruneRules) (int, error) {
 	upTo := h.Pruned
 	if rules.MaxVersions > 0 {
@@ -142,8 +140,8 @@ func (s *States) removePruned(ctx context.Context, h *head) (int, error) {
 	return n, err
 }
 
-// removeDisplaced deletes the bytes of the version that the newest one has pushed past
-// [Rules.MaxVersions]. Unlike Prune, it costs the same however long the history is.
+// removeDisplaced deletes the content of the one version that exceeds [Rules.MaxVersions] after a write. Unlike Prune,
+// it costs the same however long the history is.
 func (s *States) removeDisplaced(ctx context.Context, h *head) {
 	if s.rules.MaxVersions == 0 || h.Removed >= h.Pruned {
 		return

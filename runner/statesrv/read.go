@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// Content is the bytes of a version. Read only returns the last bytes if the digest of all of them
-// is correct. Otherwise, it returns an error that wraps [ErrDamaged]. The caller closes it.
+// Content streams the bytes of a version, and verifies their digest. If that is wrong, Read withholds the last bytes,
+// and returns an error that wraps [ErrDamaged]. The caller must close it.
 type Content struct {
 	Version Version
 
@@ -72,7 +72,8 @@ func (s *States) prunedMeanwhile(ctx context.Context, name string, number int, e
 	return err == nil && v.Pruned
 }
 
-// openCurrent opens the version that everyone needs. If it is damaged, the error says how to go on.
+// openCurrent opens a state's current version. If that is damaged, the error also says how to recover, since no client
+// can work without it.
 func (s *States) openCurrent(ctx context.Context, name string, v Version) (*Content, error) {
 	c, err := s.open(ctx, name, v)
 	if err != nil {

@@ -30,7 +30,7 @@ func Record(next http.Handler, tell func(RequestRecord)) http.Handler {
 		start, n := time.Now(), &note{}
 		r = r.WithContext(context.WithValue(r.Context(), noteKey{}, n))
 		out := &recorder{ResponseWriter: w}
-		defer func() { // deferred, because a damaged answer is cut off by a panic
+		defer func() { // Deferred, because a handler aborts the download of a damaged version with a panic.
 			tell(RequestRecord{
 				Method: r.Method, Path: r.URL.EscapedPath(), Route: routeOf(r.Pattern),
 				User: n.user, State: n.state, Addr: r.RemoteAddr, Agent: r.UserAgent(),
@@ -51,12 +51,12 @@ func routeOf(pattern string) string {
 	return ""
 }
 
-// note is what a handler finds out about its request.
+// note holds the user and the state that a handler has found for its request, for the [RequestRecord].
 type note struct{ user, state string }
 
 type noteKey struct{}
 
-// noteOf returns the request's note, or one that nobody reads.
+// noteOf returns the request's note. If the request is not being recorded, it returns a throwaway note.
 func noteOf(r *http.Request) *note {
 	if n, ok := r.Context().Value(noteKey{}).(*note); ok {
 		return n
@@ -97,5 +97,5 @@ func (r *recorder) status() int {
 	return r.code
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap lets http.ResponseController reach the underlying writer.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }

@@ -11,11 +11,11 @@ import (
 // change gives the same answer. Every other error of this package is either damage, an
 // [ErrDamaged], or a fault of the store, which may be transient.
 type Refusal struct {
-	// Status is the HTTP status for it, 4xx.
+	// Status is the HTTP status of the response, a 4xx.
 	Status int
 	// Message tells people what is wrong and what to do.
 	Message string
-	// Holder is the lock that is in the way, if any.
+	// Holder is somebody else's lock, if that is the reason for the refusal.
 	Holder *Lock
 }
 
@@ -46,9 +46,9 @@ func notFound(format string, args ...any) *Refusal {
 	return &Refusal{Status: http.StatusNotFound, Message: fmt.Sprintf(format, args...)}
 }
 
-// Forbid returns the refusal (403) for something that a user may not do to a state. what is "" for
-// a read. An attempt to change an existing state is recorded as an event. For other names there is
-// no log, because a user without any rights could fill the store with them.
+// Forbid returns the refusal (403) for something that a user may not do to a state. what is "" for a read. An attempt
+// to change an existing state is recorded as an event. An attempt on a state that does not exist is not, because a user
+// without any rights could then fill the store with event logs.
 func (s *States) Forbid(ctx context.Context, who Identity, name string, what Action, by Caller) *Refusal {
 	r := who.forbid(name, what != "")
 	if what == "" {

@@ -17,19 +17,19 @@ type Finding struct {
 	State string `json:"state,omitempty"`
 	// Damage is true for something that Repair cannot fix, so that a person has to.
 	Damage bool `json:"damage,omitempty"`
-	// Kept is true for bytes that the head does not know, which were moved aside.
+	// Kept is true if Repair has renamed a file that the head does not know, instead of deleting it.
 	Kept bool `json:"kept,omitempty"`
 	// Text says what was found and what was done about it.
 	Text string `json:"text"`
 }
 
-// Repair cleans up every state after a crash. It removes unfinished writes, moves aside other files
-// that the head does not know, adds events that are missing in the log, and updates the files for
-// people to match the records. Call it before the first request. It returns what it did. If another
-// process uses the same store, it does nothing and says so.
+// Repair cleans up every state after a crash. It removes unfinished writes, moves aside other files that the head does
+// not know, adds events that are missing in the log, and updates the convenience files such as state.tfstate. Call it
+// before the first request. It returns what it did. If another process uses the same store, it does nothing and says
+// so.
 //
-// It changes no record that decides. So if it is interrupted, or never called, the only harm is
-// that leftovers stay.
+// It never changes a head record or a valid version. So if it is interrupted, or never called, the only harm is that
+// leftovers stay.
 func (s *States) Repair(ctx context.Context) ([]Finding, error) {
 	sole, ok := s.store.(store.Sole)
 	if !ok {
@@ -78,7 +78,7 @@ func (r *repair) all(ctx context.Context) error {
 	return r.proofs(ctx)
 }
 
-// proofs removes the records of interrupted proofs of the store.
+// proofs removes the test records that an interrupted self-test of the store has left in [store.ProofDir].
 func (r *repair) proofs(ctx context.Context) error {
 	for name, err := range r.store.List(ctx, store.ProofDir) {
 		if err == nil {
@@ -115,13 +115,13 @@ func (r *repair) state(ctx context.Context, name string) error {
 		return err
 	}
 	if !r.current(ctx, name, h) {
-		return ctx.Err() // state.tfstate may be the only copy of someone's work
+		return ctx.Err() // leave the files alone: state.tfstate may be the only copy of someone's work
 	}
 	return r.files(ctx, name, h)
 }
 
-// current reads the current bytes and reports whether they are intact. state.tfstate is another
-// name of the same file, so someone may have changed them by hand.
+// current reads the current version and reports whether it is intact. state.tfstate is a hard link to that version's
+// file, so someone may have changed it by editing state.tfstate.
 func (r *repair) current(ctx context.Context, name string, h *head) (intact bool) {
 	if h.Current == nil {
 		return true
@@ -167,13 +167,13 @@ func (r *repair) cutTornEvent(name string, f store.Files) error {
 	return nil
 }
 
-// files corrects the files for people, and moves aside a state that someone has edited by hand: the
-// record decides, but their work must not be lost.
+// files makes the convenience files, such as state.tfstate, match the head. If someone has edited state.tfstate by
+// hand, it is renamed first, so that their work is not lost.
 func (r *repair) files(ctx context.Context, name string, h *head) error {
 	if r.plain == nil || h.ID == "" {
 		return nil
 	}
-	said := h.Last // according to versions.json
+	said := h.Last // becomes the last version that versions.json lists
 	err := r.plain.Files(ctx, dirOf(name), func(f store.Files) error {
 		changed, err := mirrorLock(f, h)
 		if changed && err == nil {
@@ -195,8 +195,8 @@ func (r *repair) files(ctx context.Context, name string, h *head) error {
 	return ctx.Err()
 }
 
-// stateFile returns the version up to which the files for people are correct. If that is not the
-// last one, mirror must write them.
+// stateFile checks state.tfstate against the head, and restores it if it was edited or removed. It returns the last
+// version that versions.json lists. If that is not the head's newest, the caller must update the files with mirror.
 func (r *repair) stateFile(ctx context.Context, name string, f store.Files, h *head) (last int, err error) {
 	last, err = mirrored(f)
 	if err == nil && last > h.Last {

@@ -12,10 +12,9 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// headless returns a file which proves that a state without a head must have had one, or "" if
-// there is none. If that is the bytes of a version, it is those of the newest. The bytes of version
-// 1 alone prove nothing, because the first write stores them before the head. A record can
-// disappear if someone deletes it by hand, or by a rule of the bucket.
+// headless checks whether a state without a head record has lost it, as when someone deletes the record by hand, or a
+// rule of the bucket does. It returns the name of a file that proves this, or "" if there is none. Among versions, it
+// names the newest. Version 1 alone proves nothing, because the first write stores it before the head.
 func (s *States) headless(ctx context.Context, name string) (string, error) {
 	for file, err := range s.store.List(ctx, dirOf(name)) {
 		if err != nil {
@@ -89,7 +88,8 @@ func (r *repair) listed(ctx context.Context, name string) (last int, err error) 
 	return last, err
 }
 
-// orphans deals with the files of number n that the entry of that version does not name.
+// orphans handles the files for version n other than the one that the version's entry names. It removes them if they
+// are known to be worthless, and otherwise renames them. listed is the last version in versions.json.
 func (r *repair) orphans(ctx context.Context, h *head, n, listed int, files []string) error {
 	named, err := r.namedBody(ctx, h, n, files)
 	if err != nil {
@@ -120,8 +120,8 @@ func (r *repair) orphans(ctx context.Context, h *head, n, listed int, files []st
 	return err
 }
 
-// logged reports whether the log has a write of that version: then it was finished, whatever head.json
-// says now. An older one may have been restored.
+// logged reports whether the event log has a write of this version. If so, that write was finished, even if head.json
+// does not know it: someone may have restored an older head.json.
 func (r *repair) logged(ctx context.Context, name string, version int) (bool, error) {
 	for line, err := range r.log.Lines(ctx, eventsKey(name), "") {
 		if err != nil {
@@ -134,10 +134,11 @@ func (r *repair) logged(ctx context.Context, name string, version int) (bool, er
 	return false, nil
 }
 
-// worthless says why bytes of number n that no entry names may be removed, or returns "" if they
-// must stay. They must stay because someone may have restored an older head, which does not know
-// the newer versions. Only the next number can belong to a write that a crash interrupted, and only
-// if versions.json does not list it, because that is written after the head.
+// worthless says why a file of version n that the head does not name may be removed, or returns "" if it must stay. In
+// general it must stay, because someone may have restored an older head, which does not know the newer versions.
+//
+// Only the number after the head's newest version can belong to a write that a crash interrupted. Even then
+// versions.json must not list it, because that file is written after the head.
 func worthless(h *head, n, listed int) string {
 	switch {
 	case n >= 1 && n <= h.Pruned:
@@ -163,14 +164,15 @@ func (r *repair) namedBody(ctx context.Context, h *head, n int, files []string) 
 
 func (r *repair) keepBody(ctx context.Context, name, file string) error {
 	if r.plain == nil {
-		return nil // it is in nobody's way
+		return nil // the store cannot rename files, and this one does no harm where it is
 	}
 	return r.plain.Files(ctx, dirOf(name), func(f store.Files) error {
 		return r.keep(name, f, versionsDir+"/"+file, "the head record does not know it")
 	})
 }
 
-// keepNewer moves aside the files for people that describe newer versions than the head.
+// keepNewer renames state.tfstate and versions.json, to preserve them, when they have the version last, which is newer
+// than the head's newest.
 func (r *repair) keepNewer(name string, f store.Files, h *head, last int) error {
 	for _, file := range []string{stateFile, versionsFile} {
 		have, err := f.Tail(file, 1)

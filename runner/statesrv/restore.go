@@ -21,13 +21,12 @@ type RestoreRequest struct {
 	By  Caller
 }
 
-// Restore stores the content of an old version as a new one. It gets the serial after the current
-// one, so that the next apply is not refused. Restore returns a [Refusal] if the lineage differs,
-// if someone else holds the lock, if the version was pruned, or if it is opaque: the server cannot
-// change the serial inside.
+// Restore stores the content of an old version as a new one. It gets the serial after the current one, so that the next
+// apply is not refused. Restore returns a [Refusal] if the lineage differs, if someone else holds the lock, or if the
+// version was pruned. It also refuses an encrypted version, because the server cannot change the serial inside it.
 //
-// The caller needs no lock, because the check that the state is not locked and the new version are
-// a single swap.
+// The caller needs no lock, because one compare-and-swap both checks that the state is not locked and adds the new
+// version.
 func (s *States) Restore(ctx context.Context, name string, req RestoreRequest) (Version, error) {
 	ev := s.newEvent(ActionRestore, req.By)
 	ev.LockID, ev.Who, ev.Note = clip(req.ID), clip(req.Who), fmt.Sprintf("version %d", req.Version)
@@ -83,16 +82,16 @@ func (s *States) restored(ctx context.Context, h *head, number int) (Document, [
 	return withSerial(data, old, serial)
 }
 
-// serialAfter returns the serial after that of the newest version with the same lineage, because
-// someone who has read that version may still be about to write. Since then, the state may have
-// been deleted or replaced by one of another lineage.
+// serialAfter returns the serial for a restore of old: one more than that of the newest version with old's lineage.
+// Someone who has read that version may still be about to write, and must be refused. It need not be the current
+// version, since the state may have been deleted, or replaced by one of another lineage.
 func (s *States) serialAfter(ctx context.Context, h *head, old Version) (uint64, error) {
 	serial := old.Serial
 	for v, err := range s.backwards(ctx, h, 0) {
 		if err != nil {
 			return 0, err
 		}
-		if v.Lineage == old.Lineage { // at the latest, this is old itself
+		if v.Lineage == old.Lineage { // if no newer version matches, old itself does
 			serial = max(serial, v.Serial)
 			break
 		}

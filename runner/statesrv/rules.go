@@ -2,8 +2,8 @@ package statesrv
 
 import "net/http"
 
-// mayWrite is the rule for every write and delete: the lock ID is a capability. id is "" if the
-// request has none.
+// mayWrite returns a [Refusal] unless a write or a delete may proceed with this lock ID. The ID must be that of the
+// held lock, or empty if no lock is held. With requireLock, a lock must be held.
 func mayWrite(held *Lock, id string, requireLock bool) error {
 	switch {
 	case held == nil && id != "":
@@ -23,8 +23,8 @@ func mayWrite(held *Lock, id string, requireLock bool) error {
 	return nil
 }
 
-// follows checks whether a document may follow the current version, which is nil for the first
-// write. unchanged means that it is the current version.
+// follows returns a [Refusal] unless doc may be stored after the current version: it needs the same lineage and a
+// higher serial. current is nil for the first write. unchanged is true if doc is identical to the current version.
 func follows(current *Version, doc Document, digest string) (unchanged bool, err error) {
 	switch {
 	case current == nil:
@@ -32,7 +32,7 @@ func follows(current *Version, doc Document, digest string) (unchanged bool, err
 	case current.Digest == digest:
 		return true, nil
 	case current.Lineage == "" || doc.Lineage == "":
-		return false, nil // an encrypted state without a visible order
+		return false, nil // an encrypted state hides its serial and lineage, so nothing can be checked
 	case doc.Lineage != current.Lineage:
 		return false, conflict("lineage %q is not that of the stored state, %q: this is another state", doc.Lineage, current.Lineage)
 	case doc.Serial < current.Serial:
@@ -43,8 +43,8 @@ func follows(current *Version, doc Document, digest string) (unchanged bool, err
 	return false, nil
 }
 
-// mayUnlock checks whether a caller that presents id may release the lock. An empty id proves
-// nothing.
+// mayUnlock returns a [Refusal] unless a caller that presents id may release the lock. An empty id is refused unless
+// allowEmpty is true.
 func mayUnlock(held *Lock, id string, allowEmpty bool) error {
 	switch {
 	case id == held.Info.ID:

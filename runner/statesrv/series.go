@@ -7,14 +7,13 @@ import (
 	"slices"
 )
 
-// series is a list of records that never change, to which new ones are added. Each has its JSON.
-// The same records are in many successive heads, and encoding them every time would be most of the
-// cost of a head.
+// series is an append-only list of immutable records, each of which caches its JSON. The same records are in many
+// successive heads, and encoding them every time would be most of the cost of storing a head.
 type series[T any] []member[T]
 
 type member[T any] struct {
 	value *T
-	line  []byte // nil if it was not encoded since it was read
+	line  []byte // the cached JSON of value; nil until it is first encoded
 }
 
 // with returns the series with one more record, and leaves s as it is.
@@ -45,8 +44,8 @@ func (s series[T]) backward() iter.Seq[T] {
 	}
 }
 
-// encode writes the series as a JSON array. It stores the JSON of records that were not encoded yet
-// in s, so nobody else may use s at the same time, unless it was encoded before.
+// encode writes the series as a JSON array. It caches the JSON of each record in s, so the first call must not be
+// concurrent with any other use of s.
 func (s series[T]) encode(b *bytes.Buffer) error {
 	b.WriteByte('[')
 	for i := range s {
@@ -66,7 +65,7 @@ func (s series[T]) encode(b *bytes.Buffer) error {
 	return nil
 }
 
-// encodedAs reports whether both have the same JSON. Encode both first.
+// encodedAs reports whether s and other have the same JSON. Call encode on both first.
 func (s series[T]) encodedAs(other series[T]) bool {
 	return slices.EqualFunc(s, other, func(a, b member[T]) bool { return string(a.line) == string(b.line) })
 }

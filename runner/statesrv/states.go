@@ -12,7 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// Rules are the operator's choices. The zero value is the default.
+// Rules configure how [States] behave. The zero value is the default.
 type Rules struct {
 	// RequireLock refuses a write or delete without a lock (428).
 	RequireLock bool
@@ -22,8 +22,8 @@ type Rules struct {
 	// MaxVersions is [PruneRules.MaxVersions], applied with each new version. [States.Prune] must
 	// still run from time to time: it updates versions.json, and removes what a crash left.
 	MaxVersions int
-	// ApplyAs, if set, is the operation recorded for versions written under the lock of an apply.
-	// The runtimes lock for a destroy and a refresh under that name too.
+	// ApplyAs, if set, is the operation to record for a version whose lock says OperationTypeApply. Terraform gives
+	// that name to the lock of a destroy or a refresh too, so a caller that knows the real operation can name it here.
 	ApplyAs string
 	// Now is the clock. nil means time.Now.
 	Now func() time.Time
@@ -42,7 +42,7 @@ type Rules struct {
 type States struct {
 	store store.Store
 	log   store.Log
-	plain store.Plain // nil if the store has no files for people
+	plain store.Plain // nil if the store keeps no convenience files, such as state.tfstate
 	rules Rules
 	names keyedLock
 	heads headCache
@@ -52,7 +52,8 @@ type States struct {
 	// unwritable says why nothing may be changed. It is nil, or points to a nil error, if changes
 	// are allowed.
 	unwritable atomic.Pointer[error]
-	// healed maps a name to the ID of a head whose events are all in the log.
+	// healed maps a state's name to the ID of a head whose events are known to be all in the log, so that they need not
+	// be checked again.
 	healed sync.Map
 }
 
@@ -86,8 +87,8 @@ func (s *States) writable() error {
 
 func (s *States) now() time.Time { return s.rules.Now().UTC() }
 
-// afterChange does what must follow a change but cannot undo it. If it fails, that is made up for
-// later.
+// afterChange follows a stored change: it reports the event, appends it to the log, and schedules the update of the
+// convenience files. A failure here cannot undo the change, and is repaired later.
 func (s *States) afterChange(ctx context.Context, name string, h *head, ev *Event) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterTime)
 	defer cancel()
@@ -104,21 +105,22 @@ func (s *States) afterChange(ctx context.Context, name string, h *head, ev *Even
 
 const afterTime = 10 * time.Second
 
-// writeFiles updates the files for people.
+// writeFiles updates a state's convenience files, such as state.tfstate. It only logs a failure.
 func (s *States) writeFiles(name string) {
 	ctx, cancel := context.WithTimeout(context.Background(), afterTime)
 	defer cancel()
-	if err := s.mirror(ctx, name); err != nil && !errors.Is(err, store.ErrNotFound) { // or someone has removed the state
+	// ErrNotFound means that someone has removed the state's directory.
+	if err := s.mirror(ctx, name); err != nil && !errors.Is(err, store.ErrNotFound) {
 		s.rules.Log.Warn("files for people not updated", "state", name, "error", err)
 	}
 }
 
-// Flush waits until the files for people include every earlier change, or ctx is done. Call it
-// before you close the store.
+// Flush waits until the convenience files, such as state.tfstate, include every earlier change, or until ctx is done.
+// Call it before you close the store.
 func (s *States) Flush(ctx context.Context) { s.trail.wait(ctx) }
 
-// keyedLock is a mutex per key. It keeps racing requests in one process from writing bodies in
-// vain. Correctness does not depend on it.
+// keyedLock is a mutex per key. It keeps racing requests in one process from storing versions that then lose the
+// compare-and-swap. Correctness does not depend on it.
 type keyedLock struct {
 	mu    sync.Mutex
 	queue map[string]*queue

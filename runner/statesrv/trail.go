@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// After each write of the files, there is a pause in which changes of the state are collected. It
-// gets longer as long as changes continue: files that are different at every look help nobody.
+// After each update of a state's convenience files, the worker pauses, so that the next update covers several changes.
+// The pause doubles from firstPause up to longPause while changes continue, since nobody can read files that change all
+// the time.
 const (
 	firstPause = 200 * time.Millisecond
 	longPause  = time.Second
 )
 
-// trail updates the files for people after the records. They are written after the answer, and once
-// for all changes made in the meantime. A crash loses nothing, because the next start finds what
-// the files lack.
+// trail updates the convenience files, such as state.tfstate, in the background. They are written after the request was
+// answered, and once for all changes made in the meantime. A crash loses nothing, because [States.Repair] updates the
+// files at the next start.
 type trail struct {
 	write func(name string)
 
@@ -27,11 +28,13 @@ type trail struct {
 
 // follower is the worker for one state. It exists while there is something to do.
 type follower struct {
-	next, now chan struct{} // closed when that round is written; nil if there is none
+	// now is closed when the update in progress is done, and next when the following one is. Each is nil if there is no
+	// such update.
+	next, now chan struct{}
 	hurry     chan struct{}
 }
 
-// add reports a change of a state.
+// add schedules an update of a state's files, and starts a worker for the state if there is none.
 func (t *trail) add(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -49,7 +52,8 @@ func (t *trail) add(name string) {
 	}
 }
 
-// work ends after a pause without a change.
+// work updates a state's files whenever there were changes, with a pause after each update. It returns once a pause has
+// passed without a change.
 func (t *trail) work(name string, f *follower) {
 	pause := firstPause
 	for done := t.take(name, f); done != nil; done = t.take(name, f) {
@@ -83,7 +87,8 @@ func (t *trail) wait(ctx context.Context) {
 	}
 }
 
-// hurry ends all pauses and returns the rounds to wait for.
+// hurry ends the pauses of all workers, and returns a channel for each running or scheduled update, which is closed
+// when that update is done.
 func (t *trail) hurry() (rounds []chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -10,7 +10,7 @@ type UnlockRequest struct {
 	// Body is what the client sends: the info of its lock, only an ID (OpenTofu's force-unlock), or
 	// nothing (Terraform's).
 	Body []byte
-	// ID is an ID from elsewhere, such as ?ID=, or "".
+	// ID is the lock ID from outside the body, such as the query parameter ID. It may be "".
 	ID string
 	By Caller
 }
@@ -43,7 +43,7 @@ func (s *States) Unlock(ctx context.Context, name string, req UnlockRequest) (he
 	return held && err == nil, err
 }
 
-// info combines the two places where an ID may be.
+// info returns the request's lock info, from Body or else from ID. It is an error if the two have different IDs.
 func (r UnlockRequest) info() (LockInfo, error) {
 	if len(bytes.TrimSpace(r.Body)) == 0 {
 		if r.ID == "" {
@@ -60,7 +60,7 @@ func (r UnlockRequest) info() (LockInfo, error) {
 
 // ForceUnlockRequest is an administrator's request to release a lock.
 type ForceUnlockRequest struct {
-	// ID is the ID of the lock. With Any instead, any lock is released.
+	// ID is the ID of the lock to release. If ID is empty and Any is true, whichever lock is held is released.
 	ID  string
 	Any bool
 	// Who is the administrator's name. The event has this name and the holder's.

@@ -48,7 +48,7 @@ func (u *uploads) end(up upload, p *pending) {
 	}
 }
 
-// wait waits until no such upload is in progress, but at most for patience.
+// wait waits until no write of this state with this lock ID is in progress, but no longer than patience.
 func (u *uploads) wait(ctx context.Context, up upload) {
 	u.mu.Lock()
 	p := u.pending[up]

@@ -28,8 +28,8 @@ type Version struct {
 	// Pruned means that the bytes are gone. The entry stays.
 	Pruned bool `json:"pruned,omitempty"`
 
-	// Body is the last segment of the key of the bytes. It differs from the usual one if that was
-	// taken by a writer that crashed or lost the race.
+	// Body is the file name of the version's content, such as 000007.tfstate. It has a random suffix if the usual name
+	// was taken by a writer that crashed or lost the race.
 	Body string `json:"body"`
 }
 

@@ -122,8 +122,8 @@ func (s *States) commit(ctx context.Context, h *head, v Version, body *bodyWrite
 	return nil
 }
 
-// bodyWriter stores the bytes of a version only once, unless their number changes because another
-// writer was faster.
+// bodyWriter stores the content of a new version across the retries of a write. It stores the content again only if the
+// version's number has changed, because another writer was faster.
 type bodyWriter struct {
 	states *States
 	name   string
@@ -160,10 +160,11 @@ func (b *bodyWriter) set(ctx context.Context, data []byte) {
 	}
 }
 
-// settle removes the bytes if certainly nothing refers to them.
+// settle ends a write whose result is h and err. It removes the stored content if it is certain that no head refers to
+// it.
 func (b *bodyWriter) settle(ctx context.Context, h *head, err error) {
 	switch {
-	case errors.Is(err, store.ErrUnknown): // the head may refer to them
+	case errors.Is(err, store.ErrUnknown): // The swap may have succeeded, so the head may refer to the content.
 	case err == nil && h.Current != nil && h.Current.Body == b.file:
 	case err != nil && refusalOf(err) == nil && b.named(ctx):
 	default:
@@ -171,8 +172,8 @@ func (b *bodyWriter) settle(ctx context.Context, h *head, err error) {
 	}
 }
 
-// named reports whether the head names the bytes, or may name them. On a failing disk, it may have
-// been impossible to put the old head back.
+// named reports whether the stored head refers to the content, or may do so. That can happen although the write has
+// failed: on a failing disk, the store may have been unable to put the old head back.
 func (b *bodyWriter) named(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterTime)
 	defer cancel()

@@ -13,9 +13,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// Mount does for the runner's container what a kubelet would, for a test that runs the real runner in
-// its place. It writes the volumes below dir, and returns the arguments, with those paths, and the
-// environment.
+// Mount prepares the runner's container of a Job as a kubelet would, so that a test can start the real runner as a
+// local process. It writes the volumes below dir. It returns the container's arguments, with the mount paths moved
+// below dir, and its environment.
 func Mount(ctx context.Context, client kubernetes.Interface, job *batchv1.Job, dir string) (args, env []string, err error) {
 	return MountPod(ctx, client, &corev1.Pod{Spec: job.Spec.Template.Spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: job.Namespace, Name: job.Name + "-x1y2z", UID: "pod-of-" + job.UID, Labels: map[string]string{batchv1.ControllerUidLabel: string(job.UID)},
@@ -53,7 +53,7 @@ func MountPod(ctx context.Context, client kubernetes.Interface, pod *corev1.Pod,
 	return args, env, nil
 }
 
-// fill makes a directory anew, with the files of a volume's Secrets.
+// fill replaces dir by a directory with the files of a volume's Secrets.
 func fill(ctx context.Context, client kubernetes.Interface, namespace string, volume corev1.Volume, dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err

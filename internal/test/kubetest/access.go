@@ -101,7 +101,7 @@ func (s *Server) token(tb testing.TB, namespace string, rules []rbacv1.PolicyRul
 	return request.Status.Token
 }
 
-// generated lets the server choose the name.
+// generated is metadata that makes the API server generate an object's name.
 var generated = metav1.ObjectMeta{GenerateName: "test-"}
 
 // account creates a ServiceAccount, a Role and their RoleBinding.
@@ -124,8 +124,8 @@ func (s *Server) account(ctx context.Context, namespace string, rules []rbacv1.P
 	return account.Name, err
 }
 
-// awaitRule waits until the authorizer allows the first request that a rule permits. It learns
-// about new Roles through a watch.
+// awaitRule waits until the account may use the rule's first verb on its first resource. A new Role takes effect with a
+// delay, because the authorizer learns about it through a watch.
 func (s *Server) awaitRule(ctx context.Context, namespace, account string, rule rbacv1.PolicyRule) error {
 	resource, subresource, _ := strings.Cut(rule.Resources[0], "/")
 	attributes := &authorizationv1.ResourceAttributes{

@@ -13,8 +13,8 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// ManifestRules returns the rules of each Role and ClusterRole in a file in deploy/, by name. It
-// fails if the file contains anything but those, a ServiceAccount and their binding.
+// ManifestRules returns the rules of each Role and ClusterRole in a file in deploy/, by name. It fails the test if the
+// file contains anything but roles, ServiceAccounts and RoleBindings.
 func ManifestRules(tb testing.TB, file string) map[string][]rbacv1.PolicyRule {
 	tb.Helper()
 	text, err := os.ReadFile(filepath.Join(tools.Root(tb), "deploy", file))

@@ -12,15 +12,15 @@ import (
 // ErrDead is the error of every request after the client has died.
 var ErrDead = errors.New("this client is dead")
 
-// Mortal is the transport of a client that dies after a number of requests, and records them. A
-// real server cannot make a process die between two requests.
+// Mortal is an HTTP transport that records a client's requests, and fails all of them after a given number. It
+// simulates a process that dies between two requests, which a real server cannot arrange.
 type Mortal struct {
 	// Mute makes the client lose the response of its last request, which the server still executes.
 	Mute bool
 	// Before, if not nil, is called before each request.
 	Before func(*http.Request)
-	// Spoil, if not nil, may respond instead of the server, or change the response that ask
-	// returns.
+	// Spoil, if not nil, handles each request. It may respond instead of the server, or call ask to send the request
+	// and then change the response.
 	Spoil func(r *http.Request, ask func() (*http.Response, error)) (*http.Response, error)
 
 	next  http.RoundTripper
@@ -29,7 +29,7 @@ type Mortal struct {
 	calls []string
 }
 
-// NewMortal returns a client that dies after this many requests. Clients with equal configurations
+// NewMortal returns a client, and its transport, that dies after lives requests. Clients with equal configurations
 // share their connections.
 func NewMortal(config *rest.Config, lives int) (*Mortal, *kubernetes.Clientset, error) {
 	transport, err := rest.TransportFor(config)

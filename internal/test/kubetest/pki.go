@@ -13,7 +13,7 @@ import (
 // pki has the keys and certificates of one server, as PEM.
 type pki struct {
 	ca, serving, servingKey, admin, adminKey []byte
-	tokenKey, tokenPublic                    []byte // for ServiceAccount tokens
+	tokenKey, tokenPublic                    []byte // the key pair that signs and verifies ServiceAccount tokens
 }
 
 func newPKI() (*pki, error) {

@@ -44,7 +44,8 @@ func reserve(port int) error {
 	defer reservations.Unlock()
 	reservations.sockets = append(reservations.sockets, socket)
 
-	// A child that is forked meanwhile would keep the listener open for a moment, and pass for the server.
+	// Block forks while the listener is open. A forked child would inherit it for a moment, and a test that waits for
+	// the port would take that for its server.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	listener, err := net.Listen("tcp", loopback(port))

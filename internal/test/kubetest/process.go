@@ -11,6 +11,7 @@ import (
 // not inherit the environment, because etcd reads settings from it.
 func spawn(dir, program string, args ...string) (*child.Process, error) {
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "GOGC=400"} // the tests are short of processor time, not of memory
+	// GOGC=400 trades memory for processor time, which the tests are short of.
+	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "GOGC=400"}
 	return child.Start(cmd, filepath.Join(dir, filepath.Base(program)+".log"))
 }

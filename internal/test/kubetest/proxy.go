@@ -13,8 +13,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// Forward returns a proxy that passes requests on to the API server with their own tokens. Tests
-// put a handler in front of it that breaks some of them.
+// Forward returns a proxy that passes requests on to the API server, each with its client's token. A test can put a
+// handler in front of it to make some requests fail.
 func (s *Server) Forward(tb testing.TB) *httputil.ReverseProxy {
 	tb.Helper()
 	config := s.Config()
@@ -28,7 +28,7 @@ func (s *Server) Forward(tb testing.TB) *httputil.ReverseProxy {
 	tb.Cleanup(transport.CloseIdleConnections)
 	return &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(target) },
-		Transport: transport, FlushInterval: -1, // for watches
+		Transport: transport, FlushInterval: -1, // flush at once, so that watches work
 	}
 }
 

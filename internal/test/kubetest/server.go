@@ -16,7 +16,8 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// A start takes seconds on an idle machine. The limit allows for one that is busy with builds.
+// The timeouts for starting the servers and for a new Role to take effect, and the interval of polling. A start takes
+// seconds on an idle machine, but the timeout allows for one that is busy with builds.
 const (
 	startTimeout = 2 * time.Minute
 	ruleTimeout  = 30 * time.Second
@@ -30,8 +31,8 @@ type Server struct {
 	dir      string
 	pki      *pki
 	client   *kubernetes.Clientset
-	port     int    // of the API server
-	etcdURL  string // where clients connect
+	port     int    // the API server's port
+	etcdURL  string // the URL at which etcd serves its clients
 	etcd     *child.Process
 	api      *child.Process
 }
@@ -41,7 +42,8 @@ type programs struct{ etcd, api string }
 
 func findPrograms(tb testing.TB) programs {
 	tb.Helper()
-	if dir := os.Getenv("SMOKE_SERVERS"); dir != "" { // "make smoke" needs no pinned version
+	// "make smoke" supplies its own etcd and kube-apiserver, of any version.
+	if dir := os.Getenv("SMOKE_SERVERS"); dir != "" {
 		return programs{etcd: filepath.Join(dir, "etcd"), api: filepath.Join(dir, "kube-apiserver")}
 	}
 	return programs{etcd: tools.Bin(tb, "etcd"), api: tools.Bin(tb, "kube-apiserver")}
@@ -138,7 +140,7 @@ func (s *Server) StartAPI() error {
 	api, err := spawn(s.dir, s.programs.api,
 		"--etcd-servers="+s.etcdURL, "--cert-dir="+s.dir,
 		"--bind-address=127.0.0.1", fmt.Sprintf("--secure-port=%d", s.port),
-		// A loopback address can only be advertised without a reconciler.
+		// The API server accepts a loopback address here only if its endpoint reconciler is off.
 		"--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
 		"--tls-cert-file="+file("serving.crt"), "--tls-private-key-file="+file("serving.key"),
 		"--client-ca-file="+file("ca.crt"), "--authorization-mode=RBAC",

@@ -7,7 +7,7 @@ import (
 
 // shared is the server that the tests of this process share.
 var shared struct {
-	allowed bool // Run will stop it
+	allowed bool // TestMain has called [Run], which stops the server after the tests
 	once    sync.Once
 	server  *Server
 	err     error

@@ -17,8 +17,8 @@ var (
 	notInTitle = regexp.MustCompile(`[^a-z0-9#\n -]`)
 )
 
-// Check wants every relative link of the pages below root to lead to a file below root, and to a
-// heading if it names one.
+// Check fails the test unless every relative link in the Markdown pages below root leads to a file below root, and to
+// an existing heading if it names one.
 func Check(t *testing.T, root string) {
 	t.Helper()
 	files, found := os.DirFS(root), 0

@@ -21,9 +21,9 @@ const platform = runtime.GOOS + "_" + runtime.GOARCH
 
 // Mirror is a handler that has one version of one provider, and answers with it for any name.
 type Mirror struct {
-	Hash      string       // of the archive, as a lock file has it
-	Downloads atomic.Int32 // that have begun
-	Stall     atomic.Bool  // a download hangs in its middle, until the client is gone
+	Hash      string       // the archive's hash, in the form that a lock file has
+	Downloads atomic.Int32 // how many downloads of the archive have begun
+	Stall     atomic.Bool  // if true, a download hangs halfway, until the client disconnects
 
 	version, archive string
 	size             int64
@@ -80,7 +80,7 @@ func (m *Mirror) download(w http.ResponseWriter, r *http.Request) {
 	}
 	if file, err := os.Open(m.archive); err == nil {
 		defer file.Close()
-		_, _ = io.CopyN(w, file, m.size/2) // the client reports what is missing
+		_, _ = io.CopyN(w, file, m.size/2) // send only half of the archive; the client reports any error
 	}
 	m.Downloads.Add(1)
 	<-r.Context().Done()

@@ -20,15 +20,15 @@ import (
 	"github.com/captf/captf-runner/internal/test/tools"
 )
 
-// Stack is a root with a network, two instances and a load balancer.
+// Stack is the text of a root module with a network, two instances and a load balancer.
 //
 //go:embed stack.tf
 var Stack string
 
-// Region is the provider's default.
+// Region is the AWS region that [Cloud.Env] gives the provider.
 const Region = "us-east-1"
 
-// Cloud is a simulator, behind a proxy that can hold up the provider's requests.
+// Cloud is a simulated AWS, behind a proxy that can delay, drop or change the provider's requests.
 type Cloud struct {
 	direct, proxied string
 	turn            sync.Mutex // moto is not safe for concurrent requests
@@ -58,8 +58,9 @@ func Start(tb testing.TB) *Cloud {
 	return c
 }
 
-// Env returns the variables that send the aws provider to this cloud, and nowhere else. For a bucket the
-// provider puts the account in front of the host name, which only a proxy keeps it from looking up.
+// Env returns the environment variables that send the aws provider's requests to this cloud, and nowhere else. They
+// include HTTP_PROXY, because for a bucket the provider prefixes the host name with the account ID, and would otherwise
+// look that name up in DNS.
 func (c *Cloud) Env() []string {
 	return []string{
 		"AWS_ENDPOINT_URL=" + c.proxied, "AWS_REGION=" + Region, "AWS_ACCESS_KEY_ID=made-up", "AWS_SECRET_ACCESS_KEY=made-up", "AWS_EC2_METADATA_DISABLED=true",

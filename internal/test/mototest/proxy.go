@@ -30,13 +30,13 @@ var reads = regexp.MustCompile(`^(Describe|Get|List|GET |HEAD )`)
 // Reads reports whether the call changes nothing.
 func (c Call) Reads() bool { return reads.MatchString(c.Action) }
 
-// Fate is what becomes of a call. The zero value passes it on, and answers it.
+// Fate says what the proxy does with a call. The zero value passes the call on to moto, and returns its answer.
 type Fate struct {
-	Throttled bool   // the cloud refuses it, and the provider tries again
+	Throttled bool   // the call is refused with 503, so that the provider tries again
 	Conflicts bool   // the cloud answers as Lambda does for a function that exists
-	Lost      bool   // it never arrives, and gets no answer
-	Answer    string // stands in for an action that moto lacks
-	// Held, unless it is nil, keeps the answer back until it is closed. The cloud carries the call out at once.
+	Lost      bool   // the call never reaches moto, and gets no answer
+	Answer    string // if set, the body to answer with, for an action that moto lacks
+	// Held, unless it is nil, delays the answer until the channel is closed. moto still carries the call out at once.
 	Held <-chan struct{}
 	// Edit, unless it is nil, changes the body of the answer.
 	Edit func(answer string) string
@@ -48,8 +48,8 @@ func (c *Cloud) Intercept(decide func(Call) Fate) (release func()) {
 	return func() { c.decide.Store(nil) }
 }
 
-// Hold gives the provider no answer to an action, such as RunInstances, until release is called. With
-// arrives, the cloud carries the action out all the same.
+// Hold gives the provider no answer to calls of an action, such as RunInstances, until release is called. If arrives is
+// true, moto still carries these calls out.
 func (c *Cloud) Hold(action string, arrives bool) (release func()) {
 	return c.Intercept(func(call Call) Fate {
 		if call.Action != action {
@@ -125,11 +125,12 @@ func (c *Cloud) forward(w http.ResponseWriter, r *http.Request, call Call) {
 
 var queueURL = regexp.MustCompile(`("QueueUrl": ")http://[^/]*`)
 
-// relay sends moto's answer, mended where the provider cannot work with it.
+// relay sends moto's answer to the provider, after correcting the parts that the provider cannot work with.
 func relay(w http.ResponseWriter, answer *httptest.ResponseRecorder, call Call, edit func(string) string) {
 	body := queueURL.ReplaceAllString(answer.Body.String(), "${1}https://sqs."+call.Region+".amazonaws.com")
 	body = strings.ReplaceAll(body, "</natGatewayId>", "</natGatewayId><availabilityMode>zonal</availabilityMode>")
-	body = strings.ReplaceAll(body, `"remoteAccess": {"ec2SshKey": "eksKeypair"}`, `"remoteAccess": null`) // made up, and every apply would replace the node group
+	// moto invents this SSH key, and every apply would replace the node group because of it.
+	body = strings.ReplaceAll(body, `"remoteAccess": {"ec2SshKey": "eksKeypair"}`, `"remoteAccess": null`)
 	if edit != nil {
 		body = edit(body)
 	}

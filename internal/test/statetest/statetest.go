@@ -1,8 +1,7 @@
 // Package statetest lets tests store states in a real API server, with real runtimes.
 //
-// A Cluster is one object in its own namespace. Apply runs a runtime that writes the state through
-// the kubernetes backend. Put stores any bytes as the state, split into chunks as a Terraform that
-// splits states does it.
+// A Cluster is one stack in its own namespace. Apply runs a runtime that writes the state through the kubernetes
+// backend. Put stores any bytes as the state, split into chunks as Terraform splits a large state.
 package statetest
 
 import (
@@ -37,7 +36,7 @@ const (
 	runTimeout = 3 * time.Minute // for one command, on a busy machine
 )
 
-// Cluster is one object in its own namespace.
+// Cluster is one stack in a namespace of its own, with the clients for that namespace.
 type Cluster struct {
 	Object     naming.Object
 	Suffix     string
@@ -46,7 +45,7 @@ type Cluster struct {
 	kubeconfig string
 }
 
-// New creates a namespace for a machine that has no state yet.
+// New creates a namespace with a stack of the kind Machine, which has no state yet.
 func New(tb testing.TB, server *kubetest.Server) *Cluster {
 	tb.Helper()
 	namespace := server.Namespace(tb)

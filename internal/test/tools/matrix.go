@@ -20,7 +20,7 @@ type Release struct {
 // String returns a name for a subtest, such as tofu-1.11.5.
 func (r Release) String() string { return r.Name + "-" + r.Version.String() }
 
-// Since reports whether the release is the runtime of this name, in this version or a later one.
+// Since reports whether r is a release of the runtime with this name, and has the version first or a later one.
 func (r Release) Since(name, first string) bool {
 	return r.Name == name && r.Version.GreaterThanOrEqual(version.Must(version.NewVersion(first)))
 }
@@ -45,7 +45,7 @@ func Releases(tb testing.TB) []Release {
 	return releases
 }
 
-// Default returns the release that [Runtimes] has under this name.
+// Default returns the pinned release of the runtime with this name, which is the one that [Runtimes] returns.
 func Default(tb testing.TB, name string) Release {
 	tb.Helper()
 	path := Bin(tb, name)

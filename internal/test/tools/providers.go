@@ -17,7 +17,8 @@ func Mirror(tb testing.TB) string {
 	return lightMirror(tb, "mirror")
 }
 
-// ReleasedMirror is [Mirror] with the provider itself in its package, for pods and benchmarks.
+// ReleasedMirror is like [Mirror], but its package has the provider's real binary, and not a script that starts it.
+// Pods and benchmarks need that.
 func ReleasedMirror(tb testing.TB) string {
 	tb.Helper()
 	return releasedMirror(tb, "mirror")
@@ -87,11 +88,12 @@ func releasedMirror(tb testing.TB, name string) string {
 	return mirror
 }
 
-// lightMirrors maps each name to its *build.
+// lightMirrors caches the results of lightMirror. It maps a mirror's name to its *build.
 var lightMirrors sync.Map
 
-// lightMirror returns a mirror in which each package is a script that starts the released provider.
-// Every command of a runtime hashes its packages, which takes about as long as the command's work.
+// lightMirror returns a mirror in which each package is a small script that starts the released provider. That speeds
+// tests up: every Terraform command hashes its provider packages, and with real binaries that takes about as long as
+// the command's work.
 func lightMirror(tb testing.TB, name string) string {
 	tb.Helper()
 	released := releasedMirror(tb, name)

@@ -10,12 +10,15 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// quickRuntimes maps the path of each runtime to its *build.
+// quickRuntimes caches the scripts that [Quick] has written. It maps the path of a runtime to its *build.
 var quickRuntimes sync.Map
 
-// Quick returns the path of a runtime, and with -short that of a script which starts it without TLS to its providers.
-// The keys and the handshake of each start of a provider are a third or more of a small plan's processor time.
-// The runner does not see the variable, so it runs as it does for users.
+// Quick returns runtime, the path of tofu or terraform, unchanged. With -short, it returns the path of a script that
+// starts that runtime without TLS to its providers. The keys and the handshake of each start of a provider take a third
+// or more of a small plan's processor time.
+//
+// The script sets TF_DISABLE_PLUGIN_TLS itself, so the runner does not see that variable, and behaves as it does for
+// users.
 func Quick(tb testing.TB, runtime string) string {
 	tb.Helper()
 	if !testing.Short() {
@@ -36,7 +39,7 @@ func writeQuick(runtime string) (string, error) {
 		return "", err
 	}
 	script := filepath.Join(dir, filepath.Base(runtime))
-	// Not sh, which drops a variable such as TF_TOKEN_host:443.
+	// The script needs bash, because sh drops variables with names such as TF_TOKEN_host:443.
 	text := "#!/bin/bash\nTF_DISABLE_PLUGIN_TLS=1 exec " + shell.Quote(runtime) + ` "$@"` + "\n"
 	return script, writeScript(script, text)
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Sample returns the choices that a test repeats itself for: all of them, or only one with -short.
-// The test's name picks that one, so a test always gets the same choice, and a package gets them all.
+// Sample returns the choices for which a test should run: all of them, or only one with -short. That one is picked by a
+// hash of the test's name, so a test always gets the same choice, and the tests of a package together cover them all.
 func Sample[T any](tb testing.TB, choices []T) []T {
 	if !testing.Short() || len(choices) == 0 {
 		return choices

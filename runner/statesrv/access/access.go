@@ -41,9 +41,9 @@ func New(opts Options) *Authenticator {
 	return &Authenticator{opts: opts, slots: make(chan struct{}, hashSlots), queue: make(chan struct{}, hashWaiters), wait: hashPatience}
 }
 
-// Authenticate implements statesrv.Authenticator. If there is a client certificate, it identifies
-// the caller, and a password is not checked. A password of another user is refused, because the
-// caller would not act as the user they expect.
+// Authenticate implements statesrv.Authenticator. If there is a client certificate, it identifies the caller, and no
+// password is checked. A request that also has the password of a different user is refused, because the caller would
+// not act as the user they expect.
 func (a *Authenticator) Authenticate(r *http.Request) (statesrv.Identity, error) {
 	if name, ok := a.certified(r); ok {
 		user, _, both := r.BasicAuth()
@@ -105,11 +105,11 @@ func (a *Authenticator) byPassword(r *http.Request) (statesrv.Identity, error) {
 	return users.byName[name].identity(), nil
 }
 
-// errBusy is transient: clients retry.
+// errBusy means that too many passwords are being checked. It leads to a 503, so clients retry.
 var errBusy = errors.New("too many passwords are being checked: try again")
 
-// hashed runs check when it gets its turn. It returns errBusy if too many others are waiting, or if
-// the turn does not come in time.
+// hashed runs check, which computes a password hash, once one of the hashSlots is free. It returns errBusy if too many
+// others are waiting, or if no slot becomes free in time.
 func (a *Authenticator) hashed(ctx context.Context, check func() bool) (bool, error) {
 	select {
 	case a.queue <- struct{}{}:

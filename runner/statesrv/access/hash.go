@@ -60,7 +60,8 @@ func checkPassword(password []byte) error {
 	return nil
 }
 
-// errHash does not contain the hash, because errors are printed and logged.
+// errHash is the error for a hash of an unknown format. It does not quote the hash, because errors are printed and
+// logged.
 var errHash = errors.New("the hash is neither bcrypt ($2y$...) nor argon2id ($argon2id$...): statesrv hash-password makes one")
 
 func parseHash(text string) (hash, error) {

@@ -20,7 +20,7 @@ type Live[T any] struct {
 
 	value atomic.Pointer[T]
 	mu    sync.Mutex
-	sum   [sha256.Size]byte // of the files when they were last read, valid or not
+	sum   [sha256.Size]byte // the digest of the files when they were last read, valid or not
 }
 
 // Load reads the files for the first time.
@@ -88,9 +88,9 @@ type Reloader interface {
 	Paths() []string
 }
 
-// Watch reloads all periodically, and whenever now receives something, until ctx is done. It calls
-// tell after every change, and once for each error. It reads the files again instead of watching
-// them, because a mounted Secret is replaced by changing a symlink.
+// Watch reloads each of all at the interval every, and whenever the channel now receives a value, until ctx is done. It
+// calls tell after every change, and once for each error. It polls instead of watching the files, because a mounted
+// Secret is replaced by changing a symlink.
 func Watch[S any](ctx context.Context, every time.Duration, now <-chan S, tell func(paths []string, err error), all ...Reloader) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()

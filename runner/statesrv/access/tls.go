@@ -28,7 +28,7 @@ func parseTLS(files [][]byte) (*tls.Config, error) {
 		NextProtos:   []string{"http/1.1"},
 	}
 	if len(files) > 2 {
-		// Not required here, because a password is enough, and health checks need neither.
+		// A client certificate is optional here, because a password is enough, and health checks need neither.
 		config.ClientAuth = tls.VerifyClientCertIfGiven
 		if config.ClientCAs, err = pool(files[2]); err != nil {
 			return nil, fmt.Errorf("client CA: %w", err)

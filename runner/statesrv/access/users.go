@@ -21,8 +21,8 @@ import (
 // Users are the users of one users file.
 type Users struct {
 	byName map[string]*user
-	hashes []hash // of all users who have one
-	key    []byte // for this table's digests
+	hashes []hash // the password hashes of all users who have one
+	key    []byte // a random HMAC key for [Users.digest]
 
 	mu       sync.Mutex
 	verified map[string][]byte // by name: the digest of the password that was correct
@@ -68,8 +68,8 @@ func (u *Users) NeedCertificates() []string {
 	return names
 }
 
-// whole refuses a file that may be half written: without its end, a line could allow more than it
-// should.
+// whole returns an error for a file that has no user or lacks its final newline. Such a file may be half written, and a
+// truncated line could lose its patterns or its read-only, and so allow too much.
 func (u *Users) whole(data []byte) error {
 	switch {
 	case len(u.byName) == 0:
@@ -203,8 +203,8 @@ func (u *Users) known(name, password string) bool {
 	return hmac.Equal(before, u.digest("password", password))
 }
 
-// check computes the user's hash. If there is no such user, it computes another user's, so that
-// both take the same time.
+// check reports whether the password matches the user's hash, and remembers a correct one. If the user does not exist
+// or has no password, it computes another user's hash, so that the timing does not reveal this.
 func (u *Users) check(name, password string) bool {
 	who := u.byName[name]
 	if who == nil || who.hash == nil {
@@ -222,14 +222,15 @@ func (u *Users) check(name, password string) bool {
 	return true
 }
 
-// matchesAsSaved also accepts the password with what a file has added to it.
+// matchesAsSaved reports whether the password matches h, either as it is or without the byte order mark and line ending
+// that it may have from a file.
 func matchesAsSaved(h hash, password string) bool {
 	trimmed := textfile.TrimLine(password)
 	return h.matches([]byte(password)) || trimmed != password && h.matches([]byte(trimmed))
 }
 
-// decoy always returns the same user's hash for a name. Hashes may differ in cost, and a name whose
-// cost changed would reveal that the user does not exist.
+// decoy picks the hash to compute for a name that is not a user's. It always picks the same hash for the same name:
+// hashes may differ in cost, and a name whose timing varied would reveal that the user does not exist.
 func (u *Users) decoy(name string) hash {
 	if len(u.hashes) == 0 {
 		return nil
