@@ -8,7 +8,7 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
-// guard refuses requests that a foreign page makes a browser send.
+// guard refuses the requests that another website can make a browser send to this server.
 func (s *server) guard(next http.Handler) http.Handler {
 	next = ownOrigin(next)
 	if s.protect.auth == nil && loopback(s.opts.host) {
@@ -27,9 +27,9 @@ func ownOrigin(next http.Handler) http.Handler {
 	return check.Handler(next)
 }
 
-// ownHost refuses all host names except those of loopback. A page's own host name can be made to
-// resolve to 127.0.0.1. Its requests then have the same origin as this server, and without a login,
-// nothing else tells them from a person's. Browsers always send the host name.
+// ownHost refuses all host names except those of loopback, to prevent DNS rebinding. A website can make its own host
+// name resolve to 127.0.0.1. Its requests then have the same origin as this server, and without a login, only the Host
+// header tells them from a person's. Browsers always send that header.
 func ownHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Host != "" && !loopback(hostname(r.Host)) {

@@ -40,7 +40,7 @@ type App struct {
 	Who string
 	// Version is the version of the program.
 	Version string
-	// Commit is what it was built from, or "".
+	// Commit is the git commit that the program was built from, or "".
 	Commit string
 }
 
@@ -127,8 +127,8 @@ func (a *App) written() error {
 	return nil
 }
 
-// wayOut names the variables to set if the server has refused the caller, or the caller does not
-// trust the server.
+// wayOut adds to err the environment variables to set, if the server demands credentials, or if its certificate is from
+// an unknown authority.
 func wayOut(err error) error {
 	var refusal *statesrv.Refusal
 	switch {

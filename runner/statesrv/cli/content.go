@@ -42,7 +42,7 @@ func (a *App) push(ctx context.Context, args []string) error {
 	})
 }
 
-// maxPush only ends an endless input: the server has the real limit.
+// maxPush is the most bytes that push reads. It only guards against an endless input: the server has the real limit.
 const maxPush = 4 << 30
 
 // readFile reads a text file, or standard input for "-".

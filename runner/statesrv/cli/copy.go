@@ -60,8 +60,8 @@ func (a *App) copy(ctx context.Context, args []string) error {
 	return nil
 }
 
-// apart refuses two stores if one is inside the other, because its records would be taken for
-// states.
+// apart returns an error if two stores are the same or one is inside the other, because the inner store's records would
+// be taken for states of the outer one.
 func apart(from, to string) error {
 	a, errA := wholePath(from)
 	b, errB := wholePath(to)

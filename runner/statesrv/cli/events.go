@@ -59,11 +59,10 @@ func (a *App) events(ctx context.Context, args []string) error {
 	}
 }
 
-// outage is a time without answers while someone follows the events, such as during a restart of
-// the server.
+// outage tracks whether the server is unreachable while events -f follows it, as during a restart.
 type outage struct {
 	tell      io.Writer
-	answered  bool // at least once, so the address and credentials are right
+	answered  bool // the server has answered at least once, so the address and credentials are right
 	suffering bool
 }
 
@@ -95,7 +94,8 @@ func (a *App) printEvents(o *options, events []statesrv.Event) error {
 	return nil
 }
 
-// callerOf returns the name that the caller gives, and the user who has logged in.
+// callerOf describes who caused an event: the name in the caller's lock info, the authenticated user, or both. Without
+// either, it returns the caller's address.
 func callerOf(ev statesrv.Event) string {
 	switch user := ev.By.User; {
 	case ev.Who == "" && user == "":

@@ -14,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
-// maxExplained leaves room for the largest state in UTF-16.
+// maxExplained is the most bytes that explain reads from a file. It allows for the largest state, saved in UTF-16.
 const maxExplained = 2 * statesrv.DefaultMaxBody
 
 // explain shows what is in a state: in a file, on a server or in a directory.
@@ -67,7 +67,7 @@ func (o *options) content(ctx context.Context, arg string, version int) (io.Read
 	return pulled{body, s}, nil
 }
 
-// pulled is the bytes of a version. Close also closes the state.
+// pulled streams the content of a version. Its Close also closes the state that the version was pulled from.
 type pulled struct {
 	io.ReadCloser
 	state state

@@ -31,7 +31,7 @@ func (a *App) bare(name string) *options {
 	return o
 }
 
-// printing returns the options of a command that prints for people or programs.
+// printing returns the options of a command that has the flag -o, for a table or JSON.
 func (a *App) printing(name string) *options {
 	o := a.bare(name)
 	o.StringVar(&o.output, "o", tableOutput, "output `format`: table or json")
@@ -94,7 +94,8 @@ func (o *options) print(v any, table func()) error {
 	return cmdline.JSON(o.app.Out, v, "")
 }
 
-// refused prints a refusal for a program. For a person, Run prints it.
+// refused prints err as JSON if it is a refusal and the output format is json, and marks it as reported. Otherwise it
+// returns err unchanged, for [App.Run] to print.
 func (o *options) refused(err error) error {
 	var r *statesrv.Refusal
 	if o.output != "json" || !errors.As(err, &r) {

@@ -17,7 +17,7 @@ func (s *server) warnOpenFiles() {
 		}
 		info, err := os.Stat(f.path)
 		if err != nil {
-			continue // it was read a moment ago, and will be read again soon
+			continue // the file was read a moment ago, and the next reload reports any problem
 		}
 		if found := openTo(info.Mode(), f.secret); found != "" {
 			s.log.Warn(found+": chmod o-rwx, and give it to the server's user or group", "file", f.path, "mode", info.Mode().Perm().String())
@@ -25,7 +25,8 @@ func (s *server) warnOpenFiles() {
 	}
 }
 
-// openTo says what every user of the machine can do to a file that they should not, or returns "".
+// openTo returns a warning if the mode lets every user of the machine change a file, or read a secret one. Otherwise it
+// returns "".
 func openTo(mode fs.FileMode, secret bool) string {
 	switch {
 	case mode&0o002 != 0:

@@ -7,9 +7,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
-// owned is a state in a directory of another user, opened by root. It cannot be changed, because
-// files that root writes there belong to root, and the server that runs as that user could not read
-// them.
+// owned is a state in a directory of another user, opened by root. It refuses all changes, because files that root
+// writes there belong to root, and the server that runs as that user could not read them.
 type owned struct {
 	*local
 	path string

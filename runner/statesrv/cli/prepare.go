@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// prepare repairs what a crash left in the store, proves that the store enforces its conditions,
-// and remembers where it is.
+// prepare readies the store for serving. It repairs what a crash left, tests that the store enforces conditional
+// writes, and remembers the store's identity, so that its removal is noticed later.
 func (s *server) prepare(ctx context.Context, states *statesrv.States, st store.Store) error {
 	findings, err := states.Repair(ctx)
 	for _, f := range findings {
@@ -39,8 +39,8 @@ func (s *server) prepare(ctx context.Context, states *statesrv.States, st store.
 	return store.Claim(ctx, st)
 }
 
-// noRoom reports whether a store cannot be written to although it is sound, because its disk is
-// full or read-only. Its states can still be read, and someone may need them right now.
+// noRoom reports whether err means that the store's disk is full or read-only. The server still starts then, because
+// the states can be read, and someone may need them right now.
 func noRoom(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)
 }

@@ -12,16 +12,17 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/access"
 )
 
-// passwordVar is the variable with the password for --user, and with that of a client.
+// passwordVar is the environment variable with the password, both for a server with --user and for a client.
 const passwordVar = "STATESRV_PASSWORD"
 
-// protection is a server's TLS, and who may use it.
+// protection holds a server's TLS configuration and its authentication.
 type protection struct {
-	auth  statesrv.Authenticator // nil: anybody
+	auth  statesrv.Authenticator // nil lets everybody in
 	tls   *access.Live[*tls.Config]
-	files []access.Reloader // may change while the server runs
-	how   string            // for the log
-	// shutOut has the users who have no way to log in.
+	files []access.Reloader // the files of users and certificates, which are reloaded while the server runs
+	how   string            // describes who may log in, for the log
+	// shutOut has the users who cannot log in, because they have no password and the server accepts no client
+	// certificates.
 	shutOut []string
 }
 

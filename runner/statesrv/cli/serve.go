@@ -149,8 +149,8 @@ func (s *server) handler(states *statesrv.States) http.Handler {
 	mux.Handle("/{$}", page)
 	mux.Handle(web.Path, page)
 	return s.guard(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// For some paths with a double slash or dots, a mux redirects to another path. api refuses
-		// to do that for states.
+		// Bypass the mux for states. It would redirect a path with a double slash or dots to another path, where api
+		// refuses such a path.
 		if strings.HasPrefix(r.URL.Path, "/states/") {
 			api.ServeHTTP(w, r)
 			return
@@ -182,7 +182,8 @@ func (s *server) reloaded(paths []string, err error) {
 	s.log.Info("reloaded", "files", paths)
 }
 
-// writePort writes the file in one step, so that nobody who waits for it reads half of it.
+// writePort writes the server's port to file, unless file is "". It writes atomically, so that a process that waits for
+// the file never reads half of it.
 func writePort(file string, addr net.Addr) error {
 	if file == "" {
 		return nil

@@ -57,7 +57,7 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 	if err := s.takePort(o); err != nil {
 		return s, err
 	}
-	if inside, ok := strings.CutPrefix(s.host, "["); ok { // as in a URL
+	if inside, ok := strings.CutPrefix(s.host, "["); ok { // An IPv6 address may be in brackets, as in a URL.
 		s.host = strings.TrimSuffix(inside, "]")
 	}
 	if o.data != "" {
@@ -69,7 +69,8 @@ func (a *App) parseServe(args []string) (serveOptions, error) {
 	return s, s.validate()
 }
 
-// takePort moves the port of --listen, if that has one, to where --port puts it.
+// takePort splits a --listen value that has a port into s.host and s.port. It is an error if --port names a different
+// port.
 func (s *serveOptions) takePort(o *options) error {
 	host, text, err := net.SplitHostPort(s.host)
 	if err != nil {

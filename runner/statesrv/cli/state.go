@@ -88,14 +88,14 @@ func (l *local) Restore(ctx context.Context, req statesrv.RestoreRequest) (state
 	return l.states.Restore(ctx, l.name, req)
 }
 
-// Close waits until the files for people are written.
+// Close waits until the convenience files, such as state.tfstate, are written, and then closes the store.
 func (l *local) Close() error {
 	flush(l.states)
 	return l.store.Close()
 }
 
-// flushTime is how long the files for people may take at the end. If they are incomplete then, the
-// next start updates them.
+// flushTime is how long the program waits at its end for the convenience files, such as state.tfstate, to be written.
+// If they are incomplete then, the next start of a server updates them.
 const flushTime = 10 * time.Second
 
 func flush(states *statesrv.States) {

@@ -9,7 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
-// table writes rows in columns, below a heading. Out remembers errors.
+// table writes rows in columns, below a heading. It can ignore a write error, because a.Out records it, and [App.Run]
+// reports it.
 func (a *App) table(heading []string, rows [][]string) { _ = table.Write(a.Out, heading, rows) }
 
 // serialOf returns the serial, or "" for an encrypted state that does not show it.

@@ -33,14 +33,14 @@ type Options struct {
 
 // Server is a state server.
 type Server struct {
-	base *url.URL // its path ends before "/states"
+	base *url.URL // the server's URL, without the final "/states"
 	opts Options
 }
 
 // State is one state on a server.
 type State struct {
 	Server
-	path string // escaped, starts with "/states/"
+	path string // the state's escaped path, which starts with "/states/"
 }
 
 // NewServer returns the server at an address, with or without "/states" at the end. It returns an

@@ -52,7 +52,7 @@ func (s *State) ForceUnlock(ctx context.Context, req statesrv.ForceUnlockRequest
 	return broken, err
 }
 
-// Push stores a state. It does not send the By of the request.
+// Push stores a state. It ignores req.By, because the server determines the caller itself.
 func (s *State) Push(ctx context.Context, req statesrv.WriteRequest) (w statesrv.Written, err error) {
 	query := url.Values{}
 	if req.ID != "" {

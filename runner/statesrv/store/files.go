@@ -4,8 +4,8 @@ import (
 	"context"
 )
 
-// Plain is a store that also keeps plain files for people next to its records. Nothing is decided
-// by these files, and they can be rebuilt from the records at any time.
+// Plain is a store that can also keep ordinary files next to its records, as convenience copies for people to read.
+// These files are not authoritative, and can be rebuilt from the records at any time.
 type Plain interface {
 	// Files runs fn with the files of directory dir while no other process that uses the store can
 	// do the same. fn must not call Swap on a key of dir. It returns [ErrNotFound] if there is no
@@ -32,7 +32,7 @@ type Files interface {
 	Rename(from, to string) error
 }
 
-// Sole is a store that knows whether other processes use it.
+// Sole is a store that can tell whether this process is its only user, so that it is safe to clean up after a crash.
 type Sole interface {
 	// Alone runs fn if no other process has the store open, keeps others out until fn returns, and
 	// reports whether it ran. Do not call it while this process has other operations in progress.

@@ -2,8 +2,8 @@ package store
 
 import "context"
 
-// Keeper is a store with a cheaper way to create a record that is never swapped, because nobody
-// needs its revision.
+// Keeper is a store that has a cheaper way than Create to write a record that will never be swapped, and whose revision
+// is therefore not needed.
 type Keeper interface {
 	// Keep is Create without the revision.
 	Keep(ctx context.Context, key string, data []byte) error

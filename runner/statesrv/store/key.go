@@ -26,7 +26,8 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// Check returns ctx's error, else that of [CheckKey]. Every method of an engine calls it first.
+// Check returns the error of ctx if that is done, and otherwise the result of [CheckKey]. Every method of a [Store]
+// calls it first.
 func Check(ctx context.Context, key string) error {
 	if err := ctx.Err(); err != nil {
 		return err

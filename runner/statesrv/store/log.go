@@ -49,8 +49,9 @@ type Seeker interface {
 	ListAfter(ctx context.Context, dir, after string) iter.Seq2[string, error]
 }
 
-// recordLog keeps each line in its own record. The last segments of the keys sort by time.
-// So a reader that follows the log can miss a line that was slow to be stored; a later listing has it.
+// recordLog implements [Log] on any store, with one record for each line. The records' names start with the time, so
+// they sort in order. A reader that follows the log can miss a line that was slow to be stored, but a later listing
+// from the start has it.
 type recordLog struct{ s Store }
 
 func (l recordLog) Append(ctx context.Context, key string, line []byte) error {
@@ -110,7 +111,8 @@ func (l recordLog) Last(ctx context.Context, key string, n int) ([]Line, error) 
 	return lines, nil
 }
 
-// lastNames looks back in growing steps, so that a long log costs no more than a short one.
+// lastNames returns the names of the last n records of a log. It lists a growing span of recent time, so that a long
+// log costs no more than a short one.
 func (l recordLog) lastNames(ctx context.Context, key string, n int) ([]string, error) {
 	for back := time.Minute; ; back *= 16 {
 		after, all := timeName(time.Now().Add(-back)), back > maxBack
@@ -130,7 +132,8 @@ func (l recordLog) lastNames(ctx context.Context, key string, n int) ([]string, 
 	}
 }
 
-// maxBack is a year. It limits how many listings a quiet log costs.
+// maxBack is the span of time beyond which lastNames lists the whole log. It limits the number of listings for a log
+// with few recent lines.
 const maxBack = 365 * 24 * time.Hour
 
 func (l recordLog) line(ctx context.Context, key, name string) (Line, error) {

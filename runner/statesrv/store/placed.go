@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// Placed is a store whose location can be removed, emptied or replaced while it is open. A record
-// that is absent there may well have been written.
+// Placed is a store that can tell whether its location, such as a directory or a bucket, was removed, emptied or
+// replaced while it was open. If so, a missing record does not mean that it was never written.
 type Placed interface {
 	// Claim remembers the location, and marks it if that is needed to recognise it. A server calls
 	// it before it serves anything.
@@ -30,15 +30,15 @@ func Claim(ctx context.Context, s Store) error {
 	return nil
 }
 
-// MarkKey is the record that identifies a store shared by several machines. Its name sorts before
-// those of all states, so anyone who removes everything in order removes it first.
+// MarkKey is the key of the record that identifies a store shared by several machines. It sorts before the keys of all
+// states, so anyone who deletes all records in order deletes it first, and the server notices.
 const MarkKey = "%place"
 
-// Mark implements [Placed] for a store that has nothing better to be recognised by: it is a record
-// with random text, created by the first server.
+// Mark helps to implement [Placed] for a store that has no identity of its own. The first server creates a record with
+// random text under [MarkKey], and each server checks later that this text is still there.
 type Mark struct {
 	mu   sync.Mutex
-	text string // "" before Claim
+	text string // the mark's text as Claim has read it; "" before that
 }
 
 // Claim reads the mark of s, or creates it.

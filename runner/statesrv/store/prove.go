@@ -8,34 +8,34 @@ import (
 	"sync"
 )
 
-// ErrUnproven means that a store does not enforce its conditions, so two writers could get the same
-// lock. Do not serve from it.
+// ErrUnproven means that a store does not enforce conditional writes, so two writers could get the same lock. Do not
+// serve from it.
 var ErrUnproven = errors.New("this store does not enforce conditional writes")
 
-// ProofDir holds the records of proofs that are in progress or were interrupted.
+// ProofDir is the directory for the test records of [Prove]. An interrupted Prove may leave some there.
 const ProofDir = "%probe"
 
-// How many writers race in Prove, and how often. With fewer, a store could pass although its check
-// and its write are two steps.
+// provers is how many writers race in [Prove], and proofRounds how often they do. With fewer, a store could pass by
+// luck although it checks the condition and writes in two separate steps.
 const (
 	provers     = 32
 	proofRounds = 3
 )
 
-// Many is a store that can be reached through several servers. Each may keep its promises on its
-// own, and still break them together with another.
+// Many is a store that can be reached through several servers. Each server may enforce conditional writes among its own
+// clients but not against those of another server, so [Prove] uses them all.
 type Many interface {
 	// Endpoints returns one store per server. All have the same records.
 	Endpoints() []Store
 }
 
-// Prove tests whether s enforces its conditions among concurrent writers: only one Create and only
-// one Swap may win, a stale Swap must be refused, and every reader must see the winner at once. If
-// not, it returns an error that wraps [ErrUnproven]; if the store could not be asked, any other
-// error. It also removes and lists records, because the permissions for that may be missing.
+// Prove tests whether s enforces conditional writes among concurrent writers: only one Create and only one Swap may
+// win, a stale Swap must be refused, and every reader must see the winner at once. If not, it returns an error that
+// wraps [ErrUnproven]. Any other error means that the test could not be carried out. It also removes and lists records,
+// to find out whether the permissions for that are missing.
 //
-// If s is a [Many], the writers take turns over all of its servers. A proof takes about 500 small
-// requests on records below [ProofDir], which it removes.
+// If s is a [Many], the writers are spread over all of its servers. The test takes about 500 small requests on records
+// below [ProofDir], which it removes.
 func Prove(ctx context.Context, s Store) error {
 	doors := []Store{s}
 	if m, ok := s.(Many); ok {
@@ -95,8 +95,8 @@ func (p proof) one(ctx context.Context, what string, lost error, write func(Stor
 	return won[0], p.read(ctx, won[0])
 }
 
-// race returns the revisions of the winners. It returns an error if a writer fails with anything
-// but lost.
+// race starts all writers at once, and returns the revisions of those that succeed. lost is the error that a losing
+// writer should get, and any other error is returned.
 func (p proof) race(ctx context.Context, lost error, write func(Store, []byte) (Revision, error)) ([]Revision, error) {
 	var (
 		mu           sync.Mutex

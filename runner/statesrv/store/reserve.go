@@ -2,10 +2,10 @@ package store
 
 import "context"
 
-// Reserver is a store that may run out of room for a later swap.
+// Reserver is a store that can reserve disk space for a later swap, so that the swap works even if the disk is full by
+// then.
 type Reserver interface {
-	// Reserve makes sure that the record with this data, which is about to be created, can be
-	// swapped once without more room.
+	// Reserve sets space aside for one swap of the record that is about to be created with this key and data.
 	Reserve(ctx context.Context, key string, data []byte) error
 }
 

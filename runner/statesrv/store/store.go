@@ -4,6 +4,7 @@
 //
 // A controller does not need this package.
 //
+// An engine is an implementation of [Store].
 // Packages dir and memory are engines that need nothing else; s3 and kubernetes are engines that
 // several machines can share. Package storetest is the test suite for all of them. [Prove] tests at
 // startup that an engine enforces its conditions among concurrent writers.
@@ -19,7 +20,7 @@
 // An engine may also be
 //   - an [Opener], which streams values,
 //   - a [Log], which appends lines,
-//   - a [Plain], which keeps files for people next to the records,
+//   - a [Plain], which keeps convenience files for people next to the records,
 //   - a [Sole], which knows whether other processes use it,
 //   - a [Placed], which knows whether it was removed,
 //   - a [Seeker], which can start a listing after a name,
@@ -61,8 +62,8 @@ var (
 	// ErrConflict is returned by Swap if the record is no longer at the given revision: another
 	// writer won.
 	ErrConflict = errors.New("record was changed by another writer")
-	// ErrUnknown is returned by Create and Swap if the answer was lost, so the write may or may not
-	// have happened. Read the record back and compare its ID.
+	// ErrUnknown is returned by Create and Swap if the answer was lost, so the write may or may not have happened. To
+	// find out, read the record back, and look for the unique ID that you have put into its value.
 	ErrUnknown = errors.New("outcome of the write is unknown")
 	// ErrKey is returned for a key that CheckKey refuses.
 	ErrKey = errors.New("invalid key")

@@ -11,7 +11,7 @@ import (
 
 const maxForm = 8 << 10
 
-// unlock releases the lock whose ID was typed.
+// unlock releases the lock whose ID the user has typed into the form.
 func (p *pages) unlock(w http.ResponseWriter, r request) error {
 	id, err := typed(w, r)
 	if err != nil {
@@ -26,7 +26,7 @@ func (p *pages) unlock(w http.ResponseWriter, r request) error {
 	return back(w, r, "unlock")
 }
 
-// restore restores a version if the typed ID is that of the version.
+// restore restores the version that the form names. As a confirmation, the user must have typed that version's ID.
 func (p *pages) restore(w http.ResponseWriter, r request) error {
 	id, err := typed(w, r)
 	if err != nil {

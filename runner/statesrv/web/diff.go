@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	maxDiffs   = 1        // at the same time, because each keeps a state's resources in memory
-	maxState   = 16 << 20 // in bytes per state, because a comparison takes much time and many times that in memory
-	maxChanges = 500      // of each kind, shown on a page
+	maxDiffs = 1 // comparisons at the same time; each keeps a state's resources in memory
+	// The largest state to compare, in bytes. A comparison is slow, and takes many times that size in memory.
+	maxState   = 16 << 20
+	maxChanges = 500 // how many changes of each kind a page shows
 )
 
 type diffView struct {
@@ -74,8 +75,8 @@ func (p *pages) compare(ctx context.Context, v *diffView, a, b int) error {
 	return err
 }
 
-// whileWanted stops a comparison once the client is gone. That works because the comparison is made
-// while reading.
+// whileWanted is a reader that fails once ctx is done. That stops a comparison when the client is gone, because the
+// comparison is made while reading.
 type whileWanted struct {
 	ctx context.Context
 	io.Reader
@@ -88,7 +89,7 @@ func (r whileWanted) Read(p []byte) (int, error) {
 	return r.Reader.Read(p)
 }
 
-// bound shortens lists that nobody would read to the end.
+// bound cuts each list of changes to maxChanges entries, and counts the rest in Hidden.
 func (v *diffView) bound() {
 	d := v.Diff
 	d.Added, v.Hidden = cut(d.Added, v.Hidden)

@@ -79,7 +79,7 @@ func Open(ctx context.Context, path string, opts Options) (*Store, error) {
 	}
 	s := &Store{path: path, root: root, fault: opts.Fault, memory: sync.Pool{New: func() any { return new([]byte) }}}
 	if err := s.enter(ctx); err != nil {
-		_ = s.Close() // also if not every file was opened
+		_ = s.Close() // Close copes with files that were not opened
 		return nil, fmt.Errorf("open store %s: %w", path, err)
 	}
 	return s, nil
@@ -107,7 +107,7 @@ func (s *Store) enter(ctx context.Context) error {
 	return s.share(ctx)
 }
 
-// Claim implements store.Placed. It has nothing to do, because Open remembers the directory.
+// Claim implements store.Placed. It has nothing to do, because [Open] has already recorded which directory this is.
 func (s *Store) Claim(context.Context) error { return nil }
 
 // Present implements store.Placed: the path must still lead to the directory that was opened.
@@ -198,7 +198,7 @@ func (s *Store) entries(ctx context.Context, dir string) ([]fs.DirEntry, error) 
 	return entries, err
 }
 
-// Remove implements store.Store. It removes the record first, then its spare.
+// Remove implements store.Store. It removes the record's file first, and then the ".spare-" file that swaps of it use.
 func (s *Store) Remove(ctx context.Context, key string) error {
 	if err := store.Check(ctx, key); err != nil {
 		return err
@@ -211,7 +211,7 @@ func (s *Store) Remove(ctx context.Context, key string) error {
 	return nil
 }
 
-// Sweep implements store.Sole. It removes temporary files, and spares that have no record.
+// Sweep implements store.Sole. It removes temporary files, and ".spare-" files whose record does not exist.
 func (s *Store) Sweep(ctx context.Context, dir string) ([]string, error) {
 	entries, err := s.entries(ctx, dir)
 	if err != nil {
@@ -237,7 +237,7 @@ func (s *Store) Sweep(ctx context.Context, dir string) ([]string, error) {
 	return removed, nil
 }
 
-// lonely reports whether a file is the spare of a record that does not exist.
+// lonely reports whether name is the ".spare-" file of a record that does not exist.
 func (s *Store) lonely(dir, name string) bool {
 	record, ok := strings.CutPrefix(name, sparePrefix)
 	if !ok {

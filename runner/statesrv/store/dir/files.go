@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// Files implements store.Plain. It holds the same flock as Swap. It does not create the directory: if
-// someone has removed that, the delayed files must not bring it back.
+// Files implements store.Plain. It holds the same flock as Swap. It does not create the directory: the files are
+// written with a delay, and must not bring back a directory that someone has removed meanwhile.
 func (s *Store) Files(ctx context.Context, dir string, fn func(store.Files) error) error {
 	if err := store.Check(ctx, dir); err != nil {
 		return err
@@ -21,7 +21,7 @@ func (s *Store) Files(ctx context.Context, dir string, fn func(store.Files) erro
 	return s.alone(ctx, dir, s.at, func(p *place) error { return fn(files{p}) })
 }
 
-// alone runs fn in a directory, which open opens, while holding its flock.
+// alone opens dir with the function open, takes the directory's flock, and runs fn.
 func (s *Store) alone(ctx context.Context, dir string, open func(dir string) (*place, error), fn func(*place) error) error {
 	s.closing.RLock()
 	defer s.closing.RUnlock()
@@ -117,7 +117,8 @@ func (f *file) extend(tail string, data []byte) error {
 	if string(end) != tail {
 		return store.ErrConflict
 	}
-	if err := f.writeAt(data, at); err != nil { // do not leave half a line
+	// After a failed write, restore the old end, so that the file is not left with half a line.
+	if err := f.writeAt(data, at); err != nil {
 		return errors.Join(err, f.writeAt(end, at), f.truncate(info.Size))
 	}
 	if len(data) < len(tail) {

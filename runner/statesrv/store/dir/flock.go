@@ -48,7 +48,7 @@ func (p *place) locked(ctx context.Context, fn func() error) error {
 	return fn()
 }
 
-// share tells all other processes that this one uses the directory.
+// share takes the shared lock on usersFile, by which other processes see that this one uses the directory.
 func (s *Store) share(ctx context.Context) error {
 	return flock(ctx, int(s.users.Fd()), usersFile, shared)
 }
@@ -56,7 +56,7 @@ func (s *Store) share(ctx context.Context) error {
 // Alone implements store.Sole. It needs the exclusive lock on a file that every user of the
 // directory has locked shared.
 func (s *Store) Alone(ctx context.Context, fn func() error) (ran bool, err error) {
-	// The kernel may drop the shared lock even if it does not grant the exclusive one.
+	// Take the shared lock again in any case: the kernel may drop it even if it does not grant the exclusive one.
 	defer func() { err = errors.Join(err, s.share(ctx)) }()
 	if ran, err = tryFlock(int(s.users.Fd()), usersFile, exclusive); !ran {
 		return false, err

@@ -152,7 +152,8 @@ func lastLines(f *os.File, n int) ([]store.Line, error) {
 			return nil, err
 		}
 		lines := split(data[:read], from)
-		if from == 0 || len(lines) > n { // more than n, because the first one may be cut
+		// n+1 lines are needed, because the chunk may begin in the middle of its first line.
+		if from == 0 || len(lines) > n {
 			return lines[max(0, len(lines)-n):], nil
 		}
 	}

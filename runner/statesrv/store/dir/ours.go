@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// ours refuses a directory that belongs to something else, such as a module's root, because its
-// files would be taken for states. It accepts a directory that is empty, has a usersFile, or has a
-// state: a copy of a store may lack the files whose names start with a dot.
+// ours returns an error for a directory that is not a store, such as a root module, because its files would be taken
+// for states. It accepts a directory that is empty or has a usersFile. It also accepts one that has a state, because a
+// copy of a store may lack the files whose names start with a dot.
 func ours(root *os.Root) error {
 	if _, err := root.Lstat(usersFile); err == nil {
 		return nil
@@ -37,7 +37,7 @@ func ours(root *os.Root) error {
 	return nil
 }
 
-// hasRecord reports whether a directory looks like that of a state or of a proof.
+// hasRecord reports whether a directory looks like that of a state, or is the one for the test records of store.Prove.
 func hasRecord(root *os.Root, dir string) bool {
 	for _, file := range []string{"head.json", "versions.json"} {
 		if info, err := root.Lstat(path.Join(dir, file)); err == nil && info.Mode().IsRegular() {

@@ -39,7 +39,9 @@ func (s *Store) at(dir string) (*place, error) {
 func descend(top int, above, dir string) (*file, error) {
 	name, rest, deeper := strings.Cut(dir, "/")
 	f, err := openAt(top, above, name, os.O_RDONLY|unix.O_DIRECTORY, 0)
-	if errors.Is(err, unix.ENOTDIR) && isLink(top, name) { // not just a stray file: there may be a state behind the link
+	// Report a symlink with an error of its own. Callers ignore ENOTDIR as a stray file, but a link may lead to a
+	// state.
+	if errors.Is(err, unix.ENOTDIR) && isLink(top, name) {
 		err = &fs.PathError{Op: "open", Path: path.Join(above, name), Err: errLink}
 	}
 	if err != nil || !deeper {
@@ -119,7 +121,7 @@ func (p *place) sync() error { return p.s.step("fsync directory", p.dir, p.file.
 
 // step is Store.step for a record in this directory.
 func (p *place) step(name, record string, do func() error) error {
-	if p.s.fault == nil { // nobody needs the key, so do not build it
+	if p.s.fault == nil { // only the fault hook needs the key, so do not build it
 		return do()
 	}
 	return p.s.step(name, p.key(record), do)
@@ -160,7 +162,7 @@ func (p *place) stat(name string) (info unix.Stat_t, err error) {
 	return info, err
 }
 
-// has reports whether name is still the name of f.
+// has reports whether name in this directory still refers to the open file f.
 func (p *place) has(name string, f *file) (bool, error) {
 	now, err := p.stat(name)
 	opened, errOpened := f.stat()

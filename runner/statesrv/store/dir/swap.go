@@ -12,14 +12,13 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store"
 )
 
-// A record that is swapped has a second file, its spare, which holds the previous value. A swap
-// writes the new value into the spare, and then exchanges the names of the two in one step. So no
-// file is created and none is freed, which would cost the file system more than writing the bytes:
-// before ext4 without a journal hands out an inode, it looks at each one that was freed in the last
-// minutes.
+// sparePrefix starts the name of a record's spare: a second file, which holds the previous value. A swap writes the new
+// value into the spare, and then exchanges the names of the two in one step. So no file is created and none is freed,
+// which would cost the file system more than writing the bytes: before ext4 without a journal hands out an inode, it
+// looks at each one that was freed in the last minutes.
 //
-// The file that a slow reader has open may become the spare, and be overwritten. So a reader holds
-// the file's own flock while it reads, and a swap does not use a spare that is being read.
+// The file that a slow reader has open may become the spare, and be overwritten. So a reader holds the file's own flock
+// while it reads, and a swap does not use a spare that is being read.
 const sparePrefix = ".spare-"
 
 // Reserve implements store.Reserver. It creates the spare with the size of data, unless there is
@@ -71,7 +70,7 @@ func (s *Store) swap(ctx context.Context, key string, old store.Revision, data [
 func (p *place) swap(name string, old store.Revision, data []byte) error {
 	memory := p.s.memory.Get().(*[]byte)
 	defer p.s.memory.Put(memory)
-	now, err := p.read(name, *memory) // nobody writes to it while the flock is held
+	now, err := p.read(name, *memory) // nobody writes the record while this process holds the directory's flock
 	if err != nil {
 		return err
 	}
@@ -110,14 +109,14 @@ func (p *place) swapSpare(name string, data []byte) (done bool, err error) {
 		return true, err
 	}
 	if err := p.sync(); err != nil {
-		// Nobody may build on a value that a power failure could take back.
+		// Undo the exchange: nobody may build on a value that a power failure could take back.
 		return true, errors.Join(err, p.step("put back", name, exchange))
 	}
 	return true, nil
 }
 
-// spareRoom is the disk space in bytes that a spare has beyond its length. The value after the next
-// one may be longer by an event, and an unlock must work on a full disk.
+// spareRoom is how many bytes of disk space are reserved beyond the end of a spare file. The next value written into
+// that file may be longer by an event, and an unlock must work on a full disk.
 const spareRoom = 4 << 10
 
 // fill overwrites f durably.
@@ -177,7 +176,8 @@ func (p *place) swapNew(name string, now, data []byte) error {
 	if err := p.sync(); err != nil {
 		return errors.Join(err, p.step("put back", name, putBack))
 	}
-	// Without an exchange, temp is gone, this fails, and the next swap creates a new file again.
+	// Keep the old file as the spare. If there was no exchange, temp is gone, so this fails, and the next swap creates
+	// a new file again.
 	_ = p.rename(temp, sparePrefix+name)
 	return nil
 }
@@ -203,7 +203,8 @@ func (s *Store) readCurrent(ctx context.Context, key string) ([]byte, error) {
 	return nil, ctx.Err()
 }
 
-// readOnce returns current as false if the file became the spare before it was locked.
+// readOnce makes one attempt to read a record. current is false if a swap has turned the opened file into the spare
+// before it could be locked, and the caller must try again.
 func (s *Store) readOnce(ctx context.Context, key string) (data []byte, current bool, err error) {
 	p, err := s.at(path.Dir(key))
 	if err != nil {
@@ -215,7 +216,7 @@ func (s *Store) readOnce(ctx context.Context, key string) (data []byte, current 
 		return nil, false, err
 	}
 	defer f.Close() // also releases the flock
-	// This waits until the swap to this value is durable.
+	// A swap holds this file's flock until its value is durable, so this waits for that.
 	if err := f.lock(ctx, shared); err != nil {
 		return nil, false, err
 	}

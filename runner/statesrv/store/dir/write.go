@@ -33,8 +33,8 @@ func (s *Store) Create(ctx context.Context, key string, data []byte) (store.Revi
 	return store.RevisionOf(data), nil
 }
 
-// Keep implements store.Keeper. Nobody reads the record before its writer has announced it, so it
-// is written under its final name, which costs less. The file is read-only.
+// Keep implements store.Keeper. It writes a read-only file directly under its final name, which is cheaper than Create.
+// That is safe because nobody reads the record until its writer has referred to it in another record.
 func (s *Store) Keep(ctx context.Context, key string, data []byte) error {
 	return s.create(ctx, key, func(p *place, name string) error { return p.fresh(name, name, 0o400, data) })
 }
@@ -54,14 +54,15 @@ func (s *Store) create(ctx context.Context, key string, put func(p *place, name 
 		return fmt.Errorf("create %s: %w", key, typed(err))
 	}
 	if err := p.sync(); err != nil {
-		gone := s.step("put back", key, func() error { return p.remove(name) }) // it must not appear later
+		// The create has failed, so remove the file, or the record would appear all the same.
+		gone := s.step("put back", key, func() error { return p.remove(name) })
 		return fmt.Errorf("create %s: %w", key, errors.Join(err, gone))
 	}
 	return nil
 }
 
-// fresh creates a file and makes its bytes durable. file is the record's own name, or a temporary
-// one for it.
+// fresh creates the file with the name file, and makes its content durable. record is the name of the record that it is
+// for, which differs from file if that is temporary.
 func (p *place) fresh(file, record string, mode os.FileMode, data []byte) error {
 	f, err := p.open(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 	if err != nil {

@@ -86,7 +86,8 @@ func (s *Store) Get(ctx context.Context, key string) (store.Record, error) {
 	return rec, nil
 }
 
-// get reads again if the value was replaced between its requests.
+// get reads a record and its parts. If a part is gone because the value was replaced between two requests, it starts
+// again.
 func (s *Store) get(ctx context.Context, key string) (store.Record, error) {
 	const reads = 3
 	for read := 1; ; read++ {
@@ -167,8 +168,8 @@ func (s *Store) Remove(ctx context.Context, key string) error {
 	return nil
 }
 
-// remove spares the recent parts of other writes, because the record may be created again while
-// this runs.
+// remove deletes a record's Secret and its parts. It keeps the recent parts of other writes, because someone may be
+// creating the record again at this moment.
 func (s *Store) remove(ctx context.Context, key string) error {
 	secret, err := s.secrets.GetMetadata(ctx, s.nameOf(key), metav1.GetOptions{})
 	if err != nil && !absent.Is(err) {
@@ -189,7 +190,8 @@ func (s *Store) remove(ctx context.Context, key string) error {
 	})
 }
 
-// writeTime is longer than a write takes from its first part to its last.
+// writeTime is longer than any write takes from its first part to its last. A part that is older, and that no record
+// refers to, is abandoned.
 const writeTime = time.Hour
 
 func (s *Store) delete(ctx context.Context, name string) error {
@@ -264,7 +266,8 @@ func (s *Store) explain(err error) error {
 			"they are wrong, or have expired: %w", err)
 	case apierrors.HasStatusCause(err, namespaceTerminating):
 		return fmt.Errorf("namespace %s is being deleted: %w", s.namespace, err)
-	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota"): // admission gives no other sign
+	// The API server shows a full quota only in its message.
+	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota"):
 		return fmt.Errorf("the quota of namespace %s is used up: raise it, or set --max-versions: %w", s.namespace, err)
 	case apierrors.IsForbidden(err):
 		return fmt.Errorf("no access to Secrets of namespace %s: the ServiceAccount needs get, list, create, update and delete on them: %w", s.namespace, err)

@@ -24,8 +24,8 @@ const (
 
 // logEnd is what this process knows about the end of a log.
 type logEnd struct {
-	mu   sync.Mutex // writers in one process take turns
-	last int        // the last record's number at some time, or 0 if unknown
+	mu   sync.Mutex // serializes the appends of this process
+	last int        // the number of the last record when it was last seen, or 0 if unknown
 }
 
 func (s *Store) endOf(key string) *logEnd {
@@ -83,8 +83,8 @@ func (s *Store) appendTo(ctx context.Context, record string, line []byte) (full 
 	return false, err
 }
 
-// lastNumber returns the number of the last record, or 0 if there is none. If from is known, it
-// returns that, so that a long log needs no listing.
+// lastNumber returns the number of a log's last record, or 0 if there is none. If from, a remembered last number, is
+// not 0, it returns that without a listing, although more records may have followed.
 func (s *Store) lastNumber(ctx context.Context, key string, from int) (int, error) {
 	if from > 0 {
 		return from, nil

@@ -10,9 +10,10 @@ import (
 // The annotations, labels and type of a Secret.
 const (
 	keyAnnotation   = "statesrv.captf.io/key"
-	writeAnnotation = "statesrv.captf.io/write" // the ID of the write that created it
-	partsAnnotation = "statesrv.captf.io/parts" // ID.COUNT of the Secrets with the value
-	sizeAnnotation  = "statesrv.captf.io/size"  // size of the uncompressed value in bytes
+	writeAnnotation = "statesrv.captf.io/write" // the ID of the write that stored the value
+	// for a value in several Secrets: the write's ID, a dot, and their number
+	partsAnnotation = "statesrv.captf.io/parts"
+	sizeAnnotation  = "statesrv.captf.io/size" // size of the uncompressed value in bytes
 	ownerLabel      = "app.kubernetes.io/managed-by"
 	owner           = "statesrv"
 	partLabel       = "statesrv.captf.io/part-of" // on a part: the record it belongs to
@@ -30,7 +31,7 @@ func (s *Store) digest(what, text string) string {
 	return hex.EncodeToString(sum[:20])
 }
 
-// nameOf returns the name of a key's Secret: a part for people, and a digest.
+// nameOf returns the name of a key's Secret. It has a readable form of the key, and a digest that makes it unique.
 func (s *Store) nameOf(key string) string {
 	const most = 120
 	readable := strings.Map(func(r rune) rune {

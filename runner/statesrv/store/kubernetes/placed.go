@@ -16,8 +16,8 @@ import (
 // Claim implements store.Placed.
 func (s *Store) Claim(ctx context.Context) error { return s.mark.Claim(ctx, s) }
 
-// Present implements store.Placed. It also checks the namespace: when that is being deleted, its
-// Secrets disappear one by one in any order, so the mark alone proves nothing.
+// Present implements store.Placed. It checks the record store.MarkKey, and also the namespace. While a namespace is
+// being deleted, its Secrets disappear in any order, so that record may outlast a state.
 func (s *Store) Present(ctx context.Context) error {
 	if err := s.namespaceStays(ctx); err != nil {
 		return err
@@ -25,12 +25,12 @@ func (s *Store) Present(ctx context.Context) error {
 	return s.mark.Present(ctx, s)
 }
 
-// namespaceTerminating is the cause that the API server gives.
+// namespaceTerminating is the cause in the API server's error for a create in a namespace that is being deleted.
 const namespaceTerminating metav1.CauseType = "NamespaceTerminating"
 
-// namespaceStays checks with a dry-run create, because reading the namespace itself would need a
-// permission beyond those on Secrets. A refusal is fine, unless it says that the namespace is
-// missing or being deleted.
+// namespaceStays returns an error if the namespace is missing or being deleted. It finds out by a dry-run create of a
+// Secret, because reading the namespace itself would need a further permission. Any other refusal of that create is
+// fine.
 func (s *Store) namespaceStays(ctx context.Context) error {
 	mark := &kube.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.nameOf(store.MarkKey)}, Type: secretType}
 	_, err := s.secrets.Create(ctx, mark, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
@@ -45,8 +45,8 @@ func (s *Store) namespaceStays(ctx context.Context) error {
 	return nil
 }
 
-// answered reports whether the API server has answered the request itself. If not, there was no
-// answer, or the server did not look at the request.
+// answered reports whether err is the API server's own verdict on the request. It is false if there was no answer, or
+// if the server was too busy or unavailable to look at the request.
 func answered(err error) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {

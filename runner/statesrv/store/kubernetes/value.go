@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	// partSize is in bytes, and leaves room below the 1 MiB that a Secret may have.
+	// partSize is the most bytes of a value that one Secret holds. It leaves room below the 1 MiB that a Secret may
+	// have.
 	partSize = 900 << 10
 	// plainSize is the size in bytes up to which a value is stored uncompressed, readable for
 	// people.
@@ -123,7 +124,8 @@ func (s *Store) stream(ctx context.Context, secret *kube.Secret) (store.Body, er
 	return store.Body{ReadCloser: io.NopCloser(r), Size: size}, err
 }
 
-// whole returns ErrNotFound if a part of the value is gone, before any of it is sent to anyone.
+// whole returns ErrNotFound if a part of the value is gone. It lets a stream fail before any of the value is sent to a
+// client.
 func (s *Store) whole(ctx context.Context, secret *kube.Secret) error {
 	text := secret.Annotations[partsAnnotation]
 	if text == "" {
@@ -131,7 +133,7 @@ func (s *Store) whole(ctx context.Context, secret *kube.Secret) error {
 	}
 	id, count, err := splitParts(text)
 	if err != nil {
-		return nil // reader reports this
+		return nil // [Store.reader] reports the damaged annotation
 	}
 	there := 0
 	selector := s.partsOf(secret.Annotations[keyAnnotation]) + "," + writeLabel + "=" + id
@@ -187,7 +189,7 @@ func (p *parts) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// partError says why a part could not be read. That does not mean that it is damaged.
+// partError wraps the error of a failed request for a part, to distinguish it from damaged content.
 type partError struct{ error }
 
 func (e partError) Unwrap() error { return e.error }
@@ -224,7 +226,8 @@ func (s *Store) createPart(ctx context.Context, w settle.Write, number int, data
 	return nil
 }
 
-// dropParts removes the parts of one write that nothing refers to. Any that are left do no harm.
+// dropParts deletes the parts that the write with this ID has stored, once no record refers to them. It ignores errors,
+// since leftover parts do no harm.
 func (s *Store) dropParts(ctx context.Context, key, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()

@@ -15,8 +15,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store/settle"
 )
 
-// A revision is the Secret's resourceVersion, followed by a slash and its parts if it has any, so
-// that whoever swaps the value knows which parts to remove.
+// revisionOf returns the revision of a record's Secret. It is the resourceVersion, followed by a slash and the value of
+// partsAnnotation if there is one, so that whoever swaps the value knows which parts to remove.
 
 func revisionOf(secret *kube.Secret) store.Revision {
 	if parts := secret.Annotations[partsAnnotation]; parts != "" {
@@ -33,8 +33,8 @@ func split(rev store.Revision) (version, parts string, ok bool) {
 	return version, parts, version != "" && !strings.ContainsFunc(version, other)
 }
 
-// write stores the parts of a value first, and then the Secret that decides. Finally it removes the
-// parts that nothing refers to any more.
+// write stores the parts of a value first, and then the record's own Secret, which commits the write. Finally it
+// removes the parts that nothing refers to any more.
 func (s *Store) write(ctx context.Context, w settle.Write) (store.Revision, error) {
 	v, err := encode(w.Data, func(number int, data []byte) error { return s.createPart(ctx, w, number, data) })
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *Store) write(ctx context.Context, w settle.Write) (store.Revision, erro
 	return rev, err
 }
 
-// server is the API server as package settle sees it, for one value.
+// server implements settle.Server for the write of one encoded value.
 type server struct {
 	*Store
 	value value
@@ -97,8 +97,8 @@ func (s server) Look(ctx context.Context, key string) (settle.Object, error) {
 	return settle.Object{Exists: true, Revision: revisionOf(secret), ID: secret.Annotations[writeAnnotation]}, nil
 }
 
-// AnswerOf implements settle.Server. client-go retries some requests by itself, so a conflict may
-// be caused by the write's own success. Package settle finds out.
+// AnswerOf implements settle.Server. client-go retries some requests by itself, so a conflict may be caused by the
+// write's own earlier success. Package settle detects that by reading the write's ID back.
 func (s server) AnswerOf(err error) settle.Answer {
 	switch {
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):

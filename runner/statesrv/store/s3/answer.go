@@ -37,7 +37,7 @@ func answerOf(err error) settle.Answer {
 const (
 	noBucket       = "NoSuchBucket"
 	notImplemented = "NotImplemented"
-	requestTimeout = "RequestTimeout" // comes with 400
+	requestTimeout = "RequestTimeout" // S3 sends this code with status 400
 )
 
 // statusOf returns the HTTP status of the server's answer, or 0 if there was none.
@@ -83,10 +83,11 @@ func (s *Store) explain(err error) error {
 	return fmt.Errorf("%s: %w", where, err)
 }
 
-// unanswered tells a server that does not answer from a request that could not be sent.
+// unanswered explains an error without an HTTP status. Its advice depends on whether the server did not answer, or the
+// request could not even be sent, as without credentials.
 func (s *Store) unanswered(where string, err error) error {
 	if sent := new(smithyhttp.RequestSendError); errors.As(err, &sent) {
-		err = sent.Err // the outer errors describe an answer, but there was none
+		err = sent.Err // drop the SDK's wrappers, which describe a response that never came
 	} else if !errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("no request about %s could be made: see whether there are credentials, as AWS_ACCESS_KEY_ID: %w",
 			where, err)

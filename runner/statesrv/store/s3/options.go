@@ -27,8 +27,8 @@ type Options struct {
 	Bucket string
 	// Prefix starts the names of all objects. It has no trailing slash; "" means the whole bucket.
 	Prefix string
-	// Endpoints are the URLs of the servers for this bucket. The first one is used, and the proof
-	// goes through all. If empty, the AWS configuration decides.
+	// Endpoints are the URLs of the servers for this bucket. Requests go to the first one, but store.Prove tests all of
+	// them. If empty, the AWS configuration decides.
 	Endpoints []string
 	// PathStyle puts the bucket's name into the path instead of the host. nil means true if an
 	// endpoint is set, and false for AWS itself.
@@ -88,8 +88,8 @@ func (o *Options) environment(getenv func(string) string) error {
 	return nil
 }
 
-// answerTime is how long a server may take to answer a request that it has received. After that, a
-// read is not sent again, because its caller has a time limit too.
+// answerTime is how long a server may take to answer a request that it has received. A read that times out is not
+// retried, because its caller has a time limit too.
 const answerTime = 20 * time.Second
 
 // Open reads the AWS configuration. It sends no request to the bucket.
@@ -129,8 +129,8 @@ func endpointOf(client *awss3.Client) string {
 	return "AWS in " + client.Options().Region
 }
 
-// newClient only uses what servers of other vendors understand as well: no checksums except that of
-// the signature.
+// newClient returns a client that also works with the S3 servers of other vendors. So it sends no checksums except that
+// of the signature.
 func newClient(cfg aws.Config, endpoint string, pathStyle *bool) *awss3.Client {
 	cfg.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 	cfg.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
@@ -145,7 +145,7 @@ func newClient(cfg aws.Config, endpoint string, pathStyle *bool) *awss3.Client {
 		}
 		elsewhere := o.BaseEndpoint != nil
 		if o.Region == "" && elsewhere {
-			o.Region = "us-east-1" // other vendors only use it in the signature
+			o.Region = "us-east-1" // other vendors need a region only for the signature, so any will do
 		}
 		o.UsePathStyle = elsewhere
 		if pathStyle != nil {

@@ -20,7 +20,7 @@
 //
 //	STATESRV_S3_ENDPOINTS   URLs separated by commas, instead of AWS_ENDPOINT_URL_S3.
 //	                        The first is used. The others must lead to the same
-//	                        bucket, and are only used by the proof.
+//	                        bucket, and are only used by store.Prove.
 //	STATESRV_S3_PATH_STYLE  true puts the bucket's name into the path, false into
 //	                        the host. The default is true if an endpoint is set,
 //	                        and false for AWS itself.

@@ -36,7 +36,7 @@ func (s *Store) Swap(ctx context.Context, key string, old store.Revision, data [
 	return settle.Do(ctx, server{s}, w)
 }
 
-// server is the bucket as package settle sees it.
+// server implements settle.Server for the bucket.
 type server struct{ *Store }
 
 // Put implements settle.Server.

@@ -1,10 +1,12 @@
-// Package settle finds out whether a conditional write to a server happened, even if the answer was
-// lost or wrong. Start with [Do].
+// Package settle finds out whether a conditional write to a server happened, even if the answer was lost or wrong.
+// Start with [Do].
 //
-// Every Create and Swap has a fresh ID, which the server stores with the value. After any answer
-// except success, the ID is read back. If it is the write's own, the write succeeded. If the record
-// is unchanged, the write is sent again with the same ID. If the outcome is still open after that,
-// or if someone who may have seen the value has overwritten it, the result is store.ErrUnknown.
+// Every Create and Swap has a fresh ID, which the server stores with the value. After any answer except success, the ID
+// is read back. If it is the write's own, the write succeeded. If the record is unchanged, the write is sent again with
+// the same ID.
+//
+// The result is store.ErrUnknown if the outcome is still open after the last try. It is also unknown if an answer was
+// lost and another writer has changed the record since, because that writer may have replaced this write's value.
 package settle
 
 import (
@@ -22,9 +24,9 @@ import (
 const Tries = 4
 
 const (
-	firstGap = 50 * time.Millisecond // between tries, doubled each time
-	lookTime = 10 * time.Second      // to read an ID back, even if the caller is gone
-	patience = 20 * time.Second      // after that, a write is not sent again: its caller has a time limit too
+	firstGap = 50 * time.Millisecond // the first pause between two tries; it doubles each time
+	lookTime = 10 * time.Second      // the timeout for reading an ID back, which runs even if the caller is gone
+	patience = 20 * time.Second      // no retry starts after this time, since the caller has a time limit too
 )
 
 // Write is one Create or Swap.
@@ -53,16 +55,16 @@ func Swap(key string, old store.Revision, data []byte) Write {
 type Object struct {
 	Exists   bool
 	Revision store.Revision
-	ID       string // of the write that created this value
+	ID       string // the ID of the write that stored this value
 }
 
 // Answer is what the error of a conditional write says about its outcome.
 type Answer int
 
 const (
-	Unclear Answer = iota // it may have happened, or may still happen
-	Refused               // its condition was not met
-	Never                 // it did not happen, and the same request never will succeed
+	Unclear Answer = iota // the write may have happened, or may still happen
+	Refused               // the write's condition was not met
+	Never                 // the write did not happen, and repeating it cannot succeed
 )
 
 // Server is the service that stores the records.
@@ -73,7 +75,7 @@ type Server interface {
 	Look(ctx context.Context, key string) (Object, error)
 	// AnswerOf says what an error of Put means.
 	AnswerOf(err error) Answer
-	// Explain adds what to do to an error that a person has to deal with.
+	// Explain adds advice to an error that a person has to deal with.
 	Explain(err error) error
 }
 
@@ -119,8 +121,8 @@ func do(ctx context.Context, s Server, w Write) (store.Revision, error) {
 	}
 }
 
-// Refuse returns the error for a swap from a revision that no record can have, without sending it:
-// some servers would treat such a revision as no condition at all.
+// Refuse returns the error for a swap from a revision that no record can have, such as an empty one. It does not send
+// the swap, because some servers would treat such a revision as no condition at all.
 func Refuse(ctx context.Context, s Server, w Write) (store.Revision, error) {
 	now, err := look(ctx, s, w.Key)
 	if err == nil {
@@ -139,7 +141,7 @@ func look(ctx context.Context, s Server, key string) (Object, error) {
 	return now, nil
 }
 
-// Why an outcome stays open.
+// These errors say why the outcome of a write is unknown.
 var (
 	errGivenUp     = errors.New("it is not done yet, and was tried often enough")
 	errOverwritten = errors.New("another writer has written since")

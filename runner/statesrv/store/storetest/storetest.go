@@ -159,7 +159,7 @@ func testProof(t *testing.T, s store.Store) {
 	}
 }
 
-// wantErr returns a function that takes the results of a call.
+// wantErr returns a function that takes the two results of a call, and fails the test unless the error matches want.
 func wantErr(t *testing.T, what string, want error) func(any, error) {
 	t.Helper()
 	return func(_ any, err error) {
