@@ -19,7 +19,7 @@ const finalizer = "example.captf.io/destroy"
 
 type reconciler struct {
 	client.Client
-	live        client.Reader // has no cache
+	live        client.Reader // reads from the API server, without a cache
 	launcher    *launch.Launcher
 	runnerImage string
 }
@@ -32,7 +32,7 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	before := w.DeepCopy()
 	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if w.DeletionTimestamp == nil && controllerutil.AddFinalizer(w, finalizer) {
-		return ctrl.Result{}, r.Patch(ctx, w, patch) // the change brings us back
+		return ctrl.Result{}, r.Patch(ctx, w, patch) // the patch triggers another reconcile
 	}
 	spec, err := w.launchSpec(r.runnerImage)
 	if err != nil || !controllerutil.ContainsFinalizer(w, finalizer) {
@@ -66,7 +66,8 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 		w.Status.Plan = ""
 	}
 	if !equality.Semantic.DeepEqual(before.Status, w.Status) {
-		if unsaved := r.Status().Update(ctx, w); !apierrors.IsConflict(unsaved) { // a newer version brings us back
+		// A conflict is no error: the newer version of the Workspace triggers another reconcile.
+		if unsaved := r.Status().Update(ctx, w); !apierrors.IsConflict(unsaved) {
 			err = errors.Join(err, unsaved)
 		}
 	}
@@ -76,7 +77,8 @@ func (r *reconciler) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Resu
 	return ctrl.Result{RequeueAfter: status.After}, nil
 }
 
-// reread lists by name, which costs what a get does and needs no further permission.
+// reread reads a Workspace from the API server, without a cache. It uses a list by name, which costs the same as a get,
+// and needs no further permission.
 func (r *reconciler) reread(ctx context.Context, w *Workspace) (metav1.Object, error) {
 	var list WorkspaceList
 	if err := r.live.List(ctx, &list, client.InNamespace(w.Namespace), client.MatchingFields{"metadata.name": w.Name}); err != nil {
@@ -95,7 +97,7 @@ func (r *reconciler) peers(ctx context.Context, namespace string) ([]launch.Spec
 	}
 	var specs []launch.Spec
 	for _, w := range list.Items {
-		spec, _ := w.launchSpec(r.runnerImage) // only its files can fail, and they do not count
+		spec, _ := w.launchSpec(r.runnerImage) // only building spec.Files can fail, and a peer needs none
 		specs = append(specs, spec)
 	}
 	return specs, nil

@@ -58,7 +58,8 @@ func (w *Workspace) launchSpec(runnerImage string) (spec launch.Spec, err error)
 	return spec, err
 }
 
-// shown returns those of the outputs that belong into the status.
+// shown returns the outputs to show in the status, which are the ones that spec.outputs lists. It deletes the others
+// from the map.
 func (s WorkspaceSpec) shown(outputs map[string]json.RawMessage) map[string]json.RawMessage {
 	maps.DeleteFunc(outputs, func(name string, _ json.RawMessage) bool { return !slices.Contains(s.Outputs, name) })
 	return outputs
@@ -71,7 +72,8 @@ func (s WorkspaceSpec) envFrom() []corev1.EnvFromSource {
 	return []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: s.EnvSecret}}}}
 }
 
-// place adds to a Job what a launch.Template has no field for.
+// place adds the node selector, the tolerations and the volume claim to a Job, since launch.Template has no fields for
+// them.
 func (s WorkspaceSpec) place(job *batchv1.Job) {
 	pod := &job.Spec.Template.Spec
 	pod.NodeSelector = labels.Merge(pod.NodeSelector, s.NodeSelector)

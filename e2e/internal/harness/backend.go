@@ -15,21 +15,21 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store/memory"
 )
 
-// Backend stores the state of a scenario. Its methods look at it without going through the program
-// under test.
+// Backend stores the state of a test. Its methods access that state directly, without going through the program under
+// test.
 type Backend interface {
-	// Flags returns the flags that point the runner to it.
+	// Flags returns the flags that make the runner use this backend.
 	Flags() []string
 	// State returns the stored state, nil if there is none.
 	State(t *testing.T) []byte
 	// Holder returns the ID of the held lock, empty if the lock is free.
 	Holder(t *testing.T) string
-	// Hold takes the lock as another run would, with this ID and this holder; release releases it.
+	// Hold takes the lock as another run would, with this ID and this holder. Release releases that lock.
 	Hold(t *testing.T, id, who string)
 	Release(t *testing.T, id string)
 }
 
-// Backends are the three that every scenario runs on.
+// Backends has the constructors, by name, of the three backends that [OnEachBackend] runs a test on.
 var Backends = map[string]func(t *testing.T, f *Fixture) Backend{
 	"http":       NewHTTP,
 	"kubernetes": func(t *testing.T, f *Fixture) Backend { return NewKubernetes(t, f) },
@@ -54,15 +54,14 @@ type Served struct {
 	using func(t *testing.T, do func(*statesrv.States))
 }
 
-// NewHTTP starts a state server in the test. The runner cannot tell that it is a statesrv: it
-// cannot look at the lock, and has to rely on what the runtimes print. It gets the password through
-// the environment.
+// NewHTTP starts a state server that looks like any server of the http backend. The runner cannot ask it who holds the
+// lock, and has to rely on what Terraform prints. The runner gets the password through the environment.
 func NewHTTP(t *testing.T, f *Fixture) Backend {
 	return Serve(t, f, WithoutLook)
 }
 
-// NewOpaque keeps the state where only the runtime reaches it, so every step is a command of the
-// runtime. The test cannot look at it either.
+// NewOpaque configures Terraform's local backend, which the runner cannot access itself, so that every step is a
+// Terraform command. It returns nil, because the test has no [Backend] to look at either.
 func NewOpaque(_ *testing.T, f *Fixture) Backend {
 	f.Env = append(f.Env, "CAPTF_BACKEND=local", "CAPTF_BACKEND_CONFIG=path="+f.Dir+"/kept.tfstate")
 	return nil
@@ -86,7 +85,8 @@ func Serve(t *testing.T, f *Fixture, wrap func(http.Handler) http.Handler) *Serv
 	return &Served{name: "scenario", using: func(_ *testing.T, do func(*statesrv.States)) { do(states) }}
 }
 
-// WithoutLook rejects the request that only a statesrv answers: the look at a lock.
+// WithoutLook answers 404 to the GET of a lock, which only a statesrv supports, so that the server looks like any
+// other.
 func WithoutLook(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/lock") {
@@ -97,7 +97,7 @@ func WithoutLook(next http.Handler) http.Handler {
 	})
 }
 
-// NewLocal looks at what --local stores, by opening the same directory.
+// NewLocal returns the backend of a run with --local. It reads that run's state by opening the same directory.
 func NewLocal(_ *testing.T, f *Fixture) Backend {
 	using := func(t *testing.T, do func(*statesrv.States)) {
 		st, err := dir.Open(t.Context(), filepath.Join(f.Dir, ".captf", "state"), dir.Options{})
@@ -116,7 +116,7 @@ func (s *Served) State(t *testing.T) (state []byte) {
 	s.using(t, func(states *statesrv.States) {
 		content, err := states.Read(t.Context(), s.name)
 		if err != nil {
-			return // there is none
+			return // there is no state
 		}
 		defer content.Close()
 		if state, err = io.ReadAll(content); err != nil {
@@ -155,16 +155,17 @@ func (s *Served) Release(t *testing.T, id string) {
 	})
 }
 
-// NoRetry makes a runtime give up after the first response with status 500.
+// NoRetry holds the runner's flags that make the http backend give up after the first response with status 500.
 var NoRetry = []string{"--backend-config", "retry_max=0"}
 
 const (
-	StaleID = "0b5f0c3e-1111-2222-3333-444444444444" // the lock that is handed down
+	// the ID of a dead run's lock, which the next run is told to release
+	StaleID = "0b5f0c3e-1111-2222-3333-444444444444"
 	OtherID = "77777777-5555-6666-7777-888888888888"
 	Other   = "runner@other-pod"
 )
 
-// OnServer reports whether the state is on a server that cannot show its lock.
+// OnServer reports whether the state is on an http server that the runner cannot ask who holds the lock.
 func (f *Fixture) OnServer() bool {
 	_, ok := f.Backend.(*Served)
 	return ok && !f.local()

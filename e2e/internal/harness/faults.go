@@ -15,13 +15,13 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Faults sits between a run and the server with its state, and harms the requests that a test chooses.
+// Faults sits between a run and the server with its state, and injects a fault into the requests that a test chooses.
 type Faults struct {
 	mu     sync.Mutex
 	harm   func(*http.Request) Fate
 	harmed int
 	stalls atomic.Int32
-	closed chan struct{} // when the test is over
+	closed chan struct{} // closed when the test is over
 }
 
 // Fate is what happens to a request.
@@ -32,17 +32,17 @@ const (
 	Fails             // 500, a temporary fault
 	Denied            // 403, a permanent refusal
 	TooLarge          // 413
-	Hangs             // it is never answered
+	Hangs             // the request is neither carried out nor answered
 	Cut               // the connection breaks
 	Unheard           // the server carries it out, but a proxy loses the answer and responds with 502
 	Unanswered        // the server carries it out, but never answers
 	Throttled         // 429, with a Retry-After of 8 s
 	Unauthorized      // 401, as from an API server that cannot check a token
-	Forbidden         // 403, in the words of an API server
-	EtcdAway          // 500, with the bare error of etcd's client
+	Forbidden         // 403, as a Status of the Kubernetes API server
+	EtcdAway          // 500, with the error that the API server passes on when etcd is down
 )
 
-// Harms sets what happens to each request from now on. If harm is nil, all of them pass.
+// Harms sets the function that chooses the fault for each request from now on. If harm is nil, all requests pass.
 func (h *Faults) Harms(harm func(*http.Request) Fate) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -63,7 +63,7 @@ func (h *Faults) fate(r *http.Request) Fate {
 	return fate
 }
 
-// WantHarmed fails a test whose fault never happened: the run did not even send such a request.
+// WantHarmed fails the test if no fault was injected, which means that the run has sent no matching request.
 func (h *Faults) WantHarmed(t *testing.T) {
 	t.Helper()
 	h.mu.Lock()
@@ -127,16 +127,17 @@ func (h *Faults) stall(r *http.Request) {
 // Stalls returns how many requests have been left without an answer. An [Unanswered] one counts once it is carried out.
 func (h *Faults) Stalls() int32 { return h.stalls.Load() }
 
-// Faulty returns a fixture on a statesrv with faults.
+// Faulty returns a fixture whose state is on a statesrv, and the [Faults] in front of that server.
 func Faulty(t *testing.T, runtime tools.Runtime) (*Fixture, *Faults) {
 	t.Helper()
 	h := &Faults{closed: make(chan struct{})}
 	f := New(t, runtime, func(t *testing.T, f *Fixture) Backend { return Asked{Serve(t, f, h.wrap)} })
-	t.Cleanup(func() { close(h.closed) }) // before the server waits for its requests
+	t.Cleanup(func() { close(h.closed) }) // ends the stalled requests before the server waits for them
 	return f, h
 }
 
-// These match the requests of the http backend, and the runner's look at the lock.
+// TakesLock and the functions after it select requests for [When], [Nth] and [AfterThat]: those of the http backend,
+// the runner's GET of the lock, and writes of a Lease.
 func TakesLock(r *http.Request) bool   { return r.Method == "LOCK" }
 func WritesState(r *http.Request) bool { return r.Method == http.MethodPost }
 func ReadsState(r *http.Request) bool {
@@ -148,7 +149,7 @@ func LooksAtLock(r *http.Request) bool {
 func WritesLease(r *http.Request) bool { return About("leases")(r) && r.Method != http.MethodGet }
 func Everything(*http.Request) bool    { return true }
 
-// When harms the requests that match, and lets the others pass.
+// When returns a function for [Faults.Harms] that gives the fault f to every request that matches.
 func When(matches func(*http.Request) bool, f Fate) func(*http.Request) Fate {
 	return func(r *http.Request) Fate {
 		if matches(r) {
@@ -158,7 +159,7 @@ func When(matches func(*http.Request) bool, f Fate) func(*http.Request) Fate {
 	}
 }
 
-// Nth harms the nth of the requests that match, and lets the others pass.
+// Nth returns a function for [Faults.Harms] that gives the fault f only to the nth request that matches.
 func Nth(n int32, matches func(*http.Request) bool, f Fate) func(*http.Request) Fate {
 	var seen atomic.Int32
 	return func(r *http.Request) Fate {
@@ -169,7 +170,8 @@ func Nth(n int32, matches func(*http.Request) bool, f Fate) func(*http.Request) 
 	}
 }
 
-// AfterThat harms the requests that match once there was one of the first kind, and lets the others pass.
+// AfterThat returns a function for [Faults.Harms] that gives the fault f to the requests that match, but only after it
+// has seen a request for which first returns true.
 func AfterThat(first, matches func(*http.Request) bool, f Fate) func(*http.Request) Fate {
 	var seen atomic.Bool
 	return func(r *http.Request) Fate {

@@ -15,27 +15,28 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Fixture is a state that is managed with one runtime on one backend.
+// Fixture is the setup of one test: a root module, a runtime and a backend, on which the test starts runs.
 type Fixture struct {
-	Dir     string // where the runner is started
-	Config  string // the root
-	Files   string // where its resources are created
+	Dir     string // the directory in which the runner is started
+	Config  string // the root module's directory
+	Files   string // the directory in which the module's resources create their files
 	Runtime tools.Runtime
 	Backend Backend
 	Binary  string
 	Mirror  string
-	Env     []string // PATH, and what a test adds
+	Env     []string // the runner's environment: PATH, and what a test adds
 	Timeout time.Duration
 }
 
-// Env is added to that of every fixture. A TestMain may set it.
+// Env is added to the environment of every fixture. A TestMain may set it.
 var Env []string
 
-// NoCheckpoints in the environment makes a runtime save only at its end, so that a fault can lose a
-// state. A flag overrides it.
+// NoCheckpoints is an environment setting that makes Terraform save its state only at the end, so that an injected
+// fault can lose a state. The flag --checkpoint overrides it.
 const NoCheckpoints = "CAPTF_CHECKPOINT=false"
 
-// noSearchDelay makes a recovery search at once. Every world of a test shows a new object at once.
+// noSearchDelay is an environment setting that makes a recovery search for objects at once. No delay is needed, because
+// the tests' providers and simulated clouds list a new object immediately.
 const noSearchDelay = "CAPTF_SEARCH_DELAY=1ms"
 
 func New(t *testing.T, runtime tools.Runtime, newBackend func(*testing.T, *Fixture) Backend) *Fixture {
@@ -80,7 +81,7 @@ func (f *Fixture) Variables(t *testing.T, values map[string]string) {
 	f.Write(t, "terraform.tfvars.json", text+"}")
 }
 
-// Outcome is what a run left.
+// Outcome is the exit code, the result and the output of a run.
 type Outcome struct {
 	Code   int
 	Result *result.Result
@@ -204,7 +205,8 @@ func OnEachBackend(t *testing.T, test func(t *testing.T, f *Fixture)) {
 	})
 }
 
-// OnLookable is [EitherRuntime] on each backend where the runner can look at the lock.
+// OnLookable runs a test on each backend whose lock the runner can inspect: statesrv and kubernetes. It chooses the
+// runtimes as [EitherRuntime] does.
 func OnLookable(t *testing.T, test func(t *testing.T, f *Fixture)) {
 	for name, newBackend := range map[string]func(*testing.T, *Fixture) Backend{"statesrv": NewStatesrv, "kubernetes": Backends["kubernetes"]} {
 		t.Run(name, func(t *testing.T) {
@@ -214,7 +216,7 @@ func OnLookable(t *testing.T, test func(t *testing.T, f *Fixture)) {
 	}
 }
 
-// LastLine returns the last line for people.
+// LastLine returns the last line of the run's standard error.
 func (o Outcome) LastLine() string {
 	text := strings.TrimSpace(o.Stderr)
 	return text[strings.LastIndexByte(text, '\n')+1:]

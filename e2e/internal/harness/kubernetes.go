@@ -24,7 +24,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// Kubernetes is a namespace of the real API server. Runs have the permissions of a Job's ServiceAccount.
+// Kubernetes is a [Backend] that keeps the state in a namespace of the real API server. Runs have the permissions of a
+// Job's ServiceAccount.
 type Kubernetes struct {
 	Server     *kubetest.Server
 	Object     naming.Object
@@ -175,7 +176,7 @@ func ClusterFixture(t *testing.T, runtime tools.Runtime) (*Fixture, *Kubernetes)
 	return f, f.Backend.(*Kubernetes)
 }
 
-// Forbid removes a verb from every Role in the namespace.
+// Forbid removes a verb on one resource from every Role in the namespace.
 func (k *Kubernetes) Forbid(t *testing.T, resource, verb string) {
 	roles := k.Server.Clientset().RbacV1().Roles(k.Object.Namespace)
 	list, err := roles.List(t.Context(), metav1.ListOptions{})

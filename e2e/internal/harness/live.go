@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Live is a run in progress, for tests that do something to it.
+// Live is a run in progress, which a test can watch, signal or kill.
 type Live struct {
 	F              *Fixture
 	Cmd            *exec.Cmd
@@ -33,7 +33,8 @@ func (f *Fixture) Start(t *testing.T, op string, flags ...string) *Live {
 	return f.StartCommand(t, f.Command(ctx, op, flags...))
 }
 
-// StartCommand starts a run with this command. Output that the command sends elsewhere is not kept.
+// StartCommand is like [Fixture.Start], for a command that the test has prepared. It records the command's output only
+// if cmd.Stdout or cmd.Stderr is not set.
 func (f *Fixture) StartCommand(t *testing.T, cmd *exec.Cmd) *Live {
 	t.Helper()
 	_ = os.Remove(f.resultFile())
@@ -66,7 +67,8 @@ func (f *Fixture) resultFile() string { return filepath.Join(f.Dir, "result.json
 // patience limits every wait for something that must happen, even on a busy machine.
 const patience = time.Minute
 
-// Until waits for a condition. It asks less often if that takes long, as a request to an API server does.
+// Until polls a condition until it holds, and fails the test after a minute. It polls less often if the condition is
+// slow to check, as a request to an API server is.
 func Until(t *testing.T, what string, condition func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
@@ -97,7 +99,8 @@ func (l *Live) Await(t *testing.T, what string, condition func() bool) {
 	})
 }
 
-// AwaitLong is [Live.Await] for as long as the run may take. A real provider starts slowly on a busy machine.
+// AwaitLong is like [Live.Await], but waits as long as the run lasts instead of one minute. A real provider starts
+// slowly on a busy machine.
 func (l *Live) AwaitLong(t *testing.T, what string, condition func() bool) {
 	t.Helper()
 	for !condition() {
@@ -129,7 +132,7 @@ func (l *Live) Signal(t *testing.T, s syscall.Signal) {
 	}
 }
 
-// Stopped does something while the runner, and only the runner, is suspended.
+// Stopped suspends the runner with SIGSTOP, calls do, and resumes it. The runner's children keep running.
 func (l *Live) Stopped(t *testing.T, do func()) {
 	t.Helper()
 	for _, s := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
@@ -206,7 +209,8 @@ func (l *Live) KillProviders(t *testing.T) {
 // PollingStep is how late a runtime may notice that a lock is free.
 const PollingStep = 16 * time.Second
 
-// StopBudget is the --stop-timeout of the runs that hang. A quarter of it is left after the last signal.
+// StopBudget is the --stop-timeout for runs that a test makes hang. The runner sends Terraform its last signal when a
+// quarter of this time is left.
 const StopBudget = 8 * time.Second
 
 // KillPod kills the run and everything that it has started, as the end of a pod does.
@@ -214,7 +218,7 @@ func (l *Live) KillPod(t *testing.T) {
 	t.Helper()
 	Until(t, "every process of the run is gone", func() bool {
 		left := ProcessesIn(l.F.Dir)
-		for _, p := range left { // none may see another die
+		for _, p := range left { // Stop all processes first, so that none can react to the death of another.
 			_ = syscall.Kill(p.PID, syscall.SIGSTOP)
 		}
 		for _, p := range left {

@@ -18,8 +18,8 @@ import (
 func Main(m *testing.M) {
 	// The tests that call Parallel mostly sleep, so more of them than there are processors can run at once.
 	_ = flag.Set("test.parallel", "8")
-	// With nohup, all children would inherit that SIGHUP is ignored, and the runner respects that. A signal
-	// that has a handler here is reset for them.
+	// Under nohup, SIGHUP is ignored. The runner would inherit that and respect it, so no test could send it that
+	// signal. Installing a handler here makes child processes start with the default action.
 	if signal.Ignored(syscall.SIGHUP) {
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}

@@ -38,7 +38,8 @@ output "password" {
 }
 `
 
-// Slow makes the first file take this long. A stubborn provider then finishes it, signal or not.
+// Slow makes each change of the resource probe_file.first take this long. If stubborn is true, the provider finishes
+// the change even if it is asked to stop.
 func (f *Fixture) Slow(t *testing.T, delay string, stubborn bool) {
 	t.Helper()
 	f.Write(t, "slow_override.tf", "resource \"probe_file\" \"first\" {\n  delay = \""+delay+"\"\n  stubborn = "+strconv.FormatBool(stubborn)+"\n}\n")
@@ -71,8 +72,8 @@ const CreatingFirst = "probe_file.first: Creating..."
 // CreatingSecond is what a run prints when it starts to create the second file. The first one exists by then.
 const CreatingSecond = "probe_file.second[0]: Creating..."
 
-// SlowSecond makes the second file take this long, signal or not. Meanwhile the first one exists,
-// but is in no saved state.
+// SlowSecond makes each change of the resource probe_file.second take this long, even if the provider is asked to stop.
+// During its create, the first file exists, but is in no saved state.
 func (f *Fixture) SlowSecond(t *testing.T, delay string) {
 	t.Helper()
 	f.Write(t, "slow_override.tf", "resource \"probe_file\" \"second\" {\n  delay = \""+delay+"\"\n  stubborn = true\n}\n")

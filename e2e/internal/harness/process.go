@@ -43,7 +43,8 @@ func (p Process) Paused() bool {
 	return state == "T"
 }
 
-// Waits reports whether all threads of a process sleep. A thread that only lacks a processor does not.
+// Waits reports whether all threads of a process are sleeping. A thread that is waiting for a processor does not count
+// as sleeping.
 func Waits(pid int) bool {
 	threads, _ := filepath.Glob(filepath.Join("/proc", strconv.Itoa(pid), "task", "*"))
 	return !slices.ContainsFunc(threads, func(thread string) bool {
@@ -52,7 +53,8 @@ func Waits(pid int) bool {
 	})
 }
 
-// statOf reads the folder in /proc of a process or a thread. Both results are empty if it has ended.
+// statOf returns the state and the parent's PID of a process or a thread, given its folder in /proc. Both results are
+// empty if it has ended.
 func statOf(proc string) (state, parent string) {
 	stat, _ := os.ReadFile(filepath.Join(proc, "stat"))
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))

@@ -14,7 +14,8 @@ func (f *Fixture) ErroredPath() string {
 	return filepath.Join(f.Dir, "work", "root", "errored.tfstate")
 }
 
-// WantRescued compares a rescued state with what the result says about it. It must contain both files.
+// WantRescued compares a rescued state with what the result says about it. The state must have both resources of
+// [RootModule].
 func WantRescued(t *testing.T, o Outcome, state []byte) {
 	t.Helper()
 	s, got := o.Result.State, ParseState(t, state)
@@ -26,7 +27,8 @@ func WantRescued(t *testing.T, o Outcome, state []byte) {
 	}
 }
 
-// OnlyFile reads the only file in a folder, besides a journal. Nobody else may be able to read it.
+// OnlyFile reads the only file in a folder, not counting a journal. It fails the test unless the file has the mode
+// 0600.
 func OnlyFile(t *testing.T, dir string) []byte {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

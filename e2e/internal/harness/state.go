@@ -61,7 +61,8 @@ func Zipped(t *testing.T, content []byte) []byte {
 	return b.Bytes()
 }
 
-// Chunks writes the chunks of a backup, except nil ones.
+// Chunks writes the chunks of a backup to the files from which a restore reads them. It skips a nil chunk, to simulate
+// a missing one.
 func (f *Fixture) Chunks(t *testing.T, chunks ...[]byte) {
 	t.Helper()
 	dir := filepath.Join(f.Config, "restore")
@@ -75,7 +76,8 @@ func (f *Fixture) Chunks(t *testing.T, chunks ...[]byte) {
 	}
 }
 
-// Restore loads a copy and passes it to a run, like a controller.
+// Restore runs a restore of the backup or rescue set with this name. It loads the copy and passes it to the run as a
+// controller does.
 func (f *Fixture) Restore(t *testing.T, k *Kubernetes, name string, flags ...string) Outcome {
 	t.Helper()
 	_, store := k.Library()
@@ -103,7 +105,7 @@ func (f *Fixture) SaveNewer(t *testing.T) (newer []byte) {
 	return newer
 }
 
-// NewerThan returns a state that follows this one.
+// NewerThan returns a copy of a state with a higher serial.
 func NewerThan(t *testing.T, state []byte) []byte {
 	var fields map[string]any
 	if err := json.Unmarshal(state, &fields); err != nil {

@@ -66,7 +66,7 @@ func (c Call) Value(name string) string {
 	return ""
 }
 
-// Calls returns the calls since the last time, oldest first.
+// Calls returns the calls that were recorded since Calls was last called, oldest first.
 func (r *Recorder) Calls(t *testing.T) []Call {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(r.dir, "*.argv"))
@@ -103,7 +103,8 @@ func fields(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSuffix(string(data), "\x00"), "\x00")
 }
 
-// Steps returns the commands of the calls in order, without `version`, which is only for the result.
+// Steps returns the commands of the calls in order, separated by spaces. It omits `version`, which the runner only runs
+// to report the version in its result.
 func Steps(calls []Call) string {
 	var names []string
 	for _, c := range calls {
@@ -129,7 +130,8 @@ func (f *Fixture) local() bool {
 	return ok && len(s.args) > 0
 }
 
-// UnlockSteps removes the force-unlock if the runner has the server release the lock, which needs no process.
+// UnlockSteps joins the names of the Terraform commands that a test expects. It omits force-unlock if the backend is a
+// state server, because the runner then releases the lock by a request of its own.
 func (f *Fixture) UnlockSteps(names ...string) string {
 	if _, ok := f.Backend.(Asked); ok || f.local() || f.OnServer() {
 		names = slices.DeleteFunc(names, func(name string) bool { return name == "force-unlock" })
@@ -137,12 +139,13 @@ func (f *Fixture) UnlockSteps(names ...string) string {
 	return strings.Join(names, " ")
 }
 
-// Harmless is a runtime that does nothing except record its arguments.
+// Harmless is the script of a stub runtime that does nothing except record its arguments and print a version.
 const Harmless = `echo "$*" >>"$(dirname "$0")/calls"
 case "$1" in version) echo '{"terraform_version":"1.5.7"}' ;; esac
 `
 
-// NewHarmless returns a run with nothing wrong; each case then breaks something.
+// NewHarmless returns a valid fixture with the [Harmless] runtime and no backend, which a test case can then break in
+// one way.
 func NewHarmless(t *testing.T) *Fixture {
 	f := New(t, tools.Runtime{}, nil)
 	f.Stub(t, Harmless)
@@ -175,8 +178,8 @@ func OnlyFlags(flags ...string) func(*Fixture) []string {
 	}
 }
 
-// Played returns a fixture whose runtime is a script with these commands, for what a real runtime
-// cannot be made to do. All other commands succeed.
+// Played returns a fixture whose runtime is a script, for behaviour that a real runtime cannot be made to show.
+// commands has the branches of a shell case statement on the runtime's command. All other commands succeed.
 func Played(t *testing.T, commands string) *Fixture {
 	t.Helper()
 	return PlayedOn(t, NewHTTP, commands)
@@ -198,7 +201,7 @@ esac
 const shownCreate = `{"format_version":"1.2","terraform_version":"1.12.6","resource_changes":[{"address":"probe_file.a","mode":"managed",` +
 	`"type":"probe_file","name":"a","provider_name":"example.test/captf/probe","change":{"actions":["create"],"before":null,"after":{},"after_unknown":{}}}]}`
 
-// Refused fails like a runtime that did not get the lock.
+// Refused returns shell commands for a stub runtime that fail as OpenTofu does when somebody else holds the lock.
 func Refused() string {
 	detail, _ := json.Marshal(`Error message: the state is already locked by another tofu client
 Lock Info:

@@ -22,7 +22,7 @@ func WantInterrupted(t *testing.T, o Outcome, step string) {
 	WantInterruptedWith(t, o, step, result.ExitRetry)
 }
 
-// WantInterruptedWith does the same for a run that ended with another exit code.
+// WantInterruptedWith is like [WantInterrupted], but expects the exit code code.
 func WantInterruptedWith(t *testing.T, o Outcome, step string, code int) {
 	t.Helper()
 	if o.Result == nil || o.Result.Error == nil {
@@ -59,8 +59,8 @@ func WantInFlight(t *testing.T, o Outcome, want ...string) {
 	}
 }
 
-// CheckText checks an error message: it contains these texts, which name the object and the way
-// out, starts in lower case, and is short.
+// CheckText checks that an error message starts in lower case, is short, and contains each of says, which should name
+// what has failed and what to do.
 func CheckText(t *testing.T, text string, says []string) {
 	t.Helper()
 	for _, want := range says {
@@ -116,8 +116,8 @@ func WantSaved(t *testing.T, o Outcome, saved result.Saved) {
 	}
 }
 
-// wantFate checks the last line for people: it must say where the state is now, and not name a file
-// that was moved.
+// wantFate checks the last line of standard error: it must say where the state is now, and not name a file that was
+// moved.
 func wantFate(t *testing.T, o Outcome) {
 	t.Helper()
 	want := o.Result.State.Where

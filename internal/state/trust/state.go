@@ -54,8 +54,8 @@ type Copies interface {
 	CheckReplaced(ctx context.Context, o naming.Object, lineage string) error
 }
 
-// Read reads the Secrets of a state. applied says that the stack was applied before, so that a missing state is an
-// error. labels is the error from checking the Secrets' labels, or nil.
+// Read reads the Secrets of a state. applied says that the stack was applied before, so that a missing state counts as
+// lost. labels is the error from checking the Secrets' labels, or nil.
 func Read(set Secrets, applied bool, labels error) State {
 	if set.Unclaimed() {
 		_, err := state.Source{Applied: applied}.Read()

@@ -2,7 +2,7 @@ package web
 
 import "net/http"
 
-// policy allows a page to use only what this server sends.
+// policy is the Content-Security-Policy. It allows a page to use only what this server sends.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
@@ -22,9 +22,8 @@ func secure(next http.Handler) http.Handler {
 	})
 }
 
-// sameOrigin only lets requests through that come from this server's own page, according to the
-// browser. It also refuses requests that do not say where they come from: those are from programs,
-// which have the API.
+// sameOrigin only lets requests through that come from this server's own page, according to the browser's headers. It
+// also refuses requests without such headers. They come from programs, which should use the API.
 func sameOrigin(next http.HandlerFunc) http.HandlerFunc {
 	check := http.NewCrossOriginProtection()
 	return func(w http.ResponseWriter, r *http.Request) {

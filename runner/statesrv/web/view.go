@@ -24,7 +24,8 @@ func (p *pages) frame(r request, title string) frame {
 	return frame{Title: title, User: r.who.Name, Admin: p.opts.Admin, Done: done(r)}
 }
 
-// done says what was just done. The redirect after a change has that in its query.
+// done returns the message that confirms a change, or "". The redirect after a change names it in the query parameter
+// done.
 func done(r request) string {
 	switch {
 	case r.URL.Query().Get("done") == "unlock":

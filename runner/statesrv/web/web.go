@@ -27,7 +27,7 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Path is where everything except the first page is.
+// Path is the URL prefix of all pages and assets, except the list of states, which is at "/".
 const Path = "/web/"
 
 //go:embed assets
@@ -118,8 +118,7 @@ func (p *pages) deny(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusServiceUnavailable
 	switch {
 	case errors.Is(err, statesrv.ErrBadCredentials), errors.Is(err, statesrv.ErrNoCredentials):
-		// Also for wrong credentials: a browser that has remembered them would otherwise never ask
-		// again.
+		// Answer 401 for wrong credentials too. Otherwise a browser that has remembered them would never ask again.
 		w.Header().Set("WWW-Authenticate", `Basic realm="statesrv", charset="UTF-8"`)
 		status = http.StatusUnauthorized
 	}
