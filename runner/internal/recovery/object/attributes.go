@@ -1,8 +1,12 @@
-// Package object tells whether a real object is the one that a plan describes. An equal ID does not
-// prove that: a table of the same name can exist in every region.
+// Package object tells whether a real object is the one that a plan describes. An equal ID does not prove that: a table
+// of the same name can exist in every region.
 //
-// Its rules go by the names of arguments, because a schema does not say which of them identify an
-// object. Package provider has the exceptions. It does no I/O.
+// The package also mends an imported object, which means that it gives the object's state the values that its create
+// would have saved. See [Change.Mend]. "The root" is the root module with the modules that it calls, and a place is an
+// argument that says where an object is, such as its region.
+//
+// The rules go by the names of arguments, because a schema does not say which arguments identify an object. Package
+// provider has the exceptions. This package does no I/O.
 package object
 
 import (
@@ -67,8 +71,8 @@ func (a Attributes) Created() time.Time {
 	return provider.FirstDeployed(a)
 }
 
-// Same reports whether two objects of this type are one: they have the same ID, and nothing shows that
-// they are in different places.
+// Same reports whether a and b are the same object of this resource type. They have to have the same ID, and must not
+// differ in a place, such as the region, or in a globally unique attribute, such as the ARN.
 func Same(kind string, a, b Attributes) bool {
 	if a.ID() == "" || a.ID() != b.ID() {
 		return false
@@ -82,7 +86,8 @@ func Same(kind string, a, b Attributes) bool {
 	return true
 }
 
-// Elements returns those of the list at a path, in order, apart from empty ones. The path of an element itself is "".
+// Elements returns the non-empty elements of the list at a path, in order. The paths in each element are relative to
+// it, so an element that is a plain value has the path "".
 func (a Attributes) Elements(list string) (elements []Attributes) {
 	byIndex := map[int]Attributes{}
 	for path, value := range a {
@@ -122,7 +127,8 @@ func (a Attributes) below(outer string) Attributes {
 	return values
 }
 
-// outermostMissing returns the shortest start of a path at which there is no value.
+// outermostMissing returns the shortest prefix of a path at or below which a has no value. It returns the path itself
+// if no shorter prefix qualifies.
 func (a Attributes) outermostMissing(path string) string {
 	for i, c := range path {
 		if c == '.' && !a.hasAny(path[:i]) {
@@ -132,7 +138,7 @@ func (a Attributes) outermostMissing(path string) string {
 	return path
 }
 
-// within reports whether path is outer, or a part of it.
+// within reports whether path equals outer or lies below it, as tags.Name lies below tags.
 func within(path, outer string) bool { return path == outer || strings.HasPrefix(path, outer+".") }
 
 // argument returns the first step of a path.

@@ -32,11 +32,11 @@ type Change struct {
 
 	neverReturned map[string]json.RawMessage // the planned values of [provider.NeverReturned], by path
 	sensitive     []string                   // the paths of sensitive values, even if those are null or unknown
-	used          []string                   // the attributes that the plan's changes refer to; "" stands for all
-	expressions   map[string]json.RawMessage // of the arguments that the root sets
+	used          []string                   // this resource's attributes that other changes or outputs refer to; "" stands for all
+	expressions   map[string]json.RawMessage // the expressions of the arguments that the root sets, by name
 	raw           json.RawMessage            // the change as the plan has it
 	settled       []string                   // the paths at which [Change.Mend] has left nothing to change
-	spared        bool                       // one of those would have forced a replacement
+	spared        bool                       // Mend has settled a path that would have forced a replacement
 }
 
 // Provider is the configuration of a provider.
@@ -47,7 +47,7 @@ type Provider struct {
 	Source string `json:"full_name"`
 
 	ForEach bool   `json:"-"` // it has several instances, as OpenTofu allows
-	Key     string `json:"-"` // of the resource's instance, such as ["west"], if that is known
+	Key     string `json:"-"` // the key of the provider instance that the resource uses, such as ["west"], if known
 }
 
 // Reference returns the value for the provider argument of a block in p.Module.

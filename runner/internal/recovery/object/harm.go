@@ -6,7 +6,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// StopsFor returns an argument for whose update an apply would stop a mended machine, or "".
+// StopsFor returns an argument that the next apply would update even after [Change.Mend], and whose update makes the
+// provider stop the machine. It returns "" if there is none.
 func (c Change) StopsFor() string {
 	for _, name := range provider.StopsFor(c.Type) {
 		isMadeAnew := c.Actions.Update() && c.Configured[name] && !c.isKnown(name)
@@ -18,7 +19,8 @@ func (c Change) StopsFor() string {
 	return ""
 }
 
-// Emptied returns the paths of the values that the update of a mended object would empty.
+// Emptied returns the paths of the imported values that the next apply would erase by an update, even after
+// [Change.Mend].
 func (c Change) Emptied() []string {
 	if !c.Actions.Update() {
 		return nil

@@ -16,7 +16,8 @@ type trait struct{ path, value string }
 
 var listIndex = lazyregexp.New(`\.\d+\b`)
 
-// Traits leaves out false and 0, because a half-made object has those whatever was planned.
+// Traits returns the object's values as traits. It leaves out false and 0, because a partly created object has those
+// values whatever was planned.
 func (a Attributes) Traits() Traits {
 	traits := Traits{}
 	for path, value := range a {
@@ -27,7 +28,7 @@ func (a Attributes) Traits() Traits {
 	return traits
 }
 
-// Traits returns those that a create plans, and that an import can read.
+// Traits returns the traits of the planned values, except for the values that an import cannot read.
 func (c Change) Traits() Traits {
 	readable := maps.Clone(c.After)
 	for _, path := range provider.NeverReturned(c.Type) {
@@ -43,7 +44,8 @@ func (t Traits) Shared(other Traits) Traits {
 	return shared
 }
 
-// LeavesOpen returns those of the traits whose value a create leaves to the cloud.
+// LeavesOpen returns the traits in t at whose paths this create has an unknown value, so that its object may have any
+// value there.
 func (c Change) LeavesOpen(t Traits) Traits {
 	open := Traits{}
 	for _, unknown := range c.Unknown {
@@ -57,8 +59,8 @@ func (c Change) LeavesOpen(t Traits) Traits {
 	return open
 }
 
-// Interchangeable reports whether two planned creates ask for the same, so that either can have the object
-// of the other.
+// Interchangeable reports whether two planned creates have the same type and values, so that it does not matter which
+// of the two objects each resource gets.
 func Interchangeable(a, b Change) bool {
 	sameUnknown := slices.Equal(slices.Sorted(slices.Values(a.Unknown)), slices.Sorted(slices.Values(b.Unknown)))
 	return a.Type == b.Type && maps.Equal(a.After, b.After) && sameUnknown

@@ -8,14 +8,15 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-// use is a reference that a change of the plan, or of an output, depends on. The runtime has followed it
-// through locals and modules.
+// use is an element of a plan's relevant_attributes: a resource attribute on which a planned change or an output
+// depends. The runtime has already followed the reference through locals and modules.
 type use struct {
 	Resource  string
 	Attribute []json.RawMessage // empty for the whole resource
 }
 
-// usedOf returns [Change.used]. It ignores instance keys, because a runtime leaves out those that are not literal.
+// usedOf returns the attributes of the resource at an address that the plan depends on. "" stands for all attributes.
+// It ignores instance keys, because the runtime leaves out the keys that are not literal.
 func usedOf(at string, uses []use) (names []string) {
 	resource := address.WithoutKeys(at)
 	for _, u := range uses {
@@ -24,7 +25,7 @@ func usedOf(at string, uses []use) (names []string) {
 		}
 		var name string
 		if len(u.Attribute) > 0 {
-			_ = json.Unmarshal(u.Attribute[0], &name) // an index picks an instance, and stands for all of it
+			_ = json.Unmarshal(u.Attribute[0], &name) // an index leaves name empty: the whole instance is used
 		}
 		names = append(names, name)
 	}
@@ -36,8 +37,9 @@ func (c Change) Uses(name string) bool {
 	return slices.Contains(c.used, name) || slices.Contains(c.used, "")
 }
 
-// unsetSecrets returns the sensitive attributes that the root does not set. One inside a block does not count: a
-// healthy cluster has an empty client key beside its certificate.
+// unsetSecrets returns the top-level sensitive attributes that the root module does not set. Attributes inside a block
+// do not count, because they are often empty for good reason: a healthy cluster has an empty client key beside its
+// certificate.
 func (c Change) unsetSecrets() []string {
 	names := slices.DeleteFunc(slices.Clone(c.sensitive), func(path string) bool { return strings.Contains(path, ".") || c.Configured[path] })
 	slices.Sort(names)
@@ -47,12 +49,14 @@ func (c Change) unsetSecrets() []string {
 // generatedSecrets returns the sensitive attributes that the provider is going to set in a create.
 func (c Change) generatedSecrets() []string { return slices.DeleteFunc(c.unsetSecrets(), c.isKnown) }
 
-// EmptySecrets returns the sensitive attributes that an imported object lacks, and that the root does not set. Most
-// are optional arguments. Only the plan of a create tells those from what the provider sets.
+// EmptySecrets returns the sensitive attributes that an imported object lacks, and that the root module does not set.
+// Most are just optional arguments. Only the plan of the create shows which of them the provider would have generated;
+// see [Change.LostSecrets].
 func (c Change) EmptySecrets() []string { return slices.DeleteFunc(c.unsetSecrets(), c.Before.hasAny) }
 
-// LostSecrets returns the secrets that this create generates, if the imported object has none of them. One empty
-// secret proves nothing: a token is either wrapped or not, and has an attribute for each form.
+// LostSecrets returns the sensitive attributes that this create generates, if the imported object has none of them.
+// Otherwise it returns nil, because some may rightly be empty: a token is either wrapped or not, and has an attribute
+// for each form.
 func (c Change) LostSecrets(imported Attributes) []string {
 	generated := c.generatedSecrets()
 	if slices.ContainsFunc(generated, imported.hasAny) {

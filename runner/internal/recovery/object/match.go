@@ -35,8 +35,8 @@ func (c Change) HasName(o Attributes) bool {
 
 var locating = lazyregexp.New(`^(\w+_(id|arn|name)|\w*cidr\w*|availability_zone)$`)
 
-// identifies reports whether an argument tells one object from another. The others may differ in an
-// object that is half made, because a provider sets many of them only after the create.
+// identifies reports whether an argument tells one object from another. Other arguments may differ from the plan in a
+// partly created object, because a provider sets many of them only after its first request.
 func (c Change) identifies(path string) bool {
 	return c.IsPlace(path) || c.Configured[argument(path)] && (c.isName(path) || c.isTag(path) || locating().MatchString(path))
 }
@@ -48,8 +48,9 @@ func (c Change) Identity() Attributes {
 	return identity
 }
 
-// Identified reports whether all of them are known, apart from a place that the provider picks. A Kubernetes object
-// that stays is found by its name, so its labels may be unknown, as those of a Job usually are.
+// Identified reports whether the plan knows all the configured arguments that identify the object. A place that the
+// provider picks may be unknown. So may the labels of a Kubernetes object, as those of a Job usually are, because the
+// object is found by its name. That exception does not apply to a Job that the cluster deletes after its TTL.
 func (c Change) Identified() bool {
 	needsTags := !provider.ImportsByName(c.Type, c.Unknown) || provider.RunsAndGoes(c.Type, c.After)
 	return !slices.ContainsFunc(c.Unknown, func(path string) bool {
@@ -60,16 +61,16 @@ func (c Change) Identified() bool {
 
 // Match is how an object compares with the Identity of a change.
 type Match struct {
-	Differs []string // the arguments that it has with another value
-	Lacks   []string // those that it does not have
-	Named   bool     // it has the planned name, or all planned tags
-	Agrees  []string // those that it has with the planned value
+	Differs []string // the identifying arguments that the object has with another value
+	Lacks   []string // the identifying arguments that the object does not have
+	Named   bool     // the object has the planned name, or all planned tags
+	Agrees  []string // the identifying arguments that the object has with the planned value
 }
 
 // Match compares an object with the one that c plans.
 func (c Change) Match(o Attributes) Match { return c.Matcher()(o) }
 
-// Matcher returns [Change.Match] for many objects.
+// Matcher returns a function that does what [Change.Match] does, but is faster for many objects.
 func (c Change) Matcher() func(Attributes) Match {
 	identity := c.Identity()
 	paths := slices.Sorted(maps.Keys(identity))
@@ -80,7 +81,7 @@ func (c Change) Matcher() func(Attributes) Match {
 func (c Change) match(identity Attributes, paths, names []string, o Attributes) (m Match) {
 	for _, path := range paths {
 		switch want, got := identity[path], o[path]; {
-		case got == "" && c.IsPlace(path): // many data sources do not repeat it
+		case got == "" && c.IsPlace(path): // many data sources do not return the place
 		case got == "":
 			m.Lacks = append(m.Lacks, path)
 		case strings.TrimSuffix(got, ".") == strings.TrimSuffix(want, "."), // a domain may end with a dot
@@ -159,8 +160,9 @@ func (c Change) Arguments() Attributes {
 	return arguments
 }
 
-// Parents returns the planned arguments by which an object lies inside one of these, given as IDs by
-// address. Only a type that cannot have been taken over counts as a parent.
+// Parents returns the planned arguments by which the object o lies inside one of the given parents, such as the vpc_id
+// of a subnet. parents maps addresses to IDs. A parent counts only if its type always creates a new object, and never
+// takes over an existing one.
 func (c Change) Parents(o Attributes, parents map[string]string) (arguments []string) {
 	for at, id := range parents {
 		for _, inside := range provider.Inside(address.Type(at), c.Type) {

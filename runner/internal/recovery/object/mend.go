@@ -17,15 +17,17 @@ import (
 type Origin struct {
 	// Create is from a plan without the import. It is zero if no plan has shown it.
 	Create Change
-	// Proven is true if the object was made with the values that the plans show now.
+	// Proven is true if the object is known to have been created with the values that the plans show now.
 	Proven bool
-	// IsInstalled is true for a Helm release that shows the end of its planned install.
+	// IsInstalled is true for a Helm release whose planned install is known to have finished.
 	IsInstalled bool
-	// SkipsRefresh is true if the run takes the state for the truth.
+	// SkipsRefresh is true if the run plans without a refresh, so that nothing would correct a wrong value in the
+	// state.
 	SkipsRefresh bool
 	// GeneratesSecrets is true if the root has an ephemeral resource that makes a new secret in every run.
 	GeneratesSecrets bool
-	// Dynamic has the arguments without a fixed type. A state has their values in another form than a plan, so they get none.
+	// Dynamic lists the arguments without a fixed type. Mend does not copy their planned values, because a state
+	// encodes them differently from a plan.
 	Dynamic []string
 	// IsMentioned reports whether the text of the root names an attribute.
 	IsMentioned func(attribute string) bool
@@ -71,10 +73,12 @@ func (c *Change) Mend(from Origin) {
 	c.Marks = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Marks, from.Create.Marks))))
 }
 
-// IsSpared reports whether the plan replaces an imported object, and no apply does once the object is mended.
+// IsSpared reports whether [Change.Mend] has averted a replacement: the plan replaces the imported object, but an apply
+// will not once the state has the mended values.
 func (c Change) IsSpared() bool { return c.spared && len(c.Replacing) == 0 }
 
-// settle notes that no apply changes the values at these paths.
+// settle records that the values at these paths are mended, so that an apply will not change them, and they no longer
+// force a replacement.
 func (c *Change) settle(paths ...string) {
 	c.settled = append(c.settled, paths...)
 	left := slices.DeleteFunc(slices.Clone(c.Replacing), c.isSettled)
@@ -91,14 +95,16 @@ func (c Change) planned(path string) json.RawMessage {
 }
 
 var (
-	// otherForm matches the end of an argument that stands for another argument's value in another form.
+	// otherForm matches the suffix of an argument that stands for another argument in encoded or write-only form, such
+	// as user_data_base64 or password_wo_version.
 	otherForm = lazyregexp.New(`_base64$|_wo_(version|revision)$`)
 	sha1Hash  = lazyregexp.New(`^[0-9a-f]{40}$`)
 	blockEnd  = lazyregexp.New(`\.\d+$`)
 	null      = json.RawMessage("null")
 )
 
-// twinOf returns the attribute into which the import has put the value of an argument that it has left empty, or "".
+// twinOf returns the attribute that the import has filled in place of the argument name, such as user_data for
+// user_data_base64. It returns "" if there is none, or if the import has filled name itself.
 func (c Change) twinOf(name string) string {
 	stem := otherForm().ReplaceAllString(name, "")
 	if stem == name || c.Before.isSet(name) {
@@ -112,7 +118,9 @@ func (c Change) twinOf(name string) string {
 	return ""
 }
 
-// respell moves a value from its twin to the argument that the root uses for it.
+// respell handles an argument such as user_data_base64 or password_wo_version, which the root module sets while the
+// import has filled its twin, such as user_data or password. It removes the value from the twin, and sets the argument
+// where necessary.
 func (c *Change) respell(name string, from Origin) {
 	wanted := *c
 	mayBeIgnored := !c.After.isSet(name) && c.isKnown(name)
@@ -135,7 +143,8 @@ func (c *Change) respell(name string, from Origin) {
 		return
 	}
 	c.settle(twin)
-	// Other providers drop the value in the update that sets its version. This one reads it back unless the state has a version.
+	// Other providers drop the imported secret from the state in the update that sets its version. The Kubernetes and
+	// Helm providers read the secret back unless the state has a version, so set one.
 	if provider.CreatesAtOnce(c.Type) {
 		version, _ := strconv.Atoi(wanted.After[name])
 		if !isProven || from.GeneratesSecrets {
@@ -145,8 +154,9 @@ func (c *Change) respell(name string, from Origin) {
 	}
 }
 
-// takeEncoded gives a value to X_base64. Without proof that is a stand-in, which hides nothing: a refresh replaces it
-// with the cloud's value, or else the apply sends the root's.
+// takeEncoded sets the argument X_base64. If the planned value is proven, the state gets that. Otherwise it gets the
+// encoded value that the import has read, which hides no change: a refresh replaces it with the cloud's value, or else
+// the apply sends the planned value.
 func (c *Change) takeEncoded(name, twin string, wanted Change, isProven bool) {
 	c.Settings[name] = json.RawMessage(strconv.Quote(base64.StdEncoding.EncodeToString([]byte(c.Before[twin]))))
 	if isProven {
@@ -160,8 +170,9 @@ func (c *Change) takeEncoded(name, twin string, wanted Change, isProven bool) {
 	}
 }
 
-// moveEqual is [Change.respell] for names that do not tell. The update would empty a value that the import has read,
-// and set the same value for an argument that it has left empty, as with the volume_tags of a machine.
+// moveEqual moves an imported value to the argument name, if the planned update would only empty the value elsewhere
+// and set it there. For example, an import fills the tags of a machine's volume, while the module sets volume_tags.
+// Unlike [Change.respell], it goes by equal values and not by the arguments' names.
 func (c *Change) moveEqual(name string) {
 	_, notNumber := strconv.ParseFloat(c.After[name], 64)
 	mayBeChance := notNumber == nil || c.After[name] == "true"
@@ -176,8 +187,8 @@ func (c *Change) moveEqual(name string) {
 	}
 }
 
-// takeIgnored gives the create's value to the arguments that no apply would correct. It leaves out a collection that the
-// import has read, because that may have more than the root sets.
+// takeIgnored sets the arguments in ignore_changes to the values that the create had planned, because no apply would
+// correct them. It skips a collection that the import has read, which may have more elements than the root module sets.
 func (c *Change) takeIgnored(from Origin) {
 	create := from.Create
 	for name := range c.Configured {
@@ -191,17 +202,19 @@ func (c *Change) takeIgnored(from Origin) {
 	}
 }
 
-// takeUnread gives their planned values to the arguments that force a replacement only because no import reads them.
+// takeUnread avoids a replacement that is planned only because an import cannot read some arguments. It gives those
+// arguments their planned values. It does nothing if anything else forces the replacement too.
 func (c *Change) takeUnread(from Origin) {
 	var unread []string
 	for _, path := range c.Replacing {
-		isWriteOnly := strings.Contains(path, "_wo_") // its value is in no plan, and so has no proof
+		isWriteOnly := strings.Contains(path, "_wo_") // no plan has a write-only value, so it cannot be proven
 		if c.Before.hasAny(path) || !c.After.hasAny(path) || isWriteOnly || slices.Contains(from.Dynamic, argument(path)) {
 			return
 		}
 		unread = append(unread, c.Before.outermostMissing(path))
 	}
-	isNewElement := func(path string) bool { return blockEnd().MatchString(path) } // a state has no room for that
+	// a setting cannot add an element to a list
+	isNewElement := func(path string) bool { return blockEnd().MatchString(path) }
 	if slices.ContainsFunc(unread, c.hasUnknown) || slices.ContainsFunc(unread, isNewElement) || c.losesOutput(from) {
 		return
 	}

@@ -8,9 +8,10 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// takePlanned gives the known values of its create to an object that was made in one request. An update for what the
-// import has left out would erase what controllers have added, run hooks and fire triggers. A refresh corrects what
-// really differs, except in a Helm release.
+// takePlanned copies the known values of the planned create into the state of an imported Kubernetes object or Helm
+// release, which were created in one request. Otherwise the next apply would update the object to add what the import
+// has left out. That update would erase what controllers have added, run hooks and fire triggers. A refresh corrects
+// the values that really differ, except in a Helm release.
 func (c *Change) takePlanned(from Origin) {
 	create := from.Create
 	wouldShowSecret := create.Marks == nil && len(create.sensitive) > 0
@@ -28,7 +29,9 @@ func (c *Change) takePlanned(from Origin) {
 	}
 }
 
-// takeKnown takes a planned value, or the known parts of a single block. Several blocks may be read in another order.
+// takeKnown copies a planned value into the settings. If the value is partly unknown and is a single block, it copies
+// the known parts. It skips a partly unknown list of several blocks, because the import may have read them in another
+// order.
 func (c *Change) takeKnown(path string, value json.RawMessage, create Change) {
 	switch {
 	case c.Settings[path] != nil:

@@ -7,11 +7,12 @@ import (
 	"github.com/captf/captf-runner/internal/state/tfstate"
 )
 
-// LacksKey reports whether no block can name the provider, because it is not known which of its instances is meant.
+// LacksKey reports whether the provider has for_each, and it is unknown which instance the resource uses. A generated
+// block then cannot refer to the provider.
 func (p Provider) LacksKey() bool { return p.ForEach && p.Key == "" }
 
-// TakeProviderKeys gives each change the provider's key that a state records for its current object, and returns
-// the changes for which it records none. The key of another provider block does not count.
+// TakeProviderKeys sets Provider.Key in each change to the provider instance that the state records for the resource's
+// current object. It returns the changes for which the state records no instance of the same provider block.
 func TakeProviderKeys(changes []*Change, state []byte) (rest []*Change) {
 	objects, _ := tfstate.Objects(state) // there may be no state
 	recorded := map[string]string{}

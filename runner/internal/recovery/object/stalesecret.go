@@ -12,20 +12,22 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// StaleSecret is an argument that keeps a secret which was lost with a state, although the plan makes that secret again.
+// StaleSecret describes an imported resource that still has an old secret. The secret came from a resource such as a
+// random_password, which was lost with the state. The plan generates a new secret, but does not pass it to the imported
+// resource.
 type StaleSecret struct {
 	Holder, Argument string // the imported resource, and its argument
 	Source           string // the resource that makes the secret
 }
 
-// String says what is wrong, and the way on.
+// String says what is wrong, and how to fix it.
 func (s StaleSecret) String() string {
 	return s.Holder + " keeps its old " + s.Argument + ", although " + s.Source + " was lost and is made again, so the new secret will not work: " +
 		"plan with --replace " + shell.Quote(s.Holder) + ", or give it the new secret by hand after the apply"
 }
 
-// StaleSecrets returns those of the resources that a recovery has imported. It follows only direct references,
-// because a plan does not show locals.
+// StaleSecrets finds the stale secrets among the resources that a recovery has imported. It follows only direct
+// references, because a plan does not show locals.
 func StaleSecrets(changes map[string]Change, imported map[string]bool) (all []StaleSecret) {
 	var sources []Change
 	for _, c := range changes {
@@ -78,7 +80,8 @@ func (c Change) references() map[string][]string {
 	return all
 }
 
-// feeds reports whether one of these references of another resource takes a value that this create generates.
+// feeds reports whether the resource at the address holder uses a value that the create c generates. references are
+// those of one of the holder's arguments.
 func (c Change) feeds(holder string, references []string) bool {
 	resource := address.InModule(c.Address)
 	module, key := splitAt(c.Address, resource)
@@ -92,7 +95,7 @@ func (c Change) feeds(holder string, references []string) bool {
 			return true
 		}
 	}
-	// Of a reference with a computed key, only the resource is listed.
+	// For a reference with a computed instance key, the plan lists only the resource.
 	namesPart := func(r string) bool { return strings.HasPrefix(r, resource+".") || strings.HasPrefix(r, resource+"[") }
 	return slices.Contains(references, resource) && !slices.ContainsFunc(references, namesPart) && address.ShareKeys(holder, c.Address)
 }

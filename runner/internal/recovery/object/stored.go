@@ -13,7 +13,7 @@ type Stored struct {
 	Attributes Attributes
 }
 
-// ReadState returns those at the wanted addresses.
+// ReadState returns the objects of a state that are at the wanted addresses.
 func ReadState(state []byte, wanted func(address string) bool) (all []Stored, err error) {
 	objects, err := tfstate.Objects(state)
 	for _, o := range objects {

@@ -36,7 +36,8 @@ func (c Change) Unconfirmed(imported Change) string {
 	return c.public(path)
 }
 
-// public ends a path at a sensitive value, whose keys may be secret too.
+// public shortens a path that leads into a sensitive value, so that it can be printed. The map keys inside that value
+// may be secret too.
 func (c Change) public(path string) string {
 	for _, outer := range c.sensitive {
 		if within(path, outer) {
@@ -60,7 +61,8 @@ func (c Change) Overwritten() string {
 // MaySet reports whether the plan has a value for an argument, even an unknown one.
 func (c Change) MaySet(name string) bool { return c.After.hasAny(name) || c.hasUnknown(name) }
 
-// meansSame reports whether a server may have another spelling for a planned value, such as 500m for 0.5.
+// meansSame reports whether read is only the API server's spelling of the planned value, such as 500m for 0.5, or
+// nothing for false or 0. It is false for identical strings.
 func meansSame(planned, read string) bool {
 	if read == "" {
 		return planned == "false" || planned == "0"

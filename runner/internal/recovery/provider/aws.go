@@ -49,7 +49,8 @@ var aws = Provider{
 		"aws_rds_cluster":    passwordOfCopy,
 		"aws_security_group": {done: "revoked the rule that allows all egress"},
 	},
-	// For these a query tells less: neither when an instance was launched, nor which route table came with its VPC.
+	// These types are searched with a data source, because the runtime's query command tells less about them: it shows
+	// neither when an instance was launched, nor which route table came with its VPC.
 	listings: map[string]Listing{
 		"aws_instance": {
 			Source: "aws_instances", Key: "instance_id", Tags: "instance_tags",
@@ -68,7 +69,8 @@ var aws = Provider{
 	statusKeys:      awsStatusKeys,
 }
 
-// passwordOfCopy is the last step of a database that starts as a copy, and so with the password of its source.
+// passwordOfCopy is the last step in the create of a database from a snapshot or as a replica. Until that step sets the
+// planned password, the database has the password of its source.
 var passwordOfCopy = hiddenStep{"set the password", func(a Attributes) bool {
 	source := cmp.Or(a["snapshot_identifier"], a["replicate_source_db"],
 		a["restore_to_point_in_time.0.restore_time"], a["restore_to_point_in_time.0.restore_to_time"], a["restore_to_point_in_time.0.use_latest_restorable_time"])
@@ -76,21 +78,23 @@ var passwordOfCopy = hiddenStep{"set the password", func(a Attributes) bool {
 	return source != "" && (password != "" || a["manage_master_user_password"] == "true")
 }}
 
-// awsUnique has the identifiers whose values AWS picks, or keeps unique across accounts.
+// awsUnique lists the attributes whose values AWS picks itself, or keeps unique across accounts.
 var awsUnique = []string{"id", "api_id", "bucket", "network_acl_id", "queue_url", "rest_api_id", "route_table_id", "security_group_id", "target_group_arn", "version_id", "zone_id"}
 
 // madeUpName matches what the provider adds to a name_prefix: a time and a counter.
 var madeUpName = lazyregexp.New(`\d{18}[0-9a-f]{8}$`)
 
-// awsType has the calls that create the object of a type, joined by |, and the form of its import ID.
-// The attributes id, arn and version_id come from the answer, and all others from the request. A field
-// such as /apis is what follows that step in the request's path.
+// awsType describes how the log shows the create of a resource type. calls lists the API calls that create the object,
+// joined by |, and id is the form of its import ID.
+//
+// The attributes id, arn and version_id are taken from the response, and all others from the request. A field such as
+// /apis stands for the segment that follows "apis" in the request's URL path.
 type awsType struct {
 	calls string
 	id    template
 }
 
-// awsTypes has the common types, and those for which the rule of [awsTypeOf] does not hold.
+// awsTypes describes the common resource types, and the types for which the default rule of [awsTypeOf] is wrong.
 var awsTypes = map[string]awsType{
 	"aws_acm_certificate":                 {"RequestCertificate", "{arn=CertificateArn}"},
 	"aws_alb":                             {"CreateLoadBalancer", "{arn=LoadBalancerArn}"},
@@ -177,8 +181,8 @@ var awsTypes = map[string]awsType{
 	"aws_wafv2_web_acl":                   {"CreateWebACL", "{id}/{name}/{scope}"},
 }
 
-// awsTypeOf returns how a call creates the object of a type, or false if it does not. For a type that is
-// not listed, that is a call such as CreateWidget for aws_example_widget.
+// awsTypeOf returns the description of a resource type, and reports whether the API call creates an object of that
+// type. For a type that is not in awsTypes it goes by the names: CreateWidget creates an aws_example_widget.
 func awsTypeOf(kind, call string) (awsType, bool) {
 	if t, listed := awsTypes[kind]; listed {
 		return t, slices.Contains(strings.Split(t.calls, "|"), call)
@@ -195,7 +199,8 @@ func awsImportID(kind string, a, planned Attributes) string {
 	return awsTypes[kind].id.fill(a, planned)
 }
 
-// securityGroupRuleID adds to the start of such an ID all the sources of the rule.
+// securityGroupRuleID returns the import ID of an aws_security_group_rule: the filled template start, followed by all
+// the sources of the rule. It returns "" if either part is missing.
 func securityGroupRuleID(start template, a Attributes) string {
 	parts := []string{start.fill(a, nil)}
 	for _, path := range slices.Sorted(maps.Keys(a)) {

@@ -1,11 +1,13 @@
 package provider
 
-// BuiltIn describes a type whose create makes no object, but takes over one that comes with a parent.
+// BuiltIn describes a resource type whose create makes no new object. It takes over an object that AWS creates together
+// with a parent, such as the default security group of a VPC.
 type BuiltIn struct {
-	Parent          string // its type
+	Parent          string // the resource type of the parent
 	ImportsByParent bool   // the parent's ID is the import ID
 
-	argument, ofParent string // the argument that has the value of this attribute of the parent
+	// The resource belongs to a parent if its argument named argument equals the parent's attribute named ofParent.
+	argument, ofParent string
 }
 
 var builtIns = map[string]BuiltIn{
@@ -14,13 +16,13 @@ var builtIns = map[string]BuiltIn{
 	"aws_default_security_group": {Parent: "aws_vpc", argument: "vpc_id", ofParent: "id"},
 }
 
-// BuiltInOf returns the description of such a type.
+// BuiltInOf returns the [BuiltIn] of a resource type, or false if the type creates objects of its own.
 func BuiltInOf(kind string) (BuiltIn, bool) {
 	b, listed := builtIns[kind]
 	return b, listed
 }
 
-// ComesWith reports whether a create with these arguments takes over the object of this parent.
+// ComesWith reports whether a create with the planned arguments takes over the object that came with this parent.
 func (b BuiltIn) ComesWith(planned, parent Attributes) bool {
 	return planned[b.argument] != "" && planned[b.argument] == parent[b.ofParent]
 }

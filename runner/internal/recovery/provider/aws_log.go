@@ -8,16 +8,17 @@ import (
 	"strings"
 )
 
-// awsCall is a request that creates, of which only the identifiers are kept.
+// awsCall is a logged create request that is waiting for its response.
 type awsCall struct {
 	awsType
 	action      string
 	identifiers Attributes
-	name        string // of the object, in case its ARN is masked
-	sent        string // its body, to tell what the answer only repeats
+	name        string // the object's name, which is used if the log masks its ARN
+	sent        string // the request's body, to recognise values that the response only echoes
 }
 
-// awsReader pairs requests with their answers. The calls for one resource share an ID, and follow each other.
+// awsReader finds receipts in the AWS provider's log by pairing requests with their responses. The calls for one
+// resource share a tf_req_id, and are made one after the other.
 type awsReader struct {
 	*sink
 	calls waiting[*awsCall]
@@ -48,13 +49,13 @@ func (a *awsReader) read(message string) {
 	}
 }
 
-// actionOf returns the name of a call without that of its service.
+// actionOf returns the API action of a log entry, such as CreateVpc, without the name of the service.
 func actionOf(f map[string]string) string {
 	method := cmp.Or(f["rpc.method"], f["aws.operation"])
 	return method[strings.LastIndexByte(method, '/')+1:]
 }
 
-// maxSent is how much of a request is kept until its answer.
+// maxSent is how many bytes of a request's body are kept until its response arrives.
 const maxSent = 64 << 10
 
 func (a *awsReader) sent(f map[string]string) {
@@ -110,7 +111,8 @@ func (a *awsReader) answered(f map[string]string) {
 		return
 	}
 	answer := readBody(f["http.response.body"])
-	if c.action == "PutTargets" && answer.get("ErrorCode") != "" { // it refuses with 200
+	// PutTargets reports a failure with HTTP status 200
+	if c.action == "PutTargets" && answer.get("ErrorCode") != "" {
 		return
 	}
 	noun, isCreate := strings.CutPrefix(c.action, "Create")
@@ -125,10 +127,12 @@ func (a *awsReader) answered(f map[string]string) {
 	a.accept(f["tf_req_id"], strings.Clone(f["tf_resource_type"]), c.whole())
 }
 
-// awsUniqueNames has the calls whose object imports by its ARN, and has a name that no other in its place can have.
+// awsUniqueNames lists the calls whose object is imported by its ARN, but also has a name that is unique in its account
+// and region. If the log masks the ARN, the name identifies the object.
 var awsUniqueNames = []string{"CreateLoadBalancer", "CreatePolicy", "CreateSecret", "CreateTargetGroup", "CreateTopic"}
 
-// whole returns the identifiers, or nil if some are missing: the rest would fit other objects too.
+// whole returns the call's identifiers if they are enough for an import ID, and otherwise nil. An incomplete set would
+// also fit other objects.
 func (c *awsCall) whole() Attributes {
 	anyPlan := Attributes{}
 	for _, p := range c.id.parts() {
@@ -148,12 +152,13 @@ func (c *awsCall) whole() Attributes {
 	return c.identifiers
 }
 
-// picked reports whether only an answer has the part.
+// picked reports whether AWS picks the value of this part of an import ID, so that only the response has it.
 func (p part) picked() bool {
 	return p.attribute == "id" || p.attribute == "arn" || p.attribute == "version_id"
 }
 
-// note takes the wanted identifiers that are still missing.
+// note copies identifiers from a request or response body into the call. It takes the parts of the import ID for which
+// wanted is true, and that the call does not have yet.
 func (c *awsCall) note(b body, wanted func(part) bool) {
 	for _, p := range c.id.parts() {
 		value := strings.TrimPrefix(b.get(p.field), "/hostedzone/")
@@ -167,8 +172,8 @@ func (c *awsCall) note(b body, wanted func(part) bool) {
 	}
 }
 
-// noteAnswer takes an identifier that the cloud has picked. One that the request had is that of another
-// object, such as the source of a replica.
+// noteAnswer records an identifier that AWS has picked, from the response. It ignores a value that also occurs in the
+// request, because that value names another object, such as the source of a replica.
 func (c *awsCall) noteAnswer(attribute, value string) {
 	sent := strings.ToLower(c.sent)
 	repeats := func(text string) bool { return strings.Contains(sent, strings.ToLower(text)) }
@@ -177,7 +182,7 @@ func (c *awsCall) noteAnswer(attribute, value string) {
 	}
 }
 
-// noteRule takes the direction and the sources of a security group rule.
+// noteRule records the direction and the sources of a security group rule as identifiers of the call.
 func (c *awsCall) noteRule(request body) {
 	const rule = "IpPermissions.1."
 	c.identifiers["type"] = strings.ToLower(strings.TrimPrefix(c.action, "AuthorizeSecurityGroup"))
@@ -200,7 +205,7 @@ func (c *awsCall) noteRule(request body) {
 	default:
 		c.identifiers["source_security_group_id"] = source
 	}
-	if request.get("Version") == "" { // the last field: the log has cut the request
+	if request.get("Version") == "" { // Version is the last field, so the log has truncated the request
 		delete(c.identifiers, "security_group_id")
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// GroupType is the type that has an instance refresh.
+// GroupType is the resource type of an AWS autoscaling group, whose update can start an instance refresh.
 const GroupType = "aws_autoscaling_group"
 
 // refreshCauses returns the values of a group whose change starts an instance refresh, given the planned triggers.
@@ -31,12 +31,14 @@ func isRefreshTrigger(name string, planned Attributes) bool {
 	return false
 }
 
-// GroupDigest returns the salt, a colon, and a digest of those values.
+// GroupDigest returns the salt, a colon, and a salted hash of the values of an autoscaling group whose change starts an
+// instance refresh. planned supplies the configured triggers of the refresh.
 func GroupDigest(salt string, group, planned Attributes) string {
 	return fmt.Sprintf("%s:%.12x", salt, sha256.Sum256(fmt.Appendf(nil, "%s %q", salt, refreshCauses(group, planned))))
 }
 
-// GroupDiffers reports whether there is a [GroupDigest], and a group has other values now.
+// GroupDiffers reports whether an autoscaling group no longer has the values from which [GroupDigest] computed digest.
+// It returns false for an empty digest.
 func GroupDiffers(digest string, group, planned Attributes) bool {
 	salt, _, _ := strings.Cut(digest, ":")
 	return digest != "" && digest != GroupDigest(salt, group, planned)

@@ -38,7 +38,8 @@ func isTaskDefinition(actual, planned string) bool {
 	return actual == planned || strings.HasPrefix(actual, planned+":")
 }
 
-// autoscalingStatus says whether a group has its capacity. The log cuts a long answer, which then shows nothing.
+// autoscalingStatus says whether an autoscaling group has as many healthy instances as it should. It returns the zero
+// Status if the log has truncated the response.
 func autoscalingStatus(group *element) Status {
 	if !group.whole {
 		return Status{}

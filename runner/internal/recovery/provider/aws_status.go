@@ -13,7 +13,8 @@ const (
 	rdsReady  = "available storage-optimization"
 	rdsFailed = "failed incompatible-create incompatible-restore restore-error cloning-failed migration-failed"
 
-	// The provider also waits through storage-full, but only an update ends that.
+	// The provider also keeps waiting in the status storage-full. It is not listed as busy, because only an update ends
+	// it.
 	dbInstanceBusy     = rdsBusy + " stopping storage-initialization"
 	dbInstanceDegraded = "incompatible-parameters incompatible-network insufficient-capacity"
 )
@@ -138,7 +139,8 @@ func (a *awsStatusReader) read(message string) {
 			a.statuses.put(awsStatusKey(kind, key), status)
 			continue
 		}
-		// Another account can have this name too, so the status counts only while all answers agree.
+		// The log has masked the ARN, so the status is stored under the region and the name. Another account can have
+		// an object of that name too, so the status counts only while all responses agree.
 		key = awsStatusKey(kind, f["aws.region"], object.get(rule.name))
 		earlier, held := a.statuses[key]
 		if held && earlier.Phase != status.Phase {

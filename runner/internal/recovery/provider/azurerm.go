@@ -8,7 +8,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// Objects name their parents here, and the journal has only a parent's ID. So no type is a container.
+// azurerm describes the Azure provider. It lists no containers, because an Azure resource refers to its parent by name,
+// and the journal has only the parent's ID.
 var azurerm = Provider{
 	name:      "azurerm",
 	newReader: func(s *sink) reader { return &azureReader{sink: s, steps: waiting[azureStep]{}} },
@@ -27,7 +28,8 @@ var azurerm = Provider{
 
 const azureMachine = "azurerm_linux_virtual_machine"
 
-// azureAssociations has what follows the interface's ID in the import ID of each.
+// azureAssociations maps each association type of a network interface to the end of its import ID, which follows the
+// interface's ID.
 var azureAssociations = map[string]template{
 	"azurerm_network_interface_application_security_group_association": "|{application_security_group_id}",
 	"azurerm_network_interface_backend_address_pool_association":       "/ipConfigurations/{ip_configuration_name}|{backend_address_pool_id}",
@@ -38,7 +40,7 @@ func azureImportID(kind string, a, _ Attributes) string {
 	if rest := azureAssociations[kind]; rest != "" {
 		return ("{network_interface_id}" + rest).fill(a, a)
 	}
-	// A machine has the subscription of its interface, but may be in another group.
+	// A machine is in the subscription of its network interface, but may be in another resource group.
 	subscription, _, found := strings.Cut(a["network_interface_ids.0"], "/resourceGroups/")
 	rest := template("/resourceGroups/{resource_group_name}/providers/Microsoft.Compute/virtualMachines/{name}").fill(a, a)
 	if kind != azureMachine || !found || rest == "" {
@@ -52,7 +54,8 @@ func isAzureMachineMissing(kind string, planned Attributes, message string) bool
 	return kind == azureMachine && namesIt && strings.Contains(message, "unexpected status 404")
 }
 
-// azureIdentifiers returns those of the object at a path. For two types the provider has an ID of its own.
+// azureIdentifiers returns the identifiers of the object at a URL path of the Azure API. The path is the resource's ID,
+// except for diagnostic settings and role definitions, for which the provider composes an ID of its own.
 func azureIdentifiers(at string) Attributes {
 	const roles = "/providers/Microsoft.Authorization/roleDefinitions/"
 	if target, name, found := strings.Cut(at, "/providers/Microsoft.Insights/diagnosticSettings/"); found {
@@ -65,21 +68,22 @@ func azureIdentifiers(at string) Attributes {
 	return Attributes{"id": at, "name": path.Base(at)}
 }
 
-// azureStep is how far the provider has got with one object. A PUT also updates, so it counts as a
-// create only if the provider has just found that the object does not exist.
+// azureStep is how far the provider has got with the create of one object. Azure uses PUT for both creates and updates,
+// so a PUT counts as a create only if the provider has just found that the object does not exist.
 type azureStep int
 
 const (
 	azureMissing azureStep = iota + 1 // the last answer was 404
-	azurePutting                      // and a PUT is on its way
+	azurePutting                      // after that 404, a PUT was sent and is not answered yet
 )
 
-// azureReader follows requests and answers, of which each line is a message of its own.
+// azureReader finds receipts in the Azure provider's log. Each line of a logged request or response arrives as a
+// separate message.
 type azureReader struct {
 	*sink
-	steps waiting[azureStep] // by ID
-	open  int                // answers whose status has not come yet; two processes can write at once
-	about string             // the ID that the next status is about, or "" if that is in doubt
+	steps waiting[azureStep] // by the object's URL path
+	open  int                // The number of responses whose status line has not come yet. Two provider processes can log at once.
+	about string             // the URL path that the next status line belongs to, or "" if that is uncertain
 }
 
 var (
@@ -115,7 +119,7 @@ func (a *azureReader) answered(at, status string) {
 	case status[0] == '2':
 		id, _ := url.PathUnescape(at)
 		a.accept(at, path.Base(path.Dir(id)), azureIdentifiers(strings.Clone(id)))
-	default: // the provider may send it again
+	default: // the PUT has failed, and the provider may send it again
 		a.steps.put(at, azureMissing)
 	}
 }

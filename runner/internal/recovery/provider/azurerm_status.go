@@ -17,7 +17,8 @@ var provisioningState = statusField{
 
 var azureServerState = statusField{"properties.state", "Creating Provisioning Restarting Starting Updating", "Ready", "", ""}
 
-// azureOwnStatuses has the types without a provisioningState, in lower case.
+// azureOwnStatuses has the status field of the Azure API types that have no provisioningState. The keys are in lower
+// case.
 var azureOwnStatuses = map[string]statusField{
 	"microsoft.dbformysql/flexibleservers":      azureServerState,
 	"microsoft.dbforpostgresql/flexibleservers": azureServerState,
@@ -37,18 +38,18 @@ func azureStatusKeys(_ string, o Attributes) []string {
 	return []string{strings.ToLower(o["id"])}
 }
 
-// azureStatusReader takes the status from an answer that is the object at its URL. Some services
-// write a body on one line, and others indent it.
+// azureStatusReader collects statuses from the Azure provider's log. It uses a response only if the body is the object
+// that the URL names. Some services write a body on one line, and others indent it.
 type azureStatusReader struct {
 	statuses statuses
-	id       string // that the answer is about, or "" if the answer is of no use
+	id       string // the ID of the object that the current response is about, or "" to skip the response
 	body     []byte
 }
 
 func (a *azureStatusReader) read(message string) {
 	if m := azureAnswer().FindStringSubmatch(message); m != nil {
 		a.id, _ = url.PathUnescape(m[1])
-		if a.body != nil { // two processes write at once
+		if a.body != nil { // the previous body has not ended, so two processes are logging at once
 			a.id = ""
 		}
 		a.body = nil

@@ -5,17 +5,17 @@ import (
 	"strings"
 )
 
-// body has the fields of a request or an answer, by their [squashed] name. Of fields with the same name,
-// only the outermost counts: one further inside is about something else.
+// body holds the fields of an HTTP request or response, by their [squashed] name. If a name occurs more than once, only
+// the least nested field counts, because a deeper field describes some other object.
 type body map[string]field
 
 type field struct {
 	value     string
 	depth     int
-	ambiguous bool // another field as far outside has another value
+	ambiguous bool // another field of this name at the same depth has a different value
 }
 
-// get returns "" unless the field has one value.
+// get returns the value of a field, or "" if the field is missing or ambiguous.
 func (b body) get(name string) string {
 	if f := b[squashed(name)]; !f.ambiguous {
 		return f.value
@@ -34,10 +34,10 @@ func (b body) add(name, value string, depth int) {
 	}
 }
 
-// cutMark ends a body of which a log has only the start.
+// cutMark is what the log puts at the end of a body that it has truncated.
 const cutMark = "[truncated...]"
 
-// readBody returns the whole fields of a form, or of JSON or XML.
+// readBody parses a URL-encoded form, JSON or XML. If the text is truncated, it returns the fields that are complete.
 func readBody(text string) body {
 	text, cut := strings.CutSuffix(strings.TrimSpace(text), cutMark)
 	b := body{}
@@ -52,7 +52,8 @@ func readBody(text string) body {
 	return b
 }
 
-// addForm adds a field such as Targets.member.1.Id both by that name and as Id.
+// addForm adds the fields of a URL-encoded form. A field such as Targets.member.1.Id is added both under that name and
+// as Id.
 func (b body) addForm(text string) {
 	form, _ := url.ParseQuery(text) // it keeps the pairs that it can read
 	for key, values := range form {
@@ -61,7 +62,8 @@ func (b body) addForm(text string) {
 	}
 }
 
-// addChildren adds an element both by its name and after that of its parent, as in HostedZone.Id.
+// addChildren adds all elements below parent. Each is added under its own name, such as Id, and also with its parent's
+// name in front, such as HostedZone.Id.
 func (b body) addChildren(parent *element, depth int) {
 	for _, e := range parent.children {
 		b.add(e.name, e.text, depth)

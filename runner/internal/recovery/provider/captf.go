@@ -2,15 +2,17 @@ package provider
 
 import "slices"
 
-// Payload is the type that holds the bootstrap data of an aws machine.
+// Payload is the resource type in which CAPTF's AWS module stores the bootstrap data of a machine.
 const Payload = "aws_s3_object"
 
-// captfTags has, for that and for each machine whose creation time can be read, how the paths of CAPTF's tags begin.
+// captfTags has the prefix of the attribute paths of CAPTF's tags, by resource type. It lists [Payload] and each
+// machine type whose creation time can be read.
 var captfTags = map[string]string{
 	"aws_instance": "tags.captf.io/", Payload: "tags.captf.io/", ociInstance: "freeform_tags.captf_io/",
 }
 
-// CAPTFTag returns one of the tags that CAPTF gives a machine, such as "template". It is empty for any other type.
+// CAPTFTag returns the value of a tag that CAPTF gives a machine or its payload, such as "template". It returns "" for
+// a resource type that is not in captfTags.
 func CAPTFTag(kind string, a Attributes, name string) string {
 	if start, listed := captfTags[kind]; listed {
 		return a[start+name]
@@ -18,7 +20,8 @@ func CAPTFTag(kind string, a Attributes, name string) string {
 	return ""
 }
 
-// harmlessToRepeat has the types of CAPTF's modules whose second create changes nothing that matters.
+// harmlessToRepeat lists the resource types in CAPTF's modules for which a repeated create changes nothing that
+// matters.
 var harmlessToRepeat = []string{
 	"aws_autoscaling_policy",
 	"aws_s3_bucket_policy",
@@ -28,7 +31,8 @@ var harmlessToRepeat = []string{
 	"google_service_account_iam_member",
 }
 
-// refusedIfRepeated has those whose second create fails, as that of an attachment does.
+// refusedIfRepeated lists the resource types in CAPTF's modules for which the cloud refuses a repeated create, so that
+// no duplicate can arise.
 var refusedIfRepeated = []string{
 	"aws_vpc_security_group_egress_rule",
 	"aws_vpc_security_group_ingress_rule",
@@ -42,7 +46,8 @@ var refusedIfRepeated = []string{
 	"openstack_networking_secgroup_rule_v2",
 }
 
-// CanBeRepeated reports whether an apply may repeat a create of this type without knowing what the first has left.
+// CanBeRepeated reports whether an apply may safely repeat an interrupted create of this type, without knowing whether
+// the first create has left an object.
 func CanBeRepeated(kind string) bool {
 	return slices.Contains(harmlessToRepeat, kind) || slices.Contains(refusedIfRepeated, kind) || IsAttachment(kind)
 }

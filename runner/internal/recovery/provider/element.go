@@ -12,11 +12,11 @@ import (
 type element struct {
 	name, text string
 	children   []*element
-	number     int  // of a JSON number, which has no text
-	whole      bool // the document has the end of this object or list
+	number     int  // the value of a JSON number; text is then empty
+	whole      bool // this object or list is complete, and not truncated
 }
 
-// parseDocument reads JSON or XML as far as it is whole, because a log may have only its start.
+// parseDocument parses JSON or XML. The log may have truncated the text, so it returns as much as it can read.
 func parseDocument(text string) *element {
 	if strings.HasPrefix(text, "<") {
 		return parseXML(text)
@@ -58,7 +58,8 @@ func (e *element) get(path string) string {
 	return found[0].text
 }
 
-// count returns the whole number at a path, or 0. A number that was cut looks whole, so e has to be whole.
+// count returns the integer at a path, or 0. A truncated number looks like a valid one, so the caller has to check
+// e.whole first.
 func (e *element) count(path string) int {
 	found := e.all(path)
 	if len(found) != 1 {
@@ -68,7 +69,7 @@ func (e *element) count(path string) int {
 	return max(n, found[0].number)
 }
 
-// readJSON reads one value, and reports whether it was whole.
+// readJSON reads one JSON value into e, and reports whether the value was complete.
 func (e *element) readJSON(d *json.Decoder) bool {
 	token, err := d.Token()
 	switch value := token.(type) {

@@ -2,16 +2,17 @@ package provider
 
 import "strings"
 
-// blockLine starts each line of a field's value if that has several.
+// blockLine is the prefix of each line of a multi-line field value in the log.
 const blockLine = "  | "
 
-// endsFields reports whether a line has the last field of a message, which the runtime adds.
+// endsFields reports whether a log line ends with the field timestamp, which the runtime adds as the last field of a
+// message.
 func endsFields(line string) bool {
 	return strings.HasPrefix(line[strings.LastIndexByte(line, ' ')+1:], "timestamp=")
 }
 
-// fieldsOf returns the fields of a structured message with this title. It returns nil for any other
-// message, and for one that is cut or ambiguous.
+// fieldsOf parses a log message of the form "title: key=value key=value", and returns its fields. It returns nil if the
+// message has another title, is truncated or malformed, or has a key twice.
 func fieldsOf(message, title string) map[string]string {
 	rest, titled := strings.CutPrefix(message, title+":")
 	if !titled || !endsFields(rest) {
@@ -28,7 +29,8 @@ func fieldsOf(message, title string) map[string]string {
 	return fields
 }
 
-// cutValue returns the value that text starts with. Escapes other than of quotes stay as they are.
+// cutValue splits the field value at the start of text from the rest. It unescapes quotes, and leaves other escapes as
+// they are.
 func cutValue(text string) (value, rest string) {
 	switch {
 	case strings.HasPrefix(text, "\n"+blockLine):

@@ -11,8 +11,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// A create has a receipt if Google answers it with an operation. Where the answer is the object, as for a
-// bucket, it cannot be told from the answer to a read.
+// google describes the Google provider. A create leaves a receipt only if Google answers it with a long-running
+// operation. If the response is the object itself, as for a bucket, it looks the same as the response to a read.
 var google = Provider{
 	name:            "google",
 	newReader:       newGoogleReader,
@@ -39,7 +39,7 @@ var googleIDs = map[string]template{
 }
 
 func googleImportID(kind string, a, _ Attributes) string {
-	// A finished IAM member reports the parts of its import ID, but with slashes between them.
+	// The ID of a created IAM member has the same parts as its import ID, but joined by slashes and not by spaces.
 	if on, found := strings.CutSuffix(a["id"], "/"+a["role"]+"/"+a["member"]); found && strings.HasSuffix(kind, "_iam_member") {
 		return on + " " + a["role"] + " " + a["member"]
 	}
@@ -62,8 +62,8 @@ var googleServices = map[string]string{
 	"sql":       "sql_database",
 }
 
-// isGoogleType reports whether the type of a receipt is this resource type. The type of a receipt is a
-// service and a collection, such as redis/instances, or only the collection for Compute Engine.
+// isGoogleType reports whether ofReceipt, the type in a receipt, stands for the resource type kind. The type in a
+// receipt is a service and a collection, such as redis/instances, or only the collection for Compute Engine.
 func isGoogleType(kind, ofReceipt string) bool {
 	service, collection, hasService := strings.Cut(ofReceipt, "/")
 	if !hasService {
@@ -92,14 +92,15 @@ func resourceName(link string) string {
 	return m[1] + "/" + m[2] + m[3]
 }
 
-// googleReader finds the operations that create.
+// googleReader finds receipts in the Google provider's log: the responses that are operations which create an object.
 type googleReader struct {
 	*sink
 	polls  waiting[googlePoll] // by the ID of the operation
 	posted waiting[bool]       // the names of Cloud Run's objects that the provider has asked to create
 }
 
-// googlePoll has what an operation may lack, and the provider's request for that operation has.
+// googlePoll has the project and the service from the URL with which the provider polls an operation. The operation
+// itself may lack both.
 type googlePoll struct{ project, service string }
 
 func newGoogleReader(s *sink) reader {
@@ -133,7 +134,8 @@ func (g *googleReader) answered(operation *element) {
 	}
 }
 
-// receiptOf returns nothing unless the answer is an operation that creates, and its object is certain.
+// receiptOf returns the type and the identifiers of the object that an operation creates. kind is "" if the response is
+// not a create operation, or if its object cannot be identified with certainty.
 func (g *googleReader) receiptOf(operation *element) (kind string, identifiers Attributes) {
 	if operation.get("kind") == "compute#operation" {
 		link := computeLink().FindStringSubmatch(operation.get("targetLink"))
@@ -159,7 +161,7 @@ func (g *googleReader) receiptOf(operation *element) (kind string, identifiers A
 		return "", nil
 	}
 	key := "id"
-	if service == "sql" { // its ID is only its name
+	if service == "sql" { // the ID of a Cloud SQL instance is only its name
 		key = "self_link"
 	}
 	collection := len(steps) - 2
@@ -196,8 +198,8 @@ func (g *googleReader) targetOf(operation *element) (service, link string) {
 	return "", ""
 }
 
-// Shortened returns the arguments that the root gives as a link, and that an import reads as only the name at
-// its end, or in another spelling. The provider would replace the object for that.
+// Shortened returns the arguments that an import reads in another form than the root module gives them, such as only
+// the name at the end of a link. The provider would take that for a change, and replace the object.
 func Shortened(kind string, imported, planned Attributes) []string {
 	if kind == "google_container_node_pool" && strings.HasSuffix(planned["cluster"], "/clusters/"+imported["cluster"]) {
 		return []string{"cluster"}

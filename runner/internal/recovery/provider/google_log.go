@@ -6,14 +6,14 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// googleLog joins the requests and the answers of the google provider, of which each line is a message
-// of its own. Nothing in the log says which request an answer belongs to.
+// googleLog reassembles the HTTP requests and responses that the google provider dumps into its log, one line per
+// message. Nothing in the log says which request a response belongs to.
 type googleLog struct {
 	sent     func(googleRequest)
 	answered func(body *element) // gets the answers with status 200
 
 	open int    // dumps that have begun and not ended; two processes can write at once
-	dump []byte // nil if it is in doubt which dump a line belongs to
+	dump []byte // the lines of the current dump; nil if overlapping dumps make that uncertain
 }
 
 type googleRequest struct{ method, uri, host string }

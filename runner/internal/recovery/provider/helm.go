@@ -9,22 +9,23 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 )
 
-// HelmType is the provider's only resource type.
+// HelmType is the only resource type of the helm provider.
 const HelmType = "helm_release"
 
-// The statuses of a revision whose upgrade was cut off: before and after its lock is released.
+// The statuses of a Helm revision whose upgrade was interrupted. It is pending-upgrade, which blocks further upgrades,
+// until the runner releases that lock by setting it to failed.
 const (
 	HelmPendingUpgrade = "pending-upgrade"
 	HelmFailed         = "failed"
 )
 
-// The log of this provider shows no request to the cluster, so it has no receipts.
+// helm describes the Helm provider. Its log shows no requests to the cluster, so it has no receipts.
 var helm = Provider{
 	name:     "helm",
 	importID: func(_ string, a, _ Attributes) string { return template("{namespace}/{name}").fill(a, nil) },
 	cutOff:   func(o Attributes) bool { return o["status"] == "pending-install" },
 	isMissing: func(_ string, planned Attributes, message string) bool {
-		isOfVersion2 := message == "release not found: " // it names no release, and has no detail
+		isOfVersion2 := message == "release not found: " // version 2 of the provider names no release in this error
 		return isOfVersion2 || strings.HasSuffix(message, "Unable to get Helm release "+planned["name"]+": release: not found")
 	},
 }
@@ -61,7 +62,8 @@ type HelmRelease struct {
 	FirstDeployed, LastDeployed int64
 }
 
-// HelmReleaseOf returns the revision that the provider has read, which is the newest. A number that it lacks is 0.
+// HelmReleaseOf returns the revision that the attributes of a helm_release describe. The provider always reads the
+// newest revision. A missing number is 0.
 func HelmReleaseOf(o Attributes) HelmRelease {
 	r := HelmRelease{Name: o["name"], Namespace: o["namespace"], Status: o["status"], Chart: helmMetadata(o, "chart"), Version: helmMetadata(o, "version")}
 	r.Revision, _ = strconv.Atoi(helmMetadata(o, "revision"))
@@ -70,21 +72,23 @@ func HelmReleaseOf(o Attributes) HelmRelease {
 	return r
 }
 
-// How long after the recorded start of an update its revision may begin, and how long before: the runner reads the
-// runtime's events a little late. Both times come from the clock of the same pod.
+// A revision belongs to an update if it began at most helmLatestBegin after the update's recorded start. It may also
+// have begun slightly before (helmEarliestBegin), because the runner reads the runtime's events a little late. Both
+// times come from the clock of the same pod.
 const (
 	helmLatestBegin   = time.Minute
 	helmEarliestBegin = -5 * time.Second
 )
 
-// BeganWith reports whether the revision began at the time of an update which was cut off. An update that has failed
-// by itself may have met a colleague's revision.
+// BeganWith reports whether the update u was interrupted, and this revision began at about the same time. An update
+// that has failed by itself does not count, because the cause may have been a revision that somebody else had started.
 func (r HelmRelease) BeganWith(u approval.Update) bool {
 	delay := time.Unix(r.LastDeployed, 0).Sub(time.Unix(u.Began, 0))
 	return u.Stage.WasCutOff() && delay >= helmEarliestBegin && delay <= helmLatestBegin
 }
 
-// WasBegunBy reports whether the revision is that of an approved update which was cut off.
+// WasBegunBy reports whether an interrupted update of an approved apply has started this revision. The revision has to
+// be the next after the recorded one, and has to have begun with the update.
 func (r HelmRelease) WasBegunBy(s approval.Steps) bool {
 	isNext := s.Revision > 0 && r.Revision == s.Revision+1
 	return isNext && r.BeganWith(approval.Update{Stage: s.Update, Began: s.UpdateBegan})

@@ -21,8 +21,8 @@ var CreationTimes = []string{
 	"create_date", "create_time", "created_at", "created_date", "created_time", "creation_date", "creation_time", "creation_timestamp",
 }
 
-// identityPaths has the attributes with an identity, for a type or for all types of a provider. No name can be
-// trusted everywhere: in some providers the user chooses the uid.
+// identityPaths lists the attributes that [Identity] may return, by resource type or by provider. No attribute name can
+// be trusted for all providers: in some, the user chooses the uid.
 var identityPaths = map[string][]string{
 	"aws":        {"unique_id"},
 	"google":     {"uid", "unique_id"},
@@ -47,7 +47,8 @@ var identityPaths = map[string][]string{
 	"helm_release":                    {"metadata.first_deployed", "metadata.0.first_deployed"},
 }
 
-// awsIdentityFields says where the answer to a create has the identity, for slow types that import by their name.
+// awsIdentityFields names the field of a create's response that holds the object's [Identity]. It lists the types that
+// are slow to create and are imported by name.
 var awsIdentityFields = map[string]string{
 	"aws_db_instance":   "DbiResourceId",
 	"aws_docdb_cluster": "DbClusterResourceId",

@@ -7,12 +7,12 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// CreatesAtOnce reports whether a create of this type sends all its values in one request. If its object has
-// another value, somebody has changed that since.
+// CreatesAtOnce reports whether a create of this type sends all its values in one request. The object then cannot be
+// partly created, so a value that differs from the plan was changed later.
 func CreatesAtOnce(kind string) bool { return Of(kind) == &kubernetes || Of(kind) == &helm }
 
-// kubeUnread matches what the import of a Kubernetes object leaves out: the arguments that only steer the provider,
-// and the labels and annotations that the provider takes for the cluster's own.
+// kubeUnread matches the attribute paths that the import of a Kubernetes object does not fill. These are the arguments
+// that only steer the provider, and the labels and annotations that the provider regards as internal to Kubernetes.
 var kubeUnread = lazyregexp.New(`^(wait|target_state|timeouts|manifest|field_manager|computed_fields)|_wo_revision$|\.(labels|annotations)\.([^/]*\.)?kubernetes\.io/`)
 
 // ImportReads reports whether an import is known to read the attribute at a path. If the imported object lacks
@@ -33,26 +33,28 @@ func HidesValues(kind string, planned Attributes) bool {
 	return false
 }
 
-// MayBeDynamic reports whether only its schema shows that each argument of a resource has a fixed type.
+// MayBeDynamic reports whether a resource type may have arguments without a fixed type, so that the caller has to
+// consult its schema. That is assumed of kubernetes_manifest, and of every provider that has no receipt reader here.
 func MayBeDynamic(kind string) bool { return Of(kind).newReader == nil || kind == manifestType }
 
 // IsTypedKubernetes reports whether a type is one of the kubernetes provider, other than kubernetes_manifest.
 func IsTypedKubernetes(kind string) bool { return Of(kind) == &kubernetes && kind != manifestType }
 
-// WasUpgraded reports whether an object shows that it has been changed since its create. The import of a Helm
-// release fills in none of its arguments for values, so the revision has to show that.
+// WasUpgraded reports whether an object is a Helm release that has been upgraded since its install. An import does not
+// fill the arguments that hold a release's values, so only the revision number can show a change.
 func WasUpgraded(kind string, o Attributes) bool {
 	return kind == HelmType && helmMetadata(o, "revision") != "1"
 }
 
-// ImportsByName reports whether the object of a create with these unknown attributes always imports by its namespace
-// and name. The Kubernetes types without a UID only edit an object.
+// ImportsByName reports whether a create makes a Kubernetes object, which can always be imported by its namespace and
+// name. unknown lists the attributes that the plan does not know yet. A Kubernetes type without a UID among them
+// creates nothing, and only edits an existing object.
 func ImportsByName(kind string, unknown []string) bool {
 	return Of(kind) == &kubernetes && slices.Contains(unknown, kubeUID)
 }
 
-// RunsAndGoes reports whether the object of a create with these arguments does some work, and is then deleted by its
-// cluster. That an import finds nothing does not show that it has never run.
+// RunsAndGoes reports whether a create makes a Kubernetes Job with a TTL, which the cluster deletes after it has
+// finished. If an import does not find such a Job, the Job may still have run.
 func RunsAndGoes(kind string, planned Attributes) bool {
 	return unversioned(kind) == "kubernetes_job" && planned["spec.0.ttl_seconds_after_finished"] != ""
 }

@@ -24,7 +24,8 @@ var kubernetes = Provider{
 	newReader: newTransport(kubernetesCreated),
 	sure: func(kind, collection string) bool {
 		noun := strings.TrimPrefix(squashed(unversioned(kind)), "kubernetes")
-		return inCollection(noun, collection) && len(collection) >= len(noun) // a cluster_role is none of the roles
+		// The length check keeps kubernetes_cluster_role from matching the collection "roles".
+		return inCollection(noun, collection) && len(collection) >= len(noun)
 	},
 	keys: []string{kubeUID},
 	importID: func(kind string, a, _ Attributes) string {
@@ -43,7 +44,8 @@ var kubernetes = Provider{
 	places:     []string{kubeNamespace},
 	containers: map[string][]string{"kubernetes_namespace": {kubeNamespace, manifestNamespace}},
 	isMissing:  kubeIsMissing,
-	// The provider reads these only if the state has them. Once it does, a refresh shows a change by hand.
+	// The provider reads these attributes only if the state already has them, so an import does not. Once the state has
+	// them, a refresh detects a manual change.
 	neverReturned: map[string][]string{
 		"kubernetes_secret":       {"binary_data"},
 		"kubernetes_stateful_set": {"spec.0.update_strategy"},
@@ -61,8 +63,8 @@ func kubeIsMissing(kind string, planned Attributes, message string) bool {
 	return manifestIsMissing(planned, message)
 }
 
-// collectionURI matches where objects are created. A subresource, such as a token, has more steps, and a
-// dry run says so in its query.
+// collectionURI matches the URIs to which a POST creates a Kubernetes object. It does not match a subresource, such as
+// a token, which has a longer path, or a dry run, which has a query.
 var collectionURI = lazyregexp.New(`/(?:api|apis/[^/]+)/v\w+(?:/namespaces/([^/]+))?/([a-z]+)$`)
 
 func kubernetesCreated(s *sink, call, uri, answer string) {
@@ -81,17 +83,19 @@ func kubernetesCreated(s *sink, call, uri, answer string) {
 	s.accept(call, m[2], identifiers)
 }
 
-// protobufUID matches an answer up to the object's UID. No real decoder can read the answer, because the log has
-// replaced the bytes of the lengths. The groups are the fields between the API version and the UID, and the UID.
+// protobufUID matches the start of a protobuf response, up to the object's UID. A real decoder cannot read the
+// response, because the log has escaped the bytes that hold the lengths. Group 1 has the fields between the API version
+// and the UID, and group 2 has the UID.
 var protobufUID = lazyregexp.New(`(?s)^k8s\\x00\n.*?v\d(.*?)"\\x00\*\$([0-9a-f-]{36})`)
 
 const (
 	maxKubeName = 253
-	// maxKubeHead is more than the bytes of an answer up to its UID.
+	// maxKubeHead is how many bytes of a protobuf response are searched. The UID always comes earlier.
 	maxKubeHead = 2048
 )
 
-// objectMeta returns the name and the UID of the object in an answer, or nothing.
+// objectMeta returns the name and the UID of the object in an API server's response, which is JSON or protobuf. It
+// returns empty strings if it cannot find them.
 func objectMeta(answer string) (name, uid string) {
 	var object struct{ Metadata struct{ Name, UID string } }
 	if json.Unmarshal([]byte(answer), &object) == nil {
@@ -101,7 +105,8 @@ func objectMeta(answer string) (name, uid string) {
 	if m == nil {
 		return "", ""
 	}
-	// The name comes after a newline and its length, which may look like a newline or like a part of the name.
+	// In protobuf, the name follows a newline byte and the name's length. The length byte may itself look like a
+	// newline or like a letter of the name, so try every length.
 	const nextTag = `\x12`
 	fields := m[1]
 	for length := maxKubeName; length > 0; length-- {
@@ -116,7 +121,8 @@ func objectMeta(answer string) (name, uid string) {
 	return "", ""
 }
 
-// escaped returns bytes as a runtime logs them. That cannot be undone, since a backslash stays as it is.
+// escaped escapes control characters as the runtime does in its log. The log's text cannot be unescaped instead,
+// because the runtime does not escape backslashes.
 func escaped(raw string) string {
 	var text strings.Builder
 	for _, r := range raw {

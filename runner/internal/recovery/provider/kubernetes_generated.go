@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// KubeFieldManager is the field manager of the objects that the typed resources make.
+// KubeFieldManager is the field manager that the kubernetes provider uses for its typed resources, which are all but
+// kubernetes_manifest.
 const KubeFieldManager = "HashiCorp"
 
 // kubeKinds has the kinds that a typed resource can create, by API version. It leaves out the
@@ -29,8 +30,9 @@ var kubeKinds = map[string]string{
 // Collection is where an API server lists the objects of a kind.
 type Collection struct{ APIVersion, Kind, Namespace string }
 
-// GeneratedName returns the prefix from which the server makes the name for a create, and the list that has its object
-// if it has ever existed. The prefix is empty if there is no such list.
+// GeneratedName returns the generate_name prefix of a planned Kubernetes object, and the collection in which to search
+// for the object. The prefix is "" if a search would prove nothing: the kind or the namespace is unknown, or the
+// cluster may have deleted the object already (see [RunsAndGoes]).
 func GeneratedName(kind string, planned Attributes, unknown []string) (prefix string, in Collection) {
 	in = CollectionOf(kind, planned)
 	if in.Kind == "" || slices.Contains(unknown, kubeNamespace) || RunsAndGoes(kind, planned) {
@@ -39,7 +41,8 @@ func GeneratedName(kind string, planned Attributes, unknown []string) (prefix st
 	return planned["metadata.0.generate_name"], in
 }
 
-// CollectionOf returns the list that has the object of a typed resource, or zero if the type has none.
+// CollectionOf returns the collection in which the API server lists the object of a resource. It returns zero if the
+// resource type is not in kubeKinds.
 func CollectionOf(kind string, o Attributes) Collection {
 	for version, names := range kubeKinds {
 		for name := range strings.FieldsSeq(names) {

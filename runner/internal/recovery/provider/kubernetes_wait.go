@@ -14,11 +14,12 @@ type Wait struct {
 	APIVersion, Kind string
 	// InUpdates is true if an update waits as a create does.
 	InUpdates bool
-	// RunsOnce is true if a new object repeats work that may not bear it, such as a migration.
+	// RunsOnce is true if creating the object again would repeat work that may not be safe to repeat, such as a
+	// migration.
 	RunsOnce bool
 
-	argument string        // that turns the wait on, unless it is always on
-	timeout  time.Duration // unless the resource sets another
+	argument string        // the argument that turns the wait on; empty if it is always on
+	timeout  time.Duration // the default, which the resource's timeouts block overrides
 	status   func(liveObject) Status
 }
 
@@ -54,13 +55,14 @@ var kubernetesWaits = map[string]Wait{
 	},
 }
 
-// WaitOf returns the wait that a resource of this type can have.
+// WaitOf returns how the kubernetes provider can wait for a resource of this type, or false if the type is not listed.
 func WaitOf(kind string) (Wait, bool) {
 	w, listed := kubernetesWaits[Canonical(kind)]
 	return w, listed
 }
 
-// Resource returns the path of the kind's API group, and its name there.
+// Resource returns the URL path of the kind's API group and version, such as /apis/apps/v1, and the kind's plural name,
+// such as deployments.
 func (w Wait) Resource() (path, plural string) {
 	path = "/apis/" + w.APIVersion
 	if w.APIVersion == "v1" {
@@ -72,7 +74,8 @@ func (w Wait) Resource() (path, plural string) {
 	return path, strings.ToLower(w.Kind) + "s"
 }
 
-// IsLiveObject reports whether what an API server has under a resource's name is that resource's object.
+// IsLiveObject reports whether live, an object from the API server, has the UID that the resource records. If not, it
+// is another object with the same name.
 func IsLiveObject(resource, live Attributes) bool { return live["metadata.uid"] == resource[kubeUID] }
 
 // IsOn reports whether a resource with these arguments waits. It is false for the zero Wait.
@@ -136,7 +139,7 @@ func tooFew(have, want int, what string) Status {
 }
 
 func deploymentStatus(o liveObject) Status {
-	pods := max(o.number("spec.replicas"), o.number("status.replicas")) // the old ones have to go too
+	pods := max(o.number("spec.replicas"), o.number("status.replicas")) // the old pods have to be gone too
 	updated := o.number("status.updatedReplicas")
 	available := o.number("status.availableReplicas")
 	switch {
@@ -190,7 +193,8 @@ func jobStatus(o liveObject) Status {
 	return Status{Busy, "it has not ended"}
 }
 
-// podStatus counts a pod that has ended as failed unless its resource expects that.
+// podStatus returns Ready if a pod is in a phase that its resource's target_state lists, which is Running by default.
+// Otherwise a pod that has ended is Failed, even if it has succeeded.
 func podStatus(o liveObject, planned Attributes) Status {
 	var targets []string
 	for path, phase := range planned {

@@ -6,19 +6,20 @@ import (
 	"strings"
 )
 
-// LaterStep is a step that a provider takes late in an update. If the update is cut off before it, neither a plan nor
-// a status shows that the step is missing.
+// LaterStep is a step that a provider takes late in an update, such as starting a machine again. If the update is
+// interrupted before that step, no later plan shows that it is missing, and for most types no status does.
 type LaterStep struct {
 	// Advice says what may be missing, and what to do.
 	Advice string
 
-	// The update has the step if the resource sets option, and if it changes one of the arguments in restartsFor.
-	// An empty field is no condition.
+	// An update has this step only if the resource sets the argument named by option, and the update changes one of the
+	// arguments in restartsFor. An empty field imposes no condition.
 	option      string
 	restartsFor []string
-	// repeated is true if an update that is planned again takes the step too.
+	// repeated is true if a repeat of the interrupted update also takes the step.
 	repeated bool
-	// setsPower, for a machine whose status shows whether it runs, reports whether the root decides on that.
+	// setsPower is set for a machine whose status shows whether it is running. It reports whether the configuration or
+	// the planned update determines the power state anyway, so that no warning is needed.
 	setsPower func(Update) bool
 }
 
@@ -66,7 +67,7 @@ var laterSteps = map[string]LaterStep{
 		Advice: unfinishedRotation,
 	},
 	"azurerm_linux_virtual_machine": azureRestart,
-	"azurerm_managed_disk": { // its attributes do not show whether it is attached
+	"azurerm_managed_disk": { // a disk's attributes do not show whether it is attached
 		restartsFor: []string{"storage_account_type", "tier", "disk_encryption_set_id", "on_demand_bursting_enabled", "disk_size_gb"},
 		Advice:      "if the disk is attached, the provider may have switched its machine off, and no apply starts that machine: check that it runs",
 	},
@@ -84,7 +85,7 @@ var laterSteps = map[string]LaterStep{
 	},
 }
 
-// Update is what is known about an update that was cut off.
+// Update is what is known about an interrupted update.
 type Update struct {
 	// Stored is the object in the state, Read is what a plan's refresh has found, and Planned is what that plan leads to.
 	Stored, Read, Planned Attributes
@@ -120,10 +121,12 @@ func hasOption(o Attributes, option string) bool {
 
 func isZero(value string) bool { return value == "false" || value == "0" }
 
-// ShowsInStatus reports whether an object that is ready has had the step.
+// ShowsInStatus reports whether the object's status shows if the step was taken: a machine that is running has been
+// started again.
 func (s LaterStep) ShowsInStatus() bool { return s.setsPower != nil }
 
-// MayBeMissing reports whether an update may have been cut off before the step, and no apply would make up for it.
+// MayBeMissing reports whether the update may have been interrupted before the step, and no later apply would take the
+// step.
 func (s LaterStep) MayBeMissing(u Update) bool {
 	switch {
 	case u.Group != "":
@@ -137,8 +140,9 @@ func (s LaterStep) MayBeMissing(u Update) bool {
 	return !s.wasNeedless(u)
 }
 
-// wasNeedless reports whether the state shows that the update was about something else. A state without any
-// difference shows nothing, because a refresh or the cancelled update itself may have saved the new values.
+// wasNeedless reports whether the interrupted update did not need the step, because the state and the plan differ only
+// in arguments that do not cause it. It returns false if they do not differ at all, because a refresh or the cancelled
+// update itself may have saved the new values.
 func (s LaterStep) wasNeedless(u Update) bool {
 	hasOtherCause := false
 	for _, name := range differing(u.Stored, u.Planned) {
@@ -155,7 +159,8 @@ func (s LaterStep) wasNeedless(u Update) bool {
 	return hasOtherCause
 }
 
-// isPlainTag reports whether an argument holds tags that start nothing. Those of an autoscaling group can trigger its refresh.
+// isPlainTag reports whether an argument holds tags whose change triggers no later step. The tags of an autoscaling
+// group do not qualify if they are a trigger of its instance refresh.
 func isPlainTag(name string, planned Attributes) bool {
 	return (name == "tags" || name == "tags_all" || name == "tag") && !isRefreshTrigger(name, planned)
 }
@@ -163,7 +168,8 @@ func isPlainTag(name string, planned Attributes) bool {
 // volatile has the attributes of a database that change without any update.
 var volatile = []string{"status", "latest_restorable_time"}
 
-// differing returns the arguments and blocks in which two objects differ. One of them may leave out a zero.
+// differing returns the names of the top-level arguments and blocks in which two objects differ. A missing value counts
+// as equal to false and 0.
 func differing(a, b Attributes) (names []string) {
 	for _, side := range []Attributes{a, b} {
 		for path, value := range side {

@@ -9,36 +9,39 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Limits on what is held of a log.
+// Limits on the memory that reading a log takes.
 const (
 	maxEntry      = 256 << 10 // bytes; a longer line or entry is dropped
 	maxWaiting    = 2048      // requests of one provider that wait for their answer
 	maxIdentifier = 2048      // bytes, which is the longest ARN
 )
 
-// reader finds the receipts or the statuses in the log of one provider. What it does not understand gives none.
+// reader finds the receipts or the statuses in the log of one provider. It ignores messages that it does not
+// understand.
 type reader interface {
-	// read gets each message: the first line without its prefix, and the further lines if it has fields.
+	// read is called with the first line of each log message, without the runtime's prefix. If the message's fields
+	// continue on further lines, read is called again with the whole message.
 	read(message string)
 }
 
 // ReceiptSink takes the receipts that a log shows.
 type ReceiptSink interface {
-	// Accept gets each receipt. A call that shows up again has the same name.
+	// Accept is called for each receipt. call identifies the API call, and is the same if the log shows that call
+	// again.
 	Accept(call string, r journal.Receipt)
 	// Withdraw says that the cloud has failed to carry out a call that it had accepted.
 	Withdraw(call string)
 }
 
-// sink is the [ReceiptSink] as the reader of one provider uses it.
+// sink wraps the [ReceiptSink] for the reader of one provider.
 type sink struct {
 	ReceiptSink
 	provider   string
 	understood bool // the reader has recognised an answer of the cloud
 }
 
-// accept leaves out all identifiers if one of them is masked, cut or no plain text. A masked ARN stays,
-// since it still shows the account.
+// accept passes a receipt on. If any identifier is masked, too long or not plain text, the receipt gets no identifiers
+// at all. A masked ARN is allowed, because it still shows the account.
 func (s *sink) accept(call, kind string, identifiers Attributes) {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == '\\' || r == unicode.ReplacementChar }
 	for path, value := range identifiers {
@@ -60,12 +63,12 @@ type Log struct {
 	missed   bool
 
 	line     []byte
-	skipping bool            // the start of the line is lost
+	skipping bool            // the current line is dropped, because its start is lost or it is too long
 	entry    strings.Builder // the message whose fields have not ended yet
-	of       reader          // of that message, or nil
+	of       reader          // the reader for the message in entry, or nil
 }
 
-// NewLog returns a log that tells to.
+// NewLog returns a Log that passes the receipts it finds to the sink.
 func NewLog(to ReceiptSink) *Log {
 	l := &Log{sinks: map[*Provider]*sink{}}
 	for _, p := range known {
@@ -89,14 +92,15 @@ func (l *Log) startReaders() {
 	}
 }
 
-// Missed reports whether a create of this type may have left no receipt although its provider has them:
-// a part of the log is lost, or nothing in it was understood.
+// Missed reports whether a receipt for this resource type may have been overlooked, because a part of the log is lost
+// or the provider's reader has understood none of it. It is false for a type that never has receipts.
 func (l *Log) Missed(kind string) bool {
 	of := l.sinks[Of(kind)]
 	return of != nil && HasReceipts(kind) && (l.missed || !of.understood)
 }
 
-// Gap forgets all that waits for its continuation, since that may be in the missing part.
+// Gap tells the Log that a part of the input is lost. The Log forgets all unfinished lines, messages and requests,
+// because their continuation may be in the lost part.
 func (l *Log) Gap() {
 	l.missed, l.skipping, l.line, l.of = true, true, l.line[:0], nil
 	l.startReaders()
@@ -120,8 +124,8 @@ func (l *Log) Take(piece []byte) {
 	}
 }
 
-// takeLine passes on a line that starts a message. If the lines that follow carry on its fields, it passes
-// the message on again, whole, once the last field has come.
+// takeLine passes the first line of a message to its provider's reader at once. If the message's fields continue on
+// further lines, it collects those, and passes the whole message again after the last field.
 func (l *Log) takeLine(line string) {
 	if !strings.HasPrefix(line, "  ") {
 		plugin, message := splitLine(line)
@@ -155,8 +159,8 @@ func splitLine(line string) (plugin, message string) {
 	return line[at[2]:at[3]], line[at[1]:]
 }
 
-// waiting holds what is known about requests until their answers come. Some never get one, so it starts
-// afresh when it is full.
+// waiting holds what is known about requests until their responses arrive. Some requests never get a response, so the
+// map is cleared when it is full.
 type waiting[V comparable] map[string]V
 
 func (w waiting[V]) put(key string, value V) {

@@ -6,19 +6,21 @@ import (
 )
 
 const (
-	pieceSize  = 64 << 10   // of each piece of a long entry but the last
+	pieceSize  = 64 << 10   // the size of each piece of a long entry, except the last
 	titleField = "@message" // the field of a long entry that has its title
 )
 
-// longEntry joins an entry of more than 64 KiB. A runtime does not format such an entry: it logs the
-// provider's JSON in pieces. The entry may hold a function's whole code, so only its ends are kept.
+// longEntry reassembles a log entry of more than 64 KiB. The runtime does not format an entry of that size, but logs
+// the provider's JSON in pieces. The entry may hold the whole code of a Lambda function, so only its start and its end
+// are kept.
 type longEntry struct {
 	open   int      // entries that have begun and not ended; two processes can write at once
-	pieces []string // nil if it is in doubt which entry a piece belongs to
+	pieces []string // the pieces so far; nil if overlapping entries make them uncertain
 	cut    bool     // pieces are missing after the first
 }
 
-// join takes any message. It returns the fields of the long entry that the message ends, or nil.
+// join has to be called with every message. If the message is the last piece of a long entry, join returns that entry's
+// fields, and otherwise nil.
 func (e *longEntry) join(message string) map[string]string {
 	full := len(message) == pieceSize
 	if full && strings.HasPrefix(message, `{"@`) {

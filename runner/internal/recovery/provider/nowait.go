@@ -2,8 +2,9 @@ package provider
 
 import "slices"
 
-// withoutWait has the types whose object works once the cloud has accepted its create, and that are commonly replaced
-// with create_before_destroy. A type whose create sends rules or parameters afterwards does not belong here.
+// withoutWait lists resource types whose object works as soon as the cloud has accepted the create. It covers only
+// types that are commonly replaced with create_before_destroy. Do not add a type whose create sends rules or parameters
+// in later requests.
 var withoutWait = []string{
 	"aws_api_gateway_deployment",
 	"aws_cloudwatch_log_group",

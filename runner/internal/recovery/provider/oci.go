@@ -2,7 +2,7 @@ package provider
 
 const ociInstance = "oci_core_instance"
 
-// Its log never names a new object, so it has no receipts.
+// oci describes the Oracle Cloud provider. Its log never names a new object, so it has no receipts.
 var oci = Provider{
 	name:   "oci",
 	tags:   "freeform_tags",

@@ -22,7 +22,8 @@ var openstack = Provider{
 	statuses: map[string]statusRule{
 		openstackServer: {attributes: []statusField{{"power_state", "build", "active", "error", ""}}},
 	},
-	statusInError: func(id, message string) Attributes { // it refuses to read a server that is being built
+	// The provider fails to read a server that is still being built, so the status is taken from that error.
+	statusInError: func(id, message string) Attributes {
 		if strings.Contains(message, "Invalid power_state for instance "+id+": BUILD") {
 			return Attributes{"power_state": "build"}
 		}
@@ -30,11 +31,12 @@ var openstack = Provider{
 	},
 }
 
-// openstackReader reads the lines that only a create writes, once the cloud has accepted it. The provider's dumps of
-// HTTP do not show which answer belongs to which request.
+// openstackReader finds receipts in the log lines that the provider writes only after the cloud has accepted a create.
+// It cannot use the provider's HTTP dumps, which do not show which response belongs to which request.
 type openstackReader struct{ *sink }
 
-// openstackLine allows for the time and the level that some versions of the provider and the runtimes leave in a message.
+// openstackLine matches the start of a message, where some versions of the provider and of the runtimes leave a time
+// and a log level.
 const openstackLine = `^(?:[\d/]{10} [\d:]{8} )?(?:\[[A-Z]+\] )?`
 
 var (

@@ -1,8 +1,19 @@
-// Package provider holds all that a recovery knows about particular providers: how to read receipts and
-// statuses from the log of each, how its import IDs are composed, and what its arguments mean. It does no I/O.
+// Package provider holds all that a recovery knows about particular Terraform providers: how to read receipts and
+// statuses from each provider's debug log, how its import IDs are composed, and what its arguments mean. It does no
+// I/O.
 //
-// Each provider has a file with a [Provider], and one element of known. Any other provider gets the
-// rules that hold for all, and has no receipts.
+// The package uses these words:
+//
+//   - The runtime is the program terraform or tofu, and the root is the root module.
+//   - An object is the real thing that a provider creates for a resource. A parameter named kind is a resource type.
+//   - A receipt is a record, taken from a provider's log, that a cloud has accepted a create.
+//   - The identifiers of a receipt are the attributes of the new object that the log shows, such as its ID or name.
+//   - An answer is an HTTP response of a cloud, as the log shows it.
+//   - A status says whether the cloud is still working on an object.
+//   - A place is an argument that says where an object is, such as its region.
+//
+// Each provider has a file with a [Provider], which is listed in the variable known. Any other provider gets the
+// general rules, and has no receipts.
 package provider
 
 import (
@@ -14,57 +25,66 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// Attributes are those of an object or a plan, as text by their path, such as metadata.0.name.
+// Attributes holds the values of an object or of a planned resource as text, by their path, such as metadata.0.name.
 type Attributes = map[string]string
 
-// Provider describes the resource types that start with its name. Every other field may be zero.
+// Provider describes one Terraform provider. It applies to the resource types that start with its name. Every field but
+// name is optional.
 type Provider struct {
 	name string
 	// canonical is [Canonical], for a provider that has several names for one type.
 	canonical func(kind string) string
 
-	// newReader returns what finds receipts in its log.
+	// newReader returns the reader that finds receipts in the provider's log.
 	newReader func(*sink) reader
-	// onlyTypes is set if no other type has receipts.
+	// onlyTypes lists the resource types that have receipts. Nil means that any type may have them.
 	onlyTypes []string
-	// sure reports whether the type of a receipt is this resource type. If untyped is set, the log has
-	// the cloud's own words for types, and a receipt that is not sure may still be of that type.
+	// sure reports whether ofReceipt, the type in a receipt, certainly stands for the resource type kind. untyped is
+	// set if the log has only the cloud's own names for types. A receipt may then belong to a resource type although
+	// sure returns false.
 	sure    func(kind, ofReceipt string) bool
 	untyped bool
-	// keys are the attributes that each name one object in the whole world.
+	// keys lists the attributes whose value is globally unique, such as arn.
 	keys []string
-	// unique reports whether another attribute has a value that no second account or cluster can have.
+	// unique reports whether an attribute that is not in keys has a value that cannot occur in another account or
+	// cluster.
 	unique func(path, value string) bool
-	// importID composes the import ID of an object with these attributes, or returns "". planned has the
-	// arguments of its create, for a part that no call names.
+	// importID composes the import ID of an object from its attributes a, or returns "". planned has the arguments of
+	// the create, for the parts of the ID that the log does not show.
 	importID func(kind string, a, planned Attributes) string
-	// isMissing is [SaysMissing], for the types whose import has words of its own for that.
+	// isMissing implements [SaysMissing], for the types whose import reports a missing object with an error of its own.
 	isMissing func(kind string, planned Attributes, message string) bool
 	// likelyIDs are the identifiers of a receipt that may be the import ID if none can be composed.
 	likelyIDs []string
-	// inPlace returns the import ID of an object that is not where the provider's settings point.
+	// inPlace adds the resource's configured place, such as its region, to an import ID. The import would otherwise
+	// look only where the provider's configuration points.
 	inPlace func(id string, configured Attributes) string
 
-	tags   string            // the argument for tags, unless that is "tags"
-	places []string          // the arguments within which a name is unique, apart from commonPlaces
-	names  map[string]string // the argument that is the object's name, for types where the rule for all misses it
-	// containers has the types whose create always makes a new object, and fails rather than take over
-	// one that exists. The values are the arguments by which another object lies inside it.
+	tags   string   // the argument for tags, unless that is "tags"
+	places []string // the arguments within which a name is unique, apart from commonPlaces
+	// by type, the argument with the object's name, where the general rule of [IsName] fails
+	names map[string]string
+	// containers has the parent types for [Inside]. A type is listed only if its create always makes a new object, and
+	// never takes over an existing one. The values are the arguments by which a child refers to the parent, such as
+	// vpc_id.
 	containers map[string][]string
 	// hiddenSteps has the types whose create has steps that no later plan shows.
 	hiddenSteps map[string]hiddenStep
-	// cutOff reports whether an object shows that its create has not ended, and that no update ends it.
+	// cutOff reports whether an object's attributes show that its create was interrupted, and that no update can finish
+	// it.
 	cutOff   func(o Attributes) bool
 	listings map[string]Listing
 	// neverReturned has the result of [NeverReturned], by type.
 	neverReturned map[string][]string
 
-	// statuses has the types whose status can be read. newStatusReader returns what finds statuses in
-	// its log, and statusKeys the keys under which that reader may have put the status of an object.
+	// statuses says where the status of each resource type can be read. newStatusReader returns the reader that finds
+	// statuses in the provider's log. statusKeys returns the keys under which that reader may have stored the status of
+	// an object.
 	statuses        map[string]statusRule
 	newStatusReader func(statuses) reader
 	statusKeys      func(kind string, o Attributes) []string
-	// statusInError returns the attributes with a status that the error of a read gives for the object with an ID.
+	// statusInError extracts the status of the object with this ID from the error of a failed read. It returns the
+	// status as attributes, or nil.
 	statusInError func(id, message string) Attributes
 }
 
@@ -79,10 +99,10 @@ func Of(kind string) *Provider {
 	return &Provider{name: name}
 }
 
-// ofPlugin returns the provider that a plugin such as google-beta is.
+// ofPlugin returns the provider for a plugin name. It treats google-beta as google.
 func ofPlugin(name string) *Provider { return Of(strings.TrimSuffix(name, "-beta")) }
 
-// Readable reports whether the log of the provider with this source has receipts.
+// Readable reports whether this package can find receipts in the log of a provider, given its source address.
 func Readable(source string) bool { return ofPlugin(path.Base(source)).newReader != nil }
 
 // HasReceipts reports whether the create of a type may leave a receipt.
@@ -91,7 +111,7 @@ func HasReceipts(kind string) bool {
 	return p.newReader != nil && (p.onlyTypes == nil || slices.Contains(p.onlyTypes, kind))
 }
 
-// Name returns the word that its types start with.
+// Name returns the prefix of the provider's resource types, such as "aws".
 func (p *Provider) Name() string { return p.name }
 
 // Tags returns the argument that holds the tags of an object.
@@ -104,11 +124,11 @@ func (p *Provider) IsPlace(path string) bool {
 	return slices.Contains(commonPlaces, path) || slices.Contains(p.places, path)
 }
 
-// IsKey reports whether an attribute names one object in the whole world.
+// IsKey reports whether the value of an attribute is globally unique, as an ARN is.
 func (p *Provider) IsKey(path string) bool { return slices.Contains(p.keys, path) }
 
-// IsName reports whether an argument is the object's own name. cluster_name is that of an
-// aws_eks_cluster, and not that of an aws_eks_addon.
+// IsName reports whether an argument holds the object's own name. For example, cluster_name is the name of an
+// aws_eks_cluster, but not of an aws_eks_addon.
 func IsName(kind, path string) bool {
 	kind = unversioned(kind)
 	if name, listed := Of(kind).names[kind]; listed {
@@ -118,7 +138,8 @@ func IsName(kind, path string) bool {
 	return path == "name" || path == "metadata.0.name" || path == "identifier" || noun != path && strings.HasSuffix(kind, "_"+noun)
 }
 
-// ImportID returns the import ID that follows from these attributes, or "" if none is known to.
+// ImportID composes the import ID of an object from its attributes. It returns "" if no rule is known for the type, or
+// if an attribute is missing.
 func ImportID(kind string, a Attributes) string {
 	if p := Of(kind); p.importID != nil {
 		return p.importID(kind, a, a)
@@ -134,15 +155,16 @@ func InPlace(kind, id string, configured Attributes) string {
 	return id
 }
 
-// SaysMissing reports whether the error of an import says that no object has the planned name. Such an error names
-// no resource, so it may be about a namesake in another place.
+// SaysMissing reports whether the error of an import says that no object has the planned name. The error names no
+// resource address, so it may be about another resource with the same name, for example in another cluster.
 func SaysMissing(kind string, planned Attributes, message string) bool {
 	p := Of(kind)
 	return p.isMissing != nil && p.isMissing(kind, planned, message)
 }
 
-// Inside returns the arguments by which an object of this kind lies inside a parent of that type. There are none
-// if the create of the parent may have taken over an object that existed.
+// Inside returns the arguments by which a resource of type kind refers to a parent of type parent that contains it,
+// such as the vpc_id of a subnet. It returns nil if the parent's create can take over an existing object, whose
+// children could be somebody else's.
 func Inside(parent, kind string) []string {
 	if kind == "helm_release" && unversioned(parent) == "kubernetes_namespace" {
 		return []string{"namespace"}
@@ -153,13 +175,15 @@ func Inside(parent, kind string) []string {
 	return Of(parent).containers[unversioned(parent)]
 }
 
-// hiddenStep is a step of a create that can be cut off without any later plan showing that.
+// hiddenStep is a late step of a create. If the create is interrupted before it, no later plan shows that it is
+// missing.
 type hiddenStep struct {
-	done   string                        // what the create has then done, such as "set the password"
+	done   string                        // the step in words, such as "set the password"
 	onlyIf func(planned Attributes) bool // nil if every create has the step
 }
 
-// HiddenStep says what a create with these arguments has done after such a step, or nothing if it has none.
+// HiddenStep describes the step of a create that an interruption can skip without any later plan showing it, such as
+// "set the password". It returns "" if a create with the planned arguments has no such step.
 func HiddenStep(kind string, planned Attributes) string {
 	step := Of(kind).hiddenSteps[unversioned(kind)]
 	if step.onlyIf != nil && !step.onlyIf(planned) {
@@ -168,29 +192,32 @@ func HiddenStep(kind string, planned Attributes) string {
 	return step.done
 }
 
-// CutOff reports whether the object itself shows that only a new create can finish it.
+// CutOff reports whether an object's attributes show that its create was interrupted, and that only a new create can
+// finish it. An example is a Helm release in the status pending-install.
 func CutOff(kind string, o Attributes) bool {
 	p := Of(kind)
 	return p.cutOff != nil && p.cutOff(o)
 }
 
-// Listing is a data source that returns the IDs of all matches. The type's own data source then reads each.
+// Listing describes a data source that returns the IDs of all matching objects, such as aws_instances. The resource
+// type's own data source, such as aws_instance, then reads each object.
 type Listing struct {
 	Source string
 	// Objects is the attribute with the matches, if the listing returns them whole. They may hold other people's secrets.
 	Objects string
-	// Gone has the values of a match's attribute "state" for which it no longer exists.
+	// Gone lists the values of a match's attribute "state" which mean that the object is deleted, or being deleted.
 	Gone []string
 
 	Key    string              // the argument of the type's own data source that takes an ID
-	Filter string              // or else the name of its filter that does
+	Filter string              // if Key is empty, the name of that data source's filter that takes an ID
 	Tags   string              // the listing's argument for tags, unless that is "tags"
 	Fixed  map[string][]string // further arguments of the listing
 	// BuiltIn matches the attribute that is true for an object that the cloud makes by itself.
 	BuiltIn string
 }
 
-// ListingOf returns the listing of a type whose objects need no unique name, so that several may match.
+// ListingOf returns the [Listing] of a resource type, if it has one. These are types whose objects need no unique name,
+// so that a search may find several.
 func ListingOf(kind string) (Listing, bool) {
 	l, listed := Of(kind).listings[kind]
 	return l, listed
@@ -209,7 +236,7 @@ func Canonical(kind string) string {
 	return kind
 }
 
-// squashed returns a name so that vpc_id, vpcId and VpcId are the same.
+// squashed returns a name in lower case and without underscores, so that vpc_id, vpcId and VpcId are equal.
 func squashed(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
 
 // inCollection reports whether a type is named after a collection such as virtualNetworks.

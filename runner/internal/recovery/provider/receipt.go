@@ -8,7 +8,7 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Receipt is one of the journal, with what follows from it.
+// Receipt is a [journal.Receipt] with methods that compare it with resources and objects.
 type Receipt journal.Receipt
 
 func (r Receipt) provider() *Provider { return Of(r.Provider) }
@@ -24,8 +24,9 @@ func (r Receipt) String() string {
 	return strings.Join(pairs, " ")
 }
 
-// IsOf reports whether the object has this resource type. planned has the arguments of a create of that
-// type, or is nil. Where a log has no resource types, the planned name can settle it.
+// IsOf reports whether the receipt is for an object of this resource type. planned has the arguments of a create of
+// that type, or is nil. If the provider's log does not name resource types, it is enough that the receipt has the
+// planned name.
 func (r Receipt) IsOf(kind string, planned Attributes) bool {
 	p := Of(kind)
 	if p.name != r.Provider || p.sure == nil {
@@ -36,7 +37,8 @@ func (r Receipt) IsOf(kind string, planned Attributes) bool {
 
 func isSameType(kind, ofReceipt string) bool { return kind == ofReceipt }
 
-// Fits reports whether a create with these arguments may have made the call.
+// Fits reports whether the receipt may come from a create with the planned arguments, because none of its identifiers
+// contradicts them.
 func (r Receipt) Fits(planned Attributes) bool {
 	for path, value := range r.Identifiers {
 		if planned[path] != "" && !r.provider().IsKey(path) && !same(planned[path], value) {
@@ -46,13 +48,13 @@ func (r Receipt) Fits(planned Attributes) bool {
 	return true
 }
 
-// Names reports whether an object of its type has the identifiers of the receipt. Unless it also
-// [Receipt.Singles] the object out, another account or cluster can have such an object too.
+// Names reports whether the object o, which is of the receipt's type, has the receipt's identifiers. Another account or
+// cluster can have a matching object too, unless [Receipt.Singles] is also true.
 func (r Receipt) Names(o Attributes) bool {
 	p, named := r.provider(), false
 	made := Identity(r.Type, r.Identifiers)
 	shown := Identity(r.Type, o)
-	// A newer database with the same name has the same ARN too.
+	// A newer database with the same name also has the same ARN, so compare the resource IDs that AWS has picked.
 	isNamesake := awsIdentityFields[r.Type] != "" && made != "" && shown != "" && made != shown
 	if isNamesake {
 		return false
@@ -77,7 +79,8 @@ func (r Receipt) Names(o Attributes) bool {
 	return named
 }
 
-// Singles reports whether no other object in the world has the identifiers that o shares with the receipt.
+// Singles reports whether the receipt has a globally unique identifier, for which the object o has a value too.
+// Together with [Receipt.Names], that proves that o is the receipt's object.
 func (r Receipt) Singles(o Attributes) bool {
 	p := r.provider()
 	for path, value := range r.Identifiers {
@@ -88,8 +91,8 @@ func (r Receipt) Singles(o Attributes) bool {
 	return false
 }
 
-// ImportIDs returns the IDs by which the object may import as this type, the likeliest first. configured has
-// the arguments of the create, or is nil.
+// ImportIDs returns the IDs with which the receipt's object may be imported as this resource type, the likeliest first.
+// configured has the arguments of the create, or is nil.
 func (r Receipt) ImportIDs(kind string, configured Attributes) (ids []string) {
 	p := r.provider()
 	if p.importID != nil {
@@ -109,8 +112,8 @@ func (r Receipt) ImportIDs(kind string, configured Attributes) (ids []string) {
 	return ids
 }
 
-// same reports whether two values are one, although a cloud changes the case of some names, ends a
-// domain with a dot, and takes an ARN or a path for a name.
+// same reports whether two values name the same thing. It ignores case and a trailing dot, which clouds change, and it
+// accepts an ARN or a Google resource path for the name at its end.
 func same(a, b string) bool {
 	if len(a) < len(b) {
 		a, b = b, a

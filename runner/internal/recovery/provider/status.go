@@ -13,7 +13,7 @@ import (
 type Phase int
 
 const (
-	Unread     Phase = iota // no listed status is known to belong to the object
+	Unread     Phase = iota // the object's status is unknown, or is not listed here
 	Busy                    // the provider would still be waiting
 	Ready                   // the change would have succeeded
 	Failed                  // the change would have failed
@@ -27,8 +27,8 @@ type Status struct {
 	Text  string // for a person, such as "state is CREATING"
 }
 
-// NeverReady reports whether only an object that has never been ready has the status. A create also waits
-// through a status such as modifying, which an object can have again later.
+// NeverReady reports whether the status, such as "creating", shows that the object has never been ready. That is not so
+// for a status such as "modifying", which occurs both during a create and later.
 func (s Status) NeverReady() bool {
 	_, value, _ := strings.Cut(strings.ToLower(s.Text), " is ")
 	return s.Phase == Busy && slices.Contains([]string{"creating", "provisioning", "pending_create"}, value)
@@ -44,7 +44,8 @@ type statusField struct {
 // plainWord matches a value that may be shown although it comes from a log.
 var plainWord = lazyregexp.New(`^[A-Za-z_-]{1,32}$`)
 
-// status returns what a value means. Only the text tells of a value that is not listed.
+// status translates a value of the field into a Status. A value that is not listed gives the phase Unread, and appears
+// only in the Text.
 func (f statusField) status(value string) Status {
 	value = strings.ReplaceAll(value, " ", "-")
 	for phase, values := range []string{Busy: f.busy, Ready: f.ready, Failed: f.failed, Degraded: f.degraded} {
@@ -60,22 +61,23 @@ func (f statusField) status(value string) Status {
 	return Status{}
 }
 
-// statusRule says where the status of a type is: in the resource, or else in an answer of the cloud.
+// statusRule says where the status of a resource type can be read: in the resource's attributes, or else in a response
+// of the cloud that the provider logs.
 type statusRule struct {
-	attributes []statusField // the first with a listed value counts
-	waitsIf    string        // an argument with which, if it is false or no time, the provider does not wait
+	attributes []statusField // status fields of the resource; the first with a listed value counts
+	waitsIf    string        // an argument that turns the provider's wait off if it is false or a zero duration
 
 	exclusive    bool // a busy object refuses a second update
 	late         bool // the object may still be ready for a while after an update has begun
 	hidesUpdates bool // the object stays ready throughout an update
 
 	object   string        // the path of the object in an answer
-	member   statusField   // within that object, as the following are
-	updating []statusField // further members, for a type that stays ready during an update
-	key      string        // the member that names the object in the whole world
-	marker   string        // a member that a namesake in another service lacks, if the key does not name the service
-	name     string        // the member that is the resource's ID or name, for when the log hides the key
-	awaited  []string      // members of which the object has one once it is ready
+	member   statusField   // the status field; this path and the following are relative to object
+	updating []statusField // further status fields, for a type whose member stays ready during an update
+	key      string        // the field with the object's globally unique ID
+	marker   string        // a field that tells this type from other services' objects, if key does not name the service
+	name     string        // the field with the resource's ID or name, which is used if the log masks key
+	awaited  []string      // the object is only ready once one of these fields is set
 	// rollout takes the place of member for a type that is ready once enough of its tasks or machines run.
 	rollout func(object *element) Status
 }
@@ -128,7 +130,7 @@ func HasStatus(kind string) bool {
 }
 
 // RollsOut reports whether an object of this type is busy until enough of its tasks or machines run. With a wrong
-// argument that never happens, and the cloud takes a correction meanwhile.
+// argument it stays busy for ever, and the cloud accepts a correcting update while it is busy.
 func RollsOut(kind string) bool {
 	rule, _ := statusRuleOf(kind)
 	return rule.rollout != nil
@@ -195,7 +197,9 @@ func (l *Log) StatusOfUnread(kind, id, errors string) Status {
 	return l.Status(kind, Attributes{"id": id})
 }
 
-// Awaited is [Log.Status] as the provider would judge it while it waits for a resource with the planned arguments.
+// Awaited returns the status of an object as the provider would judge it while it waits for a resource with the planned
+// arguments. It differs from [Log.Status] in two cases: the object is Ready if the resource turns the wait off, and an
+// ECS service is Unread if it does not have the planned task definition.
 func (l *Log) Awaited(kind string, o, planned Attributes) Status {
 	rule, _ := statusRuleOf(kind)
 	waits := cmp.Or(planned[rule.waitsIf], o[rule.waitsIf])
@@ -209,10 +213,12 @@ func (l *Log) Awaited(kind string, o, planned Attributes) Status {
 	return l.Status(kind, o)
 }
 
-// lateStatus is how long RDS and EKS may take to turn busy. The provider's own wait for a database lasts about that long.
+// lateStatus is how long RDS and EKS may take to show a busy status after an update has begun. The provider's own wait
+// for a database lasts about that long.
 const lateStatus = 90 * time.Second
 
-// OfUpdate returns what the status of an object of this type says about an update that began so long ago.
+// OfUpdate returns what an object's status says about an interrupted update. kind is the resource type, and age is the
+// time since the update began.
 func (s Status) OfUpdate(kind string, age time.Duration) Status {
 	rule, _ := statusRuleOf(kind)
 	switch {

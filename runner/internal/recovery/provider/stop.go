@@ -2,14 +2,14 @@ package provider
 
 import "github.com/captf/captf-runner/internal/text/lazyregexp"
 
-// SucceedsAtStop reports whether the provider reports a create of this type as complete when it is cancelled. It
-// saves the cloud's operation, and leaves out the steps that would have followed.
+// SucceedsAtStop reports whether the provider reports a create of this type as successful when a signal interrupts it.
+// The provider then saves the cloud's pending operation in the state, and skips the remaining steps of the create.
 func SucceedsAtStop(kind string) bool {
 	return kind == "google_container_cluster" || kind == "google_container_node_pool"
 }
 
-// CancelsUpdates reports whether the provider of a type is known to cancel every open update at a stop. Many others
-// ignore a stop, and finish their updates in time.
+// CancelsUpdates reports whether the provider of a type is known to cancel all running updates when a signal interrupts
+// the runtime. Many other providers ignore the interruption, and finish their updates in time.
 func CancelsUpdates(kind string) bool { return Of(kind) == &aws || Of(kind) == &azurerm }
 
 // upsert matches the calls of AWS that also change an object which exists.

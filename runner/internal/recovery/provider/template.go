@@ -49,7 +49,7 @@ func (t template) parts() (all []part) {
 	return all
 }
 
-// unset returns the attributes of the optional parts that a lacks.
+// unset returns the attributes that the template has in square brackets, and that a does not set.
 func (t template) unset(a Attributes) (attributes []string) {
 	for _, p := range template(strings.Join(optional().FindAllString(string(t), -1), "")).parts() {
 		if a[p.attribute] == "" {

@@ -7,7 +7,7 @@ import "strings"
 type transport struct {
 	*sink
 	created func(s *sink, call, uri, answer string)
-	posts   waiting[string] // their URIs, by transaction
+	posts   waiting[string] // the URIs of unanswered POST requests, by transaction ID
 	long    longEntry
 }
 

@@ -1,6 +1,7 @@
 package provider
 
-// BootData returns the argument of a machine that no import reads, and that only a new machine can get, or "".
+// BootData returns the name of the argument with a machine's boot data, if an import cannot read it and a change
+// replaces the machine. It returns "" for all other resource types.
 func BootData(kind string) string {
 	switch kind {
 	case azureMachine, "azurerm_windows_virtual_machine":

@@ -12,13 +12,15 @@ import (
 // readsValuesBack reports whether a refresh shows which values of an update have arrived, even the sensitive ones.
 func readsValuesBack(kind string) bool { return Of(kind) == &kubernetes || Of(kind) == &helm }
 
-// MaySaveUnsent reports whether an update of the resource at an address may end with an error, and leave a value in
-// the state that its object lacks and that no refresh corrects. Many providers save all the planned values with an error.
+// MaySaveUnsent reports whether a failed update of the resource at this address can leave a value in the state that
+// never reached the object, and that no refresh corrects. Many providers save all the planned values even if the update
+// fails.
 func MaySaveUnsent(at string) bool {
 	return !readsValuesBack(address.Type(at)) && !journal.Entry{Address: at}.StateOnly()
 }
 
-// UpdateMayLast reports whether an update of a type without a [Wait] may go on after a refresh has shown its values.
+// UpdateMayLast reports whether the cloud may still be working on an update although a refresh already shows the new
+// values. It is meant for resource types that have no [Wait].
 func UpdateMayLast(kind string) bool {
 	return kind == manifestType || (!readsValuesBack(kind) && !slices.Contains(withoutWait, kind))
 }
