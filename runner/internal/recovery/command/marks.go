@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// readMarks returns the sensitive paths of each change in a saved plan, or nil if that is encrypted. `show -json` does
-// not tell a key from an attribute, and omits a mark inside another, whose lack makes a runtime plan an update.
+// readMarks returns the sensitive paths of each change in a saved plan, by address, or nil if the plan is encrypted. It
+// reads the plan's protobuf, because `show -json` is not enough: it does not tell a map key from an attribute, and it
+// omits a sensitive path inside another. A state that lacks such a path makes the runtime plan an update.
 func readMarks(file string) map[string][]string {
 	archive, err := zip.OpenReader(file)
 	if err != nil {
@@ -70,10 +71,10 @@ func storedStep(step message) string {
 	return fmt.Sprintf(keyed, "number", index)
 }
 
-// message is protobuf without fields of a fixed size, or the content of a field.
+// message is an encoded protobuf message, or the content of one field. Fixed-size fields are not supported.
 type message []byte
 
-// all returns the fields with a number that hold a text or a message.
+// all returns the contents of the string or message fields that have this field number.
 func (m message) all(number uint64) (fields []message) {
 	for {
 		tag, n := binary.Uvarint(m)

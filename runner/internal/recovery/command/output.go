@@ -39,8 +39,8 @@ func Graph(ctx context.Context, rt Runtime) (g graph.Graph, err error) {
 	return g, err
 }
 
-// GraphOrWarn goes on with an empty graph if the runtime prints none. The plan that follows says better what is wrong
-// with a root.
+// GraphOrWarn is like [Graph], but if the command fails, it warns and returns an empty graph. The plan that follows
+// explains better what is wrong with the root module. It returns an error only if the run was asked to stop.
 func GraphOrWarn(ctx context.Context, rt Runtime, steps *step.Runner) (graph.Graph, error) {
 	g, err := Graph(ctx, rt)
 	if err != nil && steps.Stop.Cause() == nil {
@@ -50,9 +50,9 @@ func GraphOrWarn(ctx context.Context, rt Runtime, steps *step.Runner) (graph.Gra
 	return g, err
 }
 
-// Refused tells a plan's error about the root or an object from one that ends the run as it is. A provider's
-// error about an import names no resource, so it can read like one of the backend. But a runtime saves
-// the plan's file only if the backend has worked.
+// Refused reports whether a plan has failed because of the configuration or a provider, and not because of the backend,
+// the lock or the like. A provider's error about an import names no resource, so a permission or quota error can look
+// like the backend's. The plan's file settles that, because a runtime saves it only if the backend has worked.
 func Refused(out *runtime.Output, file string) bool {
 	switch runtime.Classify(runtime.Exit{Code: 1}, out, false) {
 	case runtime.FailureConfig, runtime.FailureProvider:

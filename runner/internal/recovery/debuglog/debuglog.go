@@ -29,10 +29,10 @@ type Reader interface {
 	Gap()
 }
 
-// Log is the receiving end.
+// Log receives the debug log of one command through a pseudo-terminal.
 type Log struct {
 	master, terminal *os.File
-	link             string // by which a runtime opens the terminal
+	link             string // the path of the symbolic link through which the runtime opens the terminal
 	sealed           sync.Once
 	done             sync.WaitGroup
 }
@@ -66,7 +66,8 @@ func (l *Log) Env() []string { return []string{"TF_LOG=DEBUG", "TF_LOG_PATH=" + 
 // Seal discards the log of every process that opens it from now on. A provisioner inherits the variables, and
 // may start a runtime for another root, whose creates must not pass for those of this run.
 func (l *Log) Seal() {
-	l.sealed.Do(func() { _ = l.linkTo(os.DevNull) }) // a recovery asks if it has more receipts than creates
+	// If this fails, a recovery that finds more receipts than creates asks a person.
+	l.sealed.Do(func() { _ = l.linkTo(os.DevNull) })
 }
 
 // linkTo replaces the link in one step. If the link were missing, a runtime would create a file and fill it with secrets.

@@ -20,7 +20,7 @@ type Graph struct {
 	edges     map[string][]string
 	resources map[string]bool
 	providers map[string]bool
-	known     map[string]ancestors // by resource, since each of its instances asks
+	known     map[string]ancestors // caches the result for each resource, since all its instances ask for it
 }
 
 type ancestors struct{ all, ofProviders []string }
@@ -78,7 +78,8 @@ func name(quoted string) string {
 // a state records them: sorted, and without instance keys.
 func (g Graph) Dependencies(of string) []string { return g.ancestors(of).all }
 
-// ProviderDependencies returns those of the Dependencies from which a provider is configured.
+// ProviderDependencies returns the [Graph.Dependencies] of a resource whose values go into the configuration of a
+// provider.
 func (g Graph) ProviderDependencies(of string) []string { return g.ancestors(of).ofProviders }
 
 func (g Graph) ancestors(of string) ancestors {
@@ -96,8 +97,8 @@ func (g Graph) above(kind map[string]bool, start ...string) []string {
 	return g.walk(kind, start, func(string) bool { return true })
 }
 
-// DependenciesThrough returns those of the Dependencies to which a way leads through no other resources than
-// the passable ones.
+// DependenciesThrough returns the [Graph.Dependencies] of a resource that it reaches directly, or only through
+// resources for which passable is true.
 func (g Graph) DependenciesThrough(of string, passable func(resource string) bool) []string {
 	return g.walk(g.resources, []string{address.WithoutKeys(of)}, passable)
 }

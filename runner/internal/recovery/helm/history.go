@@ -16,17 +16,18 @@ import (
 	"github.com/captf/captf-runner/runner/kube"
 )
 
-// Cluster returns the client for a namespace of the cluster that has the state. The provider may use another cluster
-// or account. It is nil if the runner has no client.
+// Cluster returns the Secrets client for a namespace of the cluster that stores the state. That is not necessarily the
+// cluster or the account that the helm provider uses. A Cluster is nil if the runner has no client.
 type Cluster func(namespace string) kube.Secrets
 
-// history is what the Secrets of a release add to what the provider has read.
+// history holds the facts about a release that only its Secrets show, and that the provider does not read.
 type history struct {
-	secret   *kube.Secret // of the pending revision; it has the release's values, so it is never logged
-	hooks    []string     // the events for which that revision has hooks
-	newest   int          // the highest revision
-	deployed int          // the last revision with that status; zero if there is none
-	chart    string       // the name of the chart that the upgrade began from
+	// The Secret of the pending revision. It has the release's values, so it must never be logged.
+	secret   *kube.Secret
+	hooks    []string // the events for which that revision has hooks
+	newest   int      // the highest revision
+	deployed int      // the last revision with the status deployed; zero if there is none
+	chart    string   // the name of the chart that the upgrade began from
 
 	// previousBegan is when the revision before the pending one began, in Unix seconds. It is zero if Helm has pruned that revision.
 	previousBegan int64
@@ -44,8 +45,9 @@ func (u *Upgrade) Read(ctx context.Context, cluster Cluster) (err error) {
 	return err
 }
 
-// CutOff returns the lock that the upgrade has left when it was cut off. If the runner cannot read the new revision,
-// the cause has only the release's name. mayBeLocked is false if that revision has ended after all.
+// CutOff describes the pending revision with which this upgrade, after being interrupted, has left its release locked.
+// If the runner cannot read the new revision, lock has only the release's name and namespace. mayBeLocked is false if
+// the revision has ended after all.
 func (u Upgrade) CutOff(ctx context.Context, cluster Cluster) (lock cause.Object, mayBeLocked bool) {
 	before := u.Release
 	u.Release = provider.HelmRelease{Name: before.Name, Namespace: before.Namespace}
@@ -61,7 +63,8 @@ func (u Upgrade) CutOff(ctx context.Context, cluster Cluster) (lock cause.Object
 	return u.Cause(), u.IsLocked()
 }
 
-// readHistory returns nil if the cluster has another release with that name, or the revision has changed.
+// readHistory reads the history of the release that the provider has seen. It returns nil if the runner's cluster has
+// another release with that name, or if the revision has changed since.
 func readHistory(ctx context.Context, secrets kube.Secrets, seen provider.HelmRelease) (*history, error) {
 	secret, pending, err := readRevision(ctx, secrets, seen.Name, seen.Revision)
 	if err != nil || pending.HelmRelease != seen {

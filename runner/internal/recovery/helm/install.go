@@ -13,7 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// Install is a create that was cut off, with the release that has its name.
+// Install is an interrupted create of a helm_release, together with the existing release that has the planned name.
 type Install struct {
 	planned object.Change
 	found   object.Attributes
@@ -21,7 +21,9 @@ type Install struct {
 	stored  *revision // nil if the runner could not read the release's Secret
 }
 
-// ReadInstall adds what neither a plan nor an import shows. root is the folder in which the runtime runs.
+// ReadInstall returns the Install for a planned create and the release that was found. It reads the chart's name from
+// disk and the release's Secret from the cluster, because neither a plan nor an import shows them. root is the folder
+// in which the runtime runs.
 func ReadInstall(ctx context.Context, cluster Cluster, root string, planned object.Change, found object.Attributes) Install {
 	in := Install{planned: planned, found: found, chart: chartName(root, planned.After["chart"])}
 	if cluster == nil {
@@ -35,7 +37,8 @@ func ReadInstall(ctx context.Context, cluster Cluster, root string, planned obje
 	return in
 }
 
-// chartName returns the name of the chart in a folder, which may have any name. It returns any other chart as it is.
+// chartName returns the name from the Chart.yaml of a local chart, whose folder may have any name. If chart is not such
+// a folder, it is returned unchanged.
 func chartName(root, chart string) string {
 	file := filepath.Join(chart, "Chart.yaml")
 	if !filepath.IsAbs(file) {
@@ -48,8 +51,9 @@ func chartName(root, chart string) string {
 	return metadata.Name
 }
 
-// WhyNotRepeat returns "" if the release is the planned install, and may be uninstalled and installed again. In a
-// namespace that is not new, that must not reach what was there before. It is a pure function.
+// WhyNotRepeat says why the release must not be uninstalled and installed again, or returns "" if that is safe. The
+// release has to be the planned, unfinished install. Unless its namespace is new, the uninstall must also be unable to
+// delete anything that existed before, and must run no hook twice. It is a pure function.
 func (in Install) WhyNotRepeat(inNewNamespace bool) string {
 	release := provider.HelmReleaseOf(in.found)
 	switch {

@@ -2,8 +2,9 @@
 // interrupted install may be repeated.
 //
 // Helm has no lock object. It stores each revision of a release in a Secret, and refuses to upgrade while the newest
-// one is pending. The provider ignores a stop, so an upgrade that outlasts the notice stays pending for ever. Like
-// Flux's helm-controller, the runner marks that revision as failed, after which the upgrade can run again.
+// one is pending. The provider ignores a request to stop, so an upgrade that outlasts the pod's grace period stays
+// pending for ever. Like Flux's helm-controller, the runner marks that revision as failed, after which the upgrade can
+// run again.
 package helm
 
 import (
@@ -20,17 +21,17 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// Upgrade is the update of a release.
+// Upgrade is a planned update of a helm_release.
 type Upgrade struct {
 	Address string
 	// Release is the newest revision, as the provider has read it.
 	Release provider.HelmRelease
 
-	oldChart, chart, version string   // the arguments of the resource
+	oldChart, chart, version string   // the resource's chart before and after the update, and its planned version
 	history                  *history // nil until [Upgrade.Read] has found the release
 }
 
-// Upgrades returns those of a plan.
+// Upgrades returns the updates of Helm releases in a plan.
 func Upgrades(p *tfjson.Plan) (upgrades []Upgrade) {
 	for _, rc := range p.ResourceChanges {
 		if rc == nil || rc.Change == nil || rc.Type != provider.HelmType || !rc.Change.Actions.Update() {
@@ -50,16 +51,18 @@ func Upgrades(p *tfjson.Plan) (upgrades []Upgrade) {
 // IsLocked reports whether Helm refuses the upgrade, because an earlier operation has not ended.
 func (u Upgrade) IsLocked() bool { return strings.HasPrefix(u.Release.Status, "pending-") }
 
-// WhyKeepLock returns "" if the pending revision may be marked as failed. steps is what the approved apply has done to
-// the resource. It is a pure function.
+// WhyKeepLock says why the pending revision must not be marked as failed, or returns "" if it may be. steps is what the
+// approved apply has done to the resource. It is a pure function.
 func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
 	return u.whyKeepLock(u.Release.WasBegunBy(steps))
 }
 
-// WhyKeepLockUnapproved is [Upgrade.WhyKeepLock] for an apply without an approval, which has no record of the revision
-// that the update had found. The pending revision has to be the first one since the update began.
+// WhyKeepLockUnapproved is like [Upgrade.WhyKeepLock], for an apply without an approval. Such an apply does not record
+// which revision its update started from. So the pending revision has to be the first one that began after the update
+// did.
 func (u Upgrade) WhyKeepLockUnapproved(update approval.Update) string {
-	mayBeFirst := u.history == nil || u.history.previousBeganBefore(update.Began) // an unread history has its own objection
+	// whyKeepLock objects to a nil history itself
+	mayBeFirst := u.history == nil || u.history.previousBeganBefore(update.Began)
 	return u.whyKeepLock(u.Release.BeganWith(update) && mayBeFirst)
 }
 

@@ -21,17 +21,17 @@ const payloadKey = "release"
 // maxPayload limits that JSON, in bytes.
 const maxPayload = 64 << 20
 
-// errFormat has no cause, because the error of a decoder may quote a value of the release.
+// errFormat deliberately wraps no other error, because the error of a decoder may quote a secret value of the release.
 var errFormat = errors.New("the Secret has no Helm release in a known format")
 
 // revision is what the runner needs of a payload.
 type revision struct {
 	provider.HelmRelease
-	hooks     []string // their events
+	hooks     []string // the events of the revision's hooks, such as pre-upgrade
 	holdsData bool
 }
 
-// dataKind matches an object in a manifest whose deletion takes along what no install brings back.
+// dataKind matches the kinds in a manifest whose deletion destroys data that a new install does not bring back.
 var dataKind = lazyregexp.New(`\bkind\W+(PersistentVolume(Claim)?|Namespace|CustomResourceDefinition)\b`)
 
 func decode(payload []byte) (revision, error) {

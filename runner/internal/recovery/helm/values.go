@@ -25,8 +25,8 @@ var (
 	scalar   = lazyregexp.New(`^(true|false|null|0|-?[1-9]\d{0,17})$`)
 )
 
-// hasValues reports whether a release has exactly the values that a create would give it. It knows only the common
-// forms of Helm's --set. Any other yields values that the release does not have.
+// hasValues reports whether a release has exactly the values that a create would give it. It understands only the
+// common forms of Helm's --set syntax. With any other form the values do not match, so it returns false.
 func hasValues(release object.Attributes, create object.Change) bool {
 	if slices.ContainsFunc(create.Unknown, decisive().MatchString) || provider.HidesValues(provider.HelmType, create.After) {
 		return false
@@ -68,7 +68,7 @@ func merge(into, more table) {
 	}
 }
 
-// typed returns the value that Helm makes of a text. kind is the argument type of a setting.
+// typed converts the text of a `set` entry to the value that Helm makes of it. kind is the entry's argument "type".
 func typed(text, kind string) (value any) {
 	switch {
 	case kind == "literal":
@@ -80,7 +80,7 @@ func typed(text, kind string) (value any) {
 	return value
 }
 
-// put returns outer with a value at the end of these steps.
+// put sets a value inside outer, at the path of keys and indexes in steps, and returns the updated outer.
 func put(outer any, steps []string, value any) any {
 	if len(steps) == 0 {
 		return value

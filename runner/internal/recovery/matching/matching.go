@@ -73,8 +73,9 @@ type solver struct {
 
 // add assigns one more row. It looks for the cheapest chain of moves that ends in a free column.
 func (s *solver) add(newRow int) {
-	slack := slices.Repeat([]int64{math.MaxInt64}, len(s.rowOf)) // what it loses to reach each column
-	previous := make([]int, len(s.rowOf))                        // the column before each in its chain
+	// the least weight that is lost in reaching each column
+	slack := slices.Repeat([]int64{math.MaxInt64}, len(s.rowOf))
+	previous := make([]int, len(s.rowOf)) // the column before each in its chain
 	reached := make([]bool, len(s.rowOf))
 	last := None
 	for row := newRow; row != None; row = s.rowOf[last] {

@@ -6,13 +6,13 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// activity follows what a runtime is waiting for. If that is nothing, or only a save, its next create may begin at any
-// moment, however long it has been silent.
+// activity tracks which changes, reads and actions the runtime is waiting for. If there are none, or if it is waiting
+// for a save of the state, its next create may begin at any moment, however long it has been silent.
 type activity struct {
 	hasPlan  bool            // the step applies a saved plan
 	applying bool            // the step has made its plan
 	underWay map[string]bool // the changes, reads and actions that have begun and not ended
-	saving   bool            // a save is waiting in the relay
+	saving   bool            // the runtime is waiting for the relay to save its state
 }
 
 // see reports whether an event has changed the activity.
@@ -35,5 +35,6 @@ func (a *activity) see(e runtime.Event) (isNews bool) {
 	return true
 }
 
-// isBetweenChanges reports whether only the runtime itself, or a save, holds up the next change.
+// isBetweenChanges reports whether the runtime may start its next change at any moment, because no change is running,
+// or because it is only waiting for a save.
 func (a *activity) isBetweenChanges() bool { return len(a.underWay) == 0 || a.saving }

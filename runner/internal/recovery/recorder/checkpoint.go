@@ -22,24 +22,26 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// persistEvery returns the setting for an interval of whole seconds, or for a save after each change if that is 0.
+// persistEvery returns the environment variable that makes a runtime save its state at this interval, which is in whole
+// seconds. An interval of 0 means after each change.
 //
-// A runtime multiplies the seconds in TF_STATE_PERSIST_INTERVAL into an int64 of nanoseconds, after it
-// has refused fewer than 20. These values wrap around. That is not documented, so a run checks that it works.
+// A runtime refuses a TF_STATE_PERSIST_INTERVAL below 20 seconds, and then multiplies the seconds into an int64 of
+// nanoseconds. The huge values returned here overflow into short intervals. That is not documented, so a run checks
+// that it works.
 func persistEvery(interval time.Duration) string {
 	if interval == 0 {
-		return "TF_STATE_PERSIST_INTERVAL=9223372037" // to a negative interval
+		return "TF_STATE_PERSIST_INTERVAL=9223372037" // overflows to a negative interval
 	}
 	return fmt.Sprint("TF_STATE_PERSIST_INTERVAL=", 1<<55+int64(interval/time.Second))
 }
 
 // Every save of a state in Secrets stays in etcd until the next compaction, so the saves are limited in bytes too.
 const (
-	maxBytes       = 16 << 20 // of one apply that saves after each change
-	bytesPerSecond = 32 << 10 // of one that saves at intervals
+	maxBytes       = 16 << 20 // the total for an apply that saves after each change
+	bytesPerSecond = 32 << 10 // the rate for an apply that saves at intervals
 )
 
-// The limits of such an interval. The longest is the runtime's own.
+// The limits of the interval between two saves. The longest is the runtime's default.
 const (
 	shortestInterval = 3 * time.Second
 	longestInterval  = 20 * time.Second
@@ -81,17 +83,18 @@ func intervalFor(size int64) time.Duration {
 // grows with the square of the plan.
 const maxCheckpoints = 200
 
-// The oldest versions that `make matrix` shows to have that setting.
+// The oldest versions for which `make matrix` shows that [persistEvery] works.
 const (
 	firstTerraform = "1.10.3"
 	firstTofu      = "1.9.1"
 )
 
-// saveTime is how long after a change the state has to be saved. Without checkpoints that takes 20 s.
+// saveTime is how soon after a create the state has to be saved, for checkpoints to count as working. Without
+// checkpoints, the runtime takes 20 s.
 const saveTime = 5 * time.Second
 
-// againstCheckpoints says why this runtime should not save a state of this compressed size after
-// every resource, or nothing.
+// againstCheckpoints says why this runtime should not save a state of this compressed size after every resource. It
+// returns "" if there is no objection.
 func againstCheckpoints(tofu bool, release string, size int64) string {
 	first := firstTerraform
 	if tofu {
@@ -107,7 +110,8 @@ func againstCheckpoints(tofu bool, release string, size int64) string {
 	return ""
 }
 
-// createsOutside reports whether one of the providers has resources that are more than their state.
+// createsOutside reports whether any of these providers creates real objects, unlike a provider such as random, whose
+// resources exist only in the state.
 func createsOutside(sources []string) bool {
 	return slices.ContainsFunc(sources, func(source string) bool {
 		name := path.Base(source)
@@ -118,7 +122,7 @@ func createsOutside(sources []string) bool {
 // Checkpoints says when an apply saves its state more often than the runtime would.
 type Checkpoints int
 
-// The choices.
+// The values of [Checkpoints].
 const (
 	CheckpointsByProvider Checkpoints = iota // if the root has a provider that creates something outside the state
 	CheckpointsAlways
@@ -129,10 +133,12 @@ func (r *Recorder) wantsCheckpoints(when Checkpoints) bool {
 	return when == CheckpointsAlways || (when == CheckpointsByProvider && createsOutside(r.Dir.Providers()))
 }
 
-// RunCheckpointed runs an apply so that the runtime saves after every resource, or every few seconds if
-// the plan or the state is large, or the backend needs that. The interval cannot be changed once the runtime has started, and the
-// size is only known then. So an apply that announces a large plan is stopped before its first change, and started
-// again. An ordinary plan pays nothing for that.
+// RunCheckpointed runs an apply so that the runtime saves its state after every resource. It saves every few seconds
+// instead if the plan or the state is large, or if frequent writes harm the backend.
+//
+// The interval has to be set before the runtime starts, when the size of the plan may still be unknown. So an apply
+// that announces a large plan is stopped before its first change, and started again with the longer interval. That
+// costs an ordinary plan nothing.
 func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step.Command, run step.RunFunc) (step.Outcome, error) {
 	if !r.wantsCheckpoints(when) {
 		return run(ctx, c)
@@ -165,8 +171,8 @@ func (r *Recorder) RunCheckpointed(ctx context.Context, when Checkpoints, c step
 	return r.runSaving(ctx, c, intervalFor(size), run)
 }
 
-// HasCheckpointsIn reports whether an apply has checkpoints, and the runner has read the Secret that init has left. That shows
-// that the runner and the runtime mean the same Secret.
+// HasCheckpointsIn reports whether an apply will have checkpoints, and the runner can read the state Secret that init
+// has left. Finding that Secret shows that the runner and the runtime use the same one.
 func (r *Recorder) HasCheckpointsIn(ctx context.Context, when Checkpoints, secrets backend.Secrets) bool {
 	if !r.wantsCheckpoints(when) {
 		return false
@@ -178,8 +184,8 @@ func (r *Recorder) HasCheckpointsIn(ctx context.Context, when Checkpoints, secre
 	return size > 0 && againstCheckpoints(tofu, release, size) == ""
 }
 
-// runSaving runs a command with a setting that stands for this interval, and checks that it takes
-// effect. A runtime has no timer: it saves when a resource ends and the interval has passed.
+// runSaving runs a command so that it saves its state at this interval, and warns if the runtime ignores the setting. A
+// runtime has no timer: it saves when a change ends and the interval has passed.
 func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.Duration, run step.RunFunc) (step.Outcome, error) {
 	looking, cancel := timeout.BeforeStep(ctx, r.Steps.Stop)
 	defer cancel()
@@ -192,7 +198,7 @@ func (r *Recorder) runSaving(ctx context.Context, c step.Command, interval time.
 	first := sync.OnceValue(time.Now)
 	c.Env = append(slices.Clip(c.Env), persistEvery(interval))
 	isInEffect := slices.Contains(r.Steps.Runtime.WithDefaults(c.Env...).Env.Vars, persistEvery(0)) // a user's own setting wins
-	r.savesEach.Store(isInEffect && peekErr == nil)                                                 // otherwise nobody would notice that it is ignored
+	r.savesEach.Store(isInEffect && peekErr == nil)                                                 // without Peek, the run cannot verify the setting
 	defer r.savesEach.Store(false)
 	c.Watch = append(slices.Clip(c.Watch), func(e runtime.Event, _ *runtime.Output) {
 		created := e.Completes() && e.Hook.Action == plan.Create

@@ -17,7 +17,8 @@ import (
 
 // ReadLog makes a command pass its debug log to reader. Call end once the command has ended.
 //
-// It refuses a runtime that escapes nothing in its log. There the end of a field cannot be told from its content.
+// It returns an error for a runtime before version 1.6. Those versions escape nothing in their log, so the end of a
+// field cannot be told from its content.
 func (r *Recorder) ReadLog(ctx context.Context, c *step.Command, reader debuglog.Reader) (end func(), err error) {
 	_, release, _ := r.Steps.Runtime.Identify(ctx)
 	v, err := version.NewVersion(release)

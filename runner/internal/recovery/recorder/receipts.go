@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// spareReceipts is how many more receipts than creates a run keeps. Some updates have one too.
+// spareReceipts is how many receipts a run may keep beyond its number of creates. It needs some room, because some
+// updates leave a receipt too.
 const spareReceipts = 1000
 
 // collectReceipts makes an apply write its debug log to the recorder. Call end once the apply has ended.
@@ -55,7 +56,7 @@ func (r *recording) noteStored(calls []string) {
 	r.storedCalls = calls
 }
 
-// storedReceipts returns those that the next run is sure to find.
+// storedReceipts returns the receipts that have been written to the journal, so that the next run is sure to find them.
 func (r *recording) storedReceipts() (stored []journal.Receipt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,7 +68,8 @@ func (r *recording) storedReceipts() (stored []journal.Receipt) {
 	return stored
 }
 
-// Accept adds a receipt to the journal. The log may be ahead of the events, so the run counts as busy.
+// Accept adds a receipt to the journal. It also marks the journal as busy, because the debug log may show a create
+// before the runtime's events do.
 func (r *recording) Accept(call string, receipt journal.Receipt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

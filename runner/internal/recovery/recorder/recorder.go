@@ -2,16 +2,17 @@
 // recovery reads it.
 //
 // The journal gets an entry for each create, from the runtime's events. It also gets a receipt for each create call
-// that a cloud has accepted, from the providers' debug log. Checkpoints make the runtime itself save its state more
-// often.
+// that a cloud has accepted, from the providers' debug log. Checkpoints are extra saves of the state, which the runtime
+// itself makes during the apply. The relay is the server in the runner through which the runtime may save them.
 //
-// The journal is a little behind the runtime, so each write says whether it is busy. It is busy just after each change.
-// While creates are still planned, it also stays busy if no change, read or action is under way, or if a save is
-// waiting in the relay. A slow create or update leaves it quiet. After a kill, the next run searches for the planned
-// creates of a busy journal too, and takes those of a quiet journal as not begun.
+// The journal lags a little behind the runtime, so each write says whether the journal is busy, which means that a
+// create may have begun that it does not show. It is busy just after each change. While creates are still planned, it
+// also stays busy if no change, read or action is under way, or if a save is waiting in the relay. During a slow create
+// or update it is quiet. After a kill, the next run also searches for the planned creates of a busy journal. It takes
+// the planned creates of a quiet journal as not begun.
 //
-// To tell later whether the change of a trigger was saved, an apply that may have a replacement by replace_triggered_by
-// reads the state once before it starts.
+// An apply that may have a replacement by replace_triggered_by reads the state once before it starts. The next run can
+// then tell whether the change of the trigger was saved.
 package recorder
 
 import (
@@ -26,7 +27,7 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Recorder records the steps of one run.
+// Recorder keeps the journal and sets up the checkpoints for the commands of one run.
 type Recorder struct {
 	Dir     *workdir.Dir
 	Root    *input.Root
@@ -34,14 +35,14 @@ type Recorder struct {
 	Steps   *step.Runner
 	Saver   *rescue.Saver
 
-	Journal    *journal.Handle // nil if no place for it outlives the pod
+	Journal    *journal.Handle // nil if there is no place for a journal that outlives the pod
 	NoReceipts bool
 
-	ids    map[string]string // of the objects that this run has refreshed, by address
+	ids    map[string]string // the IDs of the objects that this run has refreshed, by address
 	warned bool
 
-	triggered map[string]bool // has a key for each address of [Recorder.ExpectTriggered], and isOwed as its value
-	doubted   []string        // the addresses of [Recorder.DoubtTriggered] that no warning has named
+	triggered map[string]bool // the addresses given to [Recorder.ExpectTriggered], each with its isOwed
+	doubted   []string        // the addresses given to [Recorder.DoubtTriggered] that no warning has named yet
 
 	savesEach atomic.Bool // [journal.Run.SavesEach] for the step that is running
 }

@@ -30,19 +30,21 @@ const (
 	// quiet time is written at once. docs/guarantees.md says that the journal is up to 250 ms late, which
 	// has to cover this pause and one write.
 	batchTime = 150 * time.Millisecond
-	// The start of a create cuts that pause short: this many times in a row, and then so often a second.
-	// A burst of thousands of creates is thus still written in batches.
+	// The start of a create ends the pause of batchTime early. That may happen maxEarlyWrites times in a row, and after
+	// that earlyWritesPerSecond times a second. So a burst of thousands of creates is still written in batches.
 	maxEarlyWrites       = 30
 	earlyWritesPerSecond = 2
-	// A receipt cuts the pause short too, because its object has no proof until it is stored. Each write has the whole
-	// journal, so one with more entries than smallJournal gets fewer such writes, in proportion. Where there are
-	// no receipts, the end of a create is its only proof, and gets as many writes.
+	// A receipt also ends the pause early, up to receiptWritesPerSecond times a second, because nothing proves who made
+	// its object until the receipt is stored. Each write sends the whole journal, so a journal with more than
+	// smallJournal entries gets proportionally fewer early writes. For a type without receipts, the end of the create
+	// is the only proof, and has an allowance of the same size.
 	receiptWritesPerSecond = 20
 	smallJournal           = 300
 	// retryTime is the pause after a write has failed.
 	retryTime = time.Second
-	// The journal is written every pulseTime during the first pulseSpan of a create in a cluster. An object without a
-	// receipt may count as the run's own only if it is no newer than the last write.
+	// The journal is written every pulseTime during the first pulseSpan of a Kubernetes or Helm create, to show that
+	// the run is still alive. A recovery accepts an object without a receipt only if it is no newer than the last
+	// write.
 	pulseTime = time.Second
 	pulseSpan = time.Minute
 )
@@ -52,25 +54,26 @@ type recording struct {
 	*Recorder
 	copying sync.WaitGroup
 	locked  bool            // the step has shown that it holds the lock
-	copies  backend.Secrets // nil unless a copy of the state was begun
-	written bool            // the journal may have this run
+	copies  backend.Secrets // where the copy of the state goes; nil unless a copy was begun
+	written bool            // the stored journal may contain this run
 
-	fingerprints map[string]string // of the state before the step; nil unless a trigger may need them
+	// the [Fingerprints] of the state before the step; nil unless a trigger may need them
+	fingerprints map[string]string
 
-	startWrites   *rate.Limiter // counts writes
-	receiptWrites *rate.Limiter // counts their entries
-	endWrites     *rate.Limiter // likewise
+	startWrites   *rate.Limiter // limits the early writes for the start of a create
+	receiptWrites *rate.Limiter // limits the early writes for receipts, counted in journal entries
+	endWrites     *rate.Limiter // limits the early writes for the end of a create, counted in journal entries
 
 	mu sync.Mutex // guards the rest
 	createTracker
 	activity    activity
 	run         journal.Run // without its entries
 	calls       []string    // the call of each receipt in run, in the same order
-	storedCalls []string    // those that the last successful write had
+	storedCalls []string    // the calls whose receipts the last successful write has stored
 	wake        chan struct{}
-	begun       chan struct{} // has a value if a create has started that no write has taken up
-	accepted    chan struct{} // likewise for a receipt
-	ended       chan struct{} // and for the end of a create that gets no receipt
+	begun       chan struct{} // has a value if a create has started since the last write
+	accepted    chan struct{} // has a value if a receipt has come since the last write
+	ended       chan struct{} // has a value if a create that gets no receipt has ended since the last write
 }
 
 func newRecording(r *Recorder) *recording {
@@ -90,7 +93,8 @@ func newRecording(r *Recorder) *recording {
 	}
 }
 
-// Record makes c keep the journal. Call end once c has run and been cleaned up after.
+// Record sets up the command c so that its progress is written to the journal. Call end once c has run, and its lock
+// and its state have been dealt with.
 func (r *Recorder) Record(ctx context.Context, c *step.Command) (end func(step.Outcome, Ending)) {
 	if r.ids == nil {
 		r.ids = map[string]string{}
@@ -119,7 +123,8 @@ func (r *recording) start(ctx context.Context, c *step.Command) (end func(step.O
 		r.run.Inputs = r.Root.Digest(r.run.ID)
 		r.run.Files = r.Root.FilesDigest(r.run.ID)
 		r.readTriggers(ctx, c)
-		r.written = len(r.triggered) > 0 // so even a short run takes over the marks of earlier ones
+		// Force a write, so that even a short run removes the trigger marks of earlier runs (see takeOver).
+		r.written = len(r.triggered) > 0
 	}
 	for _, planned := range c.Planned {
 		r.planChange(planned.Address, planned.Action)
@@ -201,7 +206,8 @@ func (r *recording) see(ctx context.Context, e runtime.Event, sofar *runtime.Out
 	}
 }
 
-// seeSave is for [step.Relay.WatchSaves].
+// seeSave is the callback for [step.Relay.WatchSaves]. It notes whether the runtime is waiting for a save, and whether
+// a save has failed.
 func (r *recording) seeSave(waiting bool, err error) {
 	if err != nil {
 		r.savesEach.Store(false)
@@ -212,7 +218,7 @@ func (r *recording) seeSave(waiting bool, err error) {
 	r.expectCreate()
 }
 
-// expectCreate keeps the journal busy for another rest, if a create may follow what has just happened.
+// expectCreate marks the journal as busy for one more pause between writes, if planned creates have yet to begin.
 func (r *recording) expectCreate() {
 	if r.hasCreatesToBegin() {
 		r.run.Busy = true
@@ -252,10 +258,11 @@ func drain(c <-chan struct{}) {
 	}
 }
 
-// keepWriting writes until running ends. It pauses only while the journal says that it is busy.
+// keepWriting writes the journal whenever it changes, until running ends. It pauses between writes only while the
+// stored journal says that it is busy, so a quiet journal is never out of date for long.
 func (r *recording) keepWriting(running, requests context.Context) {
 	var pulse <-chan time.Time
-	var stored journal.Run // zero if the next write is due whatever it has
+	var stored journal.Run // what was last written; zero forces the next write
 	for running.Err() == nil {
 		select {
 		case <-running.Done():
@@ -290,8 +297,8 @@ func needsPulse(e journal.Entry) bool {
 	return e.Status == journal.Started && !e.Failed && time.Since(e.Began) < pulseSpan && provider.CreatesAtOnce(address.Type(e.Address))
 }
 
-// takeChanges returns the run for the next write, and the calls of its receipts. The run is busy if anything has happened since the last one,
-// or if a create may be about to begin.
+// takeChanges returns a snapshot of the run for the next write, and the calls of its receipts. The snapshot is busy if
+// anything has happened since the previous snapshot, or if a create may be about to begin.
 func (r *recording) takeChanges() (journal.Run, []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -301,14 +308,15 @@ func (r *recording) takeChanges() (journal.Run, []string) {
 	run.Busy = run.Busy || (r.activity.isBetweenChanges() && r.hasCreatesToBegin())
 	run.SavesEach = r.savesEach.Load()
 	r.run.Busy = false
-	drain(r.begun) // this write has that news, so it must not end the next rest
+	drain(r.begun) // this write includes these events, so they must not end the next pause
 	drain(r.accepted)
 	drain(r.ended)
 	return run, slices.Clone(r.calls)
 }
 
-// rest waits for [batchTime], or until a create starts or gets its proof. A dependent starts just after the end of another
-// create, and its object could exist before the rest is over.
+// rest pauses between two writes for [batchTime]. It returns early, within the rate limits, if a create starts, gets a
+// receipt, or ends without one. A dependent resource starts just after another create ends, and its object could
+// otherwise exist before the journal shows its start.
 func (r *recording) rest(running context.Context, entries int) {
 	over := time.After(batchTime)
 	for {
@@ -371,13 +379,13 @@ func (r *recording) finish(ctx context.Context, o step.Outcome, ending Ending) {
 		run.Receipts = nil
 	}
 	if ending.ReleasedLock {
-		header, _ := r.Backend.Peek(ctx) // without it, the next run only asks more
+		header, _ := r.Backend.Peek(ctx) // if this fails, the next run just asks more questions
 		run.Trusted = journal.StateVersion(header)
 	}
 	if saved != result.SavedLost && !o.Overtaken() && r.Saver.CanLoad(ending.State.Where) {
 		run.Rescue = ending.State.Where
 	}
-	if o.Overtaken() { // the copy is older than the other run's work, or that run's own by now
+	if o.Overtaken() { // the copy is older than the other run's work, or is now that run's copy
 		run.Copy = journal.Copy{}
 	} else if r.copies != nil && stored {
 		run.Copy = journal.Copy{}

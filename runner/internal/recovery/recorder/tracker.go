@@ -14,8 +14,8 @@ import (
 // createTracker follows the creations of one step through its events.
 type createTracker struct {
 	entries []journal.Entry
-	index   map[string]int    // into entries, by address
-	ids     map[string]string // of the objects before the step, by address
+	index   map[string]int    // the position of each address in entries
+	ids     map[string]string // the IDs of the objects before the step, by address
 }
 
 func (t *createTracker) entry(address string) *journal.Entry {
@@ -44,8 +44,8 @@ func (t *createTracker) plan(address, action string) {
 	}
 }
 
-// change notes that a change has begun or ended, or has reached a provisioner. cancelled is true if a
-// stop has ended it.
+// change notes that a change has begun or ended, or has reached a provisioner. cancelled is true if the change has
+// ended because the run was asked to stop.
 func (t *createTracker) change(event runtime.Event, cancelled bool) {
 	address := event.Hook.Resource.Addr
 	id := event.Hook.IDValue
@@ -54,7 +54,7 @@ func (t *createTracker) change(event runtime.Event, cancelled bool) {
 	switch {
 	case event.Provisions() && known:
 		e := t.entry(address)
-		e.Provisioning = e.Status == journal.Started // and not for the destruction of the old one
+		e.Provisioning = e.Status == journal.Started // false for a destroy-time provisioner of the old object
 	case action == plan.Create && event.Completes() && !cancelled:
 		e := t.entry(address)
 		e.Status = journal.Created
@@ -76,16 +76,17 @@ func (t *createTracker) change(event runtime.Event, cancelled bool) {
 	}
 }
 
-// keepTaint notes that an action has failed during a create, and has tainted the object. That counts as a provisioner
-// that has not ended, so that no recovery, not even an older runner's, takes the taint for that of a stop.
+// keepTaint notes that a Terraform action has failed during a create, and has tainted the object. The entry records
+// that as an unfinished provisioner. Otherwise a recovery, even by an older runner, could blame the taint on the
+// interruption and remove it.
 func (t *createTracker) keepTaint(address string) {
 	if i, known := t.index[address]; known && t.entries[i].Status == journal.Started {
 		t.entries[i].Provisioning = true
 	}
 }
 
-// MadeBy returns the IDs of the objects whose create a run has finished, by address. An object that a
-// person has named may be older than the run.
+// MadeBy returns the IDs of the objects whose create a run has finished, by address. It leaves out an object whose
+// import ID a person has supplied, because that object may be older than the run.
 func MadeBy(run journal.Run) map[string]string {
 	made := map[string]string{}
 	maps.Copy(made, run.Made)
@@ -120,7 +121,7 @@ func leftOver(entries []journal.Entry, o step.Outcome, stored, stopped bool) []j
 			e.Failed = false // it was the provider that died, and not the cloud that refused
 		}
 		oldIsForgotten := e.DeletesFirst && stored && o.Concluded()
-		if e.Stopped && oldIsForgotten { // so an object in the state is the new one, even if it has the old ID
+		if e.Stopped && oldIsForgotten { // Any object in the state is now the new one, even if it has the old ID.
 			e.Replaces = false
 			e.OldID = ""
 		}

@@ -16,13 +16,14 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// No plan shows a replacement by replace_triggered_by once the change of its trigger is saved. So the journal marks such
-// a replacement, and keeps what tells the next run whether that change was saved.
+// Once the change of a trigger is saved in the state, no plan shows the replacement that replace_triggered_by had asked
+// for. So the journal marks these replacements. It also keeps fingerprints of the triggers, from which the next run can
+// tell whether their changes were saved.
 
 var triggerList = lazyregexp.New(`\breplace_triggered_by\b`)
 
-// ExpectTriggered says that a trigger has asked for the replacement at an address. isOwed is true if it has asked an
-// earlier run, and the replacement is due whatever becomes of the trigger.
+// ExpectTriggered notes that the resource at an address is to be replaced because of replace_triggered_by. isOwed is
+// true if the trigger fired in an earlier run, so that the replacement is due whatever happens to the trigger now.
 func (r *Recorder) ExpectTriggered(at string, isOwed bool) {
 	if r.triggered == nil {
 		r.triggered = map[string]bool{}
@@ -30,10 +31,12 @@ func (r *Recorder) ExpectTriggered(at string, isOwed bool) {
 	r.triggered[at] = r.triggered[at] || isOwed
 }
 
-// DoubtTriggered says that an earlier run was to make the replacement at an address, which may no longer be due.
+// DoubtTriggered notes that an earlier run was to replace the resource at an address because of replace_triggered_by,
+// and that it is unknown whether this is still due. [Recorder.WarnOfDoubted] reports it.
 func (r *Recorder) DoubtTriggered(at string) { r.doubted = append(r.doubted, at) }
 
-// WarnOfDoubted names once those whose objects the run's plan keeps. planned is nil if the run ends without a plan.
+// WarnOfDoubted warns once of the addresses given to [Recorder.DoubtTriggered], except those that the run's plan
+// replaces, creates or deletes anyway. planned is nil if the run ends without a plan.
 func (r *Recorder) WarnOfDoubted(planned []runtime.Change) {
 	kept := slices.DeleteFunc(r.doubted, func(at string) bool {
 		return slices.ContainsFunc(planned, func(c runtime.Change) bool {
@@ -47,7 +50,8 @@ func (r *Recorder) WarnOfDoubted(planned []runtime.Change) {
 	}
 }
 
-// Fingerprints returns the values for [journal.Run.Triggers] of all objects in a state.
+// Fingerprints returns a short hash of each object in a state, by address, for [journal.Run.Triggers]. The ID of the
+// run is the salt.
 func Fingerprints(run string, state []byte) (map[string]string, error) {
 	stored, err := object.ReadState(state, func(string) bool { return true })
 	if err != nil {
@@ -60,8 +64,8 @@ func Fingerprints(run string, state []byte) (map[string]string, error) {
 	return all, nil
 }
 
-// readTriggers takes the fingerprints before an apply that may have a triggered replacement. Without them, only a
-// retry with the same inputs makes up for that replacement.
+// readTriggers computes the [Fingerprints] of the state before an apply that may have a replacement by
+// replace_triggered_by. Without them, only a retry with the same inputs makes up for an interrupted replacement.
 func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
 	if len(r.triggered) == 0 && (c.Planned != nil || !r.Root.Mentions(triggerList())) {
 		return
@@ -72,7 +76,8 @@ func (r *recording) readTriggers(ctx context.Context, c *step.Command) {
 	r.fingerprints, _ = Fingerprints(r.run.ID, state)
 }
 
-// planChange notes a planned change, once the triggered replacements of its plan are known.
+// planChange notes a planned change, and marks it if it is a replacement by replace_triggered_by. Call it only after
+// all such replacements of the plan have been given to [Recorder.ExpectTriggered].
 func (r *recording) planChange(at, action string) {
 	r.plan(at, action)
 	if isOwed, isTriggered := r.triggered[at]; isTriggered && action == plan.Replace {
@@ -90,7 +95,9 @@ func (r *recording) planChange(at, action string) {
 	}
 }
 
-// seeTrigger adds any other object once its change has ended. Before that, a refresh alone may save other values.
+// seeTrigger notes the triggered replacements that an event announces. When a change ends, it adds the old fingerprint
+// of that object to the journal. Unlike a resource that exists only in the state, a real object is not added earlier,
+// because a mere refresh could change its values.
 func (r *recording) seeTrigger(e runtime.Event) {
 	switch {
 	case e.Triggered:
@@ -103,7 +110,8 @@ func (r *recording) seeTrigger(e runtime.Event) {
 
 func isTriggered(e journal.Entry) bool { return e.Triggered }
 
-// takeOver removes the marks of earlier runs from the objects that a run replaces, so that each is replaced only once.
+// takeOver removes the Triggered marks of earlier runs from the addresses that this run plans to create or replace, so
+// that each object is replaced only once.
 func (r *recording) takeOver(j *journal.Journal) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,13 +17,14 @@ import (
 //go:embed testdata
 var files embed.FS
 
-// Recording has the second day of a root.
+// Recording holds what a real runtime has printed for a root module in testdata. The module is applied once, which is
+// called the first day. The recording is about the changes of the second day.
 type Recording struct {
 	Root string `json:"-"`
-	// State is what the first day has left.
+	// State is the state after the first apply.
 	State json.RawMessage
 	Graph string
-	// Before and After are the plans from before and after the second day's apply.
+	// Before and After are the JSON plans from before and after the second apply.
 	Before, After json.RawMessage
 	// Events is the output of the command that the recording is about.
 	Events string `json:",omitempty"`

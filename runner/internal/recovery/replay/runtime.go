@@ -30,7 +30,7 @@ type Runtime struct {
 
 	// Pending has the addresses that are still to be updated, and Applied those that applies have updated.
 	Pending, Applied []string
-	// Edits replaces attributes on both sides of a change with this JSON, by address.
+	// Edits overrides attributes both before and after a change. It maps an address and an attribute's name to JSON.
 	Edits map[string]map[string]string
 	// PlanError, unless it is empty, is a provider's error that fails each plan.
 	PlanError string
@@ -154,7 +154,7 @@ func (r *Runtime) applyPending() (events []runtime.Event, _ runtime.Exit) {
 	return append(events, runtime.Event{Changes: &runtime.Counts{Change: len(r.Pending)}}), runtime.Exit{}
 }
 
-// Arrive lets the cloud have the new values of a resource, so that no plan shows its update any more.
+// Arrive simulates that the cloud has received the new values of a resource, so that no plan shows its update any more.
 func (r *Runtime) Arrive(at string) {
 	r.Pending = slices.DeleteFunc(slices.Clone(r.Pending), func(pending string) bool { return pending == at })
 }

@@ -46,8 +46,9 @@ func blamed(d *tfjson.Diagnostic) string {
 // all that hang, and the third has only good ones.
 const maxTries = 3
 
-// despiteCulprits runs a command for the blocks in asked, by their names. One block that is invalid or hangs
-// costs the answers to all. So if the command fails, it runs again without the blocks that it has blamed.
+// despiteCulprits runs a command for the generated blocks in asked, which is keyed by block name. A single block that
+// is invalid or hangs makes the whole command fail. So after a failure, it removes the blocks that the command has
+// blamed from asked, and runs the command again.
 func despiteCulprits[V Create | list](asked map[string]V, command func() (culprits []string, err error)) (err error) {
 	for try := 0; try < maxTries && len(asked) > 0; try++ {
 		var culprits []string

@@ -8,8 +8,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// composed builds the import ID from the planned arguments, for types whose import ID is known to
-// consist of those. It runs no command.
+// composed is the [way] that builds the import ID from the planned arguments, for the types whose ID format is known.
+// It runs no command.
 type composed struct{}
 
 func (composed) find(_ context.Context, _ *Search, creates []Create) (map[string]Answer, error) {
@@ -19,7 +19,7 @@ func (composed) find(_ context.Context, _ *Search, creates []Create) (map[string
 		reported["id"] = c.ID
 		derived, byID := c.inPlace(provider.ImportID(c.Type, c.After)), c.inPlace(cmp.Or(provider.ImportID(c.Type, reported), c.ID))
 		switch {
-		case derived != "" && derived != c.ID: // the reported ID has been tried
+		case derived != "" && derived != c.ID: // the recovery has already tried c.ID
 			answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: derived}}, Complete: true}
 		case byID != c.ID:
 			answers[c.Address] = Answer{Candidates: []Candidate{{ImportID: byID}}}
@@ -28,7 +28,7 @@ func (composed) find(_ context.Context, _ *Search, creates []Create) (map[string
 	return answers, nil
 }
 
-// inPlace returns the import ID of an object in the place that the resource sets.
+// inPlace adds the resource's configured place, such as its region, to an import ID, if the provider needs that.
 func (c Create) inPlace(id string) string {
 	if id == "" {
 		return ""

@@ -20,8 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// dataSource reads the data source that has the name of the resource, with the arguments that the two
-// share. All lookups go into one plan.
+// dataSource is the [way] that reads the data source with the same name as the resource type, using the arguments that
+// the two have in common. All lookups go into one plan.
 type dataSource struct{}
 
 func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error) {
@@ -36,7 +36,7 @@ func (dataSource) find(ctx context.Context, s *Search, creates []Create) (map[st
 		name := blockName(i)
 		blocks[name] = lookup(schema, c, name)
 		switch {
-		case blocks[name] == nil, c.ID != "": // a data source gives only the ID, by which the import has failed
+		case blocks[name] == nil, c.ID != "": // a data source would only return c.ID, whose import has failed
 		case c.Provider.LacksKey():
 			answers[c.Address] = Answer{NoProviderKey: true}
 		default:
@@ -123,7 +123,8 @@ func lookup(schema schema, c Create, name string) map[string]body {
 	return map[string]body{l.Source: first, c.Type: each}
 }
 
-// answerOf returns the answer for the objects that were read, and the listing that named them, if any.
+// answerOf builds the answer for a create from the objects that its data source has read. listed is the result of the
+// type's [provider.Listing], if it has one. answered is false if the lookup has shown nothing.
 func answerOf(c Create, objects, listed []object.Attributes) (a Answer, answered bool) {
 	l, isListed := provider.ListingOf(c.Type)
 	if isListed && (len(listed) == 0 || listed[0]["ids."+strconv.Itoa(len(objects))] != "") {
@@ -157,15 +158,17 @@ var several = lazyregexp.New(`(?i)\bmultiple\b.*\b(match|found|results)|too many
 // lookups is what a plan with data sources has shown.
 type lookups struct {
 	read      map[string][]object.Attributes // by TYPE.NAME
-	ambiguous map[string]bool                // the names of those that had several results
-	culprits  []string                       // the names of those that had an error, or no end
-	errors    map[string]string              // by name
+	ambiguous map[string]bool                // the names of the blocks that had several results
+	culprits  []string                       // the names of the blocks that failed or did not finish
+	errors    map[string]string              // the text of each error, by block name
 }
 
-// noDebugLog keeps other people's objects, which may hold secrets, from --debug-log.
+// noDebugLog turns the runtime's log off for a lookup that returns other people's objects. Those may hold secrets,
+// which must not reach the file of --debug-log.
 const noDebugLog = "TF_LOG=off"
 
-// planLookups adds a file to each of these modules, and plans.
+// planLookups adds a generated file with data blocks to some modules, makes a plan, and returns what the blocks have
+// read. files has the content for each module address.
 func (s *Search) planLookups(ctx context.Context, files map[string][]byte, moreEnv ...string) (found lookups, err error) {
 	env, remove, err := s.Dir.GenerateIn("lookups.tf.json", files)
 	if err != nil {
@@ -210,7 +213,8 @@ func (s *Search) lookedUp(ctx context.Context, env []string) (objects []object.S
 	return objects, err
 }
 
-// readLookups reads the events of such a plan.
+// readLookups finds the failed, ambiguous and unfinished data blocks in the JSON events of a plan from
+// [Search.planLookups].
 func readLookups(out io.Reader) lookups {
 	found := lookups{read: map[string][]object.Attributes{}, ambiguous: map[string]bool{}, errors: map[string]string{}}
 	reading := map[string]bool{} // by address

@@ -14,7 +14,8 @@ import (
 // kubernetesList is the data source that returns all objects of a kind.
 const kubernetesList = "kubernetes_resources"
 
-// generated lists the Kubernetes objects whose names the server has made from the planned prefix.
+// generated is the [way] for Kubernetes resources with generate_name. It lists the objects whose names the API server
+// has made from the planned prefix.
 type generated struct{}
 
 func (generated) find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error) {
@@ -59,11 +60,11 @@ func listBlock(p object.Provider, in provider.Collection) body {
 	}
 }
 
-// listsOf returns what the block with this name has listed for a create, and logs it if there is no list although
-// the plan has ended without the error planErr.
+// listsOf returns the results of the list block with this name. If there are none although the plan has succeeded
+// (planErr is nil), it logs that the provider needs more rights.
 func (s *Search) listsOf(found lookups, name string, c Create, planErr error) []object.Attributes {
 	lists := found.read[kubernetesList+"."+name]
-	if len(lists) == 0 && planErr == nil { // the provider's own words may quote a Secret
+	if len(lists) == 0 && planErr == nil { // do not log the provider's error, which may quote a Secret
 		s.Steps.Console.Info("the search got no list of Kubernetes objects: the provider needs the rights to list that kind and customresourcedefinitions", "resource", c.Address)
 	}
 	return lists
@@ -73,7 +74,7 @@ func (s *Search) listsOf(found lookups, name string, c Create, planErr error) []
 func byPrefix(read object.Attributes) map[string][]Candidate {
 	all := map[string][]Candidate{}
 	isProvider := func(fields object.Attributes) bool { return fields["manager"] == provider.KubeFieldManager }
-	// A state file has the list as a value beside its type, and the JSON of a plan has it alone.
+	// A state file wraps the list as {value, type}, and the JSON of a plan does not.
 	for _, o := range append(read.Elements("objects.value"), read.Elements("objects")...) {
 		prefix := o["metadata.generateName"]
 		id := strings.TrimPrefix(o["metadata.namespace"]+"/"+o["metadata.name"], "/")

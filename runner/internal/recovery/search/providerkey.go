@@ -13,9 +13,10 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// addProviderKeys completes the providers that have for_each, because a generated block has to name one instance.
-// The JSON of a plan shows neither for_each nor the key. So the key comes from the state in the saved plan, which
-// also has the imports, or else from the stored state. A resource's own key says nothing about its provider's.
+// addProviderKeys sets Provider.ForEach and Provider.Key in the changes whose provider has for_each, because a
+// generated block has to name one provider instance. The JSON of a plan shows neither. So the key comes from the state
+// in the saved plan, which also has the imports, or else from the stored state. It cannot be derived from the
+// resource's own instance key.
 func (s *Search) addProviderKeys(ctx context.Context, changes []*object.Change) error {
 	var open []*object.Change
 	hasForEach := map[object.Provider]bool{}

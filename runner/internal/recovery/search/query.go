@@ -15,8 +15,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step"
 )
 
-// query lists all objects of a type with `terraform query`, from Terraform 1.14. Other runtimes show no
-// list resources in a schema.
+// query is the [way] that lists all objects of a type with `terraform query`, which needs Terraform 1.14. With other
+// runtimes it does nothing, because their schemas show no list resources.
 type query struct{}
 
 // listLimit replaces the default of 100 objects. The aws provider passes it on, and S3 allows no more.
@@ -57,7 +57,8 @@ func (query) find(ctx context.Context, s *Search, creates []Create) (map[string]
 	return answers, err
 }
 
-// runLists adds what these lists find to answers. It returns the names of those that need not run again.
+// runLists runs `terraform query` for these lists, and adds what they find to answers. It returns the names of the
+// lists that should not be run again, because they have begun or have failed.
 func (s *Search) runLists(ctx context.Context, lists map[string]list, answers map[string]Answer) (settled []string, err error) {
 	blocks := map[string]map[string]body{}
 	for name, l := range lists {

@@ -16,7 +16,7 @@ import (
 // schema has the resources, data sources and list resources of a provider that a search may use, by type.
 type schema struct{ resources, sources, lists map[string]block }
 
-// block says which arguments one of those takes.
+// block is the schema of a resource, a data source, a list resource or a nested block.
 type block struct {
 	Attributes map[string]attribute
 	Blocks     map[string]struct {
@@ -122,8 +122,9 @@ func encode[T string | []string | map[string]string | body | map[string]body | m
 	return data
 }
 
-// arguments returns the arguments that b shares with the identity of a create, under the name that b
-// has for tags. It returns false if b requires one that the plan does not have.
+// arguments returns the values for a data or list block with the schema b: the arguments that b requires, and the
+// identifying arguments of the create that b accepts. The tags go into the argument tagsName. It returns false if b
+// requires something that the plan does not have.
 func (b block) arguments(c Create, tagsName string) (body, bool) {
 	args, identity, tags := body{}, c.Identity(), map[string]string{}
 	for path, value := range identity {
@@ -149,7 +150,8 @@ func (b block) arguments(c Create, tagsName string) (body, bool) {
 	return args, true
 }
 
-// narrows reports whether the arguments say more than where to look.
+// narrows reports whether the arguments include more than places, such as the region, so that they can single out an
+// object.
 func (args body) narrows(c Create) bool {
 	for name := range args {
 		if !c.IsPlace(name) {

@@ -1,8 +1,8 @@
-// Package search looks for the object of a create whose result was lost. It asks the root's own
-// providers, so it needs no cloud SDK, and it only reads. What it finds are candidates: package
-// recovery decides whether one is the object.
+// Package search looks for the object of a create whose result was lost. It asks the root module's own providers, so it
+// needs no cloud SDK, and it only reads. What it finds are candidates: package recovery decides whether a candidate is
+// the create's object.
 //
-// Each way to look is one file with a [way], and one element of ways.
+// Each search method implements the interface [way], has a file of its own, and is listed in the variable ways.
 package search
 
 import (
@@ -23,23 +23,23 @@ import (
 // Create is a create whose object is wanted.
 type Create struct {
 	object.Change        // from a plan that would make the object again
-	ID            string // what the provider reported, if the create had ended
+	ID            string // the ID that the provider reported, if the create had ended
 }
 
-// Candidate is an object that may be the one of a create.
+// Candidate is an existing or presumed object that a create may have made.
 type Candidate struct {
 	ImportID string
-	Identity json.RawMessage // imports it in the place of ImportID, if it is set
+	Identity json.RawMessage // the resource identity; if set, the import uses it instead of ImportID
 	// Attributes is nil if the ID was derived from the plan, so that only an import shows whether the object exists.
 	Attributes object.Attributes
 	// ByProvider is true if a Kubernetes object has the field manager of the provider. ByOthers is true if it has field
 	// managers, and only other ones.
 	ByProvider, ByOthers bool
 
-	uid string // of a Kubernetes object
+	uid string // the UID, if the candidate is a Kubernetes object
 }
 
-// Answer is what a way has found.
+// Answer is what a search has found for one create.
 type Answer struct {
 	Candidates []Candidate
 	// Complete is true if the object is among the candidates, provided that it exists.
@@ -48,7 +48,8 @@ type Answer struct {
 	Generated bool
 	// More is true if there are further candidates, which the provider does not name.
 	More bool
-	// NoProviderKey is true if a lookup was left out, because no block can name the provider.
+	// NoProviderKey is true if a lookup was skipped, because the provider has for_each and it is unknown which instance
+	// the resource uses.
 	NoProviderKey bool
 }
 
@@ -79,7 +80,8 @@ func (a *sieve) consider(o object.Attributes, identity json.RawMessage) {
 	}
 	switch match := a.match(o); {
 	case len(match.Differs) > 0:
-		// The name or the tags fit. A data source may have changed the other argument since the kill.
+		// If the name or the tags fit, this may still be the object: a data source may have changed the differing
+		// argument since the kill.
 		a.Complete = a.Complete && !match.Named
 	case len(a.Candidates) == maxCandidates:
 		a.More = true
@@ -88,14 +90,15 @@ func (a *sieve) consider(o object.Attributes, identity json.RawMessage) {
 	}
 }
 
-// way is one way to find objects.
+// way is one method of finding objects, such as reading a data source.
 type way interface {
-	// find answers for those creates that it can, by their address, even with an error. The number of commands that it
-	// runs must not depend on the number of creates.
+	// find returns answers for as many of the creates as it can, by address. The answers are valid even if it also
+	// returns an error. The number of commands that it runs must not depend on the number of creates.
 	find(ctx context.Context, s *Search, creates []Create) (map[string]Answer, error)
 }
 
-// ways are asked in this order, each about the creates that have no answer yet.
+// ways lists the search methods in the order in which they are tried. Each gets only the creates that have no answer
+// yet.
 var ways = []way{composed{}, generated{}, query{}, dataSource{}, byName{}}
 
 // Search looks for objects with the root in a working directory, after init.
@@ -105,9 +108,10 @@ type Search struct {
 	Runtime command.Runtime
 	// Pull returns the stored state.
 	Pull func(context.Context) (tfstate.File, error)
-	// NotBefore is when a cloud can be expected to show what was being created.
+	// NotBefore is the time by which a cloud can be expected to show the objects of the interrupted creates. A search
+	// waits until then.
 	NotBefore time.Time
-	// Types are those of all creates that may be asked about, so that the schema is read only once.
+	// Types lists the resource types of all creates that may be searched for, so that the schemas are read only once.
 	Types map[string]bool
 
 	schemas map[string]schema // by the source of the provider; nil until they are read
@@ -143,7 +147,7 @@ func (s *Search) Find(ctx context.Context, creates []Create) (map[string]Answer,
 			if answered {
 				answer.NoProviderKey = answer.NoProviderKey || answers[c.Address].NoProviderKey
 				answers[c.Address] = answer
-				s.await(ctx, c) // for a derived ID, the import is what looks
+				s.await(ctx, c) // a derived ID is checked by the import that follows, so wait now
 			}
 			return answered && !found[c.Address].NoProviderKey // an import by name needs no key
 		})

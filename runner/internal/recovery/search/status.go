@@ -13,11 +13,12 @@ import (
 // anyKubernetesObject is the data source that returns an object with its status.
 const anyKubernetesObject = "kubernetes_resource"
 
-// Statuses reads the status of the objects that these changes start from, by address. Their types must have a
-// [provider.Wait]. The text of an unread or unanswered status says what went wrong. The error says that the run was asked to stop,
-// or that the state could not be read.
+// Statuses reads the current status of the Kubernetes objects of these changes, and returns it by address. Their types
+// must have a [provider.Wait]. The text of an unread or unanswered status says what went wrong. An error means that the
+// run was asked to stop, or that the state could not be read.
 //
-// Like every search, it may remove the saved plan. So it leaves the keys of their providers in the changes.
+// Like every search, it may remove the saved plan, from which the keys of providers with for_each are read. So it
+// stores those keys in the changes, for the next call.
 func (s *Search) Statuses(ctx context.Context, changes []*object.Change) (map[string]provider.Status, error) {
 	if err := s.addProviderKeys(ctx, changes); err != nil {
 		return nil, err
@@ -46,7 +47,7 @@ func (s *Search) Statuses(ctx context.Context, changes []*object.Change) (map[st
 		switch {
 		case len(read) > 0:
 			statuses[c.Address] = wait.Status(c.Before, c.After, liveFields(read[0]))
-		case strings.HasPrefix(found.errors[name], nullObject): // its answer for a missing object
+		case strings.HasPrefix(found.errors[name], nullObject): // the data source's error for a missing object
 			statuses[c.Address] = wait.Status(c.Before, c.After, nil)
 		case step.Forbidden().MatchString(found.errors[name]):
 			statuses[c.Address] = provider.Status{Text: found.errors[name]}
@@ -74,7 +75,8 @@ func statusLookup(c object.Change) body {
 	}
 }
 
-// liveFields returns the attribute object of the data source. A state file has it as a value beside its type.
+// liveFields returns the fields of the Kubernetes object that the data source kubernetes_resource has read into its
+// attribute "object". A state file wraps that attribute as {value, type}.
 func liveFields(read object.Attributes) object.Attributes {
 	fields := object.Attributes{}
 	for path, value := range read {

@@ -19,7 +19,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// AwaitCutOff deals with the updates, deletes and actions that were cut off. It returns an error unless the run may plan and go on.
+// AwaitCutOff deals with the updates, deletes and Terraform actions that earlier runs have not seen succeed. It waits
+// while the cloud is still working on them. It returns nil if the run may go on to its own plan.
 func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
 	if w.Op != naming.Plan && w.Op != naming.Apply && w.Op != naming.Destroy {
 		return nil
@@ -50,8 +51,8 @@ func (w *Waiter) AwaitCutOff(ctx context.Context, run step.RunFunc) error {
 	return w.stopFor(ctx, updates)
 }
 
-// openSteps returns those that this run has to look at: the steps of the plan that it resumes, and for an apply
-// also the updates of earlier plans.
+// openSteps returns the unconfirmed changes that this run has to examine. These are the unfinished changes of the
+// approved plan that the run resumes and, for an apply, also the unconfirmed updates of earlier plans.
 func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 	if w.Op == naming.Plan || w.willBeRefused() {
 		return nil, nil
@@ -62,7 +63,7 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 		switch {
 		case update.Wait == approval.GivenUp:
 			s.run = warnedApply
-		case w.holdsUpRetry(at): // by the same rules as before
+		case w.holdsUpRetry(at): // the retry is judged as the resumed apply before it was
 			s.run = resumedApply
 		}
 		mayHoldUp := s.run == otherApply && update.Stage.WasCutOff()
@@ -91,7 +92,8 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 	return steps, nil
 }
 
-// awaitClouds waits while a plan shows that an object is busy. It returns the steps, unless no plan could show them.
+// awaitClouds repeats a plan for as long as it shows that the cloud is busy with an object. It returns the steps with
+// what the last plan has shown of them, or nil if that plan has failed.
 func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) ([]*openStep, error) {
 	look := func() (Look, error) {
 		seen, err := l.look(ctx)
@@ -108,7 +110,8 @@ func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) ([]*openStep, erro
 	err = w.recordingWait(ctx, func() error { return w.await(ctx, waiting, first, look) })
 	hasNeverWorked := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0
 	switch {
-	case hasNeverWorked && w.Steps.Args.SkipRefresh && !w.Resumption.Resumes(w.ExpectPlan): // the flag may be there because of that failure
+	// The user may have turned the refresh off because it fails, so that failure must not stop the run.
+	case hasNeverWorked && w.Steps.Args.SkipRefresh && !w.Resumption.Resumes(w.ExpectPlan):
 		w.Steps.Console.Warn("the refresh keeps failing, so the run cannot wait for the updates that were interrupted")
 		return nil, nil
 	case hasNeverWorked:
@@ -119,7 +122,7 @@ func (w *Waiter) awaitClouds(ctx context.Context, l *lookout) ([]*openStep, erro
 	return l.steps, nil
 }
 
-// stopFor returns the failure for those of the updates that stop the run, or nil if none does.
+// stopFor returns a failure that names the updates for which [decide] says to stop, or nil if there are none.
 func (w *Waiter) stopFor(ctx context.Context, updates []*openStep) error {
 	var names, addresses []string
 	f := failure.New(result.ReasonRecovery, step.Recover, nil)

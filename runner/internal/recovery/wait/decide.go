@@ -9,19 +9,19 @@ import (
 type runKind int
 
 const (
-	resumedApply runKind = iota // it resumes the approved plan that has the update
-	otherApply                  // it has another approval, or none
-	warnedApply                 // as otherApply, once the update was given up
+	resumedApply runKind = iota // the apply resumes the approved plan that contains the update
+	otherApply                  // the apply has another approval, or none
+	warnedApply                 // like otherApply, but the update has been given up, so it only causes a warning
 )
 
-// facts is all that decides about such an update.
+// facts holds everything that [decide] needs to know about an update that was not seen to succeed.
 type facts struct {
 	run    runKind
 	stage  approval.Stage
 	status provider.Status
 
 	planned    bool // the plan changes the object again
-	reliedOn   bool // the plan needs the update to have ended, and is not its fix
+	reliedOn   bool // the plan needs the update to have ended, and is not an attempt to repair it
 	asksToWait bool // the resource has an argument such as wait_for_steady_state
 	lacksStep  bool // a [provider.LaterStep] may be missing
 }
@@ -37,7 +37,8 @@ const (
 	stop
 )
 
-// decide is the table of docs/reference/recovery.md, row by row.
+// decide returns what a run does about an update that was not seen to succeed. The cases follow the rows of the table
+// in docs/reference/recovery.md.
 func decide(f facts) decision {
 	orWarn := func(d decision) decision {
 		if f.holdsUpRun() {

@@ -17,7 +17,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// recordingWait runs a wait for the cut-off updates that [Waiter.noteAwaited] has last named, and records how it ends.
+// recordingWait calls wait, and records how it has ended for the interrupted updates that [Waiter.noteAwaited] has
+// marked as awaited. The record decides whether the next apply waits for them again.
 func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 	err := wait()
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
@@ -32,15 +33,15 @@ func (w *Waiter) recordingWait(ctx context.Context, wait func() error) error {
 		return w.giveUpWait(ctx, addresses, err)
 	case timedOut || isHopeless:
 		return w.endWait(ctx, addresses, err)
-	case err != nil && w.Steps.Stop.Cause() != nil: // a cancel of the launch gives the wait up
+	case err != nil && w.Steps.Stop.Cause() != nil: // whoever cancels the launch also gives up the wait
 		return withAdvice(err, "unless the launch was cancelled, the same command waits again, and so does a new plan that changes only its dependents")
 	}
 	w.noteAwaited(ctx, nil)
 	return err
 }
 
-// noteAwaited records that the run now waits for these updates, and for no others. A timeout or a cancel affects
-// only these, so an update that has settled meanwhile can still stop the next run.
+// noteAwaited records that the run is now waiting for the updates at these addresses, and for no others. A timeout or a
+// cancel gives up only the awaited updates, so an update whose wait has ended meanwhile can still stop the next run.
 func (w *Waiter) noteAwaited(ctx context.Context, addresses []string) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for at, update := range r.CutOff {
@@ -55,14 +56,16 @@ func (w *Waiter) noteAwaited(ctx context.Context, addresses []string) {
 	})
 }
 
-// keepsAskingAbout reports whether only a person may give up the update at an address. A resumed apply gives up its own,
-// because that helps only the apply of a new plan: the same command stops again.
+// keepsAskingAbout reports whether the update at an address keeps stopping applies until a person dismisses it. That is
+// never so for an update of the plan that this run resumes. Giving up that update is safe, because it only unblocks the
+// apply of a new plan: a repeat of the same command still stops.
 func (w *Waiter) keepsAskingAbout(at string) bool {
 	_, isOwn := w.resumed[at]
 	return w.KeepAsking && !isOwn
 }
 
-// endWait records that these updates have ended the run with err, and adds the ways on to err.
+// endWait records that the updates at these addresses have ended the run with err. Each update is either given up, so
+// that later applies only warn, or stays as a question for a person. It returns err with advice on how to continue.
 func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) error {
 	var asked, givenUp []string
 	for _, at := range addresses {
@@ -87,10 +90,12 @@ func (w *Waiter) endWait(ctx context.Context, addresses []string, err error) err
 	return withAdvice(err, "a repeat does not get past that until it is settled: to go on without it, run `"+w.dismissal(asked)+"`, or approve another plan that has changes")
 }
 
-// maxAnswered is how many addresses leave room for a reason in a tail. The next retry asks about the others.
+// maxAnswered limits the addresses in the command that [Waiter.leadWithAnswer] prints, so that the error's tail still
+// has room for the reason. The next retry asks about the remaining addresses.
 const maxAnswered = 2
 
-// leadWithAnswer puts the command that answers err at the start of its tail. CAPTF shows nothing else, and a long tail loses its end.
+// leadWithAnswer puts the command that dismisses these addresses at the start of the Tail of err, for a run with
+// [Waiter.OffersNextPlan]. CAPTF shows users only the tail, and a long tail is truncated at its end.
 func (w *Waiter) leadWithAnswer(err error, addresses []string) {
 	f, failed := errors.AsType[*failure.Error](err)
 	if !failed || !w.OffersNextPlan {
@@ -104,7 +109,8 @@ func (w *Waiter) leadWithAnswer(err error, addresses []string) {
 		w.dismissal(addresses[:min(len(addresses), maxAnswered)]), cmp.Or(strings.Join(reasons, "\n"), f.Tail, f.Err.Error()))
 }
 
-// dismissal returns the command that takes these addresses off the record.
+// dismissal returns the command with which a person removes the updates or actions at these addresses from the record
+// of approvals.
 func (w *Waiter) dismissal(addresses []string) string {
 	var flags []string
 	for _, at := range addresses {
@@ -113,8 +119,8 @@ func (w *Waiter) dismissal(addresses []string) string {
 	return w.Command(flags...)
 }
 
-// giveUpWait records that these updates hold up no new plan any more, since that may be the only way to a fix. It
-// adds that to the error with which the wait has ended.
+// giveUpWait records that the updates at these addresses no longer block the apply of a new plan, because a new plan
+// may be the only way to repair them. It returns err, with which the wait has ended, and adds a note about this.
 func (w *Waiter) giveUpWait(ctx context.Context, addresses []string, err error) error {
 	recorded := w.record(ctx, func(r *approval.Ledger) {
 		for _, at := range addresses {
@@ -137,7 +143,8 @@ func withAdvice(err error, advice string) error {
 	return err
 }
 
-// record edits the record of cut-off updates. A run goes on if that fails.
+// record applies an edit to the interrupted updates and actions in the record of approvals, and reports whether it was
+// stored. A failure only causes a warning.
 func (w *Waiter) record(ctx context.Context, edit func(*approval.Ledger)) (recorded bool) {
 	err := w.Resumption.EditCutOff(ctx, edit)
 	if err != nil {
@@ -146,7 +153,9 @@ func (w *Waiter) record(ctx context.Context, edit func(*approval.Ledger)) (recor
 	return err == nil
 }
 
-// recordDoubts keeps the updates on record that something speaks against, and ends the doubts that a status has settled.
+// recordDoubts stores what the run has found out about the updates. An update that may not have succeeded is marked as
+// in doubt, so that it stays on record even after an apply succeeds. An earlier doubt is removed if the object is now
+// ready, unless only a person can check it.
 func (w *Waiter) recordDoubts(ctx context.Context, updates []*openStep) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for _, s := range updates {
@@ -164,7 +173,8 @@ func (w *Waiter) recordDoubts(ctx context.Context, updates []*openStep) {
 	})
 }
 
-// RecordUnsent keeps the updates on record whose unsent secrets have stopped a run.
+// RecordUnsent marks as in doubt each update that has stopped the run because the state has a secret that may never
+// have been sent. No status shows whether it was sent, so a person has to check.
 func (w *Waiter) RecordUnsent(ctx context.Context, stop cause.Stop) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for _, o := range stop.Objects {
@@ -175,13 +185,14 @@ func (w *Waiter) RecordUnsent(ctx context.Context, stop cause.Stop) {
 	})
 }
 
-// Converged is called once an apply or a destroy has succeeded. It forgets the updates that are not in doubt, unless
-// the run had targets.
+// Converged is called after an apply or a destroy has succeeded. It removes the interrupted updates from the record,
+// except those that are in doubt. After a run with -target it removes only the updates of resources that have left the
+// state.
 func (w *Waiter) Converged(ctx context.Context) {
 	if len(w.Steps.Args.Targets) == 0 {
 		w.record(ctx, func(r *approval.Ledger) {
 			maps.DeleteFunc(r.CutOff, func(_ string, u approval.Update) bool { return !u.InDoubt() })
-			if w.Op == naming.Destroy { // their resources are gone
+			if w.Op == naming.Destroy { // the resources that triggered the actions are gone
 				r.Actions = nil
 			}
 		})
@@ -196,7 +207,7 @@ func (w *Waiter) ForgetRemoved(ctx context.Context) {
 	}
 	state, err := w.Pull(ctx)
 	if err != nil {
-		return // they stay until the next apply
+		return // the updates stay on record until the next apply
 	}
 	w.record(ctx, func(r *approval.Ledger) {
 		maps.DeleteFunc(r.CutOff, func(at string, _ approval.Update) bool {

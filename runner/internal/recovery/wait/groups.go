@@ -8,8 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// NoteGroups takes the digests of the autoscaling groups before an apply. After a refresh, the state no longer shows
-// what a cut-off update has changed.
+// NoteGroups computes a [provider.GroupDigest] for each autoscaling group in the state, before an apply. If the update
+// of a group is interrupted, the digest later shows whether an instance refresh was due. The state cannot show that,
+// because a refresh overwrites the old values.
 func (w *Waiter) NoteGroups(ctx context.Context) error {
 	groups, err := w.storedObjects(ctx, func(at string) bool {
 		_, isOpen := w.Resumption.CutOff()[at]

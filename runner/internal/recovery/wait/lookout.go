@@ -20,7 +20,8 @@ import (
 // deleteWait is how long a run waits for the object of a delete to go.
 const deleteWait = 10 * time.Minute
 
-// lookout looks at the objects of open steps. Each look is a plan, which sends nothing.
+// lookout watches the objects of unconfirmed changes. It reads them by making a plan that is never applied, which this
+// package calls a look.
 type lookout struct {
 	*Waiter
 	run       step.RunFunc
@@ -31,7 +32,7 @@ type lookout struct {
 	graph     *graph.Graph                 // nil until it is needed
 	stored    map[string]object.Attributes // the objects in the state; nil until they are needed
 
-	failure error // of the last look's plan
+	failure error // the error of the last look's plan, or nil
 }
 
 func newLookout(w *Waiter, steps []*openStep, run step.RunFunc) *lookout {
@@ -44,7 +45,8 @@ func newLookout(w *Waiter, steps []*openStep, run step.RunFunc) *lookout {
 	return l
 }
 
-// look brings the steps up to date, and returns the statuses that the run has to wait for.
+// look makes a plan, and updates each step with what the plan shows. It returns the statuses of the objects that the
+// run has to wait for.
 func (l *lookout) look(ctx context.Context) (Look, error) {
 	defer os.Remove(l.Dir.Plan())
 	_ = os.Remove(l.Dir.Plan()) // if this plan fails, that of a killed run must not stand in for it
@@ -103,7 +105,8 @@ func (l *lookout) planArgs(a runtime.Args) []string {
 	return a.Plan(l.Dir.Plan(), true)
 }
 
-// mayBeFailedRead reports whether a provider has failed a plan, as it does if its cloud gives no answer.
+// mayBeFailedRead reports whether a plan has failed with a provider's error, as happens if the cloud does not answer.
+// Another look may then succeed.
 func (l *lookout) mayBeFailedRead(out step.Outcome) bool {
 	return out.Output != nil && out.Exit.Code == 1 && l.Steps.Stop.Cause() == nil && out.Class != runtime.FailureConfig && command.Refused(out.Output, l.Dir.Plan())
 }
@@ -136,8 +139,9 @@ func (l *lookout) examineUpdate(ctx context.Context, s *openStep, changed []stri
 	return nil
 }
 
-// hasNewApproval reports whether the update has held up an apply, and the run has another approval or asks for one. A
-// hash does not show when its plan was made, so that may have been before the stop.
+// hasNewApproval reports whether the update at an address has blocked an earlier apply, and this run has a different
+// approval or is going to ask for one. That counts as a person's decision to go on, although the hash does not show
+// whether its plan was made after the earlier apply stopped.
 func (l *lookout) hasNewApproval(at string) bool {
 	update := l.Resumption.CutOff()[at]
 	return update.IsAnsweredBy(l.ExpectPlan) || (update.HeldUp != "" && l.AwaitsApproval)
@@ -171,7 +175,8 @@ func (l *lookout) missingStep(ctx context.Context, s *openStep) (_ *provider.Lat
 }
 
 func (l *lookout) statusOfDelete(ctx context.Context, s *openStep, log *provider.Log) (provider.Status, error) {
-	if !s.mayBeGoing(log) || time.Since(l.began) > deleteWait { // then the check of the run's own plan refuses it
+	// After deleteWait the run goes on, and the check of its own plan against the approval refuses the delete.
+	if !s.mayBeGoing(log) || time.Since(l.began) > deleteWait {
 		return provider.Status{}, nil
 	}
 	isSlow, err := l.finder.HasDeleteTimeout(ctx, s.change)

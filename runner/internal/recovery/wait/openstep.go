@@ -15,24 +15,26 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// openStep is a change that was not seen to succeed. It counts as done only on evidence.
+// openStep is a create, update or delete of an earlier run that was not seen to succeed. It counts as done only if
+// something shows that it is.
 type openStep struct {
 	resume.Step
 	address string
 	run     runKind
 	isRetry bool // the run has the inputs of the apply that has begun the update
 
-	// These are what the last look has shown.
+	// The following fields hold what the last plan of the [lookout] has shown.
 	change   object.Change
 	status   provider.Status
 	healthy  bool // the cloud calls the object ready, even if that says nothing about its update
 	reliedOn bool
-	missing  *provider.LaterStep // nil unless it may be missing
+	missing  *provider.LaterStep // a late step of the update that may be missing, or nil
 }
 
 func (s *openStep) kind() string { return address.Type(s.address) }
 
-// needsLook reports whether a plan can tell anything about the step that the run's own plan does not.
+// needsLook reports whether an extra plan could reveal anything about the step that the run's own plan would not, such
+// as a busy status.
 func (s *openStep) needsLook() bool {
 	wait, isWorkload := provider.WaitOf(s.kind())
 	switch {
@@ -42,7 +44,7 @@ func (s *openStep) needsLook() bool {
 		return true
 	case isWorkload:
 		return s.Action == plan.Create || wait.InUpdates
-	case s.Action == plan.Create: // the journal has it
+	case s.Action == plan.Create: // the recovery handles this create through the journal
 		return false
 	}
 	mayLackEvidence := s.run == resumedApply && s.Stage != approval.Waiting && provider.UpdateMayLast(s.kind())
@@ -70,8 +72,9 @@ func (s *openStep) statusOfUpdate(log *provider.Log, now time.Time) provider.Sta
 	return log.Awaited(s.kind(), s.change.Before, s.change.After).OfUpdate(s.kind(), now.Sub(began))
 }
 
-// mayBeGoing reports whether the object of a delete is still there, and nothing shows that the cloud is not deleting
-// it. The delete of an object with an identity needs no wait, because the approval covers sending it again.
+// mayBeGoing reports whether the cloud may still be deleting the step's object: it still exists, and nothing shows that
+// it is staying. It is false for an object with a [provider.Identity], which needs no wait, because the approval covers
+// sending its delete again.
 func (s *openStep) mayBeGoing(log *provider.Log) bool {
 	old := s.change.Deposed
 	if old == nil && (s.change.Actions.Delete() || s.change.Actions.Replace()) {
@@ -81,8 +84,9 @@ func (s *openStep) mayBeGoing(log *provider.Log) bool {
 	return len(old) > 0 && provider.Identity(s.kind(), old) == "" && !isStaying
 }
 
-// isReliedOn reports whether a plan with changes at these addresses needs the update to have ended. A plan that
-// changes the object or one of its dependencies usually does not, because that may be the fix.
+// isReliedOn reports whether a plan needs the update to have ended. changed lists the addresses that the plan changes.
+// A plan that changes the object itself or one of its dependencies usually does not need that, because it may be the
+// repair.
 func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 	isDependent := func(at string) bool {
 		return slices.Contains(dependencies.Dependencies(at), address.WithoutKeys(s.address))
@@ -93,11 +97,12 @@ func (s *openStep) isReliedOn(changed []string, dependencies graph.Graph) bool {
 	isBusy := s.status.Phase == provider.Busy
 	mayBeStuck := isBusy && provider.RollsOut(s.kind())
 	switch {
-	case len(changed) == 0: // its success would say that all is done
+	case len(changed) == 0: // a successful apply would claim that everything is done
 		return true
-	case s.missing != nil && !mayBeStuck: // no plan is the fix for that
+	case s.missing != nil && !mayBeStuck: // no plan makes up for the missing step
 		return true
-	case s.isRetry && !slices.Contains(changed, s.address): // it brings no fix, and the undisturbed apply would have waited
+	// A retry brings no repair, and the original apply would have waited too.
+	case s.isRetry && !slices.Contains(changed, s.address):
 		return true
 	case slices.ContainsFunc(changed, isDependency):
 		return false
@@ -123,7 +128,8 @@ func (s *openStep) isSeenReady() bool { return s.healthy || s.status.Phase == pr
 
 func (s *openStep) stopsRun() bool { return s.updatesObject() && decide(s.facts()) == stop }
 
-// waitArgument is empty for a workload, because the run takes that wait up itself.
+// waitArgument returns the argument by which the resource asks its provider to wait, such as wait_for_deployment. It
+// returns "" for a Kubernetes workload, because the run resumes that wait itself.
 func (s *openStep) waitArgument() string {
 	if _, isWorkload := provider.WaitOf(s.kind()); isWorkload {
 		return ""
@@ -146,7 +152,7 @@ func (s *openStep) why() string {
 	return why
 }
 
-// doubt returns why the update has to stay on record, or "" if nothing speaks against it.
+// doubt returns why the update has to stay on record after an apply has succeeded, or "" if it need not.
 func (s *openStep) doubt() approval.Doubt {
 	switch {
 	case decide(s.facts()) == goOn:

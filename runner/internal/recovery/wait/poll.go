@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	// The pauses between two looks at an object that is busy. Each look is a plan.
+	// The first and the longest pause between two status checks of a busy object. Each check runs a plan.
 	firstPoll   = 3 * time.Second
 	longestPoll = 30 * time.Second
 	// cloudWait limits a wait for a cloud. A Kubernetes workload has the timeout of its resource instead.
 	cloudWait = time.Hour
-	// maxFailedReads is how many looks in a row may fail.
+	// maxFailedReads is the number of failed status checks in a row at which a wait gives up.
 	maxFailedReads = 4
 	// reminder is the time after which a run says again what it waits for, although nothing has changed.
 	reminder = time.Minute
@@ -48,7 +48,7 @@ type Look struct {
 // poll follows the statuses of some objects until none of them is busy.
 type poll struct {
 	addresses map[string]bool
-	deadline  time.Time // zero if the looks keep the time themselves
+	deadline  time.Time // zero if the objects have timeouts of their own, as workloads do
 
 	wasBusy     map[string]bool
 	failedReads int
@@ -60,8 +60,8 @@ func newPoll(addresses map[string]bool, deadline time.Time) *poll {
 	return &poll{addresses: addresses, deadline: deadline, wasBusy: map[string]bool{}}
 }
 
-// see takes in a look, and returns the objects that are still to be waited for, each with its status. The error says
-// why the wait ends although there are some.
+// see processes the result of one status check, and returns the objects that the run still has to wait for, each with
+// its status. A non-nil error says why the wait gives up on them.
 func (p *poll) see(look Look, now time.Time) (open []string, err error) {
 	anyBusy := false
 	for _, at := range slices.Sorted(maps.Keys(p.addresses)) {
@@ -88,7 +88,8 @@ func (p *poll) see(look Look, now time.Time) (open []string, err error) {
 	return open, nil
 }
 
-// isNews reports whether a line about the open objects is due.
+// isNews reports whether to log what the run is waiting for, because the text has changed or was last logged a
+// [reminder] ago.
 func (p *poll) isNews(open string, now time.Time) bool {
 	if open == p.said && now.Sub(p.saidAt) < reminder {
 		return false
@@ -98,12 +99,14 @@ func (p *poll) isNews(open string, now time.Time) bool {
 	return true
 }
 
-// AwaitReady looks again until the cloud is no longer busy with an object at one of these addresses.
+// AwaitReady waits until the cloud is no longer busy with any object at these addresses, for at most an hour. first has
+// the current statuses, and again reads them anew.
 func (w *Waiter) AwaitReady(ctx context.Context, addresses map[string]bool, first Look, again func() (Look, error)) error {
 	return w.await(ctx, newPoll(addresses, time.Now().Add(cloudWait)), first, again)
 }
 
-// await looks again until a wait is over.
+// await calls again, with growing pauses, until no object of the poll is busy or the poll gives up. look has the
+// statuses to start from.
 func (w *Waiter) await(ctx context.Context, p *poll, look Look, again func() (Look, error)) error {
 	pauses := timeout.Backoff(firstPoll, longestPoll)
 	forgetPolls := w.Steps.Report.MarkSteps()

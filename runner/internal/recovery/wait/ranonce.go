@@ -15,13 +15,14 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// isQuestion reports whether only a person knows if a failed workload may be replaced, because that runs it again.
+// isQuestion reports whether a person has to decide about replacing a failed workload, because the replacement would
+// run a Job or a Pod a second time.
 func (w *Waiter) isQuestion(load *workload) bool {
 	failsAsUndisturbed := w.resumesApply() && load.timedOut
 	return load.wait.RunsOnce && load.action == plan.Create && !failsAsUndisturbed
 }
 
-// answersAbout returns the ways on for such a workload.
+// answersAbout returns the advice for a failed Job or Pod: how to have it run again, and how to keep it.
 func (w *Waiter) answersAbout(at string) string {
 	untaint := failure.WithoutMasked(failure.UntaintCommand(at), at, w.Steps.Console.Secrets.String)
 	if !w.KeepAsking {
@@ -34,8 +35,9 @@ func (w *Waiter) answersAbout(at string) string {
 	return "check what it has done: to have it run again, " + again + "; to keep it, run " + untaint
 }
 
-// stopForRanOnce repeats that question while the state has the workload as tainted. An approval answers it, because the
-// approved plan has to show the replacement.
+// stopForRanOnce stops an apply without an approval while the state has a tainted Job or Pod whose create has failed in
+// an earlier run. The apply would replace it, and so repeat work such as a migration. An approved apply goes on,
+// because its reviewer has seen the replacement in the plan.
 func (w *Waiter) stopForRanOnce(ctx context.Context) error {
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
 	failed := record.Updates(func(u approval.Update) bool { return u.RanOnce })

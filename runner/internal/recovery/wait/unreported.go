@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// reportFailedUpdates ends an apply with the failures that a killed run has not lived to report. An update that the
-// plan shows again needs no report, because it is repeated.
+// reportFailedUpdates fails an apply if an update has failed in an earlier run, which was killed before it could report
+// that. An update that the plan shows again needs no report, because the apply repeats it.
 func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) error {
 	record := approval.Ledger{CutOff: w.Resumption.CutOff()}
 	failed := record.Updates(func(u approval.Update) bool { return u.Unreported })
@@ -41,18 +41,19 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 	return f
 }
 
-// NoteEnd takes off the record what the end of a command that changes resources has settled. After a failure it leaves
-// that to [Waiter.Close]. stored is true if the backend has the last state that the command wrote.
+// NoteEnd is called after a command that changes resources. If the command has succeeded, it removes from the record
+// the actions that the runtime chose to skip. If it has failed, it notes the failed updates and actions for
+// [Waiter.Close]. stored is true if the backend has the last state that the command wrote.
 func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if out.Output == nil {
 		return
 	}
 	var actions step.ActionProgress
-	if !out.LostProvider() { // otherwise an action that has failed may have been cut off
+	if !out.LostProvider() { // if a provider has died, a failed action may only have been interrupted
 		actions = out.Actions.Progress()
 	}
 	wasUndisturbed := w.Steps.Stop.Cause() == nil && out.Concluded()
-	var skipped []runtime.Invocation // by the runtime's own choice
+	var skipped []runtime.Invocation // the actions that the runtime itself chose not to invoke
 	if wasUndisturbed && !out.MayHaveFailedToSave() {
 		skipped = actions.Due
 	}
@@ -65,14 +66,14 @@ func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	}
 }
 
-// failures has what the error of a run reports.
+// failures lists the failed resources and actions that the run's error reports.
 type failures struct {
 	resources []result.ErrorResource
 	actions   []approval.Action
 }
 
-// Close records that the run has ended with its failure. Call it as late as possible, because the retry of a run that
-// is killed afterwards does not report that failure again.
+// Close records that the run has reported its failed updates and actions, so that no later run reports them again. Call
+// it as late as possible: if the run is killed after Close, nobody learns of those failures.
 func (w *Waiter) Close(ctx context.Context) {
 	w.record(ctx, func(r *approval.Ledger) {
 		for _, failed := range w.reported.resources {
@@ -89,8 +90,9 @@ func exitsAsFailed(f *failure.Error) bool {
 	return ending.ExitCode() == result.ExitFailed
 }
 
-// preview makes the plan that the run is about to carry out, and applies nothing. hasAll reports whether a plan has all
-// that the caller looks for. If not, the run's targets may be the cause, so a plan without them follows.
+// preview makes the plan that the run is about to carry out, without applying it, and passes its output to hasAll.
+// hasAll reports whether the plan contains everything that the caller is looking for. If it does not and the run has
+// -target, preview calls hasAll again with a plan without targets.
 func (w *Waiter) preview(ctx context.Context, run step.RunFunc, hasAll func(*runtime.Output) bool, watch ...func(runtime.Event, *runtime.Output)) error {
 	defer os.Remove(w.Dir.Plan())
 	planFor := func(targets []string) (step.Outcome, error) {

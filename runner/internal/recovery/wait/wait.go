@@ -1,15 +1,25 @@
-// Package wait takes up the waits that a killed or stopped run has left: for a cloud that is still busy with an
-// object, and for a Kubernetes workload. It changes neither infrastructure nor the state.
+// Package wait resumes the waiting that a killed or stopped run could not finish: for a cloud that is still busy with
+// an object, and for a Kubernetes workload. It changes neither infrastructure nor the state.
 //
-// An update that was cut off takes these steps:
+// The package uses these words of its own:
 //
-//  1. The record of approvals names it, and the next apply makes an open step of it (cutoff.go).
-//  2. A plan that is never applied shows its object and the object's status (lookout.go, workloads.go).
+//   - A change is cut off if a kill, or a request to stop the run, has interrupted it.
+//   - The record is the stack's [approval.Ledger]. It also lists the updates and actions that were not seen to succeed.
+//   - An open step is a change of an earlier run that was not seen to succeed.
+//   - A look is a plan that is made only to read the statuses of objects, and is never applied.
+//   - A workload is a Kubernetes object that its provider waits for, such as a Deployment or a Job.
+//   - An update holds up an apply if it makes the apply wait or stop. Once it is given up, it only causes a warning, except in an apply that resumes its plan.
+//   - An update in doubt stays on record even after an apply has succeeded.
+//
+// An interrupted update goes through these steps:
+//
+//  1. The record names it, and the next apply makes an open step of it (cutoff.go).
+//  2. A look shows its object and the object's status (lookout.go, workloads.go).
 //  3. One pure function decides whether the run goes on, waits, warns or stops (decide.go).
-//  4. A doubt stays on record (doubts.go), and plans and applies name it (warnings.go).
+//  4. If it is in doubt, it stays on record (doubts.go), and plans and applies warn of it (warnings.go).
 //
-// The package also stops a run for what an earlier one has left and no plan shows: a failed update that nobody was told
-// of (unreported.go), an action that was cut off (actions.go), and a failed Job that an apply would run again (ranonce.go).
+// The package also stops a run for three things that no plan shows: a failed update that was never reported
+// (unreported.go), an interrupted action (actions.go), and a failed Job that an apply would run again (ranonce.go).
 package wait
 
 import (
@@ -31,7 +41,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Waiter is the part of one run that waits.
+// Waiter waits for the changes that earlier runs have left unfinished, and decides whether this run may go on.
 type Waiter struct {
 	Dir        *workdir.Dir
 	Steps      *step.Runner
@@ -46,16 +56,18 @@ type Waiter struct {
 	ExpectPlan string
 	// AwaitsApproval is true if the run asks a person before it applies a plan with changes.
 	AwaitsApproval bool
-	// KeepAsking is true if somebody can answer. What has stopped a run then stops the next one too.
+	// KeepAsking is true if a person can answer the run's questions. An update or action that has stopped a run then
+	// stops later runs too, until it is answered.
 	KeepAsking bool
-	// OffersNextPlan is true if an approved apply is repeated until it reports another plan, which may be applied unasked.
-	// What has stopped it therefore stops its retries too, even once the approval has ended.
+	// OffersNextPlan is true if the launcher repeats an approved apply until it reports the hash of another plan, which
+	// the launcher may then apply without asking anybody. So an update that has stopped the apply has to stop its
+	// retries too, even after the approval has ended.
 	OffersNextPlan bool
-	// Command returns the command with which a person answers.
+	// Command returns the `captf state recover` command line with these flags, for use in messages.
 	Command func(flags ...string) string
 
 	resumed   map[string]resume.Step // the open steps of the plan that this run resumes, by address
-	workloads map[string]*workload   // that this run has waited for, by address
+	workloads map[string]*workload   // the workloads that this run has waited for, by address
 	reported  failures
 }
 
@@ -63,7 +75,8 @@ func (w *Waiter) resumesApply() bool {
 	return w.Op == naming.Apply && w.Resumption.Resumes(w.ExpectPlan)
 }
 
-// willBeRefused reports whether the run's approval is used up, and the run has nothing else to say.
+// willBeRefused reports whether the run is going to fail anyway because its approval is used up, so that there is no
+// point in waiting or asking.
 func (w *Waiter) willBeRefused() bool {
 	return !w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan)
 }
@@ -71,21 +84,24 @@ func (w *Waiter) willBeRefused() bool {
 // willPlanAnew reports whether the run's approval is used up, and the run is to report the next plan.
 func (w *Waiter) willPlanAnew() bool { return w.OffersNextPlan && w.Resumption.IsUsedUp(w.ExpectPlan) }
 
-// EndsApproval reports whether err stops a resumed apply that would be repeated for ever, unless its approval ends.
+// EndsApproval reports whether the approval of a resumed apply has to be ended after err. That is so if every retry
+// would fail in the same way, and the launcher would retry for ever ([Waiter.OffersNextPlan]).
 func (w *Waiter) EndsApproval(err error) bool {
 	f, failed := errors.AsType[*failure.Error](err)
 	ignoresAnswers := failed && (f.Cause.NeedsPlan || errors.Is(err, errWaitedTooLong))
 	return w.OffersNextPlan && w.resumesApply() && ignoresAnswers
 }
 
-// holdsUpRetry reports whether the update at an address has held up the approval that this run repeats, and that has ended.
+// holdsUpRetry reports whether this run retries an approval that has ended, and the update at this address had blocked
+// the apply of that approval. The update then blocks the retry too.
 func (w *Waiter) holdsUpRetry(at string) bool {
 	update := w.Resumption.CutOff()[at]
 	return w.willPlanAnew() && update.HoldsUp() && !update.IsAnsweredBy(w.ExpectPlan)
 }
 
-// ReadStatuses makes a plan pass on its debug log, if that may show the status of an unfinished object. Without
-// the log, only a status that the resource itself shows is known.
+// ReadStatuses makes the plan command c send its debug log to the returned log, which collects the statuses of objects.
+// It does so only if one of the unfinished addresses has a type with a status. Without the debug log, only statuses in
+// the resources' own attributes are known. Call end after c has run.
 func (w *Waiter) ReadStatuses(ctx context.Context, c *step.Command, unfinished map[string]bool) (log *provider.Log, end func()) {
 	log = provider.NewStatusLog()
 	hasStatus := func(at string) bool { return provider.HasStatus(address.Type(at)) }

@@ -21,7 +21,8 @@ const (
 		"if the next plan lacks the change of a value that the cloud does not return, such as a password, change that value again or set it by hand"
 )
 
-// warnOfUnsent warns a plan and an apply of the updates that may have saved more than they have sent.
+// warnOfUnsent warns of cancelled or failed updates, after which the state may have values that never reached the
+// cloud. A destroy gets no warning.
 func (w *Waiter) warnOfUnsent() {
 	if w.Op != naming.Destroy {
 		_, unsent := w.unfinishedUpdates()
@@ -29,7 +30,8 @@ func (w *Waiter) warnOfUnsent() {
 	}
 }
 
-// nameUpdates tells a plan and an apply of the updates that do not stop it: those that it has judged, and the others on record.
+// nameUpdates logs the unconfirmed updates that do not stop the run, except in a destroy. judged has the updates that
+// this run has examined, and the others come from the record of approvals.
 func (w *Waiter) nameUpdates(judged []*openStep) {
 	if w.Op == naming.Destroy {
 		return
@@ -65,7 +67,8 @@ func (w *Waiter) nameUpdates(judged []*openStep) {
 	w.alert("UpdateUnconfirmed", text, doubtful)
 }
 
-// Notes names the unfinished updates at the start of a plan's diff, because a reviewer may never see the log.
+// Notes returns text about the unfinished updates and actions, to be put before a plan's diff, because a reviewer may
+// never see the log.
 func (w *Waiter) Notes() (notes string) {
 	add := func(text string, resources []string) {
 		if len(resources) > 0 {
@@ -86,8 +89,8 @@ func (w *Waiter) HasQuestion() bool {
 	return len(record.Updates(approval.Update.InDoubt)) > 0 || len(unsent) > 0 || len(w.Resumption.Actions()) > 0
 }
 
-// unfinishedUpdates returns the addresses of the updates that were cut off, and of those that may have saved more
-// than they have sent.
+// unfinishedUpdates returns two lists of addresses from the record. cutOff has the updates that were interrupted or are
+// in doubt. unsent has the updates after which the state may have values that never reached the cloud.
 func (w *Waiter) unfinishedUpdates() (cutOff, unsent []string) {
 	updates := w.Resumption.CutOff()
 	for _, at := range slices.Sorted(maps.Keys(updates)) {
@@ -102,7 +105,8 @@ func (w *Waiter) unfinishedUpdates() (cutOff, unsent []string) {
 	return cutOff, unsent
 }
 
-// WarnOfFailedUpdates names the updates of a command that have ended with an error.
+// WarnOfFailedUpdates warns of the updates that have failed in a command, if the state may now have values that never
+// reached the cloud.
 func (w *Waiter) WarnOfFailedUpdates(out step.Outcome) {
 	if out.Output == nil {
 		return

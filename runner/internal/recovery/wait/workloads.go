@@ -21,11 +21,11 @@ import (
 )
 
 // workload is a Kubernetes object for which the provider was waiting when its run ended, such as a Deployment or a
-// volume claim. A recovery takes that wait up.
+// volume claim. The next run continues that wait.
 type workload struct {
 	object.Change
 	wait     provider.Wait
-	action   string // that was waiting
+	action   string // the change that was waiting: "create" or "update"
 	deadline time.Time
 	status   provider.Status
 	timedOut bool
@@ -33,7 +33,8 @@ type workload struct {
 	inOwnCluster bool
 }
 
-// newWorkload returns nil unless the resource waits in an action that began at this time.
+// newWorkload returns the workload for a create or an update that began at this time. It returns nil if the provider
+// does not wait for this resource, or if the object does not exist.
 func newWorkload(c object.Change, action string, began time.Time) *workload {
 	wait, _ := provider.WaitOf(c.Type)
 	if !wait.IsOn(c.After) || len(c.Before) == 0 {
@@ -42,7 +43,8 @@ func newWorkload(c object.Change, action string, began time.Time) *workload {
 	return &workload{Change: c, wait: wait, action: action, deadline: began.Add(wait.Timeout(action, c.After))}
 }
 
-// see takes in a status that was read at this time. Only a status that was read lets the timeout count.
+// see stores a status that was read at the time now. A workload times out only if it is seen to be busy after its
+// deadline, and not if its status could not be read.
 func (w *workload) see(status provider.Status, now time.Time) {
 	w.status = status
 	if status.Phase == provider.Busy && now.After(w.deadline) {
@@ -79,7 +81,8 @@ func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) erro
 	waiting := newPoll(all, time.Time{})
 	err = w.await(ctx, waiting, first, look)
 	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
-	if mayNeverBeReadable && w.resumesApply() && !w.OffersNextPlan {                // which would repeat it for ever
+	// with OffersNextPlan, the launcher would repeat this error for ever
+	if mayNeverBeReadable && w.resumesApply() && !w.OffersNextPlan {
 		return withAdvice(err, "if that does not help, check the object, run the operation recover and approve a new plan")
 	}
 	if err != nil && !mayNeverBeReadable {
@@ -111,7 +114,8 @@ func (w *Waiter) reportUnread(workloads []*workload) error {
 	return nil
 }
 
-// AwaitCreates waits for the workloads among the creates that began at these times, and reports whether there were any.
+// AwaitCreates waits for the Kubernetes workloads among the interrupted creates, and reports whether there were any.
+// began has the start time of each create, by address. A destroy does not wait.
 func (w *Waiter) AwaitCreates(ctx context.Context, began map[string]time.Time, changes map[string]object.Change) (waited bool, err error) {
 	var workloads []*workload
 	for _, at := range slices.Sorted(maps.Keys(began)) {
@@ -137,7 +141,8 @@ func (w *Waiter) WorkloadStatuses() map[string]provider.Status {
 // ForgetWorkload drops the result of a wait for an object that does not enter the state after all.
 func (w *Waiter) ForgetWorkload(at string) { delete(w.workloads, at) }
 
-// FailWorkload notes that the provider has reported a create as failed. A status that has ended the wait counts for more.
+// FailWorkload marks a workload as failed, because the provider has reported its create as failed. It does nothing if
+// this run has already seen the workload become ready or fail.
 func (w *Waiter) FailWorkload(at string) {
 	if load := w.workloads[at]; load != nil && load.isOpen() {
 		load.status = provider.Status{Phase: provider.Failed, Text: "its create has failed"}
@@ -159,8 +164,9 @@ func (w *Waiter) RecordFailedCreates(ctx context.Context) error {
 	return nil
 }
 
-// awaitRollouts gives the steps of workloads their statuses, and waits for those that hold up the run. The journal does
-// not name these workloads: they belong to updates, or an earlier recovery may have imported them without a wait.
+// awaitRollouts reads the statuses of the Kubernetes workloads among the steps, and waits for those that the run
+// depends on. [Waiter.AwaitCreates] does not cover these workloads, because the journal does not name them: they were
+// being updated, or an earlier recovery has imported them without waiting.
 func (w *Waiter) awaitRollouts(ctx context.Context, steps []*openStep) error {
 	var awaited, others []*workload
 	var names []string
@@ -210,9 +216,9 @@ func (w *Waiter) failedWorkloads() (failed []*workload) {
 	return failed
 }
 
-// WorkloadFailure returns the error with which a failed workload ends an apply. A resumed apply fails as the
-// undisturbed one would have, and so does any apply that has waited for an update. After a create, any other apply
-// goes on to replace the object, unless that would run a Job again.
+// WorkloadFailure returns the error with which failed workloads end an apply, or nil. A resumed apply fails, as the
+// original apply would have without the interruption. So does any apply that has waited for a failed update. After a
+// failed create, any other apply goes on and replaces the object, unless that would run a Job or a Pod again.
 func (w *Waiter) WorkloadFailure() error {
 	if w.Op != naming.Apply {
 		return nil

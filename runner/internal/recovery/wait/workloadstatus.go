@@ -16,11 +16,11 @@ import (
 	"github.com/captf/captf-runner/runner/internal/step/timeout"
 )
 
-// GetObject returns the JSON of an object in the cluster that has the state. The provider may use another cluster
-// or account.
+// GetObject returns the JSON of a Kubernetes object, from the cluster that stores the state. That is not necessarily
+// the cluster or the account that the provider uses.
 type GetObject func(ctx context.Context, path, plural, namespace, name string) ([]byte, error)
 
-// lookAtWorkloads reads the statuses of those of the workloads that are still open.
+// lookAtWorkloads reads the status of each workload that is not yet known to be ready or failed.
 func (w *Waiter) lookAtWorkloads(ctx context.Context, workloads []*workload) (Look, error) {
 	open := slices.DeleteFunc(slices.Clone(workloads), func(load *workload) bool { return !load.isOpen() })
 	now := time.Now()
@@ -51,8 +51,9 @@ func (w *Waiter) askProvider(ctx context.Context, workloads []*workload) (map[st
 	return finder.Statuses(ctx, changes)
 }
 
-// askOwnCluster stands in for that data source, which needs a cluster-wide right that no apply needs. It returns no
-// status until a UID has shown that the workload is in this cluster.
+// askOwnCluster reads a workload's status with the runner's own client. It is the fallback for the provider's data
+// source, which needs a cluster-wide permission that an apply does not need. It returns the zero Status until a
+// matching UID has shown that the workload is in the runner's cluster.
 func (w *Waiter) askOwnCluster(ctx context.Context, load *workload) provider.Status {
 	ctx, cancel := timeout.BeforeStep(ctx, w.Steps.Stop)
 	defer cancel()

@@ -32,7 +32,7 @@ func sends(c *tfjson.Change) bool {
 	return len(after) > 0 && !maps.Equal(before, after)
 }
 
-// addVersions adds the versions that are set in a decoded JSON value, by their paths.
+// addVersions collects the attributes such as password_wo_version that are set in a decoded JSON value, by their paths.
 func addVersions(versions map[string]any, path string, value any) {
 	switch value := value.(type) {
 	case map[string]any:

@@ -38,7 +38,8 @@ func Read(state []byte) Versions {
 	return all
 }
 
-// Writes says which resources an apply has sent their write-only arguments, and which have kept older values.
+// Writes divides the resources with write-only arguments in two. Sent has those to which an apply has sent the values,
+// and Kept those that still have the values of an earlier run.
 type Writes struct{ Sent, Kept []string }
 
 // Compare returns the writes of an apply that has created the resources at these addresses.
@@ -53,7 +54,8 @@ func Compare(before, after Versions, created map[string]bool) (w Writes) {
 	return w
 }
 
-// Diverged returns the resources that take one generated secret, and of which only some were sent it.
+// Diverged returns the resources that should share one generated secret but probably do not, because the apply has sent
+// the secret to only some of them.
 func (w Writes) Diverged(g graph.Graph) []string {
 	sources := map[string][]string{}
 	for _, at := range slices.Concat(w.Sent, w.Kept) {
@@ -72,8 +74,9 @@ func (w Writes) Diverged(g graph.Graph) []string {
 	return slices.Sorted(maps.Keys(diverged))
 }
 
-// generators returns the nearest ones that a resource depends on. The graph leaves out an edge that other edges
-// imply, so the way may lead through other resources. It ends at an ephemeral resource that reads a stored secret.
+// generators returns the nearest ephemeral resources that generate a secret and that the resource at this address
+// depends on. The graph leaves out an edge that other edges imply, so the path may lead through other resources. The
+// search does not go past another ephemeral resource, which would read a stored secret.
 func generators(g graph.Graph, at string) []string {
 	through := func(passable func(string) bool) []string {
 		return slices.DeleteFunc(g.DependenciesThrough(at, passable), func(r string) bool { return !generator().MatchString(address.InModule(r)) })
