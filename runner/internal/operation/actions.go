@@ -23,7 +23,8 @@ var (
 	destroyEvent  = lazyregexp.New(`\b(before|after)_destroy\b`)
 )
 
-// plannedActions returns the invocations of a saved plan, which its apply does not announce.
+// plannedActions returns the Terraform action invocations in a saved plan. The apply of a saved plan does not announce
+// them in its events.
 func plannedActions(p *tfjson.Plan) (all []runtime.Invocation) {
 	for _, a := range p.ActionInvocations {
 		if a != nil && a.LifecycleActionTrigger != nil {
@@ -45,7 +46,8 @@ func (o *Operation) mayInvokeActions() bool {
 	return o.Root.Mentions(actionTrigger())
 }
 
-// unfinishedActions returns the actions that a command which has ended early may have cut off or skipped.
+// unfinishedActions returns the names of the Terraform actions that a command may have interrupted or skipped by ending
+// early.
 func unfinishedActions(actions *step.Actions) []string {
 	p := actions.Progress()
 	names := step.ActionNames(slices.Concat(p.Open, p.Due))
@@ -55,7 +57,8 @@ func unfinishedActions(actions *step.Actions) []string {
 	return names
 }
 
-// orCutOff returns the error of a command, which is an interruption if a stop has left an action unfinished.
+// orCutOff returns err, unless a request to stop the run has left a Terraform action unfinished. In that case it
+// returns a failure that names the action, even if err is nil, because Terraform then exits with 0.
 func orCutOff(stop *runtime.Stop, c step.Command, err error) error {
 	unfinished := unfinishedActions(c.Actions)
 	if stop.Cause() == nil || len(unfinished) == 0 {
@@ -71,8 +74,9 @@ func orCutOff(stop *runtime.Stop, c step.Command, err error) error {
 	return f
 }
 
-// judgeKillForAction lets an apply end as interrupted, although the runner's kill for an open action has cost the state
-// some creates. The next run recovers those from the journal, as after the kill of a pod.
+// judgeKillForAction handles an apply whose runtime the runner had to kill, so that no change would follow an
+// unfinished action. The state may then lack some creates. If the journal has them, the apply ends as interrupted, and
+// the next run recovers them as after the kill of a pod. Otherwise the failure becomes a failed write of the state.
 func (o *Operation) judgeKillForAction(out step.Outcome) {
 	f := out.Failure
 	wasKilledForAction := f != nil && f.Kind == result.KindInterrupted && out.Exit.Killed && out.Actions.Progress().Guards()

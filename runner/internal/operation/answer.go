@@ -12,13 +12,15 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Answers is implemented by the [Reviews] through which a person can answer a run.
+// Answers is implemented by a [Reviews] store through which a person can approve or decline the plan of a waiting run.
 type Answers interface {
-	// Answer returns "" until there is one. The hash of the plan means yes.
+	// Answer returns the person's answer, or "" if there is none yet. The hash of the plan means yes, and anything else
+	// no.
 	Answer(context.Context) (string, error)
 }
 
-// The pause between two looks for the answer grows, since an early one comes from a program.
+// The first and the longest pause between two polls for the answer. Polling starts fast, because a program may answer
+// at once.
 const (
 	firstLook = 50 * time.Millisecond
 	lastLook  = time.Second
@@ -54,7 +56,7 @@ func (o *Operation) awaitAnswer(ctx context.Context, p result.Plan, until time.T
 func (o *Operation) lookForAnswer(ctx context.Context) (string, error) {
 	ctx, cancel := timeout.BeforeStep(ctx, o.Steps.Stop)
 	defer cancel()
-	return o.Reviews.(Answers).Answer(ctx) // a run that may ask does not start without them
+	return o.Reviews.(Answers).Answer(ctx) // a run that may ask does not start unless Reviews implements Answers
 }
 
 func declined(why error) error {

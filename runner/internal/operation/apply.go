@@ -13,7 +13,8 @@ import (
 
 var instanceRefresh = lazyregexp.New(`\binstance_refresh\b`)
 
-// apply runs the command that applies, and names what an earlier, unfinished apply has left that no recovery repairs.
+// apply runs the apply command with checkpoints. Afterwards it reports what an interrupted apply has left and no
+// recovery repairs: locked Helm releases, and resources that should share a generated secret but have different ones.
 func (o *Operation) apply(ctx context.Context, c step.Command) (step.Outcome, error) {
 	if o.Root.Mentions(instanceRefresh()) {
 		if err := o.Waits.NoteGroups(ctx); err != nil {

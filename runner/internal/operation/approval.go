@@ -11,20 +11,23 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Approval is what may be applied. The fields are the options of the same name.
+// Approval holds the conditions that a plan has to meet before it is applied. The undocumented fields are the runner's
+// options of the same name.
 type Approval struct {
 	GuardDeletes                             bool
 	ExpectPlan, InputsHash, AllowDeletesHash string
 	Await                                    time.Duration
 	KeepDiff                                 bool
-	// NamesDeletes is true if the person who reads a blocked apply's error sees nothing else, and can give no flags.
+	// NamesDeletes makes the error of a blocked apply list the deletes, in place of advice about flags. It is for a
+	// reader who sees only that error, and cannot give flags.
 	NamesDeletes bool
-	// MissedPaths lists the paths below ~ that the root names, and that the runtime does not see. Any guards the deletes.
+	// MissedPaths lists the paths below ~ that the root module refers to, and that the runtime cannot see because it
+	// has another HOME. If it is not empty, a plan with deletes may be blocked.
 	MissedPaths string
 	// Policy is the program that each plan with changes has to pass, or empty.
 	Policy string
 
-	plansFirst bool // no option asks for a saved plan, but what an earlier run has left does
+	plansFirst bool // the run needs a saved plan to look for a Helm lock, even if no option asks for one
 }
 
 // needsPlan reports whether the run saves a plan, and applies that only once it is approved.
@@ -70,7 +73,8 @@ func (a Approval) blocked(s plan.Summary) *failure.Error {
 	return f
 }
 
-// blockedLosses returns a failure without a text for the deletes and replacements of a plan, and their names.
+// blockedLosses returns a failure that lists the deletes and replacements of a plan, and their names for a message. The
+// caller has to set the failure's Err.
 func blockedLosses(s plan.Summary) (f *failure.Error, names []string) {
 	f = &failure.Error{Kind: result.KindBlocked, Step: "plan"}
 	for _, c := range s.Resources {
@@ -82,8 +86,8 @@ func blockedLosses(s plan.Summary) (f *failure.Error, names []string) {
 	return f, names
 }
 
-// orStale returns the failure of a saved plan that the runtime refuses because the state was written
-// since the plan, and any other error as it is.
+// orStale replaces the runtime's error about a stale saved plan with a failure that says that somebody has written the
+// state since the plan, and what to do. It returns any other error unchanged.
 func (a Approval) orStale(err error) error {
 	f, failed := errors.AsType[*failure.Error](err)
 	showsPlan := a.Await > 0 || a.KeepDiff

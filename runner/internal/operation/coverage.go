@@ -17,8 +17,8 @@ import (
 type coverage int
 
 const (
-	uncovered   coverage = iota // in none, or there is no such hash
-	wholePlan                   // it is the plan's hash
+	uncovered   coverage = iota // the hash does not approve the plan, or there is no hash
+	wholePlan                   // the hash is that of this plan
 	restOfPlan                  // the plan is what an unfinished apply of that hash has left
 	nothingLeft                 // the apply of that hash has succeeded, and the plan has no changes
 )
@@ -27,12 +27,12 @@ const (
 // SHA-256 of nothing.
 const noChanges = "p2:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-// verdict is what the hashes say about a plan. It is zero if the run has no key.
+// verdict is the result of hashing a plan and comparing it with the approval. It is zero if the run has no plan key.
 type verdict struct {
 	coverage coverage
 	// content is the hash that the plan would have if no approval had ever been used.
 	content planhash.Hash
-	// hash and p2 are for the result. An approved plan has the hash that approves it.
+	// hash and p2 are the hashes that the run's result reports. For an approved plan, hash is the one that approved it.
 	hash, p2 string
 	// differences says why the plan is not the rest of the approved one, if that was begun.
 	differences []remainder.Difference
@@ -57,7 +57,8 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	}
 	approved := o.Approval.ExpectPlan
 	switch {
-	case o.MarksNoChanges && approved == noChanges && saved.hasChanges: // a plan that only defers a read has that as its p2
+	// Refuse: the older p2 hash of a plan that only defers a read equals noChanges, and must not approve it.
+	case o.MarksNoChanges && approved == noChanges && saved.hasChanges:
 	case o.Resumption.Resumes(approved):
 		v.differences, err = o.Resumption.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())
 		if err == nil && len(v.differences) == 0 {
@@ -77,7 +78,7 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 		v.hash = noChanges
 	case v.coverage != uncovered:
 		v.hash = approved
-	case o.replacesOthers(): // the same command would not come to this hash
+	case o.replacesOthers(): // a repeat of the same command would compute another hash
 		v.hash = ""
 	case o.Resumption.IsUsedUp(approved) && !o.OffersNextPlan: // nobody should be urged to approve it again
 		v.hash = ""
@@ -89,13 +90,14 @@ func (o *Operation) judge(ctx context.Context, saved savedPlan) (v verdict, err 
 	return v, err
 }
 
-// needsPerson reports whether a recovery or a question is open, which even a plan without changes must not pass unasked.
+// needsPerson reports whether a recovery or a question is still open. Even a plan without changes must then not be
+// applied without an approval.
 func (o *Operation) needsPerson() bool {
 	return o.Recovery.Due() || len(o.Recovery.Unknown()) > 0 || o.Waits.HasQuestion()
 }
 
-// endStuckApproval ends the approval of a resumed apply that has stopped with err and can only go on with a new plan. Its retry
-// then reports that plan.
+// endStuckApproval ends the approval of a resumed apply if err shows that only a new plan can get further. The
+// launcher's next retry then reports that new plan, and does not fail in the same way for ever.
 func (o *Operation) endStuckApproval(ctx context.Context, err error) {
 	if !o.Waits.EndsApproval(err) {
 		return
@@ -145,7 +147,8 @@ func (o *Operation) useApproval(ctx context.Context, saved savedPlan, v verdict)
 	return nil
 }
 
-// announceWrite tells the record of approvals that a command is about to write the state.
+// announceWrite updates the record of approvals before a command writes the state. Another apply, a destroy or an edit
+// of the state ends the approval of an unfinished apply. A refresh does not.
 func (o *Operation) announceWrite(ctx context.Context, c step.Command) error {
 	switch {
 	case c.Changes && !o.Resumption.Applies():

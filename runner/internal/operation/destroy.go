@@ -8,10 +8,11 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// destroy runs the plan or the apply of a destroy, and counts the real objects that were not there. With the login of
-// another account that is all of them, and the runtime still empties the state and succeeds.
+// destroy runs the plan or the apply of a destroy, and counts the real objects that the refresh did not find. With
+// credentials for the wrong account it finds none, and the runtime still empties the state and succeeds.
 func (o *Operation) destroy(ctx context.Context, c step.Command) (step.Outcome, error) {
-	if o.Backup != nil { // only a local run has that for a destroy, and it reads and copies nothing
+	// Only a local run has a Backup for a destroy. That function just names an existing copy, so it needs no pull.
+	if o.Backup != nil {
 		o.StateBefore, _ = o.Backup(ctx, nil)
 	}
 	r, err := o.runReading(ctx, c)

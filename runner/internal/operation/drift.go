@@ -14,10 +14,12 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// drift answers with one plan, and runs the refresh only to save new outputs, or for [Request.CheckMustSave].
+// drift runs a drift check, which takes one plan. It runs the refresh command afterwards only to save new outputs, or
+// for [Request.CheckMustSave].
 func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) error {
 	planning.Excused = func(out *runtime.Output) bool { return out.Protected() != nil }
-	planning.NoSummary, refresh.NoSummary = true, true // they differ, and the refresh calls itself an apply
+	// The two summaries would contradict each other, and that of the refresh calls it an apply.
+	planning.NoSummary, refresh.NoSummary = true, true
 	planning.NoDrift, refresh.NoDrift = true, true
 	planned, err := o.runReading(ctx, planning)
 	if err != nil {
@@ -56,8 +58,9 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 	return nil
 }
 
-// addMissing counts as a delete each missing object that the plan has no change for, such as one whose key has left a
-// for_each. No check saves the outputs that have changed with it, so only an apply or a refresh settles that.
+// addMissing adds a delete to d for each missing object that the plan has no change for, such as an instance whose key
+// has left a for_each. A drift check does not save the outputs that have changed with it, so it counts as drift until
+// an apply or a refresh.
 func addMissing(d *plan.Summary, missing []string) {
 	for _, at := range missing {
 		at = strings.TrimSuffix(at, tfstate.DeposedMark)
@@ -68,9 +71,10 @@ func addMissing(d *plan.Summary, missing []string) {
 	}
 }
 
-// keepDrift prints and stores the diff of a drift check, and returns its name. The check has its answer without it.
+// keepDrift prints and stores the diff of a drift check, and returns the name of the stored review. A failure only
+// warns, because the result of the check does not depend on the diff.
 func (o *Operation) keepDrift(ctx context.Context, planned step.Outcome, d result.Drift) string {
-	shown, err := o.Steps.ShowPlan(ctx, o.Dir.Plan()) // which also finds the values to mask
+	shown, err := o.Steps.ShowPlan(ctx, o.Dir.Plan()) // this also registers the sensitive values for masking
 	if err != nil {
 		o.Steps.Console.Warn("the diff could not be kept", "error", err)
 		return ""
@@ -84,7 +88,8 @@ func (o *Operation) keepDrift(ctx context.Context, planned step.Outcome, d resul
 // planSummary matches the line with which the runtime ends the resources of a diff. Values are indented, so none matches.
 var planSummary = lazyregexp.New(`(?m)^Plan: \d+ to .*\n*`)
 
-// printedDiff returns a review for the log, in which a drift check has only its own summary.
+// printedDiff returns the text of a review for the log. For a drift check it removes the runtime's line "Plan: …",
+// because the review has a summary of its own.
 func printedDiff(r review.Review) string {
 	if r.Drift {
 		r.Diff = planSummary().ReplaceAllString(r.Diff, "")
@@ -92,8 +97,8 @@ func printedDiff(r review.Review) string {
 	return r.Text(false)
 }
 
-// announcedDrift returns the drift by the events of a plan, and whether the runtime counts the same.
-// It does not for a kind of change that its events have no word for.
+// announcedDrift returns the drift according to a plan's JSON events. complete is true if that agrees with the
+// runtime's own totals. They disagree if the plan has a kind of change that the events cannot express.
 func announcedDrift(out *runtime.Output) (d plan.Summary, complete bool) {
 	changes := make([]plan.Change, len(out.Planned))
 	for i, c := range out.Planned {

@@ -19,7 +19,8 @@ import (
 
 const stateStays = "the state and its outputs stay as they are until a refresh or an apply, because "
 
-// compareStates goes by the two states of a saved plan in place of its events, if it can be read.
+// compareStates sets r.isSame and r.missing by comparing the states from before and after the refresh, which a saved
+// plan contains. If the plan cannot be read, it goes by the events instead.
 func (r *reading) compareStates(file string) {
 	r.isSame = r.changed == 0 && r.missing == nil
 	before, after, err := runtime.PlannedStates(file)
@@ -30,15 +31,17 @@ func (r *reading) compareStates(file string) {
 	r.missing = slices.DeleteFunc(r.missing, isLogical)
 }
 
-// isLogical is true for a resource such as local_file, which is gone in every new pod.
+// isLogical reports whether a resource has no real object that outlives the pod. An example is local_file, whose file
+// is missing in every new pod.
 func isLogical(address string) bool { return journal.Entry{Address: address}.StateOnly() }
 
 func (r *reading) plans(action string) bool {
 	return slices.ContainsFunc(r.Output.Planned, func(c runtime.Change) bool { return c.Action == action })
 }
 
-// outdated reports whether the state differs from what the plan has read. If that has not read everything, or is
-// encrypted, the answer is yes, unless a refresh would write a move that nobody has approved.
+// outdated reports whether the stored state differs from what the plan's refresh has read. It also returns true if the
+// plan may have missed a difference, because it is encrypted or has not read everything. That does not apply to a plan
+// with a move, which a refresh would save without anybody's approval.
 func (r *reading) outdated() bool {
 	mayHaveMissedSome := r.isOpaque || r.plans("read") || r.Output.Protected() != nil
 	return !r.isSame || (mayHaveMissedSome && !r.moves())
@@ -48,14 +51,17 @@ func (r *reading) moves() bool { return slices.ContainsFunc(r.Output.Planned, ru
 
 func (r *reading) changesOutput() bool { return r.Output.PlannedOutputs > 0 }
 
-// whyNoSave says why the plan rules out a save, or returns "". A save is only there to pass on new outputs, and must
-// not do a part of an apply. wantsOutputs is [Request.WantsOutputs].
+// whyNoSave says why a drift check must not save the refreshed state, going by its plan, or returns "". The only
+// purpose of a save is to pass on new outputs, and it must not do a part of an apply's work. wantsOutputs is
+// [Request.WantsOutputs].
 func (r *reading) whyNoSave(found *result.Drift, wantsOutputs bool) string {
 	isInTheWay := func(c result.Change) bool {
 		return c.Action == plan.ForgetCreate || !(wantsOutputs || isLogical(c.Address))
 	}
 	switch {
-	case len(r.missing) > 0: // another account's login finds none, or only some, and the next apply would make them again
+	// Credentials for the wrong account find no objects, or only some. After a save, the next apply would create them
+	// again.
+	case len(r.missing) > 0:
 		return "these objects were not found (if they should exist, check the login first): " + strings.Join(r.missing, ", ")
 	case !r.changesOutput() || r.Output.Protected() != nil || slices.ContainsFunc(found.Resources, isInTheWay):
 		return "the plan has no new outputs, or has drift"
@@ -65,7 +71,8 @@ func (r *reading) whyNoSave(found *result.Drift, wantsOutputs bool) string {
 	return ""
 }
 
-// whyUnsaved says why a check does not run its refresh, or returns "". It reads the stored state last, which is slow.
+// whyUnsaved says why a drift check skips the refresh that would save the state, or returns "". It reads the stored
+// state last, because that is slow.
 func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Drift) (string, error) {
 	if why := r.whyNoSave(found, o.WantsOutputs); why != "" && !o.CheckMustSave {
 		return why, nil
@@ -78,7 +85,7 @@ func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Dr
 	if o.CheckMustSave {
 		return "", nil
 	}
-	stored, err := o.Recovery.Pull(ctx) // both states in the plan are upgraded already
+	stored, err := o.Recovery.Pull(ctx) // the two states in the plan are already upgraded to this run's formats
 	r.version = tfstate.Header{Serial: stored.Serial, Lineage: stored.Lineage}
 	_, refreshed, _ := runtime.PlannedStates(o.Dir.Plan())
 	mayHideDeposed := r.isOpaque && (r.lacksID || r.plans(plan.Delete)) // a plan deletes those that it finds
@@ -91,7 +98,7 @@ func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Dr
 	return "", err
 }
 
-// saveDrift runs the refresh of a check, or notes in found that nothing was saved.
+// saveDrift runs the refresh that saves what a drift check has read, or notes in found that nothing was saved.
 func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *reading, found *result.Drift) error {
 	why, err := o.whyUnsaved(ctx, r, found)
 	if err != nil {
@@ -107,7 +114,7 @@ func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *read
 	}
 	mayGoUnsaved := !o.CheckMustSave
 	isDenied := func(out *runtime.Output) bool { return mayGoUnsaved && rescue.SaveDenied(out) }
-	refresh.Quiet = mayGoUnsaved // after a denial, the runtime advises a push
+	refresh.Quiet = mayGoUnsaved // if the save is denied, the runtime would wrongly advise a state push
 	refresh.Excused = func(out *runtime.Output) bool {
 		return out.NothingToRefresh() || out.RefusedOwnRefresh() || isDenied(out)
 	}
@@ -115,14 +122,15 @@ func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *read
 		if !isDenied(out.Output) || o.Saver.DropIfUnchanged(ctx, r.version) {
 			return out, nil
 		}
-		out.Excused, out.Exit.Code = nil, 1 // a wrapper may have hidden that
+		out.Excused, out.Exit.Code = nil, 1 // a wrapper script may have hidden the exit code
 		out = o.Steps.End(out)
 		return out, out.Failure
 	}
 	debug.FreeOSMemory() // the runtime needs the memory more
 	out, err := o.runReading(ctx, refresh)
 	switch {
-	case mayGoUnsaved && out.Output == nil && failure.ReasonOf(err) == result.ReasonRBAC: // before it has started
+	// denied before the runtime has started
+	case mayGoUnsaved && out.Output == nil && failure.ReasonOf(err) == result.ReasonRBAC:
 		o.Steps.Console.Warn(stateStays+"this run may not write", "error", err)
 	case err != nil:
 		return err
@@ -131,7 +139,7 @@ func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *read
 	case out.Output.RefusedOwnRefresh():
 		o.Steps.Console.Warn("the state keeps its old values: " + step.RefreshBug(out.Output))
 	default:
-		r.Output.Drifted = out.Output.Drifted // the summary goes by the later look
+		r.Output.Drifted = out.Output.Drifted // the summary uses the refresh, which is newer than the plan
 		o.warnOfForgotten(slices.DeleteFunc(out.missing, isLogical))
 		return nil
 	}

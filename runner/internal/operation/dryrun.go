@@ -11,8 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 )
 
-// Print writes the exact arguments of each step, and what the environment would lose. A dry run is
-// prepared in a temporary directory, and prints the paths that a run in asked would have.
+// Print writes the output of a dry run: the exact arguments of each step, and the variables that would be dropped from
+// the environment. A dry run is prepared in a temporary directory, so Print shows all paths as if they were in asked,
+// the working directory that the user has asked for.
 func (c Config) Print(out io.Writer, state, asked, staleLock string) error {
 	w := &strings.Builder{}
 	rt := c.Steps.Runtime

@@ -11,11 +11,12 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Backup keeps the state as it is, and says where that is and how to get it back. It returns "" if there
-// is no state yet. pull reads the state.
+// Backup saves a copy of the current state, and returns a text that says where the copy is and how to restore it. It
+// returns "" if there is no state yet. pull reads the state.
 type Backup func(ctx context.Context, pull func() ([]byte, error)) (where string, err error)
 
-// exec runs a person's command. An edit that fails loses nothing, since it can be repeated.
+// exec runs a state command that a person has given, such as state mv or import. It backs up the state before an edit.
+// An edit that fails loses nothing, since it can be repeated.
 func (o *Operation) exec(ctx context.Context, c step.Command) error {
 	if o.Exec.Edits && o.Backup != nil {
 		where, err := o.Backup(ctx, func() ([]byte, error) {

@@ -13,20 +13,22 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// HandoverStore keeps the record by which a launcher decides whether to repeat this run.
+// HandoverStore stores the handover: the facts by which a launcher decides whether it may retry this run after its pod
+// is lost.
 type HandoverStore interface {
 	Put(context.Context, handover.Facts) error
 	Remove(context.Context) error
 }
 
-// OpenHandover records the commit. It comes before anything that takes the lock.
+// OpenHandover writes the first handover, with the git commit of the root module. Call it before anything takes the
+// state lock.
 func (o *Operation) OpenHandover(ctx context.Context) error {
 	o.handover.Commit = o.Commit
 	o.saveHandover(ctx)
 	return nil
 }
 
-// HandOverProviders records the versions that init has installed.
+// HandOverProviders adds the provider versions that init has installed to the handover.
 func (o *Operation) HandOverProviders(ctx context.Context) error {
 	o.handover.Providers = o.Dir.ProviderVersions()
 	if len(o.handover.Providers) == 0 {
@@ -36,16 +38,19 @@ func (o *Operation) HandOverProviders(ctx context.Context) error {
 	return nil
 }
 
-// CloseHandover removes the record of a run that no Job is going to follow.
+// CloseHandover removes the handover, unless a retry may need it because the run was asked to stop or could not save
+// its state.
 func (o *Operation) CloseHandover(ctx context.Context) {
 	if o.Handover != nil && o.Steps.Stop.Cause() == nil && !o.handover.SaveFailed {
-		_ = o.removeHandover(ctx) // otherwise it goes with the Job
+		_ = o.removeHandover(ctx) // if this fails, the handover is deleted with the Job
 	}
 }
 
-// watchHazards records the worst that a kill during c could leave. It does so before c starts, because a pod that
-// has lost the API server goes on working. Call end once c has run and been cleaned up after; stored is true if the
-// backend has the last state that c wrote.
+// watchHazards writes into the handover the worst [hazards] that a kill during the command c could leave. It does so
+// before c starts, because a pod that has lost the API server goes on working, and could not write them later.
+//
+// Call end once c has run, and its lock and its state have been dealt with. stored is true if the backend has the last
+// state that c wrote.
 func (o *Operation) watchHazards(ctx context.Context, c *step.Command) (end func(out step.Outcome, stored bool), err error) {
 	if o.Handover == nil || !c.Changes {
 		return func(step.Outcome, bool) {}, nil
@@ -74,7 +79,8 @@ func (o *Operation) watchHazards(ctx context.Context, c *step.Command) (end func
 	return end, o.dropOutdatedHandover(ctx)
 }
 
-// saveHandover stores the record. A failure matters only once the run is about to change resources.
+// saveHandover stores the handover, and keeps any error in o.handoverErr. An error matters only once the run is about
+// to change resources.
 func (o *Operation) saveHandover(ctx context.Context) {
 	if o.Handover == nil {
 		return
@@ -84,7 +90,8 @@ func (o *Operation) saveHandover(ctx context.Context) {
 	o.handoverErr = o.Handover.Put(ctx, o.handover)
 }
 
-// dropOutdatedHandover removes a record that lacks the last write. A run can do without one, but not with a wrong one.
+// dropOutdatedHandover removes the stored handover if the last attempt to update it has failed, and fails the run if it
+// cannot. A missing handover is safe, but an outdated one could let a launcher retry a run that must not be repeated.
 func (o *Operation) dropOutdatedHandover(ctx context.Context) error {
 	if o.handoverErr == nil {
 		return nil

@@ -25,8 +25,8 @@ var (
 // maxHazards is how many resources a hazard names.
 const maxHazards = 5
 
-// hazards follows the changes of one command that a second run cannot safely take up: a provisioner may not bear
-// being run twice, and a second run generates other secrets.
+// hazards tracks the changes of one command that make an automatic retry unsafe. A provisioner may not be safe to run
+// twice. And a retry generates new ephemeral secrets, so resources that should share one would get different values.
 type hazards struct {
 	mayProvision bool
 	// secretWrites has the resources that are to be sent write-only arguments. secretsUnknown is true if the root
@@ -109,7 +109,7 @@ func (h *hazards) see(e runtime.Event, stopping bool) {
 // unnamed stands for resources whose addresses are not known.
 const unnamed = "resources of this root"
 
-// afterKill returns the hazards if nothing is known of how far the command has got.
+// afterKill returns the hazards to assume if the command is killed, when nothing is known about how far it got.
 func (h *hazards) afterKill() handover.Hazards {
 	var found handover.Hazards
 	if h.mayProvision {
@@ -122,10 +122,11 @@ func (h *hazards) afterKill() handover.Hazards {
 	return found
 }
 
-// afterStop returns the hazards once all events have been seen.
+// afterStop returns the actual hazards of a command that has ended in an orderly way, so that all its events have been
+// seen.
 func (h *hazards) afterStop() handover.Hazards {
 	var writes writeonly.Writes
-	for _, at := range h.secretWrites { // a change that was cut off is in both lists
+	for _, at := range h.secretWrites { // an interrupted change goes into both lists
 		if h.begun[at] {
 			writes.Sent = append(writes.Sent, at)
 		}

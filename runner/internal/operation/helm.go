@@ -23,8 +23,9 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// seeHelmReleases takes in the releases that a plan upgrades, and names those that are locked. It leaves out the locks
-// that the run may release, because the run names those later if it keeps them.
+// seeHelmReleases notes the Helm releases that a plan upgrades, and warns of those that are locked by a pending
+// revision. It does not warn of a lock that this run may release. If the run keeps that lock after all, it says so
+// later.
 func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 	o.Resumption.Revisions = map[string]int{}
 	o.helmUpgrades = helm.Upgrades(shown)
@@ -45,7 +46,8 @@ func (o *Operation) seeHelmReleases(ctx context.Context, shown *tfjson.Plan) {
 	}
 }
 
-// reportCutOffUpgrades records the releases that an apply has left locked, for the person who has cancelled it.
+// reportCutOffUpgrades adds to the result the Helm releases that an interrupted apply may have left locked, so that the
+// person who cancelled it learns of them.
 func (o *Operation) reportCutOffUpgrades(ctx context.Context, out *runtime.Output) {
 	ctx, cancel := timeout.AfterStep(ctx, o.Steps.Stop)
 	defer cancel()
@@ -85,7 +87,8 @@ func (o *Operation) checkHelmLocks(ctx context.Context) (objections []remainder.
 	return objections, nil
 }
 
-// releaseHelmLocks comes once nothing else stands in the way of a resumed apply.
+// releaseHelmLocks marks the pending revisions of all locked releases in the plan as failed. Call it only after every
+// other check of a resumed apply has passed.
 func (o *Operation) releaseHelmLocks(ctx context.Context) error {
 	return o.unlockReleases(ctx, o.helmLocks)
 }
@@ -135,7 +138,8 @@ func (o *Operation) helmAdvice(ctx context.Context, locked []helm.Upgrade) (text
 	return strings.Join(texts, "; "), causes
 }
 
-// adviseRollback adds the way out to the failure of an apply that has met a locked release.
+// adviseRollback adds advice on how to unlock the release to the failure of an apply, if Helm has refused an upgrade
+// because a revision is pending.
 func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
 	var pending []string
 	for _, d := range out.Output.Errors {
@@ -146,7 +150,7 @@ func (o *Operation) adviseRollback(ctx context.Context, out step.Outcome) {
 	if len(pending) == 0 {
 		return
 	}
-	state, _ := o.Recovery.Pull(ctx) // without it, Helm's own words have to do
+	state, _ := o.Recovery.Pull(ctx) // if this fails, the user gets only Helm's own error
 	releases, _ := object.ReadState(state.Bytes, func(at string) bool { return slices.Contains(pending, at) })
 	for _, stored := range releases {
 		u := helm.Upgrade{Address: stored.Address, Release: provider.HelmReleaseOf(stored.Attributes)}

@@ -18,11 +18,12 @@ import (
 // the new revision an inconsistent result, saves it all the same, and skips the dependents.
 type misreportedUpgrades struct {
 	releases []string
-	changes  []runtime.Started // all of that apply
+	changes  []runtime.Started // all changes of the failed apply
 	failure  error
 }
 
-// findMisreported returns nil unless an apply has no other errors than those, about releases that this run has unlocked.
+// findMisreported returns the [misreportedUpgrades] of a failed apply, if its only errors are inconsistent results of
+// releases that this run has unlocked. Otherwise it returns nil.
 func (o *Operation) findMisreported(out step.Outcome) *misreportedUpgrades {
 	if out.Failure == nil || !out.Concluded() || len(out.Output.Errors) == 0 {
 		return nil
@@ -42,12 +43,14 @@ func (o *Operation) findMisreported(out step.Outcome) *misreportedUpgrades {
 	return found
 }
 
-// isInconsistentResult goes by the text, because such an error has no address.
+// isInconsistentResult reports whether d is the error "Provider produced inconsistent result" for the resource at an
+// address. It goes by the text, because this error has no address field.
 func isInconsistentResult(d runtime.Diagnostic, at string) bool {
 	return d.Summary == "Provider produced inconsistent result after apply" && strings.HasPrefix(d.Detail, "When applying changes to "+at+", ")
 }
 
-// planOnceMore goes on after such an apply, as the same command would.
+// planOnceMore plans and applies again after an apply has failed only with [misreportedUpgrades], as a repeat of the
+// same command would. That applies the dependents which the first apply has skipped.
 func (o *Operation) planOnceMore(ctx context.Context, first *misreportedUpgrades) error {
 	o.Steps.Console.Info("the helm provider reports an inconsistent result after the release of a lock, so the run plans once more")
 	o.misreported = first

@@ -15,13 +15,15 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// isUnapprovedApply is also true for an apply that guards its deletes.
+// isUnapprovedApply reports whether the run is an apply that neither has an approved hash nor asks a person. Guarded
+// deletes do not count as an approval.
 func (r Request) isUnapprovedApply() bool {
 	return r.Op == naming.Apply && r.Approval.ExpectPlan == "" && r.Approval.Await == 0
 }
 
-// mayReleaseHelmLock reports whether an apply without an approval has a cut-off Helm upgrade on record. Such an apply
-// plans first, because only a plan shows whether the upgrade has left its release locked.
+// mayReleaseHelmLock reports whether this is an apply without an approval, and an interrupted Helm upgrade is on
+// record. The apply then has to save a plan first, because only a plan shows whether the upgrade has left its release
+// locked.
 func (o *Operation) mayReleaseHelmLock() bool {
 	for at, update := range o.Resumption.CutOff() {
 		if address.Type(at) == provider.HelmType && update.Stage.WasCutOff() {
@@ -31,16 +33,18 @@ func (o *Operation) mayReleaseHelmLock() bool {
 	return false
 }
 
-// mayBeOwnHelmLock reports whether an apply without an approval has an update on record that fits a pending revision.
+// mayBeOwnHelmLock reports whether this is an apply without an approval, and the release's pending revision began at
+// the time of an interrupted update that is on record.
 func (o *Operation) mayBeOwnHelmLock(u helm.Upgrade) bool {
 	return o.isUnapprovedApply() && u.Release.BeganWith(o.Resumption.CutOff()[u.Address])
 }
 
-// releaseOwnHelmLocks comes once nothing else stands in the way of an apply without an approval.
+// releaseOwnHelmLocks releases the Helm locks that this stack's own interrupted upgrades have left, for an apply
+// without an approval. Call it only after every other check has passed.
 //
-// A lock that has to stay stops the run, because Helm's refusal would replace the record of the update. The same
-// command needs that record once the runner has got its rights. If nobody can answer, the run goes on, and Helm
-// refuses only that release.
+// If one of those locks has to stay, the run stops. Otherwise Helm's refusal would overwrite the record of the
+// interrupted update, which a repeat needs, for example after the runner has been given the missing rights. If nobody
+// can answer questions, the run goes on, and Helm refuses only that release.
 func (o *Operation) releaseOwnHelmLocks(ctx context.Context) error {
 	err := o.unlockOnEvidence(ctx)
 	if failure.ReasonOf(err) == result.ReasonRecovery && !o.Waits.KeepAsking {

@@ -11,7 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// checkHome blocks a plan that may destroy what the runtime has only failed to see, because it has another HOME.
+// checkHome blocks a plan with deletes or replacements if the root module refers to files below ~ that the runtime
+// cannot see, because it has another HOME. The plan may then destroy objects only because those files seem to be
+// missing.
 func (o *Operation) checkHome(ctx context.Context, saved savedPlan) *failure.Error {
 	if o.Approval.MissedPaths == "" || o.Approval.allowsDeletes() || !saved.summary.Destructive() {
 		return nil

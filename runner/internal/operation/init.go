@@ -76,8 +76,9 @@ func (o *Operation) initWithRetries(ctx context.Context) (step.Outcome, error) {
 	}
 }
 
-// repairProviders reports whether it has removed the cause of a failed init: a damaged provider in the cache, or
-// a pin of --provider-version that the configuration rules out. Only init knows the constraints of all modules.
+// repairProviders tries to remove the cause of a failed init, and reports whether init should be run again. It repairs
+// a damaged provider in the cache, and drops a pin of --provider-version that the configuration rules out. That cannot
+// be checked earlier, because only init knows the constraints of all modules.
 func (o *Operation) repairProviders(init step.Outcome) (bool, error) {
 	repaired, err := o.Providers.Repair(init)
 	if repaired || err != nil || init.Failure == nil {

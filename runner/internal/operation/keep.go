@@ -23,7 +23,7 @@ type Attachments interface {
 	Put(ctx context.Context, name string, document []byte) error
 }
 
-// Attach keeps a document in the Secrets of a Job, under this name.
+// Attach returns a [Keep] that stores its document in the Secrets of a Job, under this name.
 func Attach(to Attachments, name string, stop *runtime.Stop) Keep {
 	return func(ctx context.Context, document []byte) error {
 		ctx, stopped := stop.Context(ctx)
@@ -34,7 +34,7 @@ func Attach(to Attachments, name string, stop *runtime.Stop) Keep {
 	}
 }
 
-// BackUpToFolder keeps the state in a new file in dir.
+// BackUpToFolder returns a [Backup] that writes the state to a new file in dir.
 func BackUpToFolder(dir string) Backup {
 	path := filepath.Join(dir, fmt.Sprintf("before-exec-%s.backup", time.Now().UTC().Format("20060102T150405.000000000Z")))
 	return backUpTo(path, func(_ context.Context, state []byte) error {
@@ -42,7 +42,7 @@ func BackUpToFolder(dir string) Backup {
 	})
 }
 
-// BackUpToJob keeps the state in the Secrets of a Job.
+// BackUpToJob returns a [Backup] that stores the state in the Secrets of a Job.
 func BackUpToJob(to Attachments, job string, stop *runtime.Stop) Backup {
 	name := attachment.Backup(job)
 	return backUpTo("Secret "+name+" (key "+attachment.Key+"), as long as its Job exists", Attach(to, name, stop))

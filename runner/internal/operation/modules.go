@@ -11,8 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// SettleModules follows init, which installs the modules. A destroy, a restore or an edit rebuilds
-// nothing, and is the way out of a root that does not fit.
+// SettleModules does the checks and preparations that need the installed modules, so it runs after init. Among them is
+// the check that the root module fits the state. A destroy, a restore or an edit of the state skips that check: it
+// recreates nothing, and is how a user gets out of a mismatch.
 func (o *Operation) SettleModules(context.Context) error {
 	if o.StartsProviders() && !o.Destroys() {
 		if o.Commit != "" {

@@ -19,7 +19,7 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// Config has all that an operation is made of.
+// Config holds everything that [New] needs to build an Operation.
 type Config struct {
 	Request
 	Stores
@@ -33,7 +33,7 @@ type Config struct {
 	Runtime   command.Runtime // nil unless a test stands in for the runtime
 }
 
-// Stores are the places that outlive a run. A run goes without each that is not set.
+// Stores holds the places for data that outlives a run, and the clients for the cluster. Each is optional.
 type Stores struct {
 	Records   Records
 	Rescue    rescue.Places
@@ -46,7 +46,7 @@ type Stores struct {
 // Records says where the journal and the approvals are.
 type Records struct {
 	Journal   journal.Store
-	Flags     []string // by which captf state recover finds them
+	Flags     []string // the flags with which `captf state recover` finds these records
 	Approvals backend.ApprovalStores
 }
 
@@ -63,7 +63,7 @@ func New(c Config) *Operation {
 	}
 	recording := &recorder.Recorder{Dir: c.Dir, Root: c.Root, Backend: c.Backend, Steps: c.Steps, Saver: saver, NoReceipts: c.NoReceipts}
 	resumption := &resume.Tracker{Root: c.Root, Backend: c.Backend, Steps: c.Steps, Once: c.ApproveOnce}
-	r := new(recovery.Recovery) // it and its waits call each other
+	r := new(recovery.Recovery) // allocated early, because the recovery and the waiter refer to each other
 	waits := &wait.Waiter{
 		Dir: c.Dir, Steps: c.Steps, Runtime: c.Runtime, Recorder: recording, Resumption: resumption, GetObject: c.GetObject, Pull: r.Pull, Command: r.Command,
 		Op: c.Op, ExpectPlan: c.Approval.ExpectPlan, AwaitsApproval: c.Approval.Await > 0, KeepAsking: c.KeepAsking, OffersNextPlan: c.OffersNextPlan,
@@ -77,7 +77,8 @@ func New(c Config) *Operation {
 		StopOnUnknown: c.StopOnUnknown, AdoptByName: c.AdoptByName, SearchDelay: c.SearchDelay,
 		StopOnSought: c.StopOnSought, IsOwnObject: c.IsOwnObject, AdvisesByName: c.AdvisesByName,
 	}
-	// Otherwise the next plan would be offered, or even applied, in place of the question.
+	// Without this, the run would report the next plan and not the recovery's question, and the launcher might even
+	// apply that plan.
 	r.StopOnCutOff = c.OffersNextPlan && c.Approval.ExpectPlan != ""
 	o := &Operation{
 		Request: c.Request, Parts: parts, Recovery: r,
@@ -89,7 +90,8 @@ func New(c Config) *Operation {
 	return o
 }
 
-// UseRecords is for a run whose records are named after its state, which only init tells.
+// UseRecords sets where the journal and the approvals are stored. Call it after init if their location depends on the
+// state's, which is only known then.
 func (o *Operation) UseRecords(r Records) {
 	o.Recorder.Journal = &journal.Handle{Store: r.Journal}
 	o.Recovery.NameJournal(r.Flags...)

@@ -10,15 +10,16 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// losesOnlyDiff reports whether err is a failure to read the saved plan, which no approval depends on.
+// losesOnlyDiff reports whether err is a failure to read the saved plan, in an apply that needs the plan's content only
+// to show a diff.
 func (r Request) losesOnlyDiff(err error) bool {
 	f, failed := errors.AsType[*failure.Error](err)
 	isUnreadable := failed && f.Step == step.Show && f.Kind == result.KindStep
 	return isUnreadable && r.Op == naming.Apply && !r.Approval.judgesPlan() && len(r.PlanJSON) == 0
 }
 
-// applyWithoutDiff starts again as an apply of one step. The saved plan is of no use: without its JSON, the run
-// knows neither the changes to put into the journal, nor the values to mask in the diff.
+// applyWithoutDiff runs the apply again as a single command, without a saved plan. The plan that was saved is of no
+// use: without its JSON, the run knows neither the changes to put into the journal, nor the values to mask in the diff.
 func (o *Operation) applyWithoutDiff(ctx context.Context, cause error) error {
 	o.Steps.Console.Warn("the apply goes on without a diff, because its plan cannot be read", "error", cause)
 	o.Approval.KeepDiff = false

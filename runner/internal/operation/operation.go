@@ -1,4 +1,15 @@
-// Package operation orders the steps of each operation.
+// Package operation runs the runtime's commands for each operation, such as an apply or a drift check, in the right
+// order, and checks a plan before it is applied.
+//
+// The package uses these words of its own:
+//
+//   - The runtime is the program terraform or tofu, and the root is the root module.
+//   - A launcher is the CLI or controller that has started the run. CAPTF is one such controller.
+//   - A stop is a request to end the run early, such as SIGTERM. A change that a stop or a kill has interrupted is cut off.
+//   - An approval is the hash of a plan. A resumed apply carries out the rest of an approved plan that an earlier run has begun.
+//   - A review is a plan's diff and summary, stored for people to read.
+//   - The handover holds the facts by which a launcher decides whether it may retry a run whose pod was lost.
+//   - A Helm release is locked while its newest revision is pending.
 package operation
 
 import (
@@ -26,7 +37,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Custodian decides whether a run may change a stack that others change too.
+// Custodian decides whether a run may change a stack that a launcher or another run may be managing too. An error from
+// one of its methods ends the run.
 type Custodian interface {
 	// Admit is called once the run no longer waits for the lock, and before it recovers anything.
 	Admit(context.Context) error
@@ -41,36 +53,37 @@ type Operation struct {
 	Request
 	recovery.Parts
 	Recovery  *recovery.Recovery
-	Reviews   Reviews       // nil if there is no place for them
-	Handover  HandoverStore // nil if none is kept
+	Reviews   Reviews       // where plans are stored for review; nil if there is no such place
+	Handover  HandoverStore // nil if the run keeps no handover
 	Cluster   helm.Cluster
 	Providers providercache.Shared
-	Custodian Custodian  // nil if a launcher has decided that
+	Custodian Custodian  // nil if a launcher has already admitted the run
 	Relay     step.Relay // nil unless the plan and the apply reach the state through the runner
 
-	// FoundNone is true if a destroy has missed real objects, and has found no other. StateBefore is what Backup said before it.
+	// FoundNone is true if a destroy has found none of the state's real objects, although there were some. StateBefore
+	// is the text from Backup that says where the state from before the destroy is kept.
 	FoundNone   bool
 	StateBefore string
-	notFound    int // counts the objects that it has missed
+	notFound    int // the number of real objects that a destroy has not found
 
 	handover     handover.Facts
-	handoverErr  error    // of the last write of that record
+	handoverErr  error    // the error of the last write of the handover
 	secretWrites []string // the resources to which the saved plan sends write-only arguments
 
-	helmUpgrades []helm.Upgrade       // of the saved plan
-	helmLocks    []helm.Upgrade       // those that Helm would refuse
+	helmUpgrades []helm.Upgrade       // the Helm upgrades in the saved plan
+	helmLocks    []helm.Upgrade       // the upgrades that Helm would refuse, because a revision is pending
 	helmUnlocked []string             // the releases whose locks this run has released
 	misreported  *misreportedUpgrades // nil unless the run plans for the second time
 
-	approved     plan.Summary         // of the saved plan that is applied
-	invocations  []runtime.Invocation // of that plan
-	started      time.Time            // of the first command after the recovery
-	givenReplace []string             // the values of --replace, which the rest of a plan may not need
+	approved     plan.Summary         // the summary of the saved plan that is applied
+	invocations  []runtime.Invocation // the Terraform actions of the saved plan
+	started      time.Time            // when the first command after the recovery began
+	givenReplace []string             // the original values of --replace; a resumed apply may use other ones
 	noPush       bool                 // the backup to restore is encrypted, so the runner has written it
-	warned       bool                 // of the size of the state
+	warned       bool                 // the run has warned of the size of the state
 }
 
-// Recover deals with what killed runs have left, once it is this run's turn.
+// Recover waits until the state lock is free, and then deals with what killed or stopped runs have left.
 func (o *Operation) Recover(ctx context.Context) error {
 	if o.OnlyReads() {
 		return nil
@@ -240,7 +253,8 @@ func (o *Operation) run(ctx context.Context, c step.Command) (step.Outcome, erro
 	return out, nil
 }
 
-// changesMade counts what an apply or a destroy did. With a saved plan it does not announce everything.
+// changesMade counts what an apply or a destroy did. The apply of a saved plan does not announce moves, forgets and
+// output changes, so those counts come from saved.
 func changesMade(out *runtime.Output, saved plan.Summary) *result.Changes {
 	if out.Counts == nil {
 		return nil
@@ -260,8 +274,8 @@ func changesMade(out *runtime.Output, saved plan.Summary) *result.Changes {
 	return made
 }
 
-// cleanUp takes care of what a failed command left behind: its lock, and then its state, which is
-// pushed under a new lock and compared with what is stored.
+// cleanUp deals with what a failed command has left behind. It first releases the command's lock. Then it rescues an
+// unsaved state, which is pushed under a new lock and compared with what is stored.
 func (o *Operation) cleanUp(ctx context.Context, out step.Outcome) (ending recorder.Ending) {
 	if out.Failure == nil {
 		return ending
@@ -282,8 +296,9 @@ func (o *Operation) cleanUp(ctx context.Context, out step.Outcome) (ending recor
 	return ending
 }
 
-// addDamage records that the failed step has left the state damaged, which matters more than why it
-// failed. Only a state that could not be saved keeps its reason: restoring it repairs the damage.
+// addDamage adds to a failure that the step has left the stored state damaged, and makes that the failure's reason,
+// since it matters more. If the step could not save its state, that reason stays, because restoring the unsaved state
+// also repairs the damage.
 func addDamage(f *failure.Error, damage error) {
 	f.Err = fmt.Errorf("%w; %w", f.Err, damage)
 	f.Tail = strings.TrimSpace(damage.Error() + "\n" + f.Tail)
@@ -293,7 +308,8 @@ func addDamage(f *failure.Error, damage error) {
 	}
 }
 
-// warnOfSize warns once, after a step, if the state is about to outgrow its runtime.
+// warnOfSize warns once per run if the state is close to the size limit of one Secret, and the runtime cannot split it
+// over several.
 func (o *Operation) warnOfSize(ctx context.Context, output *runtime.Output) {
 	secrets, limited := o.Backend.(backend.Secrets)
 	if !limited || o.warned || backend.CanChunk(output.Tofu, output.Version) {

@@ -21,9 +21,9 @@ import (
 
 // Reviews keeps plans for people, and for a later run to compare its own with.
 type Reviews interface {
-	// Put returns the name by which a result refers to the review, if there is one.
+	// Put stores a review. It returns the name by which the run's result refers to it, which may be empty.
 	Put(context.Context, review.Review) (name string, err error)
-	// Find returns nil unless it has the plan with this hash.
+	// Find returns the review of the plan with this hash, or nil if it is not stored.
 	Find(ctx context.Context, hash string) *review.Review
 }
 
@@ -65,10 +65,11 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	if err != nil {
 		return saved.summary, err
 	}
-	if len(verdict.differences) == 0 { // otherwise the refusal names them
+	if len(verdict.differences) == 0 { // otherwise the refusal names the stale secrets
 		o.Resumption.WarnOfStaleSecrets(saved.hashed())
 	}
-	// A destroy without changes needs no approval. An approved one is repeated to show that an encrypted state is empty.
+	// A destroy without changes needs no approval. That lets a launcher repeat an approved destroy, to confirm that an
+	// encrypted state is empty.
 	if o.Op != naming.Destroy || saved.hasChanges {
 		if err := o.obtainApproval(ctx, saved, verdict, doc); err != nil {
 			return saved.summary, err
@@ -80,7 +81,8 @@ func (o *Operation) review(ctx context.Context, planning step.Outcome) (plan.Sum
 	return saved.summary, o.useApproval(ctx, saved, verdict)
 }
 
-// obtainApproval keeps the plan for the people who need to read it, and returns an error unless it may be applied.
+// obtainApproval returns an error unless the plan may be applied. It publishes the plan for review if somebody needs to
+// read it, and waits for a person's answer if the run asks for one.
 func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdict, doc result.Plan) error {
 	refusal := cmp.Or(saved.refusal, o.checkHome(ctx, saved), o.Approval.check(saved.summary, v.coverage != uncovered))
 	asks := refusal == nil && o.Approval.Await > 0 && saved.hasChanges
@@ -95,7 +97,8 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 		r.AwaitedUntil = r.Time.Add(o.Approval.Await)
 	}
 	diff := o.diff(ctx, saved.planning)
-	if v.coverage == restOfPlan && !asks { // the hash has to lead to what the reviewer saw
+	// The approved hash has to keep referring to the review that was approved, so this one gets no hash.
+	if v.coverage == restOfPlan && !asks {
 		diff = "This is what an earlier run has left of the approved plan " + o.Approval.ExpectPlan + ".\n\n" + diff
 		r.Hash = ""
 	}
@@ -116,7 +119,9 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 	case len(v.differences) > 0:
 		refusal.Cause, refusal.Err = o.whyNotTheRest(ctx, v.differences)
 		o.Waits.RecordUnsent(ctx, refusal.Cause)
-		if o.OffersNextPlan && len(o.helmLocks) > 0 { // no new plan can be applied either, and only this kind shows the advice
+		// While a Helm release is locked, no new plan can be applied either. The launcher shows the advice only for
+		// this kind of failure.
+		if o.OffersNextPlan && len(o.helmLocks) > 0 {
 			refusal.Kind, refusal.Reason, refusal.Step = result.KindStep, result.ReasonRecovery, step.Recover
 		}
 	default:
@@ -162,7 +167,8 @@ func withLosses(diff string, changes []review.Change) string {
 	return review.WithLosses("", changes) + diff
 }
 
-// publish shows and stores a review. A log gets no values.
+// publish prints a review, stores it, and returns its name. Without [Request.PrintDiff], the log gets at most addresses
+// and actions, and no values.
 func (o *Operation) publish(ctx context.Context, r review.Review) (name string) {
 	if o.PrintDiff {
 		o.Steps.Console.PrintDiff(printedDiff(r))

@@ -12,7 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// refresh runs the operation of that name, and sums it up. The runtime would call it an apply without changes.
+// refresh runs the operation refresh, and prints a summary of its own. The runtime's summary would call it an apply
+// without changes.
 func (o *Operation) refresh(ctx context.Context, c step.Command) error {
 	c.NoSummary = true
 	r, err := o.runReading(ctx, c)
@@ -29,13 +30,13 @@ type reading struct {
 	step.Outcome
 	changed  int
 	missing  []string
-	lacksID  bool           // an object has none
-	isSame   bool           // as the state
+	lacksID  bool           // some refreshed object has no ID
+	isSame   bool           // the refresh has found the same values as the state has
 	isOpaque bool           // the saved plan cannot be read, for example because it is encrypted
-	version  tfstate.Header // of the stored state, right before a drift check saves
+	version  tfstate.Header // the lineage and serial of the stored state, right before a drift check saves
 }
 
-// runReading goes by the events of the command.
+// runReading runs a plan or a refresh, and uses its events to find the objects that have changed or are missing.
 func (o *Operation) runReading(ctx context.Context, c step.Command) (r reading, err error) {
 	lostIDs := map[string]int{} // a deposed object has no event of drift, but its read ends without its ID
 	c.Watch = append(c.Watch, func(e runtime.Event, _ *runtime.Output) {

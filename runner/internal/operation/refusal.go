@@ -52,7 +52,8 @@ func isOfKind(kind cause.Kind) func(cause.Object) bool {
 	return func(o cause.Object) bool { return o.Kind == kind }
 }
 
-// whyRefused returns the error for any other plan that the hash of --expect-plan does not approve.
+// whyRefused returns the error that explains why the hash of --expect-plan does not approve the plan.
+// [Operation.whyNotTheRest] does that for a resumed apply.
 func (o *Operation) whyRefused(ctx context.Context, now review.Review) error {
 	used := o.Resumption.WhyUsed(o.Approval.ExpectPlan)
 	if used != "" {
@@ -62,7 +63,8 @@ func (o *Operation) whyRefused(ctx context.Context, now review.Review) error {
 	return fmt.Errorf("%w: %s", errOtherPlan, whyVoid(o.approvedReview(ctx), now, clock))
 }
 
-// nextAfterRefusedRest returns what a person has to do if the approval does not cover the plan of the rest.
+// nextAfterRefusedRest returns what a person has to do if a resumed apply has been refused, because its plan is not the
+// rest of the approved one.
 func (o *Operation) nextAfterRefusedRest(stop cause.Stop, differences []remainder.Difference) string {
 	inPackage := func(d remainder.Difference) bool { return d.InPackage }
 	switch {
@@ -98,7 +100,7 @@ func whyVoid(approved *review.Review, now review.Review, clock string) string {
 	if clock != "" {
 		next = clock + " calls plantimestamp(), and a plan that uses its value can never be stable: use timestamp()"
 	}
-	tiedToCommit := approved != nil && approved.Inputs == nil // an older runner has made it
+	tiedToCommit := approved != nil && approved.Inputs == nil // an older runner has made the approved review
 	switch {
 	case tiedToCommit && approved.Commit != now.Commit:
 		return "it was approved for " + rootAt(approved.Commit) + ", and this run has " + rootAt(now.Commit) + ": run the approved one, or " + approveAnew
@@ -125,10 +127,11 @@ func whyVoid(approved *review.Review, now review.Review, clock string) string {
 	return firstOf(differences) + "; " + next
 }
 
-// unstableSource returns advice if a data source has read something else for the same root, and otherwise "".
+// unstableSource returns advice if the plan differs from the approved one because a data source has returned other
+// values, while the files and the variables are the same. Otherwise it returns "".
 func unstableSource(approved, now review.Review) string {
 	for _, input := range planhash.Differences(approved.Inputs, now.Inputs) {
-		if !isDataSource(input) { // a provisioner may read one
+		if !isDataSource(input) { // a data source is among the inputs if a provisioner reads it
 			return ""
 		}
 	}

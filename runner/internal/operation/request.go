@@ -11,40 +11,43 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Request is an operation with what it needs. Most fields are the options of the same name.
+// Request says which operation to run, and how. Most fields are the runner's options of the same name.
 type Request struct {
 	Op          naming.Op
 	InitRetries int
 	Approval    Approval
 	PlanDestroy bool   // the operation plan plans a destroy
-	Commit      string // of a root from git
-	PlanKey     []byte // nil if there is none
-	// Stack tells the run's state from every other. It is called after init.
+	Commit      string // the git commit of the root module, if it comes from git
+	PlanKey     []byte // the key for plan hashes; nil if there is none
+	// Stack returns a text that uniquely identifies the run's state. It is called after init.
 	Stack func() string
-	// PrefixP2 is true if a released launcher may read the hash.
+	// PrefixP2 makes the run report its hash with the older prefix p2, because the launcher may be an earlier release
+	// that refuses any other.
 	PrefixP2 bool
-	// AlwaysHash gives even a plan that waits for a recovery its hash. Released launchers wait for ever
-	// without one, and newer ones go by [result.Recovery.Due].
+	// AlwaysHash reports a plan's hash even if a recovery is due, so that the plan cannot be approved yet. Launchers of
+	// earlier releases wait for ever without a hash, and newer ones go by [result.Recovery.Due].
 	AlwaysHash bool
-	// MarksNoChanges gives the hash [noChanges] to a plan that nobody has to look at.
+	// MarksNoChanges reports the fixed hash [noChanges] for a plan that has no changes, unless a recovery or a question
+	// is open.
 	MarksNoChanges bool
 	// CheckMustSave is true if a drift check saves all that has changed, even the loss of an object, and fails if it may not save.
 	CheckMustSave bool
 	// WantsOutputs is true if the outputs go to a file, so that a drift check saves new ones even if it finds drift.
 	WantsOutputs bool
-	// OffersNextPlan is true if an approved apply is repeated until it reports the hash of another plan.
+	// OffersNextPlan is true if the launcher repeats an approved apply until it reports the hash of another plan.
 	OffersNextPlan   bool
 	RestoreResources int
-	PrintDiff        bool // the output is where a person reads the diff
+	PrintDiff        bool // print the plan's diff, because a person reads it in the run's output
 	Checkpoints      recorder.Checkpoints
 	PlanJSON         []Keep // each gets the JSON of the plan
 	Exec             statecmd.Command
-	Backup           Backup // before Exec edits the state; nil if the caller has one
+	Backup           Backup // backs up the state before Exec edits it; nil if the caller has its own backup
 
 	ApproveOnce, KeepAsking, NoReceipts, StopOnUnknown bool
 	AdoptByName, AdvisesByName, StopOnSought           bool
 	SearchDelay                                        time.Duration
-	// IsOwnObject is nil unless CAPTF has started the run. It reports whether the state is that of an object.
+	// IsOwnObject is nil unless CAPTF has started the run. It reports whether the run's state belongs to the given
+	// Kubernetes object.
 	IsOwnObject func(naming.Object) bool
 }
 
@@ -75,7 +78,8 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	if r.Approval.Await > 0 || r.Approval.KeepDiff {
 		plan = readable // a person is going to read it
 	}
-	if r.Approval.needsPlan() && r.Op != naming.Plan { // a plan may have a policy too
+	// the operation plan can have a policy too, but must not apply
+	if r.Approval.needsPlan() && r.Op != naming.Plan {
 		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.
 		return []step.Command{plan, show, change(string(r.Op), func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}
 	}

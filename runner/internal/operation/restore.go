@@ -71,9 +71,11 @@ func checkBackup(data []byte, resources int) error {
 	return nil
 }
 
-// makeRestorable runs before the init of a restore. It refuses a backup that the runtime cannot
-// store. The runner writes the backup itself if no push could: even a forced one opens the present
-// state, and none reads an encrypted file.
+// makeRestorable runs before the init of a restore. It refuses a backup that is too large for the runtime.
+//
+// If `state push` cannot do the restore, the runner writes the backup into the state's Secrets itself. Even a forced
+// push has to open the present state, which may be damaged, and no push reads an encrypted file. The runner also does
+// so if the present state cannot be backed up.
 func (o *Operation) makeRestorable(ctx context.Context) error {
 	secrets, ok := o.Backend.(backend.Secrets)
 	if o.Op != naming.Restore || !ok {
@@ -112,8 +114,8 @@ func (o *Operation) makeRestorable(ctx context.Context) error {
 	return o.Locks.Replace(ctx, secrets, compressed) // unlike a push, this keeps a copy
 }
 
-// checkRestored returns an error if state list printed only data sources, although the backup had
-// resources. An encrypted state shows them only now.
+// checkRestored returns an error if the output of `state list` has no managed resources, although the backup had some.
+// For an encrypted backup, this is the first chance to check that.
 func checkRestored(list string, resources int) error {
 	if resources == 0 {
 		return nil

@@ -18,10 +18,10 @@ import (
 type savedPlan struct {
 	planning   step.Outcome
 	hasChanges bool
-	shown      *tfjson.Plan // nil if it has no changes, and nothing else needs it
+	shown      *tfjson.Plan // the plan's JSON; nil if the plan has no changes, and nothing else needs it
 	summary    plan.Summary
-	jsonDigest string         // of the JSON that was kept, if any
-	refusal    *failure.Error // of the policy, if any
+	jsonDigest string         // the digest of the plan's JSON, if that was stored
+	refusal    *failure.Error // set if the policy has refused the plan
 }
 
 // hashed returns the plan as its hash sees it. Without changes it counts as empty.

@@ -17,14 +17,15 @@ func (o *Operation) seeTriggered(p *tfjson.Plan) {
 	}
 }
 
-// offersNoPlan reports whether err refuses the rest of an approved plan without the hash of a next one, although the
-// run is repeated until it has such a hash.
+// offersNoPlan reports whether err has refused a resumed apply without reporting the hash of a new plan, although the
+// launcher retries until it gets such a hash. There is no hash if the plan was made with other -replace addresses than
+// the run was given.
 func (o *Operation) offersNoPlan(err error) bool {
 	return errors.Is(err, errNotTheRest) && o.OffersNextPlan && o.replacesOthers()
 }
 
-// planWithoutApproval starts again once the approval has ended. The recovery then taints what the approval was going to
-// replace, so the plan needs no -replace, and has a hash.
+// planWithoutApproval ends the approval, and runs the recovery and the operation again. The recovery then taints what
+// the approved plan was going to replace, so the new plan needs no extra -replace, and gets a hash.
 func (o *Operation) planWithoutApproval(ctx context.Context) error {
 	if err := o.Resumption.End(ctx, "a change to the rest of its plan"); err != nil {
 		return err

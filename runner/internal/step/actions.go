@@ -8,8 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Actions follows the Terraform actions of one command. Terraform exits with 0 if a stop cuts one off, and no later
-// plan invokes it again if the change that has triggered it is in the state. It is safe for concurrent use.
+// Actions tracks the Terraform actions of one command. That is needed because Terraform exits with 0 if a signal
+// interrupts an action, and no later plan invokes the action again once the triggering change is in the state. It is
+// safe for concurrent use.
 type Actions struct {
 	// OnNews, if not nil, is called when [ActionProgress.Due] may have changed. It must not block.
 	OnNews func()
@@ -19,14 +20,15 @@ type Actions struct {
 	destroys bool
 
 	mu      sync.Mutex
-	left    []runtime.Invocation // those that have not ended
-	open    []runtime.Invocation // those of left that have begun
+	left    []runtime.Invocation // the planned actions that have not ended
+	open    []runtime.Invocation // the actions that have begun and not ended
 	ended   []runtime.Invocation
-	failed  []runtime.Invocation // those of ended that make the command fail
+	failed  []runtime.Invocation // the ended actions whose error makes the command fail
 	changed map[string]bool      // the resources whose change has begun
 }
 
-// FollowActions makes c follow its actions. planned has those of a saved plan. Any other apply announces its own.
+// FollowActions sets c.Actions, which tracks the command's Terraform actions. planned has the actions of a saved plan.
+// An apply without a saved plan announces its actions in its events.
 func (r *Runner) FollowActions(c *Command, planned []runtime.Invocation, destroys bool) {
 	a := &Actions{stop: r.Stop, destroys: destroys, left: slices.Clone(planned), changed: map[string]bool{}}
 	c.Actions = a
@@ -53,7 +55,8 @@ func (a *Actions) see(e runtime.Event) (isNews bool) {
 	case e.Type == "action_complete":
 		a.end(i)
 		return true
-	case e.Type == actionErrored && e.Hook != nil && a.stop.Cause() == nil: // after a stop it counts as cut off
+	// after a request to stop, a failed action counts as interrupted
+	case e.Type == actionErrored && e.Hook != nil && a.stop.Cause() == nil:
 		a.end(i)
 		if !a.destroys && e.Hook.OnFailure != "Continue" {
 			a.failed = append(a.failed, i)
@@ -79,7 +82,8 @@ func (a *Actions) end(i runtime.Invocation) {
 	a.ended = append(a.ended, i)
 }
 
-// withoutOne removes only one, because a trigger may list the same action twice.
+// withoutOne removes the first occurrence of i from all. It leaves any others, because a trigger may list the same
+// action twice.
 func withoutOne(all []runtime.Invocation, i runtime.Invocation) []runtime.Invocation {
 	if at := slices.Index(all, i); at >= 0 {
 		return slices.Delete(all, at, at+1)
@@ -89,15 +93,18 @@ func withoutOne(all []runtime.Invocation, i runtime.Invocation) []runtime.Invoca
 
 // ActionProgress says how far the actions of a command have got.
 type ActionProgress struct {
-	// Open has those that have begun and not ended, and Due those whose change has begun and that have not ended.
+	// Open has the actions that have begun and not ended. Due has the actions that have not ended although the change
+	// of their resource has begun.
 	Open, Due []runtime.Invocation
-	// Failed has those that had failed before any stop, and Ended all that have ended, in whichever way.
+	// Failed has the actions that made the command fail before any request to stop. Ended has all actions that have
+	// ended, whether they succeeded or not.
 	Failed, Ended []runtime.Invocation
 	// HasMore is true if a resource has changed, and an action has not ended.
 	HasMore bool
 }
 
-// Guards reports whether an action is open that has to end before the change of its resource.
+// Guards reports whether an action is running that has to end before its resource is changed, such as one for
+// before_update.
 func (p ActionProgress) Guards() bool {
 	return slices.ContainsFunc(p.Open, func(i runtime.Invocation) bool { return strings.HasPrefix(i.Event, "Before") })
 }

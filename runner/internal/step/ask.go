@@ -14,7 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/plan"
 )
 
-// Do runs a step between its events, unless the run was asked to stop.
+// Do calls do as a named step, and reports the step's start and end to the console. It returns an error without calling
+// do if the run was asked to stop.
 func (r *Runner) Do(name string, do func() error) error {
 	if r.Stop.Cause() != nil {
 		return failure.Interrupted(r.Stop, name, "not started")
@@ -22,7 +23,7 @@ func (r *Runner) Do(name string, do func() error) error {
 	return r.Console.Step(name, do)
 }
 
-// ShowPlan reads a saved plan, and hides what it marks as sensitive.
+// ShowPlan reads a saved plan, and registers its sensitive values so that the console masks them.
 func (r *Runner) ShowPlan(ctx context.Context, file string) (*tfjson.Plan, error) {
 	document := planjson.Beside(file)
 	defer os.Remove(document) // it contains every input
@@ -71,8 +72,8 @@ func (r *Runner) AskVersion(ctx context.Context) error {
 	return err
 }
 
-// CanChunk reports whether the runtime handles a state of several Secrets. If it does not say what
-// it is, its first step will fail with the better message.
+// CanChunk reports whether the runtime can split a state over several Secrets. It returns true if the runtime's version
+// cannot be determined, because the first step then fails with a better message.
 func (r *Runner) CanChunk(ctx context.Context) bool {
 	tofu, release, err := r.Runtime.Identify(ctx)
 	return err != nil || backend.CanChunk(tofu, release)

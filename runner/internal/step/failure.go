@@ -72,8 +72,9 @@ func (r *Runner) judge(o Outcome) (*failure.Error, runtime.Failure) {
 	return f, class
 }
 
-// failureBeforeStop returns the failure of the changes and actions that had failed before the stop, or nil if there are none. A runtime
-// prints its errors at its end, so one that was pressed or killed has printed none.
+// failureBeforeStop returns a failure for the changes and actions that had already failed when the run was asked to
+// stop, or nil if there are none. The output may have no error for them: a runtime prints its errors when it exits,
+// which a second signal or a kill prevents.
 func (o Outcome) failureBeforeStop() *failure.Error {
 	var names []string
 	f := failure.New(result.ReasonProvider, o.Name, nil)
@@ -142,8 +143,8 @@ func (r *Runner) causeText(class runtime.Failure, out *runtime.Output) string {
 	return ": " + result.Cut(strings.Join(strings.Fields(text), " "), maxCause)
 }
 
-// failedResources returns the resources that have an error, and those that failed without one of
-// their own.
+// failedResources lists the resources that an error names, and those whose change has failed without such an error. The
+// latter get the summary of the first error that names no resource.
 func failedResources(out *runtime.Output) []result.ErrorResource {
 	var list []result.ErrorResource
 	nameless := ""
@@ -177,8 +178,8 @@ func (r *Runner) failedConditions(out *runtime.Output) (list []result.ErrorResou
 	return list
 }
 
-// moduleOf returns how the addresses in a file start, such as "module.a.". It is empty for the root, and
-// if several calls share the file.
+// moduleOf returns the address prefix of the module that a configuration file belongs to, such as "module.a.". It is
+// empty for the root module, and if several module calls share the file.
 func (r *Runner) moduleOf(file string) string {
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(r.Runtime.Dir, file)
@@ -231,7 +232,8 @@ func hasEmptyIdentity(out *runtime.Output) bool {
 	})
 }
 
-// providerDied reports whether a command has failed because a provider's process has ended. A stop causes the same errors.
+// providerDied reports whether a command has failed because a provider's process has ended. It is false after a request
+// to stop, which causes the same errors.
 func (r *Runner) providerDied(class runtime.Failure, out *runtime.Output) bool {
 	mayBeProvider := class == runtime.FailureProvider || class == runtime.FailureConfig
 	died := func(d runtime.Diagnostic) bool { return plugin.Died(d.Summary, d.Detail) }
@@ -288,10 +290,10 @@ var byStop = lazyregexp.New(`^(execution halted|[Oo]peration cancell?ed|Request 
 var cancelled = lazyregexp.New(`\bcontext\s+canceled\b|rpc\s+error:\s+code\s+=\s+Cancell?ed\b|:\s+signal:\s+(killed|interrupt)\b|` +
 	`\binstallation\s+was\s+canceled\s+by\s+an\s+interrupt\s+signal\b`)
 
-// causedByStop reports whether the interruption is the only cause of the failure, with or without a
-// final SIGKILL. A change that had failed before, or a state that cannot be saved, is a failure of its
-// own. A step that prints no events works on only one thing, so whatever else it reports next to the
-// interruption is part of it.
+// causedByStop reports whether the interruption is the only cause of the failure, with or without a final SIGKILL. A
+// change that had failed before, or a state that cannot be saved, is a separate failure. A step without JSON events,
+// such as init, works on only one thing, so any other error that it prints beside the cancellation counts as part of
+// the interruption.
 func (o Outcome) causedByStop() bool {
 	out := o.Output
 	if len(out.Errors) == 0 && cancelled().MatchString(out.Text()) {

@@ -20,16 +20,18 @@ const maxPolicyOutput = 4 << 20
 var errTooMuchOutput = fmt.Errorf("it printed more than %d MiB", maxPolicyOutput>>20)
 
 // CheckPolicy runs a user's program on the JSON of a plan, in a new directory below temp. It returns a refusal unless
-// the program exits with 0. The error says that there is no verdict, for example because the run was stopped.
+// the program exits with 0. A non-nil error means that there is no verdict, for example because the run was stopped.
 //
-// The program is no step of the result, because released launchers would misread a step that they do not know.
+// The program is not listed among the steps in the result, because launchers of earlier releases would misread a step
+// that they do not know.
 func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string) (refusal *failure.Error, _ error) {
 	input, err := os.Open(document) // unlike a pipe, a file blocks nobody if the program does not read it
 	if err != nil {
 		return nil, failure.Workdir(err)
 	}
 	defer input.Close()
-	empty, err := os.MkdirTemp(temp, "policy-") // in the root, its own files could replace the rules
+	// In the root module's folder, files of the module could override the policy's rules.
+	empty, err := os.MkdirTemp(temp, "policy-")
 	if err != nil {
 		return nil, failure.Workdir(err)
 	}
@@ -48,7 +50,7 @@ func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string
 	if cmd.ProcessState != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if no child is left
 		if cmd.ProcessState.Success() {
-			err = nil // Run also reports such a child
+			err = nil // Run returns an error if a leftover child kept the output open
 		}
 	}
 	printed := strings.TrimSpace(out.text.String())
@@ -65,8 +67,8 @@ func (r *Runner) CheckPolicy(ctx context.Context, program, document, temp string
 	return refusedBy(err, clean(result.Plain(clean(printed)))), nil
 }
 
-// refusedBy returns the failure for a policy that has ended so. Its text is one line, since some readers show only
-// the first, and has as much of the end of the output as fits into a result.
+// refusedBy returns the failure for a policy program that has ended with the error end. The text is one line, since
+// some readers show only the first. It quotes as much of the end of the program's output as fits into a result.
 func refusedBy(end error, printed string) *failure.Error {
 	text := fmt.Sprintf("the policy refused the plan (%v): ", end)
 	said := strings.Join(strings.FieldsFunc(printed, func(c rune) bool { return c == '\n' }), "; ")

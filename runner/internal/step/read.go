@@ -16,10 +16,10 @@ type Reading struct {
 	Args    []string
 	Env     []string      // NAME=value pairs, which replace those of the run
 	Limit   time.Duration // 0 means none
-	MayFail bool          // what it has printed counts whatever its exit code
+	MayFail bool          // a non-zero exit code is no error, so that the output can still be used
 }
 
-// Read runs such a command, and gives its standard output to read while it runs. That output is never shown.
+// Read runs the command c, and streams its standard output to read. That output is never shown.
 func (r *Runner) Read(ctx context.Context, c Reading, read func(io.Reader) error) error {
 	return r.Do(c.Name, func() error {
 		if c.Limit > 0 {

@@ -14,12 +14,12 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Relay serves the state to a command, in place of the backend that init has configured.
+// Relay is a state server inside the runner. A command can use it in place of the backend that init has configured.
 type Relay interface {
-	// Begin sends the next command to the relay. Call end once that has ended. It waits for a request that is still
-	// open, adds the errors of failed requests to the output, and gives the next command its own backend again.
+	// Begin points the next command at the relay. Call end once that command has ended. end waits for any open request,
+	// adds the errors of failed requests to the output, and restores the original backend for later commands.
 	Begin(context.Context) (end func(*runtime.Output) error)
-	// Busy reports whether the runtime waits for an answer, which it is sure to get.
+	// Busy reports whether the relay is working on a request of the runtime. The runtime is sure to get an answer.
 	Busy() bool
 	// WatchSaves calls see when a save of the next command arrives, and again with its result. see must not block.
 	WatchSaves(see func(waiting bool, err error))
@@ -28,7 +28,8 @@ type Relay interface {
 	// CheckUnchanged returns nil if the stored state is as the last command has left it, and nobody else has its lock.
 	// It returns [backend.ErrOvertaken] if the state has been written since.
 	CheckUnchanged(context.Context) error
-	// FallBack reports whether no runtime has made a request so far. If so, later commands go without the relay.
+	// FallBack turns the relay off for later commands if no runtime has made a request to it so far, and reports
+	// whether it has done so.
 	FallBack() bool
 }
 
@@ -45,7 +46,7 @@ func (r *Runner) beginRelay(ctx context.Context, c Command) (end func(*runtime.O
 	}
 }
 
-// WaitsForRelay is [Relay.Busy] for any command.
+// WaitsForRelay reports whether the command has a relay, and is waiting for its answer.
 func (c Command) WaitsForRelay() bool { return c.Relay != nil && c.Relay.Busy() }
 
 // failedBeforePlan reports whether a command has failed by itself, before it announced or changed anything.
@@ -59,15 +60,16 @@ func (o Outcome) Overtaken() bool {
 	return o.Failure != nil && errors.Is(o.Failure, backend.ErrOvertaken)
 }
 
-// AsOvertaken returns the failure of such a command.
+// AsOvertaken returns the failure for a command that must not save its state, because another run has written the
+// stored one.
 func (o Outcome) AsOvertaken() *failure.Error {
 	f := failure.New(result.ReasonStateWrite, o.Name, fmt.Errorf("%w, so this run has not saved its own; %s", backend.ErrOvertaken, advice.AfterOvertaken))
 	f.Tail, f.Resources = f.Err.Error(), failedResources(o.Output)
 	return f
 }
 
-// MayBeOfBackend reports whether an error may be that of a checkpoint, which fails with the backend's bare text. The
-// error of a provider names a resource or a place in the configuration.
+// MayBeOfBackend reports whether an error may come from a failed save of the state during an apply. Such an error has
+// only the backend's text, whereas a provider's error names a resource or a place in the configuration.
 func MayBeOfBackend(d runtime.Diagnostic) bool {
 	return d.Address == "" && d.File == "" && !plugin.BrokeOff(d.Summary)
 }
@@ -77,7 +79,8 @@ func (o Outcome) MayHaveFailedToSave() bool {
 	return o.RelayErr != nil || slices.ContainsFunc(o.Output.Errors, MayBeOfBackend)
 }
 
-// failedByRelay reports whether the relay's error says more than the class that the command's text suggests.
+// failedByRelay reports whether the relay's error should determine why the command has failed, in place of class, which
+// was derived from the command's output.
 func (o Outcome) failedByRelay(class runtime.Failure) bool {
 	switch class {
 	case runtime.FailureStateWrite, runtime.FailureLockLost, runtime.FailureKilled, runtime.FailureCrashed:

@@ -20,14 +20,14 @@ type sink struct {
 	console  *console.Console
 	stop     *runtime.Stop
 	progress *progress
-	opening  func()                  // the step is about to wait for its lock or its state
+	opening  func()                  // called when the step is about to wait for its lock or its state
 	locked   func()                  // the step holds the lock; called once
 	planned  func([]runtime.Change)  // the step has announced all of its changes; called once
 	begun    func([]runtime.Started) // a change to a resource began or ended
 
 	changes     bool // the step changes real resources
 	watch       []func(runtime.Event, *runtime.Output)
-	actions     *Actions // nil unless the step may invoke any
+	actions     *Actions // nil unless the step may invoke Terraform actions
 	endingPause func(sofar *runtime.Output, kill func(provider string) bool)
 
 	quiet bool // show nothing unless the step fails
@@ -42,7 +42,7 @@ type sink struct {
 }
 
 func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
-	for _, watch := range s.watch { // first: the journal races the runtime
+	for _, watch := range s.watch { // call the watchers first, because the journal must keep up with the runtime
 		watch(e, sofar)
 	}
 	for _, name := range namesIn(e) {
@@ -60,7 +60,7 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 		s.locked = nil
 	}
 	s.progress.see(e, sofar)
-	if sofar.TooLarge && len(sofar.Changes) == 0 { // it is started again, and says it all then
+	if sofar.TooLarge && len(sofar.Changes) == 0 { // the command will be restarted, and prints all this then
 		return
 	}
 	if s.planned != nil && (e.EndsPlan() || e.ChangesResource()) {
@@ -76,12 +76,14 @@ func (s *sink) Event(e runtime.Event, sofar *runtime.Output) {
 	}
 }
 
-// folds reports whether a message would only tell a person at a terminal of a stop that the runner has announced.
+// folds reports whether to hide a message of the runtime about the interruption. A person at a terminal does not need
+// it, because the runner has already announced the stop.
 func (s *sink) folds(message string) bool {
 	return s.console.Terminal && s.stop.Cause() != nil && fold.OfStop(message)
 }
 
-// NeedsPause reports whether a stop has to pause the step, because a create, an update or an action may begin at any moment.
+// NeedsPause reports whether the step's processes have to be paused while they are told to stop, because a create, an
+// update or an action may begin at any moment.
 func (s *sink) NeedsPause(sofar *runtime.Output) bool {
 	return s.changes && hasWritesLeft(sofar) || s.hasActionsWithinChanges(sofar)
 }
@@ -95,7 +97,8 @@ func (s *sink) Guarding(sofar *runtime.Output) bool {
 	return s.hasActionsWithinChanges(sofar) && s.actions.Progress().Guards()
 }
 
-// EndingPause is called at the end of a stop's pause, while the providers are still paused.
+// EndingPause is called at the end of the pause that [sink.NeedsPause] has asked for, while the providers are still
+// paused. kill kills a provider by its name.
 func (s *sink) EndingPause(sofar *runtime.Output, kill func(provider string) bool) {
 	s.endingPause(sofar, kill)
 }
@@ -135,8 +138,8 @@ var commitLockFile = lazyregexp.New(`has made some changes to the provider depen
 	`Review those changes and commit them|^version control system if they represent changes|` +
 	`has created a lock file |^selections it made above|can guarantee to make the same selections|^you run "\w+ init" in the future`)
 
-// show prints the text that was held back, as far as the output contains it: a runtime may print
-// more than the runner can keep.
+// show prints the output that was held back, after the step has failed. That may be incomplete, because the runner
+// keeps only a limited amount of output.
 func (s *sink) show(output *runtime.Output) {
 	if text := strings.TrimSuffix(output.Text(), "\n"); s.hold && text != "" {
 		s.console.Print(text)
@@ -146,8 +149,8 @@ func (s *sink) show(output *runtime.Output) {
 	}
 }
 
-// waitLine starts or ends measuring a wait. The line after the announcement of a wait is printed
-// when the lock is taken, or refused for good.
+// waitLine is called for each line of output, to measure the wait for the lock. begins is true if the line announces a
+// wait. Any other line ends the wait, because the runtime prints its next line when it gets the lock or gives up.
 func (s *sink) waitLine(begins bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,7 +184,7 @@ func (s *sink) opens() {
 	s.opening()
 }
 
-// opened is called when the step has shown that it has both.
+// opened is called when the step's output has shown that it has its lock and its state.
 func (s *sink) opened() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,5 +1,8 @@
-// Package step runs one command of the runtime once: it shows the output, records the step, and
-// says why it failed.
+// Package step runs one command of the runtime once: it shows the output, records the step, and says why it failed.
+//
+// The runtime is the program terraform or tofu, and a step is one of its commands in a run. A stop is a request to end
+// the run early, such as SIGTERM. The tail is the part of a failed command's output that the run's result quotes. A
+// receipt is a record, taken from a provider's log, that a cloud has accepted a create.
 package step
 
 import (
@@ -17,7 +20,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// The names of the steps that others have to tell apart.
+// The names of the steps, as the log and the result show them.
 const (
 	Fetch        = "fetch"
 	Init         = "init"
@@ -54,8 +57,8 @@ type Command struct {
 	Planned  []plan.Change // all of its changes, if they are known before it runs
 	Retries  int           // how often it has run before
 	Readable bool          // it prints a plan for people
-	Quiet    bool          // it is the runner's own business, so only its errors are shown, if it fails
-	Env      []string      // NAME=value pairs, for those that the user has not set
+	Quiet    bool          // its output is hidden, except for its errors if it fails
+	Env      []string      // NAME=value pairs that apply unless the user has set that variable
 	Override []string      // NAME=value pairs that replace those of the run
 
 	// Relay, if not nil, takes the place of the runtime's own backend.
@@ -76,16 +79,16 @@ type Command struct {
 	// Watch gets every event, and must not block. OwnLock, if not nil, gets the ID of the command's lock.
 	Watch   []func(e runtime.Event, sofar *runtime.Output)
 	OwnLock func(id string)
-	// Receipts, if not nil, returns those that the command's creates have got so far.
+	// Receipts, if not nil, returns the receipts that the journal has stored so far for the command's creates.
 	Receipts func() []journal.Receipt
-	// Actions is nil unless the command may invoke any. [Runner.FollowActions] sets it.
+	// Actions tracks the command's Terraform actions. It is nil if there can be none. [Runner.FollowActions] sets it.
 	Actions *Actions
 }
 
 // RunFunc runs a command, and cleans up if it fails.
 type RunFunc func(context.Context, Command) (Outcome, error)
 
-// Runner runs the commands of one run. Those who give it commands share its fields.
+// Runner runs the commands of one run. Its callers use its exported fields too, such as the console and the report.
 type Runner struct {
 	Runtime *runtime.Runtime
 	Args    runtime.Args // without the lock timeout, which is what is left of Budget
@@ -96,9 +99,11 @@ type Runner struct {
 	Hints   failure.Hints
 	// QuietInit shows the text of init only if it fails.
 	QuietInit bool
-	// NoOwnLockFile is true if the root came without a lock file, so that one in its copy is the runner's.
+	// NoOwnLockFile is true if the root module came without a .terraform.lock.hcl. The runner then hides init's advice
+	// to commit the file that it creates.
 	NoOwnLockFile bool
-	// MasksAsCAPTF is true for a root that CAPTF has rendered.
+	// MasksAsCAPTF is true if CAPTF has generated the root module. The values to mask then come from
+	// [plan.SensitiveOfWrapper].
 	MasksAsCAPTF bool
 
 	started      bool // some command could be started
@@ -106,7 +111,7 @@ type Runner struct {
 	saidUntested bool
 }
 
-// Observer knows about the lock while a command runs.
+// Observer holds the callbacks through which the caller follows the state lock while a command runs.
 type Observer struct {
 	// Locked is called once, at the first line that only a command with the lock prints.
 	Locked func()
@@ -123,7 +128,7 @@ type Outcome struct {
 	Class   runtime.Failure // empty unless it failed by itself
 	Failure *failure.Error  // nil if it succeeded
 
-	// RelayErr is [Relay.Failures].
+	// RelayErr has the errors of the command's requests to the relay, from [Relay.Failures].
 	RelayErr error
 
 	// cancelled has the addresses of the changes that failed after the run was asked to stop.
@@ -136,20 +141,21 @@ func (o Outcome) succeeded() bool {
 	return (o.Exit.Code == 0 || hasChanges || excused || o.TooLarge()) && !o.Output.Broke()
 }
 
-// TooLarge reports whether the command was stopped for its MaxPlanned, and has done nothing.
+// TooLarge reports whether the runner has stopped the command before its first change, because its plan has more
+// changes than [Command.MaxPlanned].
 func (o Outcome) TooLarge() bool {
 	return o.Output.TooLarge && o.Exit.Code == 1 && len(o.Output.Changes) == 0 && o.causedByStop()
 }
 
-// Concluded reports whether the command reached its own end: nobody killed it or pressed it to stop,
-// and it reported how it ended. The exit code proves neither, because a wrapper may have set it.
+// Concluded reports whether the command has ended in an orderly way: it was not killed or forced to exit by a second
+// signal, and it has reported how it ended. The exit code proves neither, because a wrapper script may have set it.
 func (o Outcome) Concluded() bool {
 	return o.Exit.Signal == 0 && !o.Exit.Pressed && !o.Exit.Killed && !o.Output.Broke()
 }
 
-// Unsaved returns what the command may have changed without any saved state containing it. A runtime
-// that reached its own end has saved its state, or left it to be rescued, with everything that the
-// providers reported. Any other may not have saved anything.
+// Unsaved returns the changes that the command may have made, and that no saved state contains. A runtime that has
+// ended in an orderly way has saved everything that the providers reported, or has left it in a file to be rescued.
+// Otherwise it may have saved nothing.
 func (o Outcome) Unsaved() []runtime.Started {
 	if !o.Concluded() {
 		return o.Output.Changes
@@ -158,8 +164,9 @@ func (o Outcome) Unsaved() []runtime.Started {
 	return slices.DeleteFunc(o.Output.Unanswered(), func(c runtime.Started) bool { return o.cancelled[c.Address] && c.Action != plan.Create })
 }
 
-// Abandoned returns the changes that have failed only because their provider has died. The state has what it had before
-// them, as after a kill. Only the errors at the end of a command tell them from changes that failed a moment earlier.
+// Abandoned returns the changes that have failed only because their provider has died. The state keeps the values from
+// before those changes, as after a kill. They are known only once the command has ended, because only its final errors
+// tell them from changes that failed by themselves a moment earlier.
 func (o Outcome) Abandoned() []runtime.Started {
 	if !o.LostProvider() {
 		return nil

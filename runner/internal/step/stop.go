@@ -10,8 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Cancelled reports whether an event that has just come says that the stop has ended a change. Any error
-// after the request to stop counts, because providers have many words for it, such as "empty result".
+// Cancelled reports whether an event that has just arrived shows a change failing because the run was asked to stop.
+// Any error after that request counts, because providers have many words for it, such as "empty result".
 func (r *Runner) Cancelled(e runtime.Event) bool { return e.Fails() && r.Stop.Cause() != nil }
 
 // CutOff is like [Runner.Cancelled], but also knows the providers that report a cancelled change as a success.
@@ -37,8 +37,9 @@ func hasWritesLeft(sofar *runtime.Output) bool {
 	return left > 0
 }
 
-// endPause kills the providers that would cancel an update. Such a provider saves all the planned values, also those
-// that it has not sent, and no later plan shows that a password is missing.
+// endPause is called while the providers are paused for a stop. It kills each provider that would cancel a running
+// update. After a cancellation, the provider would save all the planned values, even those that it has not sent, and no
+// later plan would show that a password is missing.
 func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider string) bool) {
 	var receipts []journal.Receipt
 	if c.Receipts != nil {
@@ -51,8 +52,8 @@ func (r *Runner) endPause(c Command, sofar *runtime.Output, kill func(provider s
 	}
 }
 
-// providersToKill returns those that would cancel an open update. It spares one that has an open create without a
-// receipt, because only the provider itself may know the ID of that object.
+// providersToKill returns the names of the providers that would cancel a running update. It leaves out a provider that
+// also has a running create without a receipt, because only the provider may know the ID of that object.
 func providersToKill(changes []runtime.Started, receipts []journal.Receipt) (names []string) {
 	spared := map[string]bool{}
 	for _, c := range changes {
@@ -69,8 +70,9 @@ func providersToKill(changes []runtime.Started, receipts []journal.Receipt) (nam
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return spared[name] })
 }
 
-// allHaveReceipts reports whether each create of a type has a receipt. A receipt does not name its resource, and may fit
-// several types, so there has to be one for each change that may have got one.
+// allHaveReceipts reports whether each create of a resource type is sure to have a receipt. A receipt does not name its
+// resource, and may fit several types. So there have to be as many fitting receipts as changes that could have produced
+// one.
 func allHaveReceipts(kind string, changes []runtime.Started, receipts []journal.Receipt) bool {
 	fitting := slices.DeleteFunc(slices.Clone(receipts), func(r journal.Receipt) bool {
 		return len(r.Identifiers) == 0 || !provider.Receipt(r).IsOf(kind, nil)

@@ -8,13 +8,13 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// sharedRoom is how many bytes each of several errors may have. Two of them fit into a tail, with the
-// mark that the others are cut off.
+// sharedRoom is how many bytes each error gets in a tail that has several. Two errors then fit, together with the mark
+// that the rest is truncated.
 const sharedRoom = result.TailSize/2 - 8
 
-// tail returns what the result quotes of a failed command. An error that passes on the words of a
-// provider, a script or git has its cause at the end, so it loses its middle. The runtime's own errors
-// about a lock or a state end in general advice, and the report cuts that off.
+// tail returns the part of a failed command's output that the result quotes. A long error from a provider, a script or
+// git has its cause at the end, so its middle is cut out. The runtime's own errors about a lock or a state end in
+// general advice, so they stay whole here, and the report truncates their end.
 func (r *Runner) tail(class runtime.Failure, out *runtime.Output) string {
 	quotes := class == runtime.FailureProvider || class == runtime.FailureRegistry || class == runtime.FailureConfig
 	whole, errors := out.Tail(), out.Diagnostics()

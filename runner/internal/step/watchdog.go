@@ -11,16 +11,15 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// watchdog stops a runtime that waits for the lock longer than it was told to, or forever for a
-// server that never answers. A runtime may say when it starts to wait, but not when the wait is
-// over: with the lock it may be silent for a long time, until its providers have something to
-// report.
+// watchdog stops a runtime that waits for the lock longer than it was told to, or that waits for ever for a backend
+// that does not answer. Silence alone proves neither: a runtime does not say when it has got the lock, and may then
+// print nothing until its providers have something to report.
 type watchdog struct {
 	log     *slog.Logger
 	out     *sink
 	giveUp  context.CancelCauseFunc
 	work    func() runtime.Work
-	foreign func(context.Context) bool // see Observer
+	foreign func(context.Context) bool // [Observer.Foreign]
 	command Command
 	end     func() // ends the current watch
 }
@@ -62,14 +61,15 @@ func (w *watchdog) watch(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// judge returns why an overdue step should be given up, or nil. It compares what the processes of
-// the step had done at the last check and have done now. If the step itself holds the lock, that
-// proves nothing, because the answer to its request may have been lost.
+// judge returns why a step that is past its time limit should be stopped, or nil. foreign is true if somebody else
+// holds the lock. before and now are the work that the step's processes had done at the previous check and at this one.
+// A step that holds the lock itself may still be stuck, because the answer to its lock request may have been lost.
 func (w *watchdog) judge(foreign bool, before, now runtime.Work) error {
 	switch {
 	case w.out.waitsForLock() && foreign:
 		return errOverdue
-	case before != nil && now.Idle(before) && !w.command.WaitsForRelay(): // it would be killed with the lock held
+	// a step that waits for the relay is not stuck, and would be killed with the lock held
+	case before != nil && now.Idle(before) && !w.command.WaitsForRelay():
 		return backend.ErrUnanswered
 	}
 	return nil

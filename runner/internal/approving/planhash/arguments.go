@@ -9,9 +9,9 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-// Arguments returns a short digest of each data source, and of each argument of the changed resources. They only
-// explain why a hash differs, so a plan without a data source gets none. The names have no instance keys, which may
-// be secret.
+// Arguments returns a short digest of each data source, and of each changed argument of a resource, by name. The
+// digests only serve to explain that a hash differs because of a data source, so it returns nil for a plan without one.
+// The names have no instance keys, which may be secret.
 func (r Run) Arguments(p *tfjson.Plan) map[string]string {
 	digests := map[string]string{}
 	add := func(name string, value any) {
@@ -39,7 +39,7 @@ func (r Run) Arguments(p *tfjson.Plan) map[string]string {
 	return digests
 }
 
-// DataSources returns those that a plan has read.
+// DataSources returns the data sources that a plan has read.
 func DataSources(p *tfjson.Plan) []*tfjson.StateResource {
 	if p.PriorState == nil || p.PriorState.Values == nil {
 		return nil

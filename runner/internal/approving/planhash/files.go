@@ -38,7 +38,8 @@ func (r Run) addFiles(inputs map[string]string, tree root.Tree, mentioned mentio
 	return w.addSurroundings(tree)
 }
 
-// walker adds each file once, under a name that does not depend on where the run works.
+// walker walks folders, and adds the digest of each covered file to inputs once. It names the files independently of
+// the run's working directory.
 type walker struct {
 	Run
 	inputs     map[string]string
@@ -46,12 +47,13 @@ type walker struct {
 	everything bool
 	seen       map[visit]bool
 
-	// These paths have no links.
+	// The working directory, the root module and the current module, with symbolic links resolved.
 	work, root, module string
-	call               string // of the module
+	call               string // the current module's key in the tree, such as "a.b"; empty for the root module
 }
 
-// visit is a walk through a folder. One that follows links has seen all that one without them would.
+// visit records that a folder has been walked, and whether symbolic links were followed. A walk that follows links
+// makes one without them unnecessary.
 type visit struct {
 	dir    string
 	follow bool
@@ -82,8 +84,9 @@ func (w *walker) addModule(call, dir string) (err error) {
 	return nil
 }
 
-// addNamed adds what a path with ../ in a module names. In a folder that contains the module, it follows no link to
-// another folder: the run's copy of such a folder consists of links, and those lead to the whole machine.
+// addNamed adds the files that a module refers to by a path with ../. If that path names a folder above the module, it
+// follows no symbolic link to another folder. The run's copy of such a folder consists of links, which would lead to
+// the whole machine.
 func (w *walker) addNamed(pattern root.Pattern) error {
 	hasRunnersFiles := subpath.Contains(pattern.Dir, filepath.Join(w.work, ".terraform", "modules"))
 	if hasRunnersFiles {
@@ -127,7 +130,7 @@ func (w *walker) name(base, path string) string {
 	return "module." + w.call + "/" + relative
 }
 
-// toolFolders differ from run to run.
+// toolFolders are left out of the hash, because their content differs from run to run.
 var toolFolders = []string{".git", ".terraform", ".captf"}
 
 // add adds a file or a folder. It enters a link to a folder only if follow is true.
@@ -164,7 +167,8 @@ func (w *walker) add(path, name string, follow bool) error {
 	return err
 }
 
-// leavesOut reports whether a path belongs to a tool or to the runner, or only gives values to variables, which the plan has already.
+// leavesOut reports whether the hash ignores a path. It ignores the folders of tools, the files that the runner
+// generates, and variable files, whose values the hash takes from the plan.
 func (w *walker) leavesOut(path string) bool {
 	base := filepath.Base(path)
 	givesValues := publishedIn(path) == w.root && w.Root.GivesValues(base)
@@ -207,16 +211,19 @@ func (w *walker) addFolder(path, name string, follow bool) error {
 }
 
 var (
-	// approvalLine matches an approval that is committed beside the root: a hash alone, or a Workspace's field.
+	// approvalLine matches a line with a plan's hash, alone or as the field approvedPlan of a Workspace. The hash
+	// leaves out these lines, so that committing an approval beside the root module does not invalidate it.
 	approvalLine = lazyregexp.New(`(?m)^[ \t]*(p[23]:[0-9a-f]{64}|"?approvedPlan"?:[ \t]*["']?(p[23]:[0-9a-f]{64})?["']?,?)[ \t]*\r?(\n|\z)`)
-	// versionLine matches the version of a provider in a lock file. Init adds checksums that depend on the machine.
+	// versionLine matches the version of a provider in a lock file. Only these lines are hashed, because init adds
+	// checksums that depend on the machine.
 	versionLine = lazyregexp.New(`(?m)^[ \t]*version[ \t]*=.*"`)
 )
 
 // maxText is the size in bytes up to which a file is searched for an approval.
 const maxText = 1 << 20
 
-// digest returns a digest of what counts in a file, or "" if nothing does.
+// digest returns the SHA-256 of a file's content, without the lines that the hash ignores. It returns "" if nothing is
+// left, or if the runner may not read the file.
 func digest(path string, info fs.FileInfo) (string, error) {
 	name := filepath.Base(path)
 	file, err := os.Open(path)
@@ -239,7 +246,7 @@ func digest(path string, info fs.FileInfo) (string, error) {
 	case bytes.Contains(text, []byte("approvedPlan")), bytes.Contains(text, []byte("p2:")), bytes.Contains(text, []byte("p3:")):
 		text = approvalLine().ReplaceAll(text, nil)
 	}
-	if len(text) == 0 { // also the file that a shell has just made for the hash
+	if len(text) == 0 { // also covers the empty file that a shell has just created to receive the hash
 		return "", err
 	}
 	return fmt.Sprintf("%x", sha256.Sum256(text)), err

@@ -17,7 +17,7 @@ type Footprint struct {
 	Changed map[string]bool `json:"changed"`
 	// Provisioned has the resources whose provisioners may run, without instance keys.
 	Provisioned []string `json:"provisioned"`
-	// Written has digests of the inputs' names for the files that the apply itself writes or deletes.
+	// Written has the files that the apply itself writes or deletes, as digests of their names in [Lasting.Inputs].
 	Written map[string]bool `json:"written,omitempty"`
 }
 
@@ -53,7 +53,8 @@ func WritesFile(at string) bool {
 	return strings.HasPrefix(resource, "local_file.") || strings.HasPrefix(resource, "local_sensitive_file.")
 }
 
-// fileInput returns the name that the file of such an object has among the inputs, if it lies in or around the root.
+// fileInput returns the name under which the file of a local_file or local_sensitive_file would appear in
+// [Lasting.Inputs].
 func (r Run) fileInput(object any) string {
 	attributes, _ := object.(map[string]any)
 	path, _ := attributes["filename"].(string)
@@ -68,18 +69,21 @@ func HasEffect(rc *tfjson.ResourceChange) bool {
 	return !rc.Change.Actions.NoOp() || rc.Change.Importing != nil || rc.PreviousAddress != ""
 }
 
-// Lasting has those inputs of an approved plan that its own apply does not change.
+// Lasting holds the inputs of an approved plan that its own apply does not change. They still have to be the same when
+// a later run resumes the apply.
 type Lasting struct {
 	// Inputs is like [Hash.Inputs], but leaves out the attributes and the files of the changed instances.
 	Inputs map[string]string
-	// References has what the provisioners refer to. ReadsAll is true if that is not known.
+	// References lists what the provisioners refer to. ReadsAll is true if that is unknown, so that they may read
+	// anything.
 	References []string
 	ReadsAll   bool
 }
 
 func (l Lasting) refersTo(name string) bool { return l.ReadsAll || slices.Contains(l.References, name) }
 
-// IsRead reports whether a provisioner may read an attribute of a resource, which has no instance keys.
+// IsRead reports whether a provisioner may read an attribute of a resource. resource is an address without instance
+// keys.
 func (l Lasting) IsRead(resource, attribute string) bool {
 	return l.refersTo(resource) || l.refersTo(resource+"."+attribute)
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// mentions is the text of a configuration and of its variables. An apply may read what that text names,
-// although the plan has not: a template whose arguments are not known yet, or the files of a chart.
+// mentions is the text of all configuration files and variable values. It is searched for the names of files that an
+// apply may read although the plan has not, such as a template whose arguments are not known yet, or the files of a
+// chart.
 type mentions []byte
 
 func mentionsIn(tree root.Tree, variables map[string]*tfjson.PlanVariable) (mentions, error) {
@@ -43,13 +44,14 @@ func mentionsIn(tree root.Tree, variables map[string]*tfjson.PlanVariable) (ment
 
 func (m mentions) has(text string) bool { return bytes.Contains(m, []byte(text)) }
 
-// file reports whether a string ends as this name does. The start of a name is often computed.
+// file reports whether the configuration may refer to a file: some string ends with the file's extension, or with its
+// whole name if it has none. Only the end is compared, because the start of a name is often computed.
 func (m mentions) file(name string) bool {
 	end := cmp.Or(filepath.Ext(name), name)
 	return m.has(end+`"`) || m.has(end+`\"`)
 }
 
-// folder reports whether a string has this name as a part of a path.
+// folder reports whether some string in the configuration has this name as an element of a path.
 func (m mentions) folder(name string) bool {
 	return m.has(`"`+name+`"`) || m.has(`"`+name+`/`) || m.has(`/`+name+`"`) || m.has(`/`+name+`/`) || m.has(`/`+name+`\"`)
 }

@@ -1,6 +1,9 @@
-// Package planhash computes p3, the hash by which a plan is approved. Beside the changes, it covers what
-// decides what an apply does although no plan shows it: the stack, the files of the root and its modules, the
-// variables, and the values that provisioners read.
+// Package planhash computes the hash by which a plan is approved. The current version of the hash is called p3, and
+// earlier releases computed p2.
+//
+// Beside the planned changes, p3 covers the inputs, which affect an apply although no plan shows them: the state's
+// location, the files of the root module and the modules it calls, the variables, and the values that provisioners
+// read.
 package planhash
 
 import (
@@ -23,12 +26,12 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Run is the run that has made a plan.
+// Run holds what the hash needs to know about the run that has made a plan.
 type Run struct {
 	Key     []byte
-	Stack   string    // tells its state from every other
-	Commit  string    // of a root from git
-	Started time.Time // before the plan was made
+	Stack   string    // uniquely identifies the run's state
+	Commit  string    // the git commit of the root module, if it comes from git
+	Started time.Time // a time before the plan was made; files written later are not hashed
 	Dir     *workdir.Dir
 	Root    *input.Root
 }
@@ -37,9 +40,10 @@ type Run struct {
 type Hash struct {
 	// P3 is the hash that a run reports.
 	P3 string
-	// P2 is what a released runner reports for the same plan.
+	// P2 is the hash that runners of earlier releases report for the same plan.
 	P2 string
-	// Inputs has a short digest of all that P3 covers beside the changes, by a name for people.
+	// Inputs has a short digest of each thing that P3 covers beside the changes, under a readable name such as
+	// "var.region" or "file main.tf".
 	Inputs map[string]string
 
 	wholeObjects string // the hash of the first release
@@ -74,7 +78,7 @@ func (r Run) Of(p *tfjson.Plan) (Hash, error) {
 	return h, err
 }
 
-// AsP2 returns P3 with the prefix p2, for a released launcher, which refuses any other.
+// AsP2 returns P3 with the prefix p2, for launchers of earlier releases, which refuse any other prefix.
 func (h Hash) AsP2() string { return strings.Replace(h.P3, "p3:", "p2:", 1) }
 
 // ApprovedBy reports whether approved is one of the plan's hashes.
@@ -82,7 +86,8 @@ func (h Hash) ApprovedBy(approved string) bool {
 	return approved != "" && slices.Contains([]string{h.P3, h.AsP2(), h.P2, h.wholeObjects}, approved)
 }
 
-// Unused returns the hash without the forms that an earlier apply has used up.
+// Unused returns the hash that approves the plan now. If an earlier apply has used up any version of h, the older
+// versions are dropped, and a used P3 is replaced by one derived from it.
 func (h Hash) Unused(record *approval.Ledger) Hash {
 	unused := record.Unused(h.P3)
 	if unused != h.P3 || record.IsUsed(h.P2) || record.IsUsed(h.wholeObjects) {
@@ -138,7 +143,8 @@ func (r Run) inputs(p *tfjson.Plan, f Footprint) (Lasting, error) {
 	return l, r.addFiles(l.Inputs, tree, mentioned, everything)
 }
 
-// addCalled adds the modules that m calls. Init also lists those that an earlier root has called.
+// addCalled adds to tree the folders of the modules that m calls, directly or indirectly. It does not take all
+// installed modules, because init also lists those that an earlier configuration has called.
 func addCalled(tree, installed root.Tree, prefix string, m *tfjson.ConfigModule) {
 	if m == nil {
 		return

@@ -8,8 +8,10 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// addSurroundings adds the files around a root whose strings do not show what it reads there. All of an upload
-// or a checkout counts. Of an image or a disk, only the mentioned files count, in the folders that are named.
+// addSurroundings adds files outside the root module's folder, for modules whose strings do not show exactly what they
+// read there. If the root module comes from an upload or a git checkout and may read anywhere, all files of that tree
+// count. Otherwise, as in an image or on a disk, only the parent folders that a module names are searched, for the
+// files that the hash normally covers.
 func (w *walker) addSurroundings(modules root.Tree) error {
 	tree := filepath.Join(w.work, filepath.Base(w.Dir.Tree()))
 	ownsTree := w.Root.Origin == w.Dir.Root

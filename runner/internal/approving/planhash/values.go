@@ -9,10 +9,11 @@ import (
 	"github.com/captf/captf-runner/internal/state/address"
 )
 
-// addValues adds the variables, and the attributes of resources and data sources that a provisioner reads.
-// A sensitive variable in a provider block is often a login that each run gets anew, so it too counts only if a
-// provisioner reads it.
-// An ephemeral one is meant to differ between a plan and its apply.
+// addValues adds to l.Inputs the variables, and the attributes of resources and data sources that a provisioner reads.
+//
+// It leaves out ephemeral variables, which are meant to differ between a plan and its apply. It also leaves out a
+// sensitive variable that a provider block uses or that nothing mentions, unless a provisioner reads it. That is often
+// a credential which each run gets anew.
 func (r Run) addValues(l Lasting, p *tfjson.Plan, mentioned mentions, except map[string]bool) error {
 	ephemeral, err := r.Root.Ephemeral()
 	if err != nil {
@@ -57,8 +58,8 @@ func referencesIn(block map[string]*tfjson.Expression) (all []string) {
 	return all
 }
 
-// addAttributes takes the values before the apply. The changes say what becomes of them. The names have no
-// instance keys, which may be secret.
+// addAttributes adds to values the attributes that provisioners read, as they are before the apply. Their planned
+// values are already hashed with the changes. The names have no instance keys, which may be secret.
 func (l Lasting) addAttributes(values map[string]any, m *tfjson.StateModule, except map[string]bool) {
 	if m == nil {
 		return

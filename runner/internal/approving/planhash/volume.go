@@ -28,7 +28,8 @@ func isVolumeFolder(dir string) bool {
 	return err == nil && filepath.Base(target) == name
 }
 
-// publishedIn returns the folder in which a user sees the file at path.
+// publishedIn returns the folder of the file at path. For a file in the hidden, timestamped folder of a ConfigMap or
+// Secret volume, it returns the mount point, where a user sees the file.
 func publishedIn(path string) string {
 	dir := filepath.Dir(path)
 	if isVolumeFolder(dir) {

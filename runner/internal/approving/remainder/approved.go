@@ -1,7 +1,11 @@
 // Package remainder decides whether a plan is what is left of an approved plan whose apply did not finish.
 //
-// [Approve] reduces the approved plan to keyed digests before its apply begins. [Approved.Check] is the rule. It refuses
-// wherever a fact is missing. The package does no I/O; package resume stores the digests and the progress.
+// [Approve] reduces the approved plan to keyed digests before its apply begins. [Approved.Check] compares a later plan
+// with those digests, and refuses wherever a fact is missing. The package does no I/O; package resume stores the
+// digests and the progress.
+//
+// A member is an attribute of an object, or an entry of a map. A change is cut off if a kill or a request to stop has
+// interrupted it. The reviewer is the person who has approved the plan.
 package remainder
 
 import (
@@ -21,8 +25,7 @@ type Plan struct {
 	*tfjson.Plan
 	planhash.Lasting
 	Key []byte
-	// InDoubt has the addresses of the creates that a stop or a kill has cut off, and whose objects the recovery could
-	// neither find nor rule out.
+	// InDoubt has the addresses of the interrupted creates whose objects the recovery could neither find nor rule out.
 	InDoubt map[string]bool
 }
 
@@ -43,13 +46,13 @@ type change struct {
 	Actions tfjson.Actions      `json:"actions"`
 	Reason  tfjson.ActionReason `json:"reason,omitempty"`
 	From    string              `json:"from,omitempty"`   // the address that the object moves from
-	Import  string              `json:"import,omitempty"` // a digest
+	Import  string              `json:"import,omitempty"` // a digest of the import's ID and identity, if the object is imported
 
 	Old   fingerprint `json:"old,omitzero"`
 	Edits edits       `json:"edits,omitempty"`
 	New   pattern     `json:"new,omitzero"`
 
-	// ReadOld and ReadNew are the attributes that provisioners read, before and after the change.
+	// ReadOld and ReadNew match the attributes that provisioners read, before and after the change.
 	ReadOld pattern `json:"readOld,omitzero"`
 	ReadNew pattern `json:"readNew,omitzero"`
 }
@@ -57,13 +60,13 @@ type change struct {
 func creates(actions tfjson.Actions) bool { return slices.Contains(actions, tfjson.ActionCreate) }
 func deletes(actions tfjson.Actions) bool { return slices.Contains(actions, tfjson.ActionDelete) }
 
-// forced reports whether the change is a replacement that a later plan does not find by itself: a flag has asked
-// for it, or its trigger may have been applied.
+// forced reports whether the change is a replacement that a later plan may not show by itself. Either -replace has
+// asked for it, or replace_triggered_by has, and the trigger's change may be applied by then.
 func (c change) forced() bool {
 	return c.Reason == tfjson.ActionReasonReplaceByRequest || c.Reason == tfjson.ActionReasonReplaceByTriggers
 }
 
-// objectName tells a deposed object from the current one at its address.
+// objectName returns the address of a change, followed by the deposed key if the object is deposed.
 func objectName(rc *tfjson.ResourceChange) string {
 	if rc.DeposedKey == "" {
 		return rc.Address
@@ -138,8 +141,8 @@ func (p Plan) approve(rc *tfjson.ResourceChange) change {
 	return c
 }
 
-// ToReplace returns the addresses that the plan of the rest needs -replace for: the forced replacements whose old
-// object is still in its place.
+// ToReplace returns the addresses for which a resumed apply has to plan with -replace. These are the approved
+// replacements by -replace or replace_triggered_by whose old object is still in place.
 func (a Approved) ToReplace(planKey []byte, progress approval.Progress, state tfstate.File) (addresses []string) {
 	for at, c := range a.Changes {
 		steps := progress.Resources[at]

@@ -22,7 +22,7 @@ func (a Approved) Check(progress approval.Progress, now Plan) (differences []Dif
 		return Plain("the plan invokes actions or defers changes, and it is not known which of them have ended")
 	}
 	objects := now.objects()
-	var inFlight []Difference // a person has to look at these first
+	var inFlight []Difference // interrupted creates come first, because a person has to check them
 	for name, rc := range objects {
 		if now.InDoubt[rc.Address] {
 			question := cause.Object{Kind: cause.Question, Address: rc.Address}
@@ -73,8 +73,8 @@ func (a Approved) changeOf(rc *tfjson.ResourceChange) change {
 	return c
 }
 
-// comparison has all that is known about one object. Its methods return why the approval does not cover what is now
-// planned for the object, or a zero value if it does.
+// comparison compares what is now planned for one object with its approved change, given the progress of the apply. Its
+// check methods return why the approval does not cover the new plan, or a zero value if it does.
 type comparison struct {
 	key
 	plan     Plan
@@ -95,7 +95,8 @@ const anotherObject = "it is not the object that the approved plan showed, or it
 const mayBeDeleting = "its delete was started, and nothing shows that this is still the same object and not a newer one with its name " +
 	"(if it is still being deleted, the same command works once it has gone)"
 
-// difference returns a zero one if the approval covers what is planned for the object.
+// difference runs all checks for the object, and returns the first objection. It returns the zero Difference if the
+// approval covers what is planned.
 func (c comparison) difference() Difference {
 	return first(c.checkSent(), c.check(), plain(c.checkRead()))
 }
@@ -127,7 +128,7 @@ func (c comparison) check() Difference {
 	return c.checkDelete()
 }
 
-// hasNewObject reports whether the address has an object in place of the approved create.
+// hasNewObject reports whether the approved create or replacement has already put a new object at the address.
 func (c comparison) hasNewObject() bool {
 	if c.approved.Actions.Create() {
 		return true
@@ -136,7 +137,8 @@ func (c comparison) hasNewObject() bool {
 	return creates(c.approved.Actions) && (oldIsGone || c.id(c.before()) != c.approved.Old.ID)
 }
 
-// checkUnchanged refuses a plan that has lost an approved change, because the other changes may rely on it.
+// checkUnchanged checks an object for which nothing is planned any more. It objects if an approved change has vanished
+// without being carried out, because the other changes may rely on it.
 func (c comparison) checkUnchanged() string {
 	approved := c.approved.Actions
 	lost := false
@@ -154,8 +156,8 @@ func (c comparison) checkUnchanged() string {
 	return ""
 }
 
-// lostWithState reports whether all that a change has done may have been lost with an unsaved state. That holds
-// for an object that lives only in the state, unless a provisioner has run to its end.
+// lostWithState reports whether a change may have been lost completely with an unsaved state, so that repeating it is
+// safe. That holds for a resource that exists only in the state, unless one of its provisioners has run to its end.
 func (c comparison) lostWithState() bool {
 	provisioned := c.steps.Provisioned && c.steps.Create == approval.Ended
 	deprovisioned := c.steps.Deprovisioned && c.steps.Delete == approval.Ended
@@ -185,8 +187,8 @@ func (c comparison) checkUpdate() string {
 	return otherValues("update", c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments()))
 }
 
-// awaitsMaintenance returns the refusal for an update that has ended, and is planned again as it was approved because
-// the cloud has put it off.
+// awaitsMaintenance returns the objection to an update that has ended, but is planned again because RDS has put it off
+// until the maintenance window. It returns "" for any other update.
 func (c comparison) awaitsMaintenance() string {
 	isAsApproved := len(c.unapprovedEdits(c.approved.Edits, c.before(), c.after(), c.arguments())) == 0
 	if !isAsApproved || !provider.DefersUpdates(c.kind(), flattened(c.after())) {
@@ -210,10 +212,10 @@ func (c comparison) checkDelete() Difference {
 	return c.checkOld()
 }
 
-// checkReplace is for a replacement whose old object seems to be still there.
+// checkReplace checks a replacement whose old object seems to be still there. It must not be made a second time.
 func (c comparison) checkReplace() Difference {
-	// After a kill the progress may be late, so the object itself has to show that it is not the successor: by its
-	// identity, or because it still differs from the configuration.
+	// After a kill, the recorded progress may lag behind. So the object itself has to show that it is the old one and
+	// not its replacement: by its identity, or because it still differs from the configuration.
 	provablyOld := c.progress.Exact || c.hasOldIdentity() || c.now.ActionReason == tfjson.ActionReasonReplaceBecauseCannotUpdate
 	mayHaveEnded := !provablyOld || c.steps.Create == approval.Ended
 	if mayHaveEnded && !c.lostWithState() {
@@ -222,9 +224,10 @@ func (c comparison) checkReplace() Difference {
 	return first(c.checkOld(), plain(c.checkNew()))
 }
 
-// checkOld compares an object that is deleted or forgotten.
+// checkOld checks that an object which is to be deleted or forgotten is the one that the approved plan showed.
 func (c comparison) checkOld() Difference {
-	// A delete that was started may have freed the name, and then an equal object is no evidence.
+	// A delete that was started may have freed the name for somebody else's object. Equal values then prove nothing,
+	// and only the identity does.
 	mayBeGone := c.steps.Delete != approval.Waiting && !c.stateOnly()
 	if mayBeGone && !c.hasOldIdentity() {
 		return Difference{Text: mayBeDeleting, Cause: cause.Object{Kind: cause.Deleting, Address: c.now.Address}}
@@ -235,12 +238,13 @@ func (c comparison) checkOld() Difference {
 	return plain(otherValues("a provisioner", c.mismatches(c.approved.ReadOld, c.plan.readByProvisioners(c.now.Address, c.before()))))
 }
 
-// checkNew compares an object that is created.
+// checkNew checks that a create has the approved values.
 func (c comparison) checkNew() string {
 	return otherValues("create", c.mismatches(c.approved.New, c.after()))
 }
 
-// checkRead compares what provisioners read of a changed object. The inputs cover the other objects.
+// checkRead checks that provisioners would read the approved values from an object that the approved plan changes. What
+// they read from other objects is compared as part of [Approved.Inputs].
 func (c comparison) checkRead() string {
 	if len(c.approved.Actions) == 0 || c.now.Change.After == nil {
 		return ""

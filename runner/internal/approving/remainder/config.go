@@ -14,7 +14,8 @@ import (
 // that: inside a dynamic block, a repeated block or the value of an argument.
 type arguments map[string]*tfjson.Expression
 
-// argumentsOf returns those of the resource or the data source at an address.
+// argumentsOf returns the configured arguments of the resource or data source at an address, or nil if the plan does
+// not show them.
 func (p Plan) argumentsOf(at string) arguments {
 	if p.Config == nil {
 		return nil
@@ -56,13 +57,15 @@ func (a arguments) inside(name string) arguments {
 	return blocks[0]
 }
 
-// maySet reports whether a member with this value may come from the configuration, and not from the provider.
+// maySet reports whether the configuration may be what gives the attribute name its value v. If not, the provider has
+// computed it.
 func (a arguments) maySet(name string, v value) bool {
 	mayBeDynamic := areBlocks(v) && !volatile().MatchString(name)
 	return a == nil || a[name] != nil || mayBeDynamic
 }
 
-// leavesToProvider reports whether the planned value of a member is unknown, and no argument is seen to set it.
+// leavesToProvider reports whether an attribute is left for the provider to compute: its planned value is unknown, and
+// the configuration is not seen to set it.
 func (a arguments) leavesToProvider(name string, planned value) bool {
 	return planned == unknown{} && a[name] == nil
 }

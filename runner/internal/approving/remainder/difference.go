@@ -9,7 +9,8 @@ import (
 // Difference is one way in which a plan is not what is left of the approved one.
 type Difference struct {
 	Text string
-	// Cause is zero if all that a person can do is to review the new plan.
+	// Cause describes the difference for programs that advise the user. It is zero if the only remedy is to review the
+	// new plan.
 	Cause cause.Object
 	// InPackage is true if the difference is in an archive among the root's files, or in a cloud function's code.
 	InPackage bool
@@ -23,7 +24,7 @@ func Texts(differences []Difference) (texts []string) {
 	return texts
 }
 
-// Plain returns differences without a cause.
+// Plain returns a Difference for each text, with no other field set.
 func Plain(texts ...string) (differences []Difference) {
 	for _, text := range texts {
 		differences = append(differences, plain(text))
@@ -43,7 +44,8 @@ func first(differences ...Difference) Difference {
 	return Difference{}
 }
 
-// CauseOf returns the cause of the stop for these differences.
+// CauseOf summarises why these differences stop a run. NeedsPlan is set unless all of them can go away without a new
+// approval: an open question, a running delete or a pending Helm revision.
 func CauseOf(differences []Difference) (s cause.Stop) {
 	passing := []cause.Kind{cause.Question, cause.Deleting, cause.HelmPending}
 	for _, d := range differences {

@@ -7,13 +7,13 @@ import (
 	"github.com/captf/captf-runner/internal/stored/approval"
 )
 
-// edits has the members that an update changes, by the digests of their names. A reviewer sees only these, and the
-// others, such as a resource version, may differ from plan to plan.
+// edits holds the attributes that an update changes, keyed by the digests of their names. Only these are compared,
+// because a reviewer sees only these. The others, such as a resource version, may differ from plan to plan.
 type edits map[string]edit
 
 // edit is the change of one member. It has either From and To, or the edits inside a map or a block.
 type edit struct {
-	From   string  `json:"from,omitempty"` // a digest
+	From   string  `json:"from,omitempty"` // the digest of the old value
 	To     pattern `json:"to,omitzero"`
 	Inside edits   `json:"inside,omitempty"`
 }
@@ -61,8 +61,9 @@ func (c comparison) unapprovedEdits(approved edits, before, after object, config
 	return names
 }
 
-// isLeftOf reports whether a member gets its approved value, and either has that already or has the value that the
-// reviewer saw. Any third value may be somebody's fix.
+// isLeftOf reports whether the planned change of an attribute is what remains of the approved edit e. The attribute has
+// to get its approved value, and must now have either that value or the old one that the reviewer saw. Any third value
+// may be somebody's manual fix, which the apply must not overwrite.
 func (c comparison) isLeftOf(e edit, name string, before, after value, config arguments) bool {
 	if len(e.Inside) > 0 {
 		isNested := (before == nil || block(before) != nil) && (after == nil || block(after) != nil)

@@ -10,8 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// hasOwnRevision reports whether the newest revision of a Helm release is the work of the approved apply. Either its
-// last update has begun that revision, or it was planned on top of it and has not got as far as the next one.
+// hasOwnRevision reports whether the approved apply accounts for the newest revision of a Helm release. Either the
+// apply's last update has begun that revision, or the update was planned on top of it and has not created the next one.
 func hasOwnRevision(rc *tfjson.ResourceChange, steps approval.Steps) bool {
 	if address.Type(rc.Address) != provider.HelmType || steps.Revision == 0 {
 		return false
@@ -20,8 +20,9 @@ func hasOwnRevision(rc *tfjson.ResourceChange, steps approval.Steps) bool {
 	return release.WasBegunBy(steps) || release.Revision == steps.Revision
 }
 
-// withoutOwnStatus returns a change without the edit of a status that the apply has caused itself: its upgrade was
-// cut off, and a resumed run may have marked that revision as failed.
+// withoutOwnStatus hides the change of a Helm release's attribute "status" if the approved apply has caused it. An
+// interrupted upgrade leaves the status pending-upgrade, which a resumed run may set to failed. Neither should count as
+// a difference from the approved plan.
 func withoutOwnStatus(rc *tfjson.ResourceChange, steps approval.Steps) *tfjson.ResourceChange {
 	before := attributes(rc.Change.Before)
 	isUnfinished := before["status"] == provider.HelmPendingUpgrade || before["status"] == provider.HelmFailed

@@ -7,7 +7,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// fingerprint tells an object from a newer one. An ID alone does not, if the user chooses it.
+// fingerprint holds digests that tell an object from a newer one with the same name. An ID alone cannot do that if the
+// user chooses it.
 type fingerprint struct {
 	// Identity is a digest of [provider.Identity]. Only this proves that an object is the same; the other fields
 	// can only show that it is not. Some stored plans lack it.
@@ -62,8 +63,8 @@ func (k key) fingerprint(kind string, o object, deleted bool) fingerprint {
 	return i
 }
 
-// looksOld reports whether nothing tells the object from the one that the reviewer saw. It may have lost values, such
-// as the address of a machine that shuts down.
+// looksOld reports whether the object may be the one that the reviewer saw, because nothing in its fingerprint
+// contradicts that. It may have lost values since, such as the address of a machine that is shutting down.
 func (c comparison) looksOld() bool {
 	seen := c.approved.Old
 	now := c.fingerprint(c.kind(), c.before(), deletes(c.approved.Actions))

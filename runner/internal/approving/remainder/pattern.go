@@ -12,10 +12,11 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/matching"
 )
 
-// key is the key of the plan's hash. Without it, nobody can guess a value from its digest.
+// key is the HMAC key of the plan's hash, which is used for all digests here. Without it, nobody can guess a value from
+// its digest.
 type key []byte
 
-// digest returns "" for null. v has no unknown part.
+// digest returns a short HMAC of a value, or "" for null. v must have no unknown part.
 func (k key) digest(v value) string {
 	if v == nil {
 		return ""
@@ -28,10 +29,11 @@ func (k key) digest(v value) string {
 // pattern stands for every value that a planned value may turn out to be. At most one field is set, and the zero
 // pattern matches only null.
 type pattern struct {
-	Digest  string `json:"digest,omitempty"` // of a value that is wholly known
+	Digest  string `json:"digest,omitempty"` // the digest of a value that is wholly known
 	Unknown bool   `json:"unknown,omitempty"`
 	Scalar  bool   `json:"scalar,omitempty"` // an unknown value that is neither a list nor an object
-	// Members has no null members. Its keys are digests too, because the keys of a map may be secret.
+	// Members has the patterns of an object's non-null members. Its keys are digests too, because the keys of a map may
+	// be secret.
 	Members  map[string]pattern `json:"members,omitempty"`
 	Elements []pattern          `json:"elements,omitempty"`
 }
@@ -56,7 +58,8 @@ func (k key) pattern(v value) pattern {
 	return pattern{Unknown: true}
 }
 
-// objectPattern keeps the members apart even if all are known, so that a refusal can name the one that differs.
+// objectPattern returns the pattern of an object. Unlike [key.pattern], it keeps a pattern for each member even if all
+// are known, so that a refusal can name the member that differs.
 func (k key) objectPattern(o object) pattern {
 	p := pattern{Members: map[string]pattern{}}
 	for name, member := range o {
@@ -71,7 +74,8 @@ func (p pattern) isKnown() bool {
 	return !p.Unknown && !p.Scalar && len(p.Members) == 0 && len(p.Elements) == 0
 }
 
-// matches reports whether v has every value that the pattern knows, and nothing that the pattern has no room for.
+// matches reports whether v is a value that the pattern allows. It has to equal the pattern wherever that is known, and
+// must have no further members or elements.
 func (k key) matches(p pattern, v value) bool {
 	switch {
 	case p.Unknown:
@@ -89,7 +93,8 @@ func (k key) matches(p pattern, v value) bool {
 	return (isObject || v == nil) && len(k.mismatches(p, members)) == 0
 }
 
-// missingMember stands for a member whose name only the approved plan had.
+// missingMember is used in messages for a member that only the approved plan had. Its real name is not known, because
+// only a digest is stored.
 const missingMember = "an argument"
 
 // mismatches returns the names of the members that do not match the pattern of an object.

@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// checkRepair is for a change to the object that the approved plan was to create.
+// checkRepair checks an update or a replacement of an object that the approved plan was to create, and that now exists.
+// The approval covers it only if it finishes or repeats an interrupted create.
 func (c comparison) checkRepair() string {
 	actions := c.now.Change.Actions
 	killedInProvisioner := c.steps.Create == approval.Begun && c.steps.Provisioned
@@ -36,8 +37,9 @@ func (c comparison) checkRepair() string {
 	return describe(actions) + " of the new object was not approved"
 }
 
-// checkHalfMade is for the delete of what a create has left when it was cut off. The taint in the state is no
-// evidence, because it passes to any object that takes the name.
+// checkHalfMade checks that the tainted object to be replaced is the one that the interrupted create has left, and that
+// nobody has repaired it since. The taint in the state is no evidence, because it passes to any object that takes the
+// same name.
 func (c comparison) checkHalfMade() string {
 	o := flattened(c.before())
 	isRecorded := c.progress.HasMade(c.kind(), provider.Identity(c.kind(), o))
@@ -46,13 +48,15 @@ func (c comparison) checkHalfMade() string {
 	if !isOurs {
 		return "its create was interrupted, and nothing shows that the object to replace is still the one that it left"
 	}
-	// In most clouds a half-made object lacks values anyway, so a difference does not show a fix.
+	// In most clouds a partly created object lacks values anyway, so a difference does not show that somebody has
+	// repaired it.
 	fixed := slices.DeleteFunc(c.undone(), func(name string) bool { return !provider.ImportReads(c.kind(), name) })
 	return c.checkUnfixed(fixed)
 }
 
-// checkFinish is for an update that finishes a create. If the create had sent all its values, the update may only
-// add what an import cannot read. Any other difference may be somebody's fix.
+// checkFinish checks an update that finishes an interrupted create. It may set only approved values. If the create had
+// already sent all its values, the update may only add what an import cannot read, because any other difference may be
+// somebody's manual fix.
 func (c comparison) checkFinish() string {
 	stray := c.strayChanges(c.approved.New, c.before(), c.after())
 	if len(stray) > 0 {
@@ -65,7 +69,8 @@ func (c comparison) checkFinish() string {
 	return c.checkUnfixed(c.undone())
 }
 
-// checkUnfixed refuses to undo what somebody has done to a new object. fixed names the members that show that.
+// checkUnfixed objects if the plan would undo a change that somebody has made to a new object since its create. fixed
+// lists the attributes that show such a change. An upgrade of a Helm release by somebody else counts too.
 func (c comparison) checkUnfixed(fixed []string) string {
 	if provider.WasUpgraded(c.kind(), flattened(c.before())) && !hasOwnRevision(c.now, c.steps) {
 		return "it has been upgraded since its create, and the plan would undo that"
@@ -76,7 +81,8 @@ func (c comparison) checkUnfixed(fixed []string) string {
 	return ""
 }
 
-// undone returns the names of the members in which the plan does more than add what an import cannot read.
+// undone returns the attributes that the plan would change on the real object. It leaves out those where the plan only
+// adds a value that an import cannot read.
 func (c comparison) undone() []string {
 	// Outside Kubernetes and Helm, an argument may be unknown again: a password that was lost with
 	// the state is made anew, and has to be sent.

@@ -12,7 +12,8 @@ import (
 type source struct {
 	// Deferred is false if the plan has read the data source. It then matters only through the values of the changes.
 	Deferred bool `json:"deferred,omitempty"`
-	// Planned is for a later plan that defers the read too, and Read for one that has read the data source.
+	// Planned and Read are set for a deferred read. A later plan has to match Planned if it defers the read too, and
+	// Read if it has read the data source.
 	Planned pattern `json:"planned,omitzero"`
 	Read    pattern `json:"read,omitzero"`
 }
@@ -53,8 +54,9 @@ func (p Plan) approveSources() map[string]source {
 	return all
 }
 
-// onceRead returns what a data source with these planned values is expected to show after its read. A read fills in
-// defaults, and may rewrite an argument. So what is not set is left open, and so is a constant, which the files cover.
+// onceRead returns what a data source with these planned values is expected to show after it has been read. A read
+// fills in defaults, and may rewrite an argument. So an unset argument may then have any value. So may a constant,
+// because the hash of the configuration files already covers it.
 func onceRead(values object, config arguments) object {
 	expected := object{}
 	for name, v := range values {
@@ -77,7 +79,7 @@ func onceRead(values object, config arguments) object {
 }
 
 func blocksOnceRead(blocks list, config arguments) (expected list) {
-	if len(blocks) > 1 { // the others are dynamic, and the plan does not say which
+	if len(blocks) > 1 { // some blocks may be dynamic, and the plan does not say which
 		config = nil
 	}
 	for _, b := range blocks {
@@ -92,7 +94,8 @@ func (a Approved) checkSources(now Plan) (differences []string) {
 		return nil
 	}
 	readings := now.readings()
-	// Only count and for_each add or remove an instance. Any other is missing because the read of a check has failed.
+	// Only count and for_each can add or remove an instance. A data source without a key can only be missing because
+	// its read in a check block has failed.
 	hasKey := func(at string) bool { return at != address.WithoutKeys(at) }
 	for at, r := range readings {
 		s, isListed := a.Sources[at]

@@ -11,8 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/recovery/provider"
 )
 
-// checkSent refuses a plan that has lost the change of a secret to an update that was cancelled or has failed. A cloud
-// seldom returns a secret, so no refresh shows whether it has arrived.
+// checkSent objects if the approved update of a secret was cancelled or has failed, and the new plan no longer shows
+// it. The provider may have saved the secret in the state without sending it. A cloud seldom returns a secret, so no
+// refresh shows whether it has arrived.
 func (c comparison) checkSent() Difference {
 	hasErred := c.steps.Update == approval.Stopped || c.steps.Update == approval.Failed
 	if !hasErred || !provider.MaySaveUnsent(c.now.Address) {
@@ -38,7 +39,8 @@ func (k key) unplannedSecrets(approved edits, before, after object, sensitive va
 		if sensitive == true {
 			mask = true
 		}
-		isSecret := marksAny(mask) || strings.HasSuffix(name, "_wo_version") // which stands for a write-only argument
+		// a _wo_version stands for a write-only argument
+		isSecret := marksAny(mask) || strings.HasSuffix(name, "_wo_version")
 		switch {
 		case !isEdited || !config.maySet(name, after[name]):
 		case len(e.Inside) > 0:

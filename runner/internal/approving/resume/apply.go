@@ -20,7 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Unused returns the hash by which a plan with changes is approved now.
+// Unused returns the hash that now approves a plan with changes whose content has the hash h. It differs from h if an
+// earlier apply has used h up.
 func (t *Tracker) Unused(h planhash.Hash) planhash.Hash { return h.Unused(&t.record) }
 
 // Resumes reports whether this run repeats the command of an unfinished apply.
@@ -38,14 +39,15 @@ func (t *Tracker) repeats(hash string) bool {
 	return t.record.Last.ApprovedBy(hash) && t.record.Last.Scope == t.scope
 }
 
-// Summary counts the changes of the plan that this run resumes.
+// Summary returns the text that counts the changes of the whole approved plan which this run resumes.
 func (t *Tracker) Summary() string { return t.record.Last.Summary }
 
 // StepsOf returns what the apply that this run resumes has done to a resource.
 func (t *Tracker) StepsOf(at string) approval.Steps { return t.record.Last.Progress.Resources[at] }
 
-// UnfinishedWith returns the hash of the unfinished apply if its plan had this content, and otherwise "". It also
-// returns "" if that hash would stop at an update again, so that a new plan can be approved.
+// UnfinishedWith returns the approved hash of the unfinished apply, if its plan had this content hash and the same
+// flags, and otherwise "". It also returns "" if an interrupted update would block that hash again, so that the plan
+// gets a new hash, which can be approved.
 func (t *Tracker) UnfinishedWith(content planhash.Hash) string {
 	last := t.record.Last
 	if !last.Unfinished() || last.Content != content.P3 || last.Scope != t.scope || t.hasGivenUp() {
@@ -155,8 +157,9 @@ func (t *Tracker) Begin(ctx context.Context, run planhash.Run, p *tfjson.Plan, c
 	})
 }
 
-// unrecorded handles an error in recording an approval. It only warns, and returns nil, if the run has no store or no
-// right to write the record, the hash may be used again, and no approved apply is unfinished. Otherwise it returns err.
+// unrecorded decides what happens if an approval could not be recorded. It normally returns err. It only warns and
+// returns nil if all of these hold: the run has no store or no right to write it, [Tracker.Once] is false, and no
+// approved apply is unfinished.
 func (t *Tracker) unrecorded(err error) error {
 	isLasting := t.Record == nil || failure.ReasonOf(err) == result.ReasonRBAC
 	if t.Once || t.record.Last.Unfinished() || !isLasting {
@@ -180,7 +183,8 @@ func (t *Tracker) Resume(ctx context.Context, changes []plan.Change) error {
 	})
 }
 
-// takeOver makes this run the one that carries out the last approval, if claim agrees.
+// takeOver records this run as the one that carries out the last approval. claim may edit the record, and returns false
+// if another run or a cancel has changed the approval meanwhile, which fails the run.
 func (t *Tracker) takeOver(ctx context.Context, claim func(*approval.Ledger) bool) error {
 	run := tfstate.NewUUID()
 	err := t.update(ctx, func(r *approval.Ledger) error {

@@ -16,7 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// CutOff returns [approval.Ledger.CutOff].
+// CutOff returns the updates that earlier runs have not seen succeed, by address. See [approval.Ledger.CutOff].
 func (t *Tracker) CutOff() map[string]approval.Update { return t.record.CutOff }
 
 // IsRetryOf reports whether this run has the inputs of the apply that has begun an update.
@@ -34,10 +34,10 @@ func (t *Tracker) saltedInputs(salt string) (all, lasting string) {
 	return salt + ":" + t.Root.Digest(salt+t.scope), t.Root.LastingDigest(salt + t.scope)
 }
 
-// Actions returns [approval.Ledger.Actions].
+// Actions returns the Terraform actions that earlier runs have not seen succeed. See [approval.Ledger.Actions].
 func (t *Tracker) Actions() []approval.Action { return t.record.Actions }
 
-// StoredActions returns invocations as the record has them.
+// StoredActions converts the runtime's action invocations to the form in which the record of approvals stores them.
 func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Action) {
 	for _, i := range slices.Concat(invocations...) {
 		actions = append(actions, approval.Action(i))
@@ -45,7 +45,8 @@ func StoredActions(invocations ...[]runtime.Invocation) (actions []approval.Acti
 	return actions
 }
 
-// noteCutOff brings the cut-off updates and actions up to date with the command that is being watched.
+// noteCutOff updates the record's unfinished updates and actions from the progress of the command that is being
+// watched.
 func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
 	r.NoteUpdates(steps, t.inputs, t.lasting)
 	for at, digest := range t.Groups {
@@ -56,7 +57,8 @@ func (t *Tracker) noteCutOff(r *approval.Ledger, steps resources) {
 	r.AddActions(StoredActions(actions.Due, actions.Failed))
 }
 
-// EditCutOff stores an edit of the cut-off updates and actions. It makes no request if that changes nothing.
+// EditCutOff applies edit to the record's unfinished updates and actions, and stores the result. It makes no request if
+// the edit changes nothing.
 func (t *Tracker) EditCutOff(ctx context.Context, edit func(*approval.Ledger)) error {
 	if t.Record == nil {
 		return nil
@@ -119,7 +121,8 @@ func (t *Tracker) warnOfUnrecorded(err error) {
 	t.Steps.Console.Warn("the open updates and actions could not be recorded: if one is interrupted, the next apply may not notice", "error", err)
 }
 
-// hasGivenUp reports whether an update of the unfinished apply has stopped a run, or has outlasted a wait.
+// hasGivenUp reports whether an update of the unfinished apply is marked [approval.GivenUp], because it has stopped a
+// run or a wait for it has timed out.
 func (t *Tracker) hasGivenUp() bool {
 	for at, update := range t.record.CutOff {
 		if update.Wait == approval.GivenUp && t.StepsOf(at).Update != approval.Waiting {

@@ -12,14 +12,16 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// noteMade notes the identity of an object whose create was cut off. A receipt or a cancelled create has only a few
-// attributes, so it may have the identity as the object's ID or ARN.
+// noteMade records the identity of an object that an interrupted create has made, so that a resumed apply may replace
+// exactly that object. It records the ID and the ARN too, because a receipt or a cancelled create has only a few
+// attributes, and may have the identity under those names.
 func noteMade(p *approval.Progress, kind string, o provider.Attributes) {
 	p.NoteMade(kind, provider.Identity(kind, o), o["id"], o["arn"])
 }
 
-// noteReceipts notes the objects that runs since a time have a receipt for, if a create of their type was cut off.
-// The journal drops a receipt once the state has its object.
+// noteReceipts copies the identities from the journal's receipts into the progress, because the journal drops a receipt
+// once the state has its object. It takes only the runs that started since began, and only the resource types with an
+// interrupted create.
 func noteReceipts(p *approval.Progress, j journal.Journal, began time.Time) {
 	for _, run := range j.Runs {
 		if run.Started.Before(began) {
@@ -41,8 +43,9 @@ func noteReceipts(p *approval.Progress, j journal.Journal, began time.Time) {
 	}
 }
 
-// recordStopped notes the objects that the runtime has just saved for the creates that a stop has cancelled. The next
-// refresh overwrites them with whatever has their name by then.
+// recordStopped records the identities of the objects that the runtime has just saved for cancelled creates, whose
+// addresses are in stopped. That has to happen now, because the next refresh overwrites them with whatever object has
+// their name by then.
 func (t *Tracker) recordStopped(ctx context.Context, stopped map[string]bool) error {
 	if len(stopped) == 0 || !t.record.Last.Unfinished() {
 		return nil

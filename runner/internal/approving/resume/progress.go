@@ -35,14 +35,16 @@ func withEvent(s approval.Steps, e runtime.Event, cancelled bool) approval.Steps
 		s.Create = stage
 	case e.Hook.Action == plan.Update:
 		s.Update = stage
-	case e.Hook.Action == plan.Delete && s.Delete != approval.Ended: // a later delete is about a half-made object
+	// any further delete is that of a partly created new object
+	case e.Hook.Action == plan.Delete && s.Delete != approval.Ended:
 		s.Delete = stage
 	}
 	return s
 }
 
-// withoutAnswer returns the steps of a resource whose provider has died during a change. That change has not failed, but
-// was cut off. An update does not even count as cancelled, because it has saved no new value.
+// withoutAnswer returns the steps of a resource whose provider has died during a change. The change is set back to
+// Begun, because it was interrupted and has not failed by itself. An update is not even marked as Stopped, because a
+// dead provider has saved no new values.
 func withoutAnswer(s approval.Steps, action string) approval.Steps {
 	switch {
 	case action == plan.Update:
@@ -55,8 +57,9 @@ func withoutAnswer(s approval.Steps, action string) approval.Steps {
 	return s
 }
 
-// withJournal adds what the journal says about the objects that a recovery is going to import. Runs from before the
-// apply began have not made their objects under its approval.
+// withJournal returns the progress with the fields Named and Recovered filled in from the journal. sought has the
+// addresses that a recovery is going to import. An object counts as Recovered only if its run started after began,
+// because earlier runs did not work under this approval.
 func withJournal(known resources, j journal.Journal, sought map[string]bool, began time.Time) resources {
 	all := resources{}
 	maps.Copy(all, known)
@@ -75,8 +78,8 @@ func withJournal(known resources, j journal.Journal, sought map[string]bool, beg
 	return all
 }
 
-// withoutLost forgets that those steps have ended which an accepted plan takes again, because they were lost with an
-// unsaved state.
+// withoutLost returns the progress without the resources that exist only in the state and that the accepted plan
+// changes again. Their earlier changes were lost with an unsaved state, so they must no longer count as done.
 func withoutLost(known resources, changes []plan.Change) resources {
 	all := maps.Clone(known)
 	for _, c := range changes {
@@ -102,8 +105,9 @@ func cutOffSince(began time.Time, creates []journal.Entry) map[string]bool {
 	return cutOff
 }
 
-// allSettled reports whether the state alone says which objects the apply would delete. After a delete that was
-// started, or a create that was cut off, only a refresh shows whether a newer object has taken the name.
+// allSettled reports whether an apply can be resumed without a refresh, because the progress is exact and no create or
+// delete is unfinished. After an unfinished create or delete, only a refresh shows whether a newer object has taken the
+// name.
 func allSettled(p approval.Progress) bool {
 	for at, s := range p.Resources {
 		createWasCutOff := s.Create == approval.Begun || s.Create == approval.Stopped

@@ -1,12 +1,14 @@
-// Package resume lets an approval cover its plan once, to its end, over as many runs as that takes.
+// Package resume lets an approval cover its plan once, to its end, over as many runs as that takes. An approval is the
+// hash of a plan, and "the record" is the stack's [approval.Ledger].
 //
 //  1. Before an approved apply changes anything, it stores the digests of its plan and marks its hash as used (apply.go).
 //  2. While it works, it records which changes have begun and ended (watch.go).
-//  3. Every later run notes what it does to the state, and ends the approval if that is more than a refresh or a
-//     recovery with the same root, or if something else has written the state (this file).
+//  3. Every later run notes what it does to the state. It ends the approval if it does more than a refresh or a
+//     recovery with the same root module, or if something else has written the state (this file).
 //  4. A run with the same hash asks package remainder whether its plan is what is left, and goes on with step 2.
 //
-// An apply without an approval records only its open updates and actions (cutoff.go).
+// An apply without an approval records only its unfinished updates and actions (cutoff.go). A change is called cut off
+// if a kill or a request to stop has interrupted it.
 package resume
 
 import (
@@ -38,22 +40,24 @@ type Tracker struct {
 	Steps   *step.Runner
 
 	backend.ApprovalStores
-	// Once keeps a hash used up after its apply has succeeded. A run then applies nothing that it cannot record.
+	// Once is true if a hash may approve only one apply, even after that has succeeded. The run then refuses to apply
+	// if it cannot record the approval.
 	Once bool
 	// Revisions has the revisions of the Helm releases in the plan that the run applies, by address.
 	Revisions map[string]int
-	// Groups has the [approval.Update.Group] for each address that has no open update yet.
+	// Groups has the [approval.Update.Group] of each autoscaling group from before the apply, by address. It omits the
+	// groups that already have an unfinished update on record.
 	Groups map[string]string
 
 	record  approval.Ledger
-	unread  error  // why the run goes without the record
-	version string // of the record in its store
+	unread  error  // why the record could not be read, if the run goes on without it
+	version string // the store's version of the record, for a conditional write
 	run     string // [approval.Apply.Run], once this run has begun to apply
 	scope   string // [approval.Apply.Scope] of this run
 	inputs  string // [approval.Update.Inputs] of the command that is being watched
-	lasting string // and its [approval.Update.LastingInputs]
+	lasting string // [approval.Update.LastingInputs] of the command that is being watched
 	stored  *storedPlan
-	actions *step.Actions // of the last command that has changed resources
+	actions *step.Actions // the Terraform actions of the last command that has changed resources
 	// replaces is true for a run with --replace. Its plan may look the same after its apply, so its hash stays used.
 	replaces bool
 	// recovers is true once a recovery has begun, which has waited for a free lock.
@@ -62,8 +66,9 @@ type Tracker struct {
 	stateAtRest bool
 }
 
-// Open reads the record, once it is this run's turn. hashes is true if the run computes a plan's hash, and destroys
-// if its plan is a destroy.
+// Open reads the record of approvals. Call it once the run no longer waits for the lock. It ends an unfinished approval
+// if another program has written the state since. hashes is true if the run computes a plan's hash, and destroys if its
+// plan is a destroy.
 func (t *Tracker) Open(ctx context.Context, hashes, destroys bool) error {
 	t.scope = scopeOf(t.Steps.Args, destroys)
 	t.replaces = len(t.Steps.Args.Replace) > 0
@@ -118,12 +123,15 @@ func (t *Tracker) End(ctx context.Context, cause string) error {
 	return nil
 }
 
-// Refreshing is called before a refresh writes the state.
+// Refreshing has to be called before a refresh writes the state, so that the next run does not take that write for
+// another program's, and end the approval.
 func (t *Tracker) Refreshing(ctx context.Context) error {
 	return t.changeUnfinished(ctx, func(a *approval.Apply) { a.State = "" })
 }
 
-// Recovering is called before a recovery writes the state. sought has the addresses that it may import.
+// Recovering has to be called before a recovery writes the state. It ends an unfinished approval if the root module has
+// changed, and otherwise adds what the journal shows to its progress. sought has the addresses that the recovery may
+// import.
 func (t *Tracker) Recovering(ctx context.Context, j journal.Journal, sought map[string]bool) error {
 	t.recovers = true
 	if t.record.Last.Unfinished() && !t.hasSameRoot() {
@@ -136,7 +144,8 @@ func (t *Tracker) Recovering(ctx context.Context, j journal.Journal, sought map[
 	})
 }
 
-// Recovered is called if a run has only recovered, and has succeeded.
+// Recovered has to be called after the operation recover has succeeded, so that [Tracker.Close] records the state that
+// it leaves.
 func (t *Tracker) Recovered() { t.stateAtRest = t.recovers }
 
 func (t *Tracker) hasSameRoot() bool {
@@ -152,7 +161,7 @@ func (t *Tracker) Close(ctx context.Context) {
 	}
 	state, err := t.stateVersion(ctx)
 	if err != nil {
-		return // as after a kill
+		return // no state is recorded, as after a kill
 	}
 	_ = t.changeUnfinished(ctx, func(a *approval.Apply) { a.State = state })
 }

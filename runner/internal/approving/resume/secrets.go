@@ -12,8 +12,9 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// staleSecrets describes the objects of the unfinished apply that a recovery has imported, and that keep a secret
-// which the plan makes again. The undisturbed apply would have left both with the same secret.
+// staleSecrets returns a difference for each object of the unfinished apply that a recovery has imported, and that
+// keeps an old secret which the plan generates anew. Without the interruption, the object and the generating resource
+// would have had the same secret.
 func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []remainder.Difference) {
 	if !t.record.Last.Unfinished() {
 		return nil
@@ -43,7 +44,8 @@ func (t *Tracker) staleSecrets(p *tfjson.Plan) (all []remainder.Difference) {
 	return all
 }
 
-// WarnOfStaleSecrets tells those who make a new plan what the approval of the unfinished apply does not cover.
+// WarnOfStaleSecrets warns of each imported object that keeps an old secret although the plan generates a new one. It
+// is for a run with a new plan, since a resumed apply is refused for that reason.
 func (t *Tracker) WarnOfStaleSecrets(p *tfjson.Plan) {
 	for _, stale := range t.staleSecrets(p) {
 		t.Steps.Console.Warn(stale.Text)

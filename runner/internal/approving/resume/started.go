@@ -10,14 +10,15 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// EndStarted uses up each approval that a Job was started with, before this run changes resources. The pod of such a
-// Job may have died before it used its hash, which would fit again once the change has been made and reverted.
+// EndStarted marks as used every approval with which a Job of this stack was started. Call it before this run changes
+// resources. A Job's pod may have died before it marked its own hash, and that hash would approve a plan again if the
+// change were made and then reverted.
 func (t *Tracker) EndStarted(ctx context.Context) error {
 	if t.Started == nil {
 		return nil
 	}
 	err := t.useStarted(ctx)
-	if failure.ReasonOf(err) == result.ReasonRBAC && !t.Once { // as in Open
+	if failure.ReasonOf(err) == result.ReasonRBAC && !t.Once { // Open also goes on without the rights
 		return nil
 	}
 	return t.failure(err)

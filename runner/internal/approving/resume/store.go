@@ -114,7 +114,7 @@ func (t *Tracker) loadPlan(ctx context.Context) error {
 	return nil
 }
 
-// replacePlan removes the digests if data is nil.
+// replacePlan stores the digests of an approved plan, or removes the stored ones if data is nil.
 func (t *Tracker) replacePlan(ctx context.Context, data []byte) error {
 	ctx, cancel := timeout.AfterStep(ctx, t.Steps.Stop)
 	defer cancel()

@@ -11,14 +11,14 @@ import (
 // Step is a change that was not seen to succeed.
 type Step struct {
 	Action string         // [plan.Create], [plan.Update] or [plan.Delete]
-	Stage  approval.Stage // [approval.Waiting] for one that may have begun unseen
+	Stage  approval.Stage // [approval.Waiting] if the change may have begun without being recorded
 	Began  int64          // [approval.Steps.UpdateBegan]
 	// BeforeCreate is true for the delete with which a replacement begins.
 	BeforeCreate bool
 }
 
-// Unconfirmed returns the steps that the cloud may still be working on, by address. It leaves out a delete that may
-// simply be repeated. The run must resume an apply.
+// Unconfirmed returns the changes of the unfinished apply that the cloud may still be working on, by address. It leaves
+// out a delete that can safely be sent again. Call it only if the run resumes an apply.
 func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]Step, error) {
 	err := t.loadPlan(ctx)
 	if err != nil || t.stored == nil {
@@ -47,7 +47,8 @@ func (t *Tracker) Unconfirmed(ctx context.Context) (map[string]Step, error) {
 	return open, nil
 }
 
-// FailCreate records that a create which was cut off has failed since. No approval covers the replacement of its object.
+// FailCreate records that an interrupted create has since turned out to have failed. The approval then no longer covers
+// replacing its object.
 func (t *Tracker) FailCreate(ctx context.Context, at string) error {
 	return t.changeUnfinished(ctx, func(a *approval.Apply) {
 		all := resources{}

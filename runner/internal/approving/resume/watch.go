@@ -15,14 +15,15 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// writePause is the time between two writes of the progress. The rule does not count on the progress being up to date.
+// writePause is the time between two writes of the progress. The check of a resumed plan allows for progress that lags
+// behind.
 const writePause = 250 * time.Millisecond
 
 // watcher follows the events of an apply, and never delays it.
 type watcher struct {
 	mu      sync.Mutex // guards steps and stopped
 	steps   resources
-	stopped map[string]bool // the creates of real objects that a stop of this run has cancelled
+	stopped map[string]bool // the creates of real objects that were cancelled because this run was asked to stop
 	changed chan struct{}
 
 	revisions map[string]int // [Tracker.Revisions]
@@ -65,7 +66,8 @@ func (w *watcher) writeSoon() {
 	}
 }
 
-// keepWriting calls write in the background whenever there is news. stop returns once the last call has ended.
+// keepWriting calls write in the background whenever the progress has changed, and again if write returns true. stop
+// returns once the last call has ended.
 func (w *watcher) keepWriting(write func() (retry bool)) (stop func()) {
 	running, cancel := context.WithCancel(context.Background())
 	var writing sync.WaitGroup
@@ -94,8 +96,8 @@ func (w *watcher) progress(exact bool) approval.Progress {
 	return approval.Progress{Resources: maps.Clone(w.steps), Exact: exact}
 }
 
-// Watch makes c record its progress, if it changes resources. Call end once c has run and been cleaned up
-// after. stored is true if the backend has the last state that c wrote.
+// Watch sets up the command c so that its progress is recorded, if it changes resources. Call end once c has run, and
+// its lock and its state have been dealt with. stored is true if the backend has the last state that c wrote.
 func (t *Tracker) Watch(ctx context.Context, c *step.Command) (end func(out step.Outcome, succeeded, stored bool)) {
 	if c.Name == step.Apply && t.unread != nil {
 		t.warnOfUnrecorded(t.unread)
@@ -140,7 +142,7 @@ func (t *Tracker) writeEnd(ctx context.Context, w *watcher, out step.Outcome, su
 	switch {
 	case out.Output == nil: // the runtime was not started
 		return t.writeProgress(ctx, w.progress(true))
-	case out.TooLarge(): // it is started again
+	case out.TooLarge(): // the command is about to be started again
 		return nil
 	case succeeded:
 		return t.succeed(ctx, w.progress(true))

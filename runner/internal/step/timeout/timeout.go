@@ -1,5 +1,6 @@
-// Package timeout bounds the waits and requests of a run by its two budgets: --stop-timeout and
-// --lock-timeout.
+// Package timeout bounds the waits and requests of a run by its two budgets. The stop budget, --stop-timeout, is the
+// time that a run has left once it is asked to stop. The lock budget, --lock-timeout, is the total time that it may
+// wait for the state lock.
 package timeout
 
 import (
@@ -14,9 +15,9 @@ import (
 )
 
 const (
-	// Request limits a request about the lock or the state to where it is kept.
+	// Request is the time limit for one request to the store of the lock or the state, such as the API server.
 	Request = 5 * time.Second
-	// RequestShare is the part of the remaining stop budget that such a request may take.
+	// RequestShare is the fraction of the remaining stop budget that one request may take after a stop was requested.
 	RequestShare = 0.2
 	// minShare is how long anything may take if the stop budget is used up.
 	minShare = 100 * time.Millisecond
@@ -25,22 +26,24 @@ const (
 // Bound limits a request: it is [BeforeStep] or [AfterStep].
 type Bound func(context.Context, *runtime.Stop) (context.Context, context.CancelFunc)
 
-// BeforeStep returns a context for such a request before a step. It ends after a few seconds, or
-// when a stop is requested, since the step does not start then.
+// BeforeStep returns the context for a request that prepares a step. It ends after [Request], or as soon as the run is
+// asked to stop, since the step does not start then.
 func BeforeStep(ctx context.Context, stop *runtime.Stop) (context.Context, context.CancelFunc) {
 	ctx, cancelStop := stop.Context(ctx)
 	ctx, cancel := context.WithTimeout(ctx, Request)
 	return ctx, func() { cancel(); cancelStop() }
 }
 
-// AfterStep returns a context for such a request after a step. The request is also needed after a stop
-// was requested, and then gets a part of the remaining stop budget.
+// AfterStep returns the context for a request that has to be made even if the run was asked to stop, such as one that
+// cleans up after a step. It ends after [Request]. After a stop, it gets at most [RequestShare] of the remaining stop
+// budget.
 func AfterStep(ctx context.Context, stop *runtime.Stop) (context.Context, context.CancelFunc) {
 	return Share(ctx, stop, Request, RequestShare)
 }
 
-// Share returns a context for a part of a rescue. It ends after d or, once a stop is requested,
-// after a share of the stop budget that remains then. The rescue itself continues after a stop.
+// Share returns a context for work that continues after the run was asked to stop, such as the rescue of a state. It
+// ignores the cancellation of ctx, and ends after d. Once a stop is requested, it ends at the latest after the fraction
+// share of the stop budget that remains then.
 func Share(ctx context.Context, stop *runtime.Stop, d time.Duration, share float64) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), d)
 	unhook := stop.AfterFunc(func() {
