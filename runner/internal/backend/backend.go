@@ -1,5 +1,12 @@
-// Package backend says where the state of a run is kept. [Backend] is the one seam through which
-// the runner reaches the lock and the state by itself, and not by a command of the runtime.
+// Package backend works out where the state of a run is kept, and defines [Backend], the interface through which the
+// runner reaches the lock and the state directly, without a command of the runtime.
+//
+// The package uses these words:
+//
+//   - The runtime is the program terraform or tofu, and the root is the root module.
+//   - "The block" is the root module's backend block, and the given settings are those of --backend-config.
+//   - A chunk is one of the Secrets over which the kubernetes backend splits a large state.
+//   - With --own-backend, the state stays in the backend that the root module declares. The runner's other data, such as the journal, is still kept in Secrets.
 package backend
 
 import (
@@ -29,16 +36,17 @@ type Backend interface {
 	Holder(ctx context.Context) (*lock.Info, error)
 	// WaitFree waits until the lock is free or ctx ends.
 	WaitFree(ctx context.Context) (lock.Wait, error)
-	// Inspect looks at the state before a runtime opens it. dead tells which holders write nothing.
+	// Inspect checks whether a runtime can safely open the state. dead reports whether a holder of the lock is known to
+	// be dead, and so cannot be writing.
 	Inspect(ctx context.Context, dead func(*lock.Info) bool) (State, error)
 	// Peek returns the header of the state. The error matches errors.ErrUnsupported if this backend
 	// cannot tell.
 	Peek(ctx context.Context) (tfstate.Header, error)
-	// Fence makes every write fail that the dead holder of the lock id has sent and that is still on
-	// its way. It comes before the release, since nobody else may write until then.
+	// Fence makes sure that no write from the dead holder of the lock id can still succeed, in case one is on its way
+	// to the backend. Call it before releasing that lock, while nobody else may write.
 	Fence(ctx context.Context, id string) error
-	// Release releases the lock if its ID is still id, and no other. It may leave that to command,
-	// which is nil if the runtime cannot run.
+	// Release releases the lock only if its ID is still id. It may use command to do so. command is nil if the runtime
+	// cannot be run.
 	Release(ctx context.Context, id string, command UnlockFunc) (lock.Unlock, error)
 	// Explain adds to a failure what the backend knows about its cause.
 	Explain(f *failure.Error)
@@ -47,30 +55,33 @@ type Backend interface {
 // UnlockFunc runs the runtime's force-unlock.
 type UnlockFunc func() (lock.Unlock, error)
 
-// State is what [Backend.Inspect] saw. With the zero value, nothing speaks against opening it.
+// State is the result of [Backend.Inspect]. The zero value means that a runtime may open the state.
 type State struct {
-	Unwritten bool       // there is none yet, so a runtime takes the lock to open it
-	Writer    *lock.Info // a live holder may be writing it, so nothing else is known
-	Verdict   error      // a *failure.Error if a runtime would erase it, misread it or miss it
-	Secret    string     // namespace and name of its first Secret
+	Unwritten bool       // no state exists yet, so a runtime takes the lock to create it
+	Writer    *lock.Info // a live holder of the lock who may be writing; the other fields are then unset
+	Verdict   error      // a *failure.Error if a runtime would erase, misread or miss the state
+	Secret    string     // the namespace and name of the state's first Secret
 	Chunks    int
 }
 
-// Secrets is a backend whose state is in Secrets, which the runner can overwrite where no runtime can.
+// Secrets is implemented by a backend whose state is in Kubernetes Secrets. The runner can copy and overwrite those
+// itself, even if they are too damaged for a runtime.
 type Secrets interface {
 	// SecretSize returns how many bytes the first Secret holds, or 0 if that is not known.
 	SecretSize(ctx context.Context) int64
 	// Managed returns the resources that the state had when it was last inspected.
 	Managed() tfstate.Managed
-	// Acquire takes the lock, from the holder with the ID dead if that still has it.
+	// Acquire takes the lock. If the lock with the ID dead is still held, it takes that over.
 	Acquire(ctx context.Context, own lock.Info, dead string) error
-	// CanBackUp reports whether a launcher can back up the state, which a runtime can read.
+	// CanBackUp reports whether a launcher could back up the state. Call it only for a state that a runtime can read.
 	CanBackUp(ctx context.Context) (bool, error)
-	// Replace copies the present bytes aside, and returns the names of the copies.
+	// Replace overwrites the state with a compressed one. It first copies the old Secrets, and returns the names of the
+	// copies.
 	Replace(ctx context.Context, compressed []byte) (kept []string, err error)
-	// Reserve adds Secrets after the end of an intact state, until there are this many.
+	// Reserve adds placeholder Secrets after the end of an intact state, until the state has this many chunks.
 	Reserve(ctx context.Context, chunks int) error
-	// TakeCopy copies an intact state aside, over any earlier copy. DropCopy removes it.
+	// TakeCopy copies an intact state into other Secrets, overwriting any earlier copy. LoadCopy reads that copy, and
+	// DropCopy removes it.
 	TakeCopy(ctx context.Context) (journal.Copy, error)
 	LoadCopy(ctx context.Context, taken journal.Copy) (compressed []byte, err error)
 	DropCopy(ctx context.Context) error
@@ -79,8 +90,8 @@ type Secrets interface {
 // ErrUnknownHolder marks a lock that a runtime could not get, although nobody is seen to hold it.
 var ErrUnknownHolder = errors.New(lock.Info{}.String())
 
-// Compare returns what releasing the lock id would find if this is its holder; nil means that the
-// lock is free. Released means that id still holds the lock.
+// Compare predicts the outcome of releasing the lock id, given the current holder, which is nil if the lock is free.
+// The outcome Released means that id still holds the lock, so that a release would succeed.
 func Compare(holder *lock.Info, id string) lock.Unlock {
 	switch {
 	case holder == nil:
@@ -91,8 +102,8 @@ func Compare(holder *lock.Info, id string) lock.Unlock {
 	return lock.Unlock{Outcome: lock.Released}
 }
 
-// Opaque is a backend that only the runtime can reach, such as s3 or gcs. Other backends embed it
-// for what they have no need of.
+// Opaque is a [Backend] that only the runtime can reach, such as s3 or gcs. Other backends embed it as the default for
+// the methods that they do not need.
 type Opaque struct{}
 
 func (Opaque) Holder(context.Context) (*lock.Info, error)                    { return nil, errors.ErrUnsupported }

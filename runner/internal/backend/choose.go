@@ -23,36 +23,40 @@ const DefaultWorkspace = "default"
 // Sources has everything that says where the state of a run is.
 type Sources struct {
 	Kind       string                  // --backend
-	Given      []backendconfig.Setting // from [ReadGiven]
+	Given      []backendconfig.Setting // the settings of --backend-config, from [ReadGiven]
 	OwnBackend bool                    // --own-backend
 	Workspace  string                  // --workspace
 	Stack      *Stack                  // nil without --stack
 
-	Environ      []string // of the runner
+	Environ      []string // the runner's environment
 	PodNamespace string   // empty outside a pod
 
-	// Module is what the root in Dir declares. Both are nil until the root is read, and the choice is then only what the
-	// flags say. That serves to reach the cluster before a fetch, and to report a root that cannot be read.
+	// Module is what the root module declares, and Dir is the working directory that has it. Both are nil until the
+	// root module has been read, and [Choose] then goes by the flags alone. That is enough to reach the cluster before
+	// a fetch, and to report a root module that cannot be read.
 	Module *root.Module
 	Dir    *workdir.Dir
 }
 
-// Choice is the state that a run means.
+// Choice says which state a run is going to use.
 type Choice struct {
 	State *Settings
-	// Place names the Secrets for all but the state. It is nil unless the root keeps its own backend.
+	// Place has the settings for the Secrets that hold everything but the state, such as the journal. It is nil unless
+	// the state is in the root module's own backend.
 	Place *Settings
 	// OverridesSuffix is true if the flags replace a secret_suffix of the root's block.
 	OverridesSuffix bool
-	// FormerNamespace is set if the namespace comes from the root's block, and differs from our default. Releases up to
-	// fbfa05a0 have ignored the block, and may have left the state in that default.
+	// FormerNamespace is the runner's default namespace, if the root module's backend block names another one. Early
+	// releases of the runner ignored the block, and may have left the state in the default namespace.
 	FormerNamespace string
 }
 
-// Choose works out which state a run means. As for the runtime, the flags come first, then the root's backend block, and
-// then the environment. The runner's own defaults come last. Choose makes no request, and writes nothing.
+// Choose works out which state a run is going to use. As for the runtime, the flags take precedence, then the root
+// module's backend block, and then the environment. The runner's own defaults come last. Choose makes no request, and
+// writes nothing.
 func Choose(from Sources) (Choice, error) {
-	given := slices.DeleteFunc(slices.Clone(from.Given), backendconfig.Setting.IsNull) // those act only on the block
+	// a null only unsets a value of the backend block
+	given := slices.DeleteFunc(slices.Clone(from.Given), backendconfig.Setting.IsNull)
 	var err error
 	if from.Stack != nil {
 		given, err = from.Stack.complete(given, from.getenv("KUBE_NAMESPACE"))
@@ -83,7 +87,8 @@ func Choose(from Sources) (Choice, error) {
 	return own, err
 }
 
-// choose chooses one backend with these given settings. own says that it is the root's own, beside a place in Secrets.
+// choose builds the settings of one backend from the given ones and the backend block. own is true for the root
+// module's own backend, under --own-backend.
 func (from Sources) choose(given []backendconfig.Setting, own bool) (Choice, error) {
 	kind, err := kindOf(from.Kind, given, from.Module)
 	if err != nil {
@@ -127,8 +132,9 @@ func (from Sources) InNamespace(namespace string) Sources {
 	return from
 }
 
-// CheckInitialised returns an error if an init with -backend-config has chosen another state in the data directory of a
-// root, and no flag overrides that. The bare runtime would go on with that state.
+// CheckInitialised returns an error if the user has run init with -backend-config in the data directory data, for
+// another state than the chosen one, and no flag settles the difference. Terraform without the runner would keep using
+// that other state, so this run could create everything again.
 func (from Sources) CheckInitialised(chosen *Settings, data string) error {
 	recorded := Configured(filepath.Join(data, barestate.File))
 	if recorded.Kind != chosen.Kind || from.Stack != nil && chosen.Kind == "kubernetes" {
@@ -148,8 +154,8 @@ func (from Sources) CheckInitialised(chosen *Settings, data string) error {
 type block struct {
 	file      string
 	constants map[string]string
-	computed  []string // the keys of those that only a runtime can evaluate
-	unset     []string // the keys of those that a null in a file takes back
+	computed  []string // the keys of the settings that only a runtime can evaluate
+	unset     []string // the keys that a null in a --backend-config file removes from the block
 }
 
 func (from Sources) block() block {
@@ -172,7 +178,7 @@ func (b block) sets(key string) bool {
 	return b.constants[key] != "" || slices.Contains(b.computed, key)
 }
 
-// differs reports whether there is a value, and the block may have another.
+// differs reports whether value is not empty, and the block sets key to something that is or may be different.
 func (b block) differs(key, value string) bool {
 	return value != "" && b.sets(key) && b.constants[key] != value
 }
@@ -209,7 +215,8 @@ func (s *Settings) inherit(environ []string, b block) {
 	}
 }
 
-// workspace returns [Settings.Workspace]. Only --workspace chooses one: the runtime never gets TF_WORKSPACE.
+// workspace returns the value for [Settings.Workspace]. Only --workspace selects a workspace: the runner never passes
+// TF_WORKSPACE on to the runtime.
 func (from Sources) workspace(kind string, own bool) (string, error) {
 	variable := cmp.Or(from.getenv("TF_WORKSPACE"), DefaultWorkspace)
 	switch {
@@ -220,7 +227,7 @@ func (from Sources) workspace(kind string, own bool) (string, error) {
 	case kind == "kubernetes":
 		return "", failure.Usagef("--workspace is for other backends than kubernetes: the runner keeps a state in Secrets in the workspace default, " +
 			"so give each workspace a stack or a secret_suffix of its own, and move its state there with state pull and state push")
-	case url.PathEscape(from.Workspace) != from.Workspace: // the rule of the runtimes
+	case url.PathEscape(from.Workspace) != from.Workspace: // the runtimes check a name in the same way
 		return "", failure.Usagef("--workspace %q is not the name of a workspace", from.Workspace)
 	}
 	return from.Workspace, nil
@@ -243,7 +250,8 @@ func (s *Settings) checkOutlives(workdir string) error {
 	return nil
 }
 
-// splitPlace divides the settings into those for the object's Secrets, and the others.
+// splitPlace divides the settings of a run with --own-backend. place has the settings that locate the runner's Secrets,
+// and others has those for the root module's own backend.
 func splitPlace(given []backendconfig.Setting) (place, others []backendconfig.Setting) {
 	for _, g := range given {
 		if slices.Contains(setting.Placing, g.Key) {

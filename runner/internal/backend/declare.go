@@ -17,9 +17,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Declare writes what init needs in dir, beside its arguments, to use the state: the selection of the workspace, as
-// `workspace select` would, and a backend block. A root without one would keep its state in the pod and lose it; added
-// says that it has got one.
+// Declare writes the files that init needs in dir to use this state. It selects the workspace, as `workspace select`
+// would. It also adds a backend block if the root module has none, since the state would otherwise stay in the pod and
+// be lost. added is true if it has added that block.
 func (s *Settings) Declare(module *root.Module, dir *workdir.Dir) (added bool, err error) {
 	if s.Workspace != "" {
 		if err := errors.Join(os.MkdirAll(dir.Data(), 0o700), os.WriteFile(dir.Selected(), []byte(s.Workspace), 0o600)); err != nil {
@@ -35,15 +35,19 @@ func (s *Settings) Declare(module *root.Module, dir *workdir.Dir) (added bool, e
 	return true, nil
 }
 
-// ErrNoWorkspace means that the chosen workspace does not exist. If the backend has only one, init selects that without a word.
+// ErrNoWorkspace means that the chosen workspace does not exist. If the backend has only one workspace, init silently
+// selects that one instead of failing.
 var ErrNoWorkspace = errors.New("the workspace does not exist")
 
-// Confirm compares the state with the type of backend and the workspace that init has recorded in dir.
+// Confirm returns an error if init has configured another type of backend, or selected another workspace, than the
+// settings name. It reads what init has recorded in dir.
 func (s *Settings) Confirm(module *root.Module, dir *workdir.Dir) error {
 	kind := Configured(dir.Configured()).Kind
 	isOtherKind := kind != "" && s.Kind != "" && kind != s.Kind
 	switch {
-	case len(module.Broken) > 0 && (kind == "" || isOtherKind): // such a file may declare another backend, and without any the state would be lost
+	// A file that the runner could not read may declare another backend. With no backend at all, the state would be
+	// lost.
+	case len(module.Broken) > 0 && (kind == "" || isOtherKind):
 		return failure.Usagef("root: %s is larger than 1 MiB or nested too deep to be read, and init configured backend %q, not %q: "+
 			"the state would go elsewhere; declare the backend in a file of its own", strings.Join(module.Broken, ", "), kind, s.Kind)
 	case isOtherKind:
@@ -73,7 +77,7 @@ func Configured(path string) *Settings {
 			compact, _ := json.Marshal(value)
 			text = string(compact)
 		}
-		if text != "" { // which unset ones are listed depends on the runtime and its version
+		if text != "" { // skip unset settings, because each runtime and version lists different ones
 			s.Values[key] = text
 		}
 	}
@@ -82,8 +86,8 @@ func Configured(path string) *Settings {
 
 var pgLogin = lazyregexp.New(`[^/@]*@|\b(user|password)=[^\s&]*`)
 
-// Fingerprint returns a short name for the state, once init has recorded its settings in this file.
-// getenv is that of the runtime.
+// Fingerprint returns a short name that identifies the state's location, such as "s3-" and a hash. configured is the
+// file in which init has recorded the backend's settings. getenv reads the runtime's environment.
 func (s *Settings) Fingerprint(configured string, getenv func(string) string) string {
 	recorded, hash := Configured(configured), sha256.New()
 	for _, key := range setting.Locating {

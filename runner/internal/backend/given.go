@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// ReadGiven returns the settings of --backend-config, with each key once. As for init, the last value counts if a file
-// has the key. home is that of the runner.
+// ReadGiven parses the arguments of --backend-config, and returns each key once. A key may not be given twice as
+// KEY=VALUE. If a file has it too, the last value counts, as for init. home is the runner's home directory, for
+// expanding ~.
 func ReadGiven(args []string, home string) ([]backendconfig.Setting, error) {
 	all, err := backendconfig.Read(args)
 	if err != nil {
@@ -27,8 +28,8 @@ func ReadGiven(args []string, home string) ([]backendconfig.Setting, error) {
 	return backendconfig.Effective(all), nil
 }
 
-// expandHome returns the value of a setting with ~ replaced in the paths of kubeconfig files, because the children have
-// another home directory.
+// expandHome replaces a leading ~ with home in the settings that name kubeconfig files. The runtime cannot do that
+// itself, because it gets another home directory.
 func expandHome(key, value, home string) string {
 	expand := func(path string) string {
 		if rest, ok := strings.CutPrefix(path, "~"); ok && home != "" && (rest == "" || rest[0] == '/') {

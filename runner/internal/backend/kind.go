@@ -9,11 +9,11 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// kindOf returns the type of backend on which --backend, the settings and the root agree. It is empty if only the root
-// can tell, and that is nil or cannot be read completely.
+// kindOf returns the type of backend on which --backend, the settings and the root module agree. It returns "" if only
+// the root module could tell, and module is nil or could not be read completely.
 func kindOf(flag string, given []backendconfig.Setting, module *root.Module) (string, error) {
 	_, inferred := foreign(given, "")
-	if flag == "" && inferred == "kubernetes" { // the root cannot change this
+	if flag == "" && inferred == "kubernetes" { // the root module cannot override this
 		flag = inferred
 	}
 	if key, owner := foreign(given, flag); flag != "" && key != "" {

@@ -23,23 +23,24 @@ type Settings struct {
 	Kind      string            // kubernetes, http, ...; empty until it is known
 	Workspace string            // empty for default
 	Args      []string          // what init gets as -backend-config
-	Env       map[string]string // credentials that go into a child's environment
+	Env       map[string]string // credentials that the runtime gets as environment variables
 	Values    map[string]string // all settings: those that are given, and the constants of the root's block
-	// Incomplete is true if the block has more settings, which only the runtime can evaluate.
+	// Incomplete is true if the root module's backend block has further settings, which only the runtime can evaluate.
 	Incomplete bool
 
-	computed []string                // the keys of those settings
+	computed []string                // the keys of the settings that only the runtime can evaluate
 	inFile   []backendconfig.Setting // what init gets in [Settings.File]
 }
 
-// handOver makes each given setting an argument of init or, if it may be secret, an environment variable or a part
-// of [Settings.File].
+// handOver decides how each given setting reaches init. Most become arguments. A setting that may be secret goes into
+// an environment variable or into [Settings.File] instead.
 func (s *Settings) handOver(given []backendconfig.Setting, b block) error {
 	for _, g := range given {
 		variable := setting.Credentials[s.Kind][g.Key]
-		overridesBlock := b.differs(g.Key, g.Value) // which a variable would not do
+		overridesBlock := b.differs(g.Key, g.Value) // an environment variable would not override the block
 		switch {
-		case overridesBlock && g.Key == "conn_str": // releases up to fbfa05a0 have used the block's database
+		// early releases of the runner used the block's database in this case
+		case overridesBlock && g.Key == "conn_str":
 			return failure.Usagef("--backend-config: %s sets conn_str too, and either database may have the state: remove the one that you do not mean", b.file)
 		case variable != "" && variable != setting.InFile && !overridesBlock:
 			s.Env[variable] = g.Value
@@ -53,14 +54,15 @@ func (s *Settings) handOver(given []backendconfig.Setting, b block) error {
 		}
 	}
 	for _, key := range b.unset {
-		if indexOf(given, key) < 0 { // or a default of ours takes its place
+		if indexOf(given, key) < 0 { // otherwise one of the runner's defaults replaces it
 			s.inFile = append(s.inFile, backendconfig.Null(key))
 		}
 	}
 	return nil
 }
 
-// Keys returns those of the settings that have a value, even if only the runtime can evaluate it.
+// Keys returns the keys of the settings that have a value other than false, including those that only the runtime can
+// evaluate.
 func (s *Settings) Keys() []string {
 	keys := slices.Clone(s.computed)
 	for key, value := range s.Values {
@@ -76,7 +78,8 @@ func (s *Settings) Computes(key string) bool {
 	return slices.Contains(s.computed, key) && s.Values[key] == ""
 }
 
-// WhyIncomplete names each such setting, and says how to give it to the runner.
+// WhyIncomplete names each setting of the backend block that only the runtime can evaluate, and says how to give its
+// value to the runner.
 func (s *Settings) WhyIncomplete() string {
 	var reasons []string
 	for _, key := range slices.Sorted(slices.Values(s.computed)) {
@@ -156,8 +159,9 @@ func (s *Settings) String() string {
 // there are none.
 func (s *Settings) File() []byte { return backendconfig.File(s.Kind, s.inFile) }
 
-// Withheld returns the variables that getenv lacks, and from which a provider would read the credentials
-// of [Settings.File]. A provider that was meant to share them uses another identity.
+// Withheld returns the names of the environment variables, such as AWS_ACCESS_KEY_ID, whose credentials the backend
+// gets through [Settings.File] and which are not set for the runtime. A provider that was meant to share the backend's
+// credentials would use another identity.
 func (s *Settings) Withheld(getenv func(string) string) (variables []string) {
 	for _, g := range s.inFile {
 		name := setting.ProviderVariables[s.Kind][g.Key]

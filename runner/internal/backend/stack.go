@@ -12,16 +12,18 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// otherAccess has the settings of the kubernetes backend that lead to a cluster in another way than the pod's account.
+// otherAccess lists the settings of the kubernetes backend that reach a cluster with something other than the pod's
+// ServiceAccount.
 var otherAccess = []string{"config_path", "config_paths", "config_context", "config_context_cluster", "config_context_auth_info", "host"}
 
-// Stack is what --stack stands for.
+// Stack is the stack that --stack names, with the settings of the kubernetes backend for its state.
 type Stack struct {
 	naming.Object
-	config []string // as --backend-config takes it
+	config []string // the backend's settings, as KEY=VALUE
 }
 
-// NewStack returns the stack that captf starts under a plain name. namespace is that of this pod, and empty outside a pod.
+// NewStack returns the stack for --stack NAME, which is the same one that the CLI captf uses for that name. namespace
+// is that of the runner's pod. It is empty outside a pod, which is an error.
 func NewStack(name, namespace string) (*Stack, error) {
 	if namespace == "" {
 		return nil, failure.Usagef("--stack works in a pod with the token of a ServiceAccount: elsewhere, use captf debug to look into a Job, captf launch to start one, or --backend-config to name the state")
@@ -83,7 +85,7 @@ func (s *Stack) contradiction(what string) error {
 		what, s.Name, s.Namespace, naming.StateSecret(naming.Suffix(s.Object), 0))
 }
 
-// Flags returns the flags that --stack stands for. YAML needs the same quotes as a shell.
+// Flags returns the flags that are equivalent to --stack, quoted so that they can be pasted into a shell or into YAML.
 func (s *Stack) Flags() string {
 	flags := []string{"--unlock-stale"}
 	for _, pair := range s.config {

@@ -13,10 +13,10 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// backupTime limits one backup, which may take 32 Secrets.
+// backupTime is the time limit for one backup, which may consist of 32 Secrets.
 const backupTime = 2 * time.Minute
 
-// backUpBefore backs up the state that the run is going to write.
+// backUpBefore backs up the state before the run writes it, unless that is done already or the run only reads.
 func (j *Job) backUpBefore(ctx context.Context) {
 	if !j.owesBackup {
 		return
@@ -33,7 +33,8 @@ func (j *Job) backUpBefore(ctx context.Context) {
 	j.warnOfBackup(err)
 }
 
-// BackUp backs up the state that the run has left, and prunes the old backups. It comes while it is still this run's turn.
+// BackUp backs up the state that the run has left, and prunes the old backups. Call it before [Job.Leave], while no
+// other run can write the state.
 func (j *Job) BackUp(ctx context.Context, op *operation.Operation, succeeded bool) {
 	if j.touched && !succeeded {
 		left, err := j.readLock(ctx, timeout.AfterStep)
@@ -60,7 +61,7 @@ func (j *Job) BackUp(ctx context.Context, op *operation.Operation, succeeded boo
 	j.warnOfBackup(err)
 }
 
-// take has nothing to do for a state that does not exist, or is in its root's own backend.
+// take makes a backup of a state. It does nothing if the state does not exist, or is in the root module's own backend.
 func (j *Job) take(ctx context.Context, from copies.State) (copies.Set, error) {
 	set, _, err := j.place.Cluster.Copies().Take(ctx, from)
 	if errors.Is(err, state.NotFound) || errors.Is(err, state.Elsewhere) {

@@ -63,7 +63,8 @@ func (j *Job) checkStack(ctx context.Context) error {
 	})
 }
 
-// Custodian returns what checks a run with --stack again. A launcher does not wait for this run's turn, so it may have come meanwhile.
+// Custodian returns the [operation.Custodian] that repeats the checks of a run with --stack, or nil without that flag.
+// They have to be repeated because a launcher does not wait for this run, and may have taken over the stack meanwhile.
 func (j *Job) Custodian() operation.Custodian {
 	if j.place.Stack == nil {
 		return nil
@@ -71,7 +72,8 @@ func (j *Job) Custodian() operation.Custodian {
 	return j
 }
 
-// Admit also takes the backup that a held lock has put off.
+// Admit checks again that no launcher or controller manages the stack. It also backs up the state, if [Job.Enter] had
+// to put that off because the lock was held.
 func (j *Job) Admit(ctx context.Context) error {
 	if _, err := j.check(ctx); err != nil {
 		return err
@@ -80,7 +82,8 @@ func (j *Job) Admit(ctx context.Context) error {
 	return nil
 }
 
-// Take deletes the recorded roots, which a launcher would apply again.
+// Take checks the stack once more, and deletes the root modules that earlier launches have recorded. This run makes
+// them outdated, and a launcher would otherwise apply them again.
 func (j *Job) Take(ctx context.Context) error {
 	custody, err := j.check(ctx)
 	if err != nil {
@@ -96,7 +99,8 @@ func (j *Job) Take(ctx context.Context) error {
 	return nil
 }
 
-// MaySaveDrift is false for a controller's state. The controller would pass on the outputs that this run's root leaves there.
+// MaySaveDrift reports whether a drift check may save its refreshed state. It may not if a controller manages the
+// state, because the controller would pass on the outputs of this run's root module.
 func (j *Job) MaySaveDrift(ctx context.Context) (bool, error) {
 	refresh := j.asChecked()
 	refresh.Op = naming.Refresh
@@ -115,7 +119,7 @@ func (j *Job) check(ctx context.Context) (preflight.Custody, error) {
 	return custody, err
 }
 
-// judge reads who looks after the stack now, and whether that refuses a run.
+// judge reads who manages the stack now. It returns a refusal if that rules out the run.
 func (j *Job) judge(ctx context.Context, run preflight.Run) (_ preflight.Custody, refusal *preflight.Finding, err error) {
 	var facts preflight.Facts
 	if !run.Needs(preflight.LaunchersState) {

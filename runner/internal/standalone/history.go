@@ -43,7 +43,8 @@ func (j *Job) findOwner(ctx context.Context, pod string) metav1.OwnerReference {
 	return owner
 }
 
-// recordStart comes once it is this run's turn. So the history has the runs in the order of their changes.
+// recordStart adds the run to the stack's history. It is called once the run no longer waits for other pods, so that
+// the history lists runs in the order of their changes.
 func (j *Job) recordStart(ctx context.Context) {
 	if j.entry != nil {
 		j.entry.Started = time.Now().UTC().Truncate(time.Second)
@@ -51,14 +52,14 @@ func (j *Job) recordStart(ctx context.Context) {
 	}
 }
 
-// Record enters the final result, also of a run that never got its turn. It follows the result's own file, which matters
-// more if the time for a stop runs out.
+// Record writes the run's final result into the stack's history, even if the run never got to work on the state. Call
+// it after the result's own file is written, which matters more if the pod is about to be killed.
 func (j *Job) Record(res *result.Result) {
 	if j.entry == nil {
 		return
 	}
 	ctx := context.Background()
-	if !j.checked { // it has failed before its turn
+	if !j.checked { // the run has failed before it checked the stack
 		_ = j.checkStack(ctx)
 	}
 	if j.belongs {
@@ -67,7 +68,8 @@ func (j *Job) Record(res *result.Result) {
 	}
 }
 
-// write also records which earlier runs have died. The digest may leave out a run that still counts as running.
+// write adds or updates a run in the stack's history. It also marks the earlier runs whose pods have died, because the
+// history's digest may leave out a run that still counts as running.
 func (j *Job) write(ctx context.Context, bound timeout.Bound, run history.Run) {
 	ctx, cancel := bound(ctx, j.steps.Stop)
 	defer cancel()
@@ -80,7 +82,8 @@ func (j *Job) write(ctx context.Context, bound timeout.Bound, run history.Run) {
 	}
 }
 
-// otherPods leaves out a pod that cannot be read, whose run then stays as it is.
+// otherPods reads the pods of the other runs that the history lists as running, by name. It leaves out a pod that
+// cannot be read, so that its run stays as it is.
 func (j *Job) otherPods(ctx context.Context, h history.History) map[string]history.Pod {
 	pods := map[string]history.Pod{}
 	for _, r := range h.Runs {

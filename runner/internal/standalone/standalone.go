@@ -1,6 +1,8 @@
-// Package standalone does for a user's own Job what a launcher does for its Jobs. With --unlock-stale, the run takes
-// turns with other pods. With --stack, it checks whose the stack is, enters itself into the history, and backs up the
-// state. A failure of the last two is only a warning.
+// Package standalone does for a Job that the user has written what a launcher does for the Jobs that it creates.
+//
+// With --unlock-stale, the run waits until no other pod is working on the state, which is called its turn. With
+// --stack, it checks that no launcher or controller manages the stack, records itself in the stack's history, and backs
+// up the state. A failure of the history or of a backup only causes a warning.
 package standalone
 
 import (
@@ -22,7 +24,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Run has what a Job needs to know of its run.
+// Run holds the facts about the run that a [Job] needs.
 type Run struct {
 	preflight.Run
 	ExpectPlan                              string
@@ -31,27 +33,31 @@ type Run struct {
 	Process                                 pod.Process
 }
 
-// Job looks after one run. Without --stack and --unlock-stale, it does nothing.
+// Job does a launcher's work for one standalone run. Without --stack and --unlock-stale, it does nothing.
 type Job struct {
-	ID       string // of the run, in the stack's history
-	IsOthers bool   // the checks before the run have refused it, because a launcher or a controller looks after the stack
+	ID       string // the run's ID in the stack's history
+	IsOthers bool   // the run was refused, because a launcher or a controller manages the stack
 
 	run   Run
 	place *place.Place
 	steps *step.Runner
 	pod   *locking.Pod  // nil without --unlock-stale
-	turn  *locking.Turn // likewise
+	turn  *locking.Turn // nil without --unlock-stale
 
-	isOpen bool         // it keeps the stack's history and backups
+	isOpen bool         // [Job.Open] has turned on the stack's history and backups
 	entry  *history.Run // nil if the run does not know its pod
-	// belongs is true unless the checks before the run have failed, or have found that the stack is another's. Such a run is not recorded.
+	// checked is true once the checks of --stack have been tried. belongs is true if they have shown that the run
+	// belongs in this stack's history. It is false if they have failed, or have found that somebody else manages the
+	// stack.
 	checked, belongs bool
-	// touched is true unless the state's lock is known to be as the run found it at its turn.
+	// touched is true if the run may have written the state. It is false before the run's turn, and if a failed run has
+	// left the lock's Lease unchanged.
 	touched bool
-	// lockVersion is what it found, or empty if it could not read the lock.
+	// lockVersion is the version of the state lock at the start of the run's turn, or empty if it could not be read.
 	lockVersion string
-	owesBackup  bool // of the state that the run is going to write
-	// ownersDiff is true if the diff goes to the Job that owns the pod, although no flag has asked for that.
+	owesBackup  bool // the state still has to be backed up before the run writes it
+	// ownersDiff is true if the plan's diff is stored with the Job that owns the pod, although no flag has asked for
+	// that.
 	ownersDiff bool
 }
 
@@ -85,7 +91,8 @@ func (j *Job) FindPod(ctx context.Context) error {
 	return nil
 }
 
-// Open adds to the request and the stores what a launcher would. It comes after the preparation, even if that has failed.
+// Open sets up the history, the backups and the stored diff of a run with --stack, and adds them to the request and the
+// stores. Call it after the run's preparation, even if that has failed.
 func (j *Job) Open(ctx context.Context, request *operation.Request, stores *operation.Stores) {
 	stack := j.place.Stack
 	if stack == nil || j.place.Cluster == nil || j.run.Op == naming.Fetch {
@@ -102,7 +109,8 @@ func (j *Job) Open(ctx context.Context, request *operation.Request, stores *oper
 	}
 }
 
-// QueueFor lets a run that has found its pod take turns with others at the Lease that tracker follows.
+// QueueFor makes [Job.Enter] wait for the runs of other pods. tracker follows the state's lock Lease. Call it only
+// after [Job.FindPod] has found the pod.
 func (j *Job) QueueFor(tracker *locking.Tracker) {
 	j.turn = locking.NewTurn(j.place.Cluster, *j.pod, tracker)
 }
@@ -124,14 +132,16 @@ func (j *Job) Enter(ctx context.Context) error {
 	}
 	j.touched = true
 	j.recordStart(ctx)
-	if !found.Held() { // or else copies of the holder's half-done work would push out the backup from before it
+	// While somebody holds the lock, backups of their unfinished work could push out the backup from before it.
+	if !found.Held() {
 		j.backUpBefore(ctx)
 	}
 	return nil
 }
 
-// WithholdDiff neither logs nor keeps a diff beside a state that is not known to be stored in plain text, because the diff has its
-// values. A person at a terminal still gets it. It follows init, which writes the first state.
+// WithholdDiff keeps the plan's diff out of the log and the Secrets if the state is or may be encrypted, because the
+// diff has the state's values in plain text. A person at a terminal still sees it. Call it after init, which writes the
+// first state.
 func (j *Job) WithholdDiff(ctx context.Context, op *operation.Operation, isTerminal bool) {
 	if !j.isOpen {
 		return
@@ -145,7 +155,7 @@ func (j *Job) WithholdDiff(ctx context.Context, op *operation.Operation, isTermi
 	}
 }
 
-// Leave ends the run's turn.
+// Leave lets the run of the next pod start.
 func (j *Job) Leave(ctx context.Context) {
 	if j.turn != nil {
 		j.turn.Leave(ctx)

@@ -1,7 +1,7 @@
-// Package http reaches the lock of an http backend.
+// Package http reads and releases the lock of an http backend.
 //
-// It never leaves a release to the runtime. The force-unlock of Terraform, and of OpenTofu before
-// 1.10, sends no ID: a server that checks IDs refuses it, and any other releases whichever lock it has.
+// It never leaves a release to the runtime's force-unlock. That command sends no lock ID in Terraform, and in OpenTofu
+// before 1.10. So a server that checks IDs refuses it, and any other server releases whichever lock it has.
 package http
 
 import (
@@ -21,14 +21,14 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-// Backend is a state on a server. The protocol can only take and release a lock; statesrv can also
-// show it. No fence is needed, since every write carries the ID of its lock.
+// Backend is a state on an HTTP state server. The standard protocol can only take and release a lock. statesrv, this
+// project's server, can also show it. Fence does nothing, since every write carries the ID of its lock.
 type Backend struct {
 	backend.Opaque
 	Settings *backend.Settings
 	// Configured is the file in which init records the settings. It is read if those are incomplete.
 	Configured string
-	// Poll is the pause between two looks at a held lock.
+	// Poll is the pause between two checks of a held lock.
 	Poll time.Duration
 }
 
@@ -94,7 +94,9 @@ func (b *Backend) WaitFree(ctx context.Context) (wait lock.Wait, err error) {
 
 func (b *Backend) Release(ctx context.Context, id string, _ backend.UnlockFunc) (lock.Unlock, error) {
 	s := b.Settings
-	if s.Incomplete { // init has run: it takes no lock here, so none is released before it
+	// Init has recorded the missing settings by now. It takes no lock with this backend, so no lock is released before
+	// it.
+	if s.Incomplete {
 		s = backend.Configured(b.Configured)
 		maps.Copy(s.Values, b.Settings.Values)
 	}
@@ -128,9 +130,9 @@ func (b *Backend) Release(ctx context.Context, id string, _ backend.UnlockFunc) 
 	return lock.Unlock{}, a.failure("unlock " + id)
 }
 
-// contest learns the holder from a server that cannot show it, by asking for the lock: a refusal
-// names the holder. It asks under the stale ID, so a lock that it gets is released like that one, by
-// this run or by the next. The outcome is therefore "released" even if the lock was free.
+// contest finds out who holds the lock on a server that cannot show it. It asks for the lock, and a refusal names the
+// holder. It asks with the stale ID, so if it gets the lock, this run or the next releases that as the stale one. The
+// outcome of a release is therefore "released" even if the lock was free.
 func contest(ctx context.Context, s *backend.Settings, id string) (*lock.Info, error) {
 	if s.Values["lock_address"] == "" || s.Values["unlock_address"] == "" {
 		return nil, errors.ErrUnsupported

@@ -24,9 +24,9 @@ import (
 // answer is a server's answer about a lock or a state.
 type answer struct {
 	code         int
-	body         []byte     // its start
+	body         []byte     // at most the first MiB
 	holder       *lock.Info // nil if the body names none
-	fromStatesrv bool       // it is an error of statesrv, and not of a proxy or another server
+	fromStatesrv bool       // the answer is an error from statesrv, and not from a proxy or another server
 }
 
 func (a answer) refused() bool { return a.code == http.StatusConflict || a.code == http.StatusLocked }
@@ -70,7 +70,8 @@ func send(ctx context.Context, s *backend.Settings, method, address, id string) 
 	defer response.Body.Close()
 	body, err = io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	a = answer{code: response.StatusCode, body: body, fromStatesrv: response.Header.Get(statesrv.ErrorHeader) != ""}
-	if info, odd := lock.ParseInfo(string(body)); odd == nil && info.ID != "" && info.CreatedText != created { // an echo of the request names nobody
+	// Some servers echo the request, which does not name a holder.
+	if info, odd := lock.ParseInfo(string(body)); odd == nil && info.ID != "" && info.CreatedText != created {
 		a.holder = &info
 	}
 	return a, err

@@ -44,7 +44,7 @@ func (s *Store) Replace(ctx context.Context, compressed []byte) (kept []string, 
 	return kept, nil
 }
 
-// copyAside copies a chunk, and returns the metadata of the version that it copied.
+// copyAside copies a chunk into a new Secret with this name, and returns the metadata of the version that it copied.
 func (s *Store) copyAside(ctx context.Context, part int, name string) (metav1.ObjectMeta, error) {
 	secret, err := s.secrets.Get(ctx, s.name(part), metav1.GetOptions{})
 	if err != nil {
@@ -60,7 +60,8 @@ func (s *Store) copyAside(ctx context.Context, part int, name string) (metav1.Ob
 	return secret.ObjectMeta, err
 }
 
-// overwrite writes the chunks and deletes the rest, each only in the version that was copied.
+// overwrite writes a compressed state into the chunks, and deletes the surplus ones. old has the versions that were
+// backed up. A write or a delete fails if its chunk has changed since.
 func (s *Store) overwrite(ctx context.Context, old map[int]metav1.ObjectMeta, compressed []byte) error {
 	put := func(part int, data []byte) (err error) {
 		secret := s.NewChunk(part, data)
@@ -91,7 +92,8 @@ func (s *Store) NewChunk(part int, data []byte) *kube.Secret {
 	return &kube.Secret{ObjectMeta: meta, Data: map[string][]byte{state.DataKey: data}}
 }
 
-// unlabel hides a stray Secret from the backend. It is somebody's own, so its name and data stay.
+// unlabel removes the backend's labels from a Secret that is not a chunk, so that the backend no longer lists it. The
+// Secret belongs to somebody else, so its name and data stay.
 func (s *Store) unlabel(ctx context.Context, name string) error {
 	secret, err := s.Get(ctx, name)
 	if secret == nil {

@@ -62,7 +62,7 @@ func (s *Store) readAll(ctx context.Context, listed []kube.Metadata, version str
 	next := 0
 	scan.readErr = state.Verify(func() (data []byte, ok bool) {
 		if next > scan.Used {
-			return nil, false // the last one was missing
+			return nil, false // the previous chunk was missing or had no data
 		}
 		if data, ok, err = s.read(ctx, scan, next); ok {
 			scan.Used++
@@ -119,7 +119,7 @@ func (s *Store) read(ctx context.Context, scan *Scan, part int) (data []byte, fi
 	return data, filled, nil
 }
 
-// Get returns nil for a Secret that does not exist. Unlike the rest, it is safe for concurrent use.
+// Get reads a Secret, and returns nil if it does not exist. Unlike the other methods, it is safe for concurrent use.
 func (s *Store) Get(ctx context.Context, name string) (*kube.Secret, error) {
 	secret, err := retry(ctx, func() (*kube.Secret, error) { return s.secrets.Get(ctx, name, metav1.GetOptions{}) })
 	if err != nil && !absent.Is(err) {

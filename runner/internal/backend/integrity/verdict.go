@@ -1,12 +1,13 @@
-// Package integrity checks the Secrets of the kubernetes backend before a runtime opens them, and
-// replaces damaged ones for a restore.
+// Package integrity checks the Secrets of the kubernetes backend before a runtime opens them, and replaces damaged ones
+// for a restore. A chunk is one of the Secrets over which the backend splits a state. A stray is a Secret that has the
+// state's labels, but not the name of a chunk.
 //
-// Terraform writes a state chunk by chunk, in place, and trusts what it finds. It ignores a wrong
-// checksum, and takes a Secret without data, or a stray one, to mean that there is no state: any
-// command then writes an empty one, unless the lock is held.
+// Terraform writes a state chunk by chunk, in place, and trusts what it finds. It ignores a wrong checksum. It takes a
+// Secret without data, or a stray, to mean that there is no state, and any command then writes an empty one, unless the
+// lock is held.
 //
-// [Store.Scan] reads the Secrets, [Scan.Verdict] judges them, and [Store.Replace] overwrites them.
-// The check takes no lock, so it misses a writer that comes between the check and the step.
+// [Store.Scan] reads the Secrets, [Scan.Verdict] judges them, and [Store.Replace] overwrites them. The check takes no
+// lock, so it misses a writer that comes between the check and the runtime's command.
 package integrity
 
 import (
@@ -39,7 +40,7 @@ type Scan struct {
 	place
 	chunks  []chunk  // in order, possibly with gaps
 	strays  []string // Secrets that the backend lists, but that are not named like chunks
-	readErr error    // of state.Verify
+	readErr error    // the error of [state.Verify]
 }
 
 // place is where the backend looks for a state.
@@ -53,7 +54,7 @@ func (p place) name(part int) string { return naming.StateSecret(p.suffix, part)
 type chunk struct {
 	part   int
 	labels map[string]string
-	filled bool // it has the key of the data
+	filled bool // the Secret has the key that holds the state
 	full   bool // it has state.ChunkSize bytes
 	header bool // its data starts like a gzip file
 }
@@ -80,8 +81,8 @@ func (s *Scan) Verdict() error {
 	return s.checkSurplus()
 }
 
-// unwritten reports whether there is no state yet. A first init that is killed may leave the base
-// without data, and the next one fills it.
+// unwritten reports whether there is no state yet. That includes a first Secret without data, which a killed first init
+// may leave, and which the next init fills.
 func (s *Scan) unwritten() bool {
 	return len(s.chunks) == 0 || len(s.chunks) == 1 && s.chunks[0].part == 0 && !s.chunks[0].filled
 }
@@ -104,8 +105,8 @@ func (s *Scan) unreadable() error {
 	return s.damaged(last, fmt.Sprintf("cannot be read (%v)", s.readErr), restore)
 }
 
-// checkSurplus judges the chunks after the end of an intact state. Those that a shrinking write has
-// not yet deleted do no harm, unless there is a gap before them.
+// checkSurplus checks the chunks after the end of an intact state, which a write of a smaller state has not deleted
+// yet. They do no harm, unless one has no data, follows a gap, or starts a second state.
 func (s *Scan) checkSurplus() error {
 	var names []string
 	surplus := s.chunks[s.Used:]

@@ -23,10 +23,11 @@ func (b *Backend) Approvals() backend.ApprovalStores {
 	}
 }
 
-// ledgerStore keeps the labels of the record up to date.
+// ledgerStore stores the record of approvals, and keeps the labels of its Secret up to date.
 type ledgerStore struct{ secretStore }
 
-// Load gives [naming.LabelMove] to the record of an earlier release, because an apply without an approval may not write it.
+// Load reads the record. It also adds [naming.LabelMove] to a Secret from an earlier release that lacks it. That cannot
+// wait for the next write, because an apply without an approval may never write the record.
 func (s ledgerStore) Load(ctx context.Context) ([]byte, string, error) {
 	secret, err := s.state.Get(ctx, s.name)
 	if secret == nil {
@@ -50,7 +51,7 @@ func (s ledgerStore) Swap(ctx context.Context, version string, data []byte) (str
 	return s.secretStore.Swap(ctx, version, data)
 }
 
-// fromHistory returns a function that reads these hashes from the history.
+// fromHistory returns a function that reads the state's history of runs, and extracts plan hashes from it with hashes.
 func (b *Backend) fromHistory(hashes func(history.History) []string) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
 		secret, err := b.state.Get(ctx, history.SecretName(b.suffix))

@@ -20,10 +20,10 @@ type Attachments struct {
 	job, uid string
 }
 
-// Attachments returns those of this Job.
+// Attachments returns the store for the documents of the Job with this name and UID.
 func (b *Backend) Attachments(job, uid string) *Attachments { return &Attachments{b, job, uid} }
 
-// Put stores a document whose first Secret has this name.
+// Put stores a document, split over as many Secrets as it needs. name is that of the first Secret.
 func (a *Attachments) Put(ctx context.Context, name string, document []byte) error {
 	parts, err := attachment.Split(document)
 	if err != nil {

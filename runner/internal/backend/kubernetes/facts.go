@@ -54,7 +54,8 @@ func (b *Backend) Facts(ctx context.Context, run preflight.Run) (preflight.Facts
 	return f, classified(err)
 }
 
-// readUnclaimed returns the first Secret of the state, and whether [trust.IsUnclaimed] holds for it.
+// readUnclaimed returns the first Secret of the state, and whether the state is unclaimed: an empty one without the
+// stack's labels, as a mere reader leaves it. See [trust.IsUnclaimed].
 func (b *Backend) readUnclaimed(ctx context.Context, o naming.Object) (*kube.Secret, bool, error) {
 	first, err := b.state.Get(ctx, naming.StateSecret(b.suffix, 0))
 	if first == nil {
@@ -65,8 +66,8 @@ func (b *Backend) readUnclaimed(ctx context.Context, o naming.Object) (*kube.Sec
 	return first, !isHidden && trust.IsUnclaimed(o, first.Labels, source), nil
 }
 
-// Claim gives an unclaimed state the stack's labels, and leaves any other alone. It updates the version that it has
-// judged, because the Job's Role may not patch.
+// Claim adds the stack's labels to an unclaimed state (see [trust.IsUnclaimed]), and leaves any other state alone. It
+// uses an update of the version that it has checked, because the Job's Role does not allow a patch.
 func (b *Backend) Claim(ctx context.Context, o naming.Object) error {
 	return swap.Repeat(ctx, func() error {
 		first, isUnclaimed, err := b.readUnclaimed(ctx, o)
@@ -79,7 +80,8 @@ func (b *Backend) Claim(ctx context.Context, o naming.Object) error {
 	})
 }
 
-// CustodyFacts reads only the facts that a launcher may change while the run has its turn. It reads no state.
+// CustodyFacts reads the part of [Backend.Facts] that says who manages the stack. A launcher may change those facts
+// while this run is working, so they are read again later. It does not read the state's content.
 func (b *Backend) CustodyFacts(ctx context.Context, run preflight.Run) (f preflight.Facts, err error) {
 	backups, err := converted{b.secrets}.List(ctx, naming.LabelCopySuffix+"="+b.suffix)
 	if err != nil {
@@ -102,7 +104,8 @@ func (b *Backend) CustodyFacts(ctx context.Context, run preflight.Run) (f prefli
 	return f, classified(err)
 }
 
-// custody reads the Lease first, because a launcher gives that up only after it has recorded the root.
+// custody reads the signs that a launcher or a controller manages the stack. It reads the run Lease before the recorded
+// root modules. A launcher records the root module before it gives up that Lease, so at least one of the two is seen.
 func (b *Backend) custody(ctx context.Context) (c preflight.Custody, _ error) {
 	held, err := b.leases.Get(ctx, naming.RunLease(b.suffix), metav1.GetOptions{})
 	if err != nil && !absent.Is(err) {
@@ -142,7 +145,7 @@ func (b *Backend) metadata(ctx context.Context, name string) (metav1.ObjectMeta,
 	return found.ObjectMeta, nil
 }
 
-// eachSecret is a [secret.Each].
+// eachSecret calls visit for each Secret that matches the label selector, reading one at a time. It is a [secret.Each].
 func (b *Backend) eachSecret(ctx context.Context, selector string, visit func(*secret.Secret)) error {
 	listed, err := converted{b.secrets}.List(ctx, selector)
 	if err != nil {
@@ -160,7 +163,8 @@ func (b *Backend) eachSecret(ctx context.Context, selector string, visit func(*s
 	return nil
 }
 
-// DropRoot deletes a recorded root, by the name of its first Secret. That goes first, so no launcher finds a part of the root.
+// DropRoot deletes the Secrets in which a launcher has recorded a root module, given the name of the first. That Secret
+// is deleted first, so that no launcher finds an incomplete root module.
 func (b *Backend) DropRoot(ctx context.Context, first string) error {
 	if err := b.dropSet(ctx, first); err != nil {
 		return classified(fmt.Errorf("delete %s: %w", b.where(first), err))

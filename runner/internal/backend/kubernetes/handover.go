@@ -13,7 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/kube"
 )
 
-// Handover keeps the handover of a Job in a Secret, which is deleted with the Job.
+// Handover stores the facts by which a launcher decides whether it may retry a Job's run. They are kept in a Secret,
+// which is deleted with the Job.
 type Handover struct {
 	backend  *Backend
 	job, uid string

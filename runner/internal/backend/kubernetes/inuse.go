@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// IsSeenInUse reports whether the state may have resources, has a journal, or points to another backend. A state that
-// this account may not read is not seen, and a runtime with that account could not use it either.
+// IsSeenInUse reports whether the state may have resources, has a pending journal, or is a pointer to another backend.
+// It returns false if this account may not read the state, since a runtime with the same account could not use it
+// either.
 func (b *Backend) IsSeenInUse(ctx context.Context) (bool, error) {
 	place, err := b.Place(ctx)
 	if failure.ReasonOf(err) == result.ReasonRBAC {

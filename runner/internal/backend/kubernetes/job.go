@@ -34,8 +34,8 @@ func ParseEventObject(s string) (kube.ObjectReference, error) {
 	}, nil
 }
 
-// Events returns a function that sends an event of a Job about an object, through whichever of the
-// two API groups its role allows.
+// Events returns a function that sends a Kubernetes Event from a Job about an object. It uses the core API group or
+// events.k8s.io, whichever the Job's Role allows.
 func (b *Backend) Events(about kube.ObjectReference, job string) func(context.Context, console.Event) {
 	events := b.client.Events(about.Namespace)
 	var coreForbidden atomic.Bool
@@ -57,8 +57,8 @@ func (b *Backend) Events(about kube.ObjectReference, job string) func(context.Co
 	}
 }
 
-// ConfigMaps stores documents in ConfigMaps named <job>-<kind>. The Job owns them, or nothing would
-// ever delete them: the runner may only create one, and is given the UID because it may not read Jobs.
+// ConfigMaps returns a store that puts documents into ConfigMaps named <job>-<kind>. The Job owns them, because the
+// runner may not delete them. The caller supplies the Job's UID, because the runner may not read Jobs.
 func (b *Backend) ConfigMaps(job, uid string) report.Store {
 	maps := b.client.ConfigMaps(b.client.Namespace())
 	return report.Store{OfJob: true, Put: func(ctx context.Context, kind report.Kind, document []byte) (string, error) {

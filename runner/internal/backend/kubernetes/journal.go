@@ -53,11 +53,12 @@ func (s secretStore) Swap(ctx context.Context, version string, data []byte) (_ s
 		if !denied(err) {
 			return "", swapError(err)
 		}
-		fallthrough // an empty journal does no harm, an old one would
+		fallthrough // Store an empty document instead. That does no harm, but an outdated one would.
 	default:
 		secret, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{})
 	}
-	if version == "" && absent.Is(err) { // what a create misses is the namespace, and no other try brings that back
+	// For a create, "not found" means that the namespace is gone, so a retry is pointless.
+	if version == "" && absent.Is(err) {
 		return "", err
 	}
 	if err != nil {
@@ -78,8 +79,9 @@ func swapError(err error) error {
 	return classified(err)
 }
 
-// besideState returns a Secret with the labels of the state's owner, but not those that the backend
-// lists by. It has no owner reference: what it names may outlive the object.
+// besideState returns a Secret for data that belongs with the state. It has the labels of the state's owner, but not
+// those by which the backend lists the state's chunks. It has no owner reference, because it may be needed after the
+// stack's Kubernetes object is gone.
 func (b *Backend) besideState(name, key string, data []byte) *kube.Secret {
 	return &kube.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: b.journalLabels()}, Data: map[string][]byte{key: data}}
 }

@@ -1,5 +1,13 @@
-// Package kubernetes makes the runner's requests to the API server that holds its state, with the
-// rights of the kubernetes backend.
+// Package kubernetes makes the runner's requests to the API server that holds its state, with the rights of the
+// kubernetes backend.
+//
+// The package uses these words:
+//
+//   - The suffix is the backend's secret_suffix, which is part of the names of all Secrets of a state.
+//   - A chunk is one of the Secrets over which a large state is split.
+//   - A pointer stands in the state's first Secret if the real state is in the root module's own backend.
+//   - A rescue set is a group of Secrets with a state that the backend did not accept.
+//   - A launcher is the CLI or controller that creates the runner's Jobs.
 package kubernetes
 
 import (
@@ -36,7 +44,8 @@ type Backend struct {
 	ownLog        string // the name of this run's log, if it keeps one
 }
 
-// ErrNoAccess means that the settings may serve a runtime, but do not serve the runner.
+// ErrNoAccess means that the runner cannot connect to the cluster with the backend's settings, although the runtime may
+// be able to.
 var ErrNoAccess = errors.New("the runner has no access of its own to the state")
 
 // Open returns the backend with these settings. A relative path in them starts at root. It makes no
@@ -61,7 +70,8 @@ func Open(s *backend.Settings, root string) (*Backend, error) {
 		return nil, err
 	}
 	client, err := kube.New(config)
-	if missing, ok := errors.AsType[*kube.MissingFileError](err); ok && !strings.HasPrefix(missing.Path, root) { // the root may not be there yet
+	// a file inside the root module may not have been fetched yet
+	if missing, ok := errors.AsType[*kube.MissingFileError](err); ok && !strings.HasPrefix(missing.Path, root) {
 		return nil, failure.Usagef("--backend-config: %w: the runtime would look for the state on localhost; name an existing kubeconfig", err)
 	}
 	if err != nil {
@@ -131,7 +141,8 @@ func checkLabel(key, value string) error {
 
 func denied(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) }
 
-// classified gives an error of the API server its reason, unless the server was out of reach.
+// classified wraps an error of the API server in a failure with the reason locked, quota or RBAC, if one of those
+// applies. It returns any other error unchanged.
 func classified(err error) error {
 	switch {
 	case errors.Is(err, lock.ErrHeld):

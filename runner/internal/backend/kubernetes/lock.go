@@ -62,8 +62,9 @@ func (b *Backend) Explain(f *failure.Error) {
 	}
 }
 
-// Fence gives each Secret of the state a new version: a runtime writes only over the one that it has
-// read. A write that arrives before the fence is part of the state that the run finds.
+// Fence gives each Secret of the state a new resourceVersion. A late write from the dead holder of the lock then fails
+// with a conflict, because a runtime updates only the version that it has read. A write that arrives before the fence
+// becomes part of the state that this run finds.
 func (b *Backend) Fence(ctx context.Context, id string) error {
 	for part := 0; ; part++ {
 		name := naming.StateSecret(b.suffix, part)

@@ -13,7 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/kube"
 )
 
-// Log returns a function that saves the log of a run. Its first call makes room among the state's logs.
+// Log returns a function that saves the log of a run in a Secret. Its first call deletes the state's surplus old logs.
 // It is not safe for concurrent use.
 func (b *Backend) Log(run history.Run) func(context.Context, history.Log) error {
 	b.ownLog = history.LogName(run.UID)
@@ -29,7 +29,8 @@ func (b *Backend) Log(run history.Run) func(context.Context, history.Log) error 
 				return err
 			}
 		}
-		_, err := b.secrets.Update(ctx, secret, metav1.UpdateOptions{}) // of any version, since no other run has this name
+		// unconditional, since no other run uses this name
+		_, err := b.secrets.Update(ctx, secret, metav1.UpdateOptions{})
 		exists = !absent.Is(err)
 		return err
 	}
@@ -61,7 +62,8 @@ func (b *Backend) deleteLogs(ctx context.Context, choose func([]metav1.ObjectMet
 	return deleted, nil
 }
 
-// logsOfOthers leaves out this run's log, and any copy that a person has made under another name.
+// logsOfOthers returns the names of the logs of other runs. It leaves out any copy that a person has made under another
+// name.
 func (b *Backend) logsOfOthers(logs []metav1.ObjectMeta) (names []string) {
 	for _, log := range logs {
 		if log.Name != b.ownLog && log.Name == history.LogName(history.FromLog(log).UID) {

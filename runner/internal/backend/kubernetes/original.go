@@ -14,17 +14,20 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// ErrUnrecorded means that a pod is no copy, but could not be put on record.
+// ErrUnrecorded means that the pod has passed the check of [Backend.ClaimJob], but its UID could not be recorded.
 var ErrUnrecorded = errors.New("the pod's UID could not be recorded")
 
-// ClaimJob records the pod on the config Secret of its Job, unless that shows it to be a copy. namespace is the
-// pod's: the backend of a pod that was restored elsewhere still names the old one.
+// ClaimJob records the pod's identity on the config Secret of its Job. It returns an error if that Secret shows the pod
+// to be a copy, as the restore of a cluster backup makes, which must not run the operation again. namespace is the
+// pod's own, because the backend settings of a pod that was restored elsewhere still name the old namespace.
 func (b *Backend) ClaimJob(ctx context.Context, namespace string, pod original.Pod) error {
 	secrets := b.SecretsIn(namespace)
 	name := original.ConfigSecret(pod.Job)
 	for {
 		secret, err := secrets.Get(ctx, name, metav1.GetOptions{})
-		if absent.Is(err) { // the pod has mounted it, so a launcher has deleted it since, and the record with it
+		// The pod has mounted this Secret, so a launcher must have deleted it since, together with what was recorded on
+		// it.
+		if absent.Is(err) {
 			return refusedCopy(fmt.Errorf("secret %s is gone, so job %s has ended or was deleted, and this pod may be a copy", name, pod.Job))
 		}
 		if err != nil {

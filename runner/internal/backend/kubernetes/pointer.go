@@ -17,16 +17,19 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Place is what the first Secret of a state holds.
+// Place describes what the first Secret of a state holds: nothing, a state, or a pointer to the root module's own
+// backend.
 type Place struct {
-	// Inhabited is true if there is a state that may have something in it, or a journal for one.
+	// Inhabited is true if the Secrets hold a state that may have resources or outputs, or if a journal has pending
+	// entries.
 	Inhabited bool
 
 	secret  *kube.Secret // nil if there is none
 	pointer bool
 }
 
-// IsTied reports whether the Secret names one state in a root's own backend.
+// IsTied reports whether the Secret is a pointer that records the location of the state in the root module's own
+// backend. Runs with another location are then refused.
 func (p Place) IsTied() bool {
 	return p.pointer && p.secret.Annotations[naming.AnnotationLocation] != ""
 }
@@ -45,7 +48,8 @@ func (b *Backend) Place(ctx context.Context) (p Place, err error) {
 	return p, err
 }
 
-// contentOf reports whether the first Secret of a state, which may be nil, may have something in it, or is a pointer.
+// contentOf examines the first Secret of a state, which may be nil. nonEmpty is true if it holds a state that may have
+// resources or outputs. isPointer is true if it only points to another backend.
 func (b *Backend) contentOf(secret *kube.Secret) (nonEmpty, isPointer bool) {
 	if secret == nil || secret.Data[state.DataKey] == nil {
 		return false, false
@@ -56,8 +60,10 @@ func (b *Backend) contentOf(secret *kube.Secret) (nonEmpty, isPointer bool) {
 	return !isPointer && (err != nil || sum.Resources+len(sum.Outputs) > 0), isPointer
 }
 
-// CheckNeverPointed is for a workspace that does not exist. It returns an error if the pointer names its location all the
-// same. Releases up to fbfa05a0 have then used the workspace that init selected in its place.
+// CheckNeverPointed is called if the chosen workspace does not exist, with that error as missing. It returns an error
+// if the pointer nevertheless records this workspace's location. Early releases of the runner wrote such a pointer
+// while they used the workspace that init had selected instead, so creating the workspace now would start from an empty
+// state.
 func (b *Backend) CheckNeverPointed(p Place, location string, missing error) error {
 	if !p.pointer || p.secret.Annotations[naming.AnnotationLocation] != location {
 		return nil
@@ -66,8 +72,9 @@ func (b *Backend) CheckNeverPointed(p Place, location string, missing error) err
 		"run `%s`, and then plan without --workspace", missing, b.stateCommand("forget"))
 }
 
-// CheckOwn returns an error unless the state may be in its root's own backend, at this location.
-// That is empty if it is not known yet.
+// CheckOwn returns an error if the run must not use the state at location, in the root module's own backend of type
+// kind. That is so if the stack has a state in Secrets, or if earlier runs have used another location. In both cases
+// everything could be created again. location is empty if it is not known yet.
 func (b *Backend) CheckOwn(p Place, kind, location string) error {
 	if p.Inhabited {
 		return failure.Usagef("root declares backend %q, but this object has its state in Secrets: everything would be created again; "+
@@ -83,12 +90,14 @@ func (b *Backend) CheckOwn(p Place, kind, location string) error {
 	return nil
 }
 
-// stateCommand returns a command of captf state. A runner knows its stack only by the suffix.
+// stateCommand returns the command line `captf state VERB` for this state. It uses --suffix, because the runner may not
+// know the stack's name.
 func (b *Backend) stateCommand(verb string) string {
 	return shell.Join("captf", "state", verb, "--suffix", b.suffix, "-n", b.Namespace())
 }
 
-// Point puts a [state.Pointer] in the place of the state, over the version that was read.
+// Point writes a [state.Pointer] into the state's first Secret, to record that the real state is at location in a
+// backend of type kind. It fails if the Secret has changed since p was read.
 func (b *Backend) Point(ctx context.Context, p Place, kind, location string) (err error) {
 	secret, pointer := p.secret, state.Pointer(kind)
 	if secret == nil {
@@ -124,7 +133,8 @@ func (b *Backend) KeepOutputs(ctx context.Context, outputs []byte) error {
 	return err
 }
 
-// checkPointer returns an error if a state that looks damaged is in another backend.
+// checkPointer returns an error if the state's first Secret, which looks damaged, is really a pointer to another
+// backend.
 func (b *Backend) checkPointer(ctx context.Context) error {
 	data, _ := b.chunk(ctx, naming.StateSecret(b.suffix, 0)) // if it cannot be read, the damage is reported
 	if err := state.CheckPointer(data); err != nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// TakeCopy verifies what it copies, since the runtime may be writing already.
+// TakeCopy copies the state's Secrets, so that the next run can repair a partly written state. It verifies what it
+// copies, since the runtime may be writing already.
 func (b *Backend) TakeCopy(ctx context.Context) (taken journal.Copy, err error) {
 	hash := sha256.New()
 	torn := state.Verify(func() (data []byte, ok bool) {
@@ -39,7 +40,7 @@ func (b *Backend) overwrite(ctx context.Context, secret *kube.Secret) error {
 
 func (b *Backend) LoadCopy(ctx context.Context, taken journal.Copy) (compressed []byte, err error) {
 	first := naming.PreRunSecret(b.suffix, 0)
-	compressed, parts, err := b.loadSet(ctx, first, taken.Parts) // an earlier copy may have had more
+	compressed, parts, err := b.loadSet(ctx, first, taken.Parts) // an earlier copy may have left more parts
 	switch {
 	case err != nil:
 		return nil, err

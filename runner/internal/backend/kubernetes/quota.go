@@ -17,7 +17,8 @@ import (
 	"github.com/captf/captf-runner/runner/kube"
 )
 
-// A quota counts a deleted Secret until its controller has noticed. A create waits this long for that.
+// A ResourceQuota keeps counting a deleted Secret until its controller has noticed. So after deleting Secrets, a create
+// is retried every recountPause for up to recountTime.
 const (
 	recountTime  = 5 * time.Second
 	recountPause = 100 * time.Millisecond
@@ -32,14 +33,15 @@ type room struct {
 	madeAt time.Time
 }
 
-// AllowMakingRoom lets the backend delete the state's old logs and backups once, if a quota refuses a Secret that
-// matters more. It is not for a restore, after which a person may want another backup.
+// AllowMakingRoom lets the backend delete the state's old logs and backups once, if a quota refuses a more important
+// Secret. Do not call it for a restore, after which a person may want another backup.
 func (b *Backend) AllowMakingRoom(log *slog.Logger) { b.room.log = log }
 
 func overQuota(err error) bool { return denied(err) && strings.Contains(err.Error(), "exceeded quota") }
 
-// createVital creates the journal, a chunk or a part of a rescue set. If room could not be made for a reason that
-// may pass, the error is that reason, so that the caller does not take the refusal for final.
+// createVital creates a Secret that must not be lost: the journal, a chunk or a part of a rescue set. If a quota
+// refuses it, it tries to make room. If that fails for a temporary reason, it returns that reason and not the quota's
+// error, so that the caller tries again.
 func (b *Backend) createVital(ctx context.Context, secret *kube.Secret) (*kube.Secret, error) {
 	created, err := b.createUnderQuota(ctx, secret)
 	if !overQuota(err) {
@@ -55,7 +57,8 @@ func (b *Backend) createVital(ctx context.Context, secret *kube.Secret) (*kube.S
 	return created, err
 }
 
-// createUnderQuota says so if the Secret exists. The API server does not, because it checks quotas before names.
+// createUnderQuota creates a Secret. If a quota refuses a Secret that already exists, it returns AlreadyExists. The API
+// server does not, because it checks quotas before names.
 func (b *Backend) createUnderQuota(ctx context.Context, secret *kube.Secret) (*kube.Secret, error) {
 	created, err := b.secrets.Create(ctx, secret, metav1.CreateOptions{})
 	if overQuota(err) {
@@ -66,7 +69,8 @@ func (b *Backend) createUnderQuota(ctx context.Context, secret *kube.Secret) (*k
 	return created, err
 }
 
-// makeRoom returns when this run has deleted something, or the zero time. A try that fails does not count.
+// makeRoom deletes the state's old logs and backups, unless this run has already done so without an error. It returns
+// the time at which this run last deleted something, or the zero time. refused is the Secret that needs the room.
 func (b *Backend) makeRoom(ctx context.Context, refused string) (time.Time, error) {
 	r := &b.room
 	r.mu.Lock()

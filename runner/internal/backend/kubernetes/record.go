@@ -56,7 +56,7 @@ func (b *Backend) JobOf(ctx context.Context, pod string) (metav1.OwnerReference,
 	return metav1.OwnerReference{}, nil
 }
 
-// converted is a [record.Secrets] and a [copies.Secrets].
+// converted adapts the Secrets client to the interfaces [record.Secrets] and [copies.Secrets].
 type converted struct{ client kube.Secrets }
 
 func (c converted) Get(ctx context.Context, name string) (*secret.Secret, error) {

@@ -26,14 +26,16 @@ import (
 // repeated. It is not safe for concurrent use.
 type Relayed struct {
 	*Backend
-	splits    bool                 // the runtime reads a state of several Secrets
-	known     map[int]*kube.Secret // the chunks as they were last read or written
-	unsure    [][sha256.Size]byte  // of the writes that have failed since the last success: any may have been carried out
-	lockID    string               // of the runtime
-	overtaken error                // refuses every save, once another run has written the state
+	splits bool                 // the runtime reads a state of several Secrets
+	known  map[int]*kube.Secret // the chunks as they were last read or written
+	// digests of the writes that have failed since the last success; any may have arrived
+	unsure    [][sha256.Size]byte
+	lockID    string // the ID of the runtime's lock
+	overtaken error  // set once another run has written the state; every save then returns it
 }
 
-// Relayed returns the state for a relay. splits is [backend.CanChunk] for the runtime.
+// Relayed returns the storage behind a relay, the state server inside the runner. splits is [backend.CanChunk] for the
+// runtime.
 func (b *Backend) Relayed(splits bool) *Relayed {
 	return &Relayed{Backend: b, splits: splits, known: map[int]*kube.Secret{}}
 }
@@ -44,7 +46,7 @@ func (r *Relayed) Acquire(ctx context.Context, own lock.Info, dead string) error
 	return r.Backend.Acquire(ctx, own, dead)
 }
 
-// Holder is [Backend.Holder] with a reason in its error.
+// Holder is like [Backend.Holder], but its error has a reason, such as RBAC.
 func (r *Relayed) Holder(ctx context.Context) (*lock.Info, error) {
 	holder, err := r.Backend.Holder(ctx)
 	return holder, classified(err)
@@ -94,8 +96,9 @@ func (r *Relayed) Save(ctx context.Context, compressed []byte) error {
 	return classified(chunked.Write(chunks, maps.Keys(r.known), put, remove))
 }
 
-// saveChunk writes over the last known version, and reads again only if that may be outdated. A write that is still on its
-// way when the pod dies names a version too, so [Backend.Fence] keeps it out.
+// saveChunk updates a chunk on top of its last known resourceVersion, and reads the Secret again only if that may be
+// outdated. Since every write names a version, [Backend.Fence] can block one that is still on its way when the pod
+// dies.
 func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) (err error) {
 	var written *kube.Secret
 	if r.unsure == nil {
@@ -112,7 +115,8 @@ func (r *Relayed) saveChunk(ctx context.Context, part int, data []byte) (err err
 	return nil
 }
 
-// readAndWrite writes over the present version, unless that is the work of a run that has got the lock since.
+// readAndWrite reads a chunk and overwrites it. It returns [backend.ErrOvertaken] instead if somebody else has written
+// the chunk, and this run no longer holds the lock.
 func (r *Relayed) readAndWrite(ctx context.Context, part int, data []byte) (*kube.Secret, error) {
 	current, err := r.state.Get(ctx, naming.StateSecret(r.suffix, part))
 	switch {
@@ -162,7 +166,7 @@ func holds(chunk *kube.Secret, data []byte) bool {
 	return chunk != nil && bytes.Equal(chunk.Data[state.DataKey], data)
 }
 
-// write keeps all else that the current Secret has. That is nil if there is none.
+// write creates or updates a chunk. current is the existing Secret, or nil. Its metadata and its other keys are kept.
 func (r *Relayed) write(ctx context.Context, part int, current *kube.Secret, data []byte) (*kube.Secret, error) {
 	if current == nil {
 		return r.createVital(ctx, r.state.NewChunk(part, data))

@@ -47,7 +47,7 @@ func (b *Backend) LoadRescued(ctx context.Context, where string) (state []byte, 
 		return nil, nil, err
 	}
 	state, err = tfstate.Decompress(bytes.NewReader(compressed))
-	return state, func() { _ = b.dropSet(ctx, first) }, err // the doctor names what is left
+	return state, func() { _ = b.dropSet(ctx, first) }, err // `captf doctor` reports any Secret that is left
 }
 
 // errOtherSet means that an earlier run rescued another state with the same serial, which must
@@ -101,7 +101,8 @@ func (b *Backend) createSecret(ctx context.Context, secret *kube.Secret) error {
 				return nil
 			}
 			return backoff.Permanent(errOtherSet)
-		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), absent.Is(err): // the last means that the namespace is gone
+		// "not found" means that the namespace is gone
+		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), absent.Is(err):
 			return backoff.Permanent(err)
 		}
 		return err

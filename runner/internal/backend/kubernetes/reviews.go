@@ -24,13 +24,14 @@ type Reviews struct {
 // Reviews returns the reviews of the state, for a run of this Job.
 func (b *Backend) Reviews(job, uid string) Reviews { return Reviews{b, job, uid} }
 
-// Put replaces the review of an earlier pod. If only the start of a long diff could be kept, it returns both the
-// name and an error.
+// Put stores the review of this Job's plan, replacing that of an earlier pod. If only the start of a long diff could be
+// stored, it returns both the name and an error.
 func (s Reviews) Put(ctx context.Context, r review.Review) (name string, err error) {
 	if len(r.Diff) <= review.MaxDiff {
 		return s.put(ctx, r)
 	}
-	// The review comes first, since a quota may have room for only one Secret. It asks nobody before the diff is whole.
+	// Store the review before the attachment with the whole diff, since a quota may have room for only one Secret. This
+	// first version does not ask for an approval yet, because the reviewer could not read the whole diff.
 	start := r
 	start.AwaitedUntil = time.Time{}
 	name, err = s.put(ctx, start)
@@ -64,7 +65,8 @@ func (s Reviews) put(ctx context.Context, r review.Review) (name string, err err
 	return secret.Name, nil
 }
 
-// Find returns nil if no Job that still exists has made this plan, or if that cannot be read.
+// Find returns the review of the plan with this hash. It returns nil if no Job that still exists has made that plan, or
+// if its review cannot be read.
 func (s Reviews) Find(ctx context.Context, hash string) *review.Review {
 	list, err := s.backend.secrets.ListMetadata(ctx, metav1.ListOptions{LabelSelector: naming.LabelPlan + "=" + s.backend.suffix})
 	if err != nil {

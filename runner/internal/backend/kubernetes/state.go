@@ -20,8 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Inspect leaves missing rights to the runtime, which has the same ones and cannot write a Secret
-// without reading it.
+// Inspect checks whether a runtime can safely open the state. If the runner may not read the Secrets, it raises no
+// objection. The runtime has the same rights, and cannot overwrite a Secret without reading it.
 func (b *Backend) Inspect(ctx context.Context, dead func(*lock.Info) bool) (s backend.State, err error) {
 	scan, writer, err := b.scanAtRest(ctx, dead)
 	switch {
@@ -49,8 +49,8 @@ func (b *Backend) scanAtRest(ctx context.Context, dead func(*lock.Info) bool) (s
 		if scan, err = b.state.Scan(ctx); err != nil {
 			return nil, nil, err
 		}
-		// A single Secret is written atomically. Several are at rest if they were the same before
-		// and after a moment without a live holder.
+		// A single Secret is written atomically. A scan of several is consistent if their versions were the same before
+		// and after a moment at which no live process held the lock.
 		if scan.Used <= 1 && !errors.Is(scan.Verdict(), integrity.ErrDamaged) || scan.Version == before {
 			return scan, nil, nil
 		}
@@ -81,7 +81,8 @@ func (b *Backend) Peek(ctx context.Context) (tfstate.Header, error) {
 	return tfstate.ReadHeader(plain), nil
 }
 
-// Managed looks only into the first Secret, which costs no request.
+// Managed returns the resources that the last [Backend.Inspect] has seen. It looks only into the first Secret, which
+// costs no request.
 func (b *Backend) Managed() tfstate.Managed {
 	scan := b.state.Last()
 	if scan == nil || scan.Used == 0 {
@@ -94,8 +95,9 @@ func (b *Backend) Managed() tfstate.Managed {
 	return tfstate.ReadManaged(plain)
 }
 
-// CanBackUp follows Inspect. The library reads less than the runtimes do: no state that is too large or
-// of an old version.
+// CanBackUp reports whether a launcher could back up the state. Call it after [Backend.Inspect]. Package state, which
+// reads a state for a backup, accepts less than the runtimes do: it refuses one that is too large or has an old
+// version.
 func (b *Backend) CanBackUp(ctx context.Context) (bool, error) {
 	scan := b.state.Last()
 	if scan == nil || scan.Used == 0 {
@@ -119,7 +121,8 @@ func (b *Backend) Replace(ctx context.Context, compressed []byte) ([]string, err
 	return kept, classified(err)
 }
 
-// Reserve follows Inspect. The new chunks have a byte, because a runtime takes one without data for a missing state.
+// Reserve creates placeholder chunks until the state has this many. Call it after [Backend.Inspect]. Each placeholder
+// has one byte, because a runtime takes a chunk without data to mean that there is no state.
 func (b *Backend) Reserve(ctx context.Context, chunks int) error {
 	scan := b.state.Last()
 	if scan == nil || scan.Used == 0 || scan.Used >= chunks {

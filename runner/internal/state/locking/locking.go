@@ -1,8 +1,16 @@
-// Package locking owns what a run knows about the state's lock: it waits for other holders, tells
-// which lock is its own child's, and releases the lock of a dead holder. Since a held lock is all
-// that protects a damaged state, it also decides when a runtime may open the state.
+// Package locking owns what a run knows about the state's lock: it waits for other holders, tells which lock is its own
+// child's, and releases the lock of a dead holder. Since a held lock is all that protects a damaged state, it also
+// decides when a runtime may open the state.
 //
-// [Tracker] gathers and acts; the decisions are in verdict.go.
+// The package uses these words of its own:
+//
+//   - The child is the runtime process, terraform or tofu, that the run has started last.
+//   - A stale lock is one whose holder is known to be dead. A launcher hands its ID down to the run with --force-unlock.
+//   - The budget is what remains of --lock-timeout.
+//   - To fence is to make any write fail that a dead holder has sent and that is still on its way.
+//   - A turn is the right of one run with --unlock-stale to work on the state. A second Lease, the record, says which pod has it.
+//
+// [Tracker] gathers the facts and acts. The decisions are in verdict.go.
 package locking
 
 import (
@@ -29,15 +37,17 @@ type Tracker struct {
 	pods    lock.Pods // nil unless the run may read the pods of its namespace
 
 	stale  string       // ID of the dead holder's lock that the run releases first
-	unlock *lock.Unlock // what became of that; nil until it is known
+	unlock *lock.Unlock // the outcome of releasing the stale lock; nil until it is known
 	holder lock.Info    // who was last seen to hold the lock
-	freeAt time.Time    // when the lock was seen free in passing
+	freeAt time.Time    // when the lock was last seen to be free
 	child  child
 
-	released, maybeHeld bool // of the child's lock
+	// released is true if this run has released a lock that its child left. maybeHeld is true if a lock of this run may
+	// still be held under an unknown ID.
+	released, maybeHeld bool
 }
 
-// New returns a tracker that will release the lock stale, unless that is empty.
+// New returns a tracker. stale is the ID of a dead holder's lock that the run is to release, or empty.
 func New(b backend.Backend, steps *step.Runner, stale string) *Tracker {
 	host, _ := os.Hostname() // without one, no lock counts as this run's
 	return &Tracker{backend: b, steps: steps, host: host, stale: stale}
@@ -50,13 +60,15 @@ func (t *Tracker) look(ctx context.Context, bound timeout.Bound) (*lock.Info, er
 	return t.backend.Holder(ctx)
 }
 
-// saw notes the holder of the lock; nil means that it is free, or of no concern.
+// saw records the holder of the lock, for the run's result. nil means that the lock is free, or that its holder does
+// not matter.
 func (t *Tracker) saw(holder *lock.Info) {
 	t.holder = *cmp.Or(holder, &lock.Info{})
 	t.report()
 }
 
-// lookAfter notes the holder after a failed command: as seen, or else as the command printed it.
+// lookAfter records who holds the lock after a failed command. It asks the backend, and falls back on the lock info in
+// the command's output.
 func (t *Tracker) lookAfter(ctx context.Context, bound timeout.Bound, out *runtime.Output) {
 	if holder, err := t.look(ctx, bound); err == nil {
 		t.saw(holder)
@@ -74,7 +86,8 @@ func (t *Tracker) report() {
 	t.steps.Report.Lock(l)
 }
 
-// failed returns the failure of a step for an error of the backend. One of a step stays as it is.
+// failed turns an error of the backend into the failure of the step with this name. It returns nil, and a failure that
+// already names a step, unchanged.
 func (t *Tracker) failed(name string, err error) error {
 	switch f, ok := errors.AsType[*failure.Error](err); {
 	case err == nil, ok && f.Step != "":

@@ -36,7 +36,8 @@ func (t *Tracker) observe(ctx context.Context, c step.Command) (step.Outcome, er
 	switch {
 	case o.Failure == nil:
 		t.child.lock = ""
-		t.saw(&cmp.Or(t.unlock, &lock.Unlock{}).Holder) // whom the force-unlock found instead, if anybody
+		// keep reporting any other holder that the force-unlock has found
+		t.saw(&cmp.Or(t.unlock, &lock.Unlock{}).Holder)
 	case o.Failure.Reason != result.ReasonLocked:
 		t.backend.Explain(o.Failure)
 		t.child = t.child.failed(o)
@@ -88,9 +89,11 @@ func (t *Tracker) Reopen(ctx context.Context) error {
 	return check()
 }
 
-// Settle reports the lock after a failed command and its rescue; pushed says that the rescue has had
-// the lock since. A lock whose ID was never seen is probably one that this host took since the child
-// started, but not certainly, so it is named and not released.
+// Settle reports the state of the lock after a failed command and the rescue of its state. pushed is true if the rescue
+// has had the lock since, so that the child cannot still hold it.
+//
+// If the ID of the child's lock was never seen, a lock that this host has taken since the child started is probably the
+// child's. That is not certain, so Settle only warns of it, and does not release it.
 func (t *Tracker) Settle(ctx context.Context, o step.Outcome, pushed bool) {
 	if o.Failure.Reason != result.ReasonLockLost && (t.child.lock == "" || t.holder.ID != t.child.lock) {
 		t.saw(nil) // the lock belongs to another run, which does not matter here

@@ -17,26 +17,27 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// Lease is a lock that a launcher can see.
+// Lease is a state lock that is a Kubernetes Lease, so that a launcher can see it.
 type Lease interface {
 	backend.Backend
-	// Acquire takes the lock, from the holder with the ID dead if that still has it.
+	// Acquire takes the lock. If the lock with the ID dead is still held, it takes that over.
 	Acquire(ctx context.Context, own lock.Info, dead string) error
 }
 
-// Proxy holds a [Lease] for a whole run, in place of a lock that the launcher cannot see. A run that
-// dies leaves the Lease, which the launcher hands down as it does any stale lock. Its holder is
-// then known to be dead, and so is the holder of the real lock if that was taken on the same host.
+// Proxy lets a run release the stale lock of a backend such as s3, which the launcher cannot see. The run holds a
+// [Lease] from its start to its end. If the run dies, the launcher finds the Lease stale, and passes its ID to the next
+// run. That run then knows which host has died, and releases the backend's real lock if it was taken on that host.
 //
-// A run that dies before it has released the real lock passes those hosts on, in the Lease's info.
+// A run may die too before it has released the real lock. So it lists the dead hosts in the info of its own Lease, for
+// the run after it.
 type Proxy struct {
-	// OfLease follows the Lease. Its stale ID is handed down by a launcher, or by a [Turn].
+	// OfLease tracks the Lease. It gets the ID of a stale Lease from a launcher, or from a [Turn].
 	OfLease *Tracker
 
 	lease  Lease
 	behind *Tracker // follows the real lock
 
-	id   string   // of this run's Lease, once it may have been taken
+	id   string   // the lock ID of this run's Lease, once the run may have taken it
 	dead []string // the hosts that may still hold the real lock
 }
 
@@ -91,9 +92,9 @@ func (p *Proxy) ForceUnlock(ctx context.Context) error {
 	return nil
 }
 
-// realHolder returns the zero value if the lock is free or nothing tells who holds it. A backend that
-// cannot show its lock names the holder when it is asked to release a lock with another ID, or leaves
-// that to a command, which here only asks for the lock.
+// realHolder returns the holder of the backend's real lock, or the zero value if the lock is free or its holder cannot
+// be found out. If the backend cannot show its lock, realHolder asks it to release a lock with another ID, and the
+// refusal names the holder. Where a release would run force-unlock, it runs a command that only tries to take the lock.
 func (p *Proxy) realHolder(ctx context.Context) (lock.Info, error) {
 	switch holder, err := p.behind.look(ctx, timeout.BeforeStep); {
 	case holder != nil:
@@ -114,7 +115,7 @@ func (p *Proxy) probe(ctx context.Context) (lock.Unlock, error) {
 	}
 	o, err := p.behind.observe(ctx, step.Command{Name: step.LockProbe, Args: atOnce, Quiet: true})
 	switch {
-	case o.Failure == nil || o.Class == runtime.FailureConfig: // it had the lock
+	case o.Failure == nil || o.Class == runtime.FailureConfig: // the probe has got the lock, so it was free
 		return lock.Unlock{Outcome: lock.AlreadyUnlocked}, err
 	case o.Failure.Reason != result.ReasonLocked:
 		return lock.Unlock{}, o.Failure

@@ -11,8 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// release is the one way in which the lock of a dead holder is released: look, fence, check, release.
-// A lock under another ID is left alone, and so is any if check returns an error.
+// release releases the lock id of a dead holder. Every such release goes through it. It checks that id still holds the
+// lock, fences off the holder's late writes, calls check, and only then releases. It leaves the lock alone if that has
+// another ID, or if check returns an error.
 func (t *Tracker) release(ctx context.Context, bound timeout.Bound, id string, check func() error, command backend.UnlockFunc) (lock.Unlock, error) {
 	if found := t.compare(ctx, bound, id); found != nil {
 		if found.Outcome != lock.Released {
@@ -37,7 +38,8 @@ func (t *Tracker) compare(ctx context.Context, bound timeout.Bound, id string) *
 	return new(backend.Compare(holder, id))
 }
 
-// fence only warns if it fails, because a late write is rare.
+// fence blocks any write of the dead holder of the lock id that is still on its way. A failure only warns, because a
+// late write is rare.
 func (t *Tracker) fence(ctx context.Context, bound timeout.Bound, id string) {
 	ctx, cancel := bound(ctx, t.steps.Stop)
 	defer cancel()
@@ -46,9 +48,9 @@ func (t *Tracker) fence(ctx context.Context, bound timeout.Bound, id string) {
 	}
 }
 
-// AdoptEarlier takes the lock that an earlier container of the same pod left for the stale one. A
-// restarted container still gets the ID that was handed down to the first, but that one has released
-// the lock already and then taken its own.
+// AdoptEarlier treats a lock that an earlier container of this pod has left as the stale lock to release. A restarted
+// container gets the same --force-unlock ID as the first, but the first has already released that lock, and then taken
+// one of its own.
 func (t *Tracker) AdoptEarlier(ctx context.Context, job string) {
 	if !alone(os.Getpid(), t.host, job) {
 		return
@@ -129,7 +131,7 @@ func (t *Tracker) runForceUnlock(ctx context.Context) (lock.Unlock, error) {
 	return lock.Unlock{}, t.steps.Failed(step.ForceUnlock, exit, runtime.TextOutput(text))
 }
 
-// unlocked notes what became of the stale lock.
+// unlocked records and logs the outcome of releasing the stale lock.
 func (t *Tracker) unlocked(u lock.Unlock) {
 	t.unlock = &u
 	switch log := t.steps.Console.With("id", t.stale, "outcome", string(u.Outcome)); u.Outcome {

@@ -40,8 +40,8 @@ func (t *Tracker) Check(ctx context.Context, name string) error {
 	return t.failed(name, err)
 }
 
-// inspect looks at the state. While a live holder has the lock, damage may be a write that is under
-// way, so it waits for that holder.
+// inspect checks the state through [backend.Backend.Inspect]. If a live holder of the lock may be writing the state, it
+// waits for the lock and checks again, because a write in progress looks like damage.
 func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, error) {
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()
@@ -68,8 +68,8 @@ func (t *Tracker) inspect(ctx context.Context, name string) (backend.State, erro
 // recheckTime limits a look at the state after a failed command.
 const recheckTime = 15 * time.Second
 
-// Recheck is [Tracker.Check] for the commands that follow a failed one: it does not wait, and works
-// after a stop. The error is a *failure.Error if asking again is pointless.
+// Recheck is like [Tracker.Check], for the commands that follow a failed one. It does not wait for the lock, and it
+// works even after the run was asked to stop. The error is a *failure.Error if asking again is pointless.
 func (t *Tracker) Recheck(ctx context.Context) error {
 	ctx, cancel := timeout.Share(ctx, t.steps.Stop, recheckTime, timeout.RequestShare)
 	defer cancel()
@@ -83,8 +83,8 @@ func (t *Tracker) Recheck(ctx context.Context) error {
 // pushSlack is how much larger a compressed state may get when a runtime writes it anew.
 const pushSlack = 1 << 10
 
-// Reserve creates the Secrets that a push of this state would add. A runtime overwrites the first one before it
-// creates the next, so a quota that refuses that one would tear the stored state.
+// Reserve creates in advance the Secrets that a push of this state would add. A runtime overwrites the first Secret
+// before it creates the next. If a quota then refused the next, the stored state would be left partly written.
 func (t *Tracker) Reserve(ctx context.Context, pushed tfstate.File) error {
 	secrets, inSecrets := t.backend.(backend.Secrets)
 	if !inSecrets {
@@ -97,8 +97,8 @@ func (t *Tracker) Reserve(ctx context.Context, pushed tfstate.File) error {
 	return secrets.Reserve(ctx, chunks)
 }
 
-// Replace overwrites the state under a lock of the runner's own. If that fails, a state that a dead
-// holder's lock protected stays locked.
+// Replace overwrites the state's Secrets directly, under a lock that the runner takes itself. If it has taken over a
+// dead holder's lock and the write fails, the lock stays held, because it may be all that protects a damaged state.
 func (t *Tracker) Replace(ctx context.Context, b backend.Secrets, compressed []byte) error {
 	holder, _ := t.look(ctx, timeout.BeforeStep)
 	inherited := t.isStale(holder)
@@ -119,7 +119,8 @@ func (t *Tracker) replace(ctx context.Context, b backend.Secrets, compressed []b
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()
 	now := time.Now().UTC()
-	own := lock.Info{ // by the host, a launcher tells whether the holder is alive
+	// Who has to name this host, because a launcher goes by it to tell whether the holder is alive.
+	own := lock.Info{
 		ID: tfstate.NewUUID(), Operation: step.StateReplace, Who: "captf-runner@" + t.host, Created: now, CreatedText: now.Format(time.RFC3339Nano),
 	}
 	if err := b.Acquire(ctx, own, t.stale); err != nil {
@@ -139,7 +140,9 @@ func (t *Tracker) replace(ctx context.Context, b backend.Secrets, compressed []b
 		if err != nil {
 			return err
 		}
-		t.fence(ctx, timeout.BeforeStep, t.stale) // a chunk that was right already has kept its version
+		// Replace has not changed the version of a chunk that already had the right data, so a late write could still
+		// hit it.
+		t.fence(ctx, timeout.BeforeStep, t.stale)
 	}
 	releasing, cancel := timeout.AfterStep(ctx, t.steps.Stop)
 	defer cancel()

@@ -16,10 +16,11 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// turnPoll is the pause between two looks of a run that waits for its turn.
+// turnPoll is how often a run checks whether the run of another pod has ended.
 const turnPoll = 2 * time.Second
 
-// Namespace has the lock of a state, and the pods that work on that state. Its errors are like those of a [backend.Backend].
+// Namespace gives access to the Kubernetes namespace of a state: to its lock, to the Lease that records which pod is
+// working on it, and to the pods. Its errors are like those of a [backend.Backend].
 type Namespace interface {
 	ReadPodLease(ctx context.Context) (podlease.Stored, error)
 	ReplacePodLease(ctx context.Context, old podlease.Stored, next podlease.Record) error
@@ -36,9 +37,11 @@ type Pod struct {
 	Alone bool
 }
 
-// Turn does for a run with --unlock-stale what a launcher does for its Jobs. It lets one run work on the state at a
-// time, and finds the lock that the pod of an earlier run has left. The [Tracker] releases that lock, as if it
-// had been handed down. The decisions are in turnverdict.go.
+// Turn lets only one run with --unlock-stale work on a state at a time, as a launcher does for its Jobs. A Lease, the
+// record, names the pod whose turn it is.
+//
+// Turn also finds a lock that the dead pod of an earlier run has left. The [Tracker] then releases that lock, as if
+// --force-unlock had named it. The decisions are in turnverdict.go.
 type Turn struct {
 	namespace Namespace
 	tracker   *Tracker
@@ -47,13 +50,14 @@ type Turn struct {
 	recorded  bool   // the record may name this run
 }
 
-// NewTurn returns the turn of the run that tracker follows.
+// NewTurn returns the Turn for the run whose lock tracker follows.
 func NewTurn(namespace Namespace, pod Pod, tracker *Tracker) *Turn {
 	tracker.pods = namespace.Phase
 	return &Turn{namespace: namespace, tracker: tracker, pod: pod, run: tfstate.NewUUID()}
 }
 
-// Enter returns once it is this run's turn, and its pod is on record. It comes before anything may take the lock.
+// Enter waits until no other pod is working on the state, and records this run's pod in the Lease. Call it before
+// anything may take the state lock.
 func (t *Turn) Enter(ctx context.Context) error {
 	steps := t.tracker.steps
 	announced := ""
@@ -82,10 +86,10 @@ func (t *Turn) Enter(ctx context.Context) error {
 	}
 }
 
-// try takes the turn, or returns the pod that the run has to wait for.
+// try records this run as the one that works on the state, or returns the pod that it has to wait for.
 //
-// Every write is followed by another look. If the write has lost a race, that look finds the winner. If it has won,
-// that look finds a lock which the last pod took just before it died.
+// After every write, it reads everything again. If the write has lost a race, that finds the winner. If it has won,
+// that finds a lock which the previous pod took just before it died.
 func (t *Turn) try(ctx context.Context) (rival string, _ error) {
 	ctx, cancel := t.tracker.steps.Stop.Context(ctx)
 	defer cancel()
@@ -111,7 +115,7 @@ func (t *Turn) try(ctx context.Context) (rival string, _ error) {
 	}
 }
 
-// look reads the record, then the lock, and then the pods that they name.
+// look reads the Lease that says whose turn it is, then the state lock, and then the pods that the two name.
 func (t *Turn) look(ctx context.Context) (stored podlease.Stored, seen others, err error) {
 	stored, err = t.namespace.ReadPodLease(ctx)
 	if err != nil {
@@ -128,8 +132,9 @@ func (t *Turn) look(ctx context.Context) (stored podlease.Stored, seen others, e
 	return stored, seen, err
 }
 
-// phase answers for another run on a host. If that is this run's own pod, as after a restart of its container,
-// the pod's phase says nothing.
+// phase returns the phase of the pod in which another run was working. That may be this run's own pod, after a restart
+// of its container, and the pod's real phase then says nothing about the other run. The other run counts as ended only
+// if [Pod.Alone] proves it.
 func (t *Turn) phase(ctx context.Context, pod string) (lock.PodPhase, error) {
 	switch {
 	case pod != t.pod.Name:
@@ -154,13 +159,15 @@ func (t *Turn) handDown(found lock.Finding) {
 	t.tracker.stale = found.Lock.ID()
 }
 
-// stillTaken offers no ID for --force-unlock: the runner of a living pod may still write the state.
+// stillTaken returns the failure of a run that has waited too long for another pod. It deliberately names no ID for
+// --force-unlock, because the runner of a living pod may still write the state.
 func (t *Turn) stillTaken(pod string) error {
 	return failure.New(result.ReasonLocked, step.Init, fmt.Errorf("pod %s still has the state after --lock-timeout %s: try again when that pod has ended; "+
 		"if it has outlived its runner, as with a sidecar, delete that pod without --force, and the next run releases the lock", pod, t.tracker.steps.Budget.Total))
 }
 
-// Leave ends the run's turn. A pod that may have left the lock stays on record.
+// Leave lets the next run start. If this pod may still hold the state lock, its name stays in the Lease, so that a
+// later run can release that lock.
 func (t *Turn) Leave(ctx context.Context) {
 	if !t.recorded {
 		return

@@ -9,13 +9,14 @@ import (
 
 // others is what a run with --unlock-stale sees of the other runs with that flag.
 type others struct {
-	record podlease.Record // without the entry of the run itself
-	phase  lock.PodPhase   // of the pod whose turn it is
-	lock   lock.Finding    // it is foreign unless its host is in record
+	record podlease.Record // the pods in the Lease, without this run's own entry
+	phase  lock.PodPhase   // the phase of record.Pod, whose turn it is
+	lock   lock.Finding    // the state lock; it counts as foreign unless its host is in record
 }
 
-// rival returns the pod to wait for, or "". given is the value of --force-unlock, by which a person says that
-// a run is dead although its pod lives. A foreign lock is left to the [Tracker], which waits for it.
+// rival returns the pod that this run has to wait for, or "". given is the value of --force-unlock, by which a person
+// declares a run dead although its pod lives. A lock that none of the recorded pods holds is left to the [Tracker],
+// which waits for it.
 func (o others) rival(given string) string {
 	holder := o.lock.Lock.Info.Host()
 	switch {
@@ -29,19 +30,21 @@ func (o others) rival(given string) string {
 	return ""
 }
 
-// turnVerdict judges the turn by the rule for a lock.
+// turnVerdict says whether the run whose turn it is is alive, by the same rule that [lock.Judge] applies to the holder
+// of a lock.
 func (o others) turnVerdict() lock.Verdict {
 	turn := lock.Lock{Holder: o.record.Run, Info: lock.Info{Who: "@" + o.record.Pod}}
 	return lock.Judge(turn, o.record.Has, o.phase)
 }
 
-// lives judges the pod of any holder by the rule for a lock.
+// lives reports whether the holder of a lock counts as alive, given the phase of its pod.
 func lives(holder lock.Info, phase lock.PodPhase) bool {
 	return lock.Judge(lock.Lock{Holder: holder.ID, Info: holder}, func(string) bool { return true }, phase) == lock.Alive
 }
 
-// earlier returns the pods that stay on record when a run takes the turn: the holder of the lock, and the pod that
-// had the turn, which may have taken the lock after that was read.
+// earlier returns the pods that stay in the Lease when this run takes its turn, because they may hold the state lock.
+// These are the lock's holder, if it is already listed, and the pod that had the turn, which may have taken the lock
+// after the lock was read.
 func (o others) earlier() (pods []string) {
 	holder := o.lock.Lock.Info.Host()
 	if slices.Contains(o.record.Earlier, holder) {
@@ -53,8 +56,9 @@ func (o others) earlier() (pods []string) {
 	return slices.Compact(pods)
 }
 
-// afterTurn returns the record that a run leaves at its end. holder is that of the lock, or nil. mayHaveLeft says
-// that the run's own lock may be held, or that its request for one may still arrive.
+// afterTurn returns the content of the Lease once this run has ended. It lists only the pods that may still hold the
+// state lock. holder is the lock's current holder, or nil. mayHaveLeft is true if the run's own lock may be held, or if
+// its request for the lock may still arrive.
 func afterTurn(own podlease.Record, holder *lock.Info, mayHaveLeft bool) podlease.Record {
 	var pods []string
 	if holder != nil && own.Has(holder.Host()) {

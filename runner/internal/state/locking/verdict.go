@@ -28,7 +28,8 @@ type child struct {
 func (c child) failed(o step.Outcome) child {
 	reason := o.Failure.Reason
 	cut := reason == result.ReasonKilled || reason == result.ReasonCrashed || !o.Concluded()
-	mayLock := o.Locks || o.Name == step.Init || !c.lockedAt.IsZero() // an init does if there is no state
+	// init takes the lock if there is no state yet
+	mayLock := o.Locks || o.Name == step.Init || !c.lockedAt.IsZero()
 	// The runtimes take the lock before they read the state, and if that fails, they do not mention that
 	// releasing the lock failed too. The answer to a request for the lock may also have been lost.
 	unreleased := reason == result.ReasonBackend || reason != result.ReasonLockLost && o.Output.LeftLock()
@@ -46,8 +47,8 @@ func (c child) mayHold(holder *lock.Info) bool {
 	return c.host != "" && holder.Host() == c.host && !holder.Created.Before(c.start)
 }
 
-// holds reports whether the child is this holder for certain. A lock that was taken after the child
-// showed that it has one belongs to someone who took it away, or took it later.
+// holds reports whether holder is certainly the child. A lock that was created after the child first showed that it has
+// one cannot be the child's: somebody has broken its lock, or has taken the lock after it.
 func (c child) holds(holder *lock.Info) bool {
 	return holder != nil && c.mayHold(holder) && !holder.Created.After(c.lockedAt)
 }
@@ -55,21 +56,23 @@ func (c child) holds(holder *lock.Info) bool {
 // leftUnseen reports whether the child may have left a lock whose ID was never seen.
 func (c child) leftUnseen() bool { return c.lock == "" && c.mayHaveLeft }
 
-// left reports whether this lock is the child's or, if that was never seen, probably is.
+// left reports whether holder is the lock that the child has left. If the ID of the child's lock was never seen, it
+// reports whether that is probable.
 func (c child) left(holder *lock.Info) bool {
 	return holder.ID == c.lock || c.leftUnseen() && c.mayHold(holder)
 }
 
-// alone reports whether every earlier holder on this host is dead. As PID 1 the runner has outlived
-// all processes of an earlier container. The host name must be that of a pod of the Job, its name
-// and five characters: with hostNetwork or a chosen host name, others could have the same.
+// alone reports whether every earlier lock holder with this host name must be dead. As PID 1, the runner has outlived
+// all processes of an earlier container. The host name also has to be that of a pod of the Job, which is the Job's name
+// and five characters. With hostNetwork or a custom host name, other pods could have the same one.
 func alone(pid int, host, job string) bool {
 	suffix, ok := strings.CutPrefix(host, job+"-")
 	return pid == 1 && job != "" && ok && len(suffix) == 5
 }
 
-// afterCommand says what a force-unlock did, by what a release would find now or, if the lock cannot
-// be seen (nil), by what it printed. It returns false if the command really failed.
+// afterCommand returns the outcome of the runtime's force-unlock, which has ended with this exit code and output. now
+// is what a release would find after the command. If it is nil because the lock cannot be seen, the output decides. The
+// result is false if the command really failed.
 func afterCommand(now *lock.Unlock, exit int, text string) (lock.Unlock, bool) {
 	switch {
 	case now == nil, now.Outcome == lock.Released && exit != 0:

@@ -21,11 +21,11 @@ import (
 // glanceAge is how long a lock that was seen free is assumed to be free.
 const glanceAge = time.Second
 
-// errNotFree is the cause of a wait that ended because the budget was used up.
+// errNotFree is the cause of a wait for the lock that has used up --lock-timeout.
 var errNotFree = errors.New("lock timeout reached")
 
-// Glance looks at the lock in the background until done is called, so that the step after init does
-// not have to.
+// Glance checks in the background whether the lock is free, so that the step after init can skip that request. Call
+// done after init; it waits for the answer.
 func (t *Tracker) Glance(ctx context.Context) (done func()) {
 	var glance sync.WaitGroup
 	var freeAt time.Time
@@ -66,8 +66,9 @@ func (t *Tracker) Run(ctx context.Context, c step.Command) (o step.Outcome, err 
 	return o, err
 }
 
-// Queue waits for the lock before a command that takes it. The runner notices a free lock within
-// seconds, a runtime up to 16 s late. Without a budget, failing is left to the runtime.
+// Queue waits for the lock before a command that takes it. The runner notices a free lock within seconds, whereas a
+// runtime may notice it 16 s late. If nothing is left of --lock-timeout, Queue returns at once, and the runtime reports
+// a held lock.
 func (t *Tracker) Queue(ctx context.Context, name string) (err error) {
 	if t.steps.Budget.Left() > 0 && time.Since(t.freeAt) >= glanceAge {
 		err = t.Wait(ctx, name)
@@ -82,7 +83,7 @@ func (t *Tracker) SeenFree(ctx context.Context) bool {
 	return err == nil && holder == nil
 }
 
-// admit returns once a command may start.
+// admit returns nil once a command may start: the lock is free if the command takes it, and the state is safe to open.
 func (t *Tracker) admit(ctx context.Context, name string, locks bool) error {
 	if locks {
 		if err := t.Queue(ctx, name); err != nil {
@@ -150,7 +151,7 @@ func (t *Tracker) stillLocked(ctx context.Context, name string) *failure.Error {
 	holder := t.holder
 	wayOn := fmt.Sprintf("try again when it is free, or %s if its holder is dead", t.steps.Hints.DeadHolder)
 	if t.mayBeLivingPod(ctx, holder) {
-		holder.ID = "" // whoever used it would make two runtimes write
+		holder.ID = "" // hide the ID: a force-unlock with it would let two runtimes write at once
 		wayOn = fmt.Sprintf("try again when pod %s has ended; if it has outlived its runner, delete it without --force", holder.Host())
 	}
 	by := backend.ErrUnknownHolder

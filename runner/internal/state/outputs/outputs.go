@@ -1,5 +1,6 @@
-// Package outputs copies the outputs of a state that captf cannot read to where it can read them. A run never
-// fails for the copy.
+// Package outputs copies the outputs of a state into a Secret, for `captf output`. That is needed if the CLI cannot
+// read the state itself, because it is encrypted or in the root module's own backend. A failure to copy never fails the
+// run.
 package outputs
 
 import (
@@ -47,7 +48,9 @@ func OfEncrypted(ctx context.Context, op *operation.Operation, cluster *kubernet
 	return nil
 }
 
-// copyEncrypted reads the Secret before the outputs, so that a write between the two makes the copy void.
+// copyEncrypted copies the outputs if the state is encrypted. The copy names the version of the state that it belongs
+// to. That version is read before the outputs, so that a write between the two reads makes the copy invalid and not
+// wrong.
 func copyEncrypted(ctx context.Context, steps *step.Runner, cluster *kubernetes.Backend) error {
 	reading, cancel := timeout.AfterStep(ctx, steps.Stop)
 	defer cancel()

@@ -14,8 +14,10 @@ import (
 
 // These checks are for a backend block that may name another state than the run's other settings.
 
-// checkFormerNamespace refuses a run if namespace has a state with its suffix, although the root's block names another.
-// An earlier release may have made that state for this root, or it may be another root's. Only a person knows.
+// checkFormerNamespace is called if the root module's backend block names another namespace than the runner's default,
+// which is namespace. It refuses the run if the default namespace has a state with the same suffix. An earlier release,
+// which ignored the block, may have made that state for this root module, or it may belong to another. Only a person
+// knows.
 func (p *Place) checkFormerNamespace(ctx context.Context, namespace string) error {
 	former, err := backend.Choose(p.from.InNamespace(namespace))
 	if err != nil {
@@ -44,8 +46,9 @@ func (p *Place) checkFormerNamespace(ctx context.Context, namespace string) erro
 		differs, flag(namespace), flag(cmp.Or(p.Settings.Values["namespace"], "NAME")))
 }
 
-// overrideSuffix says that the run does not use the state that the backend block names. A root that is a user's own, as
-// with --own-backend, probably has a state there. That run is therefore refused until the object has a state too.
+// overrideSuffix warns that the flags override the secret_suffix of the backend block, so that the run uses another
+// state than the block names. With --own-backend, the user probably has a state at the block's suffix, and the run
+// could create everything again. So it refuses that run unless the state which the flags name is non-empty.
 func (p *Place) overrideSuffix(ctx context.Context) error {
 	what := fmt.Sprintf("%s sets secret_suffix, but this run uses the %s", p.from.Module.Backend.File, p.Settings)
 	if p.from.OwnBackend && !p.run.DryRun && p.run.Op != naming.Restore {

@@ -22,7 +22,8 @@ func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation)
 		if history.UnfinishedDestroy(past.Runs) != nil {
 			return
 		}
-		copies, _ := p.Cluster.Copies().ListBySuffix(ctx, p.Suffix()) // the emptied state is not among them yet
+		// the emptied state has not been backed up yet
+		copies, _ := p.Cluster.Copies().ListBySuffix(ctx, p.Suffix())
 		if len(copies) > 0 && p.InSecrets() {
 			backup = copies[0].Name
 		}

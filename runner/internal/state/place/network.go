@@ -13,11 +13,13 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// networkWait is how long a new pod may be without its network, as it is until the sidecar of a mesh has started.
+// networkWait is how long the runner waits for a new pod's network, which may not work until the sidecar of a service
+// mesh has started.
 const networkWait = time.Minute
 
-// AwaitNetwork returns once a pod gets any answer from the API server. It comes before a root is fetched from git, and
-// again if only the root names the state. Under docker it asks once, because no sidecar is going to start.
+// AwaitNetwork waits until the pod gets any answer from the API server. It is called before a root module is fetched
+// from git, and again if only the root module says where the state is. Under docker it tries once, because no sidecar
+// is going to start.
 func (p *Place) AwaitNetwork(ctx context.Context) error {
 	if (!p.run.InPod && !p.UnderDocker) || p.run.DryRun {
 		return nil
@@ -31,7 +33,7 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 		asking, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
 		_, err := cluster.Holder(asking)
 		cancel()
-		if err != nil && p.steps.Stop.Cause() != nil { // a request that is cut off says nothing about the network
+		if err != nil && p.steps.Stop.Cause() != nil { // an interrupted request says nothing about the network
 			break
 		}
 		unanswered, ok := errors.AsType[*url.Error](err)
@@ -55,8 +57,8 @@ func (p *Place) AwaitNetwork(ctx context.Context) error {
 	return failure.Interrupted(p.steps.Stop, "", "waiting for the pod's network")
 }
 
-// Ask makes requests to the cluster, and repeats them as often as init after an error that may pass. doing names
-// them for a run that is stopped meanwhile.
+// Ask calls ask, which makes requests to the cluster. After a temporary error it calls it again, up to
+// [Run.InitRetries] times. doing describes the requests, for the error of a run that is stopped meanwhile.
 func (p *Place) Ask(ctx context.Context, doing string, ask func(context.Context) error) error {
 	for retries := 0; ; retries++ {
 		asking, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
@@ -76,7 +78,8 @@ func (p *Place) Ask(ctx context.Context, doing string, ask func(context.Context)
 	}
 }
 
-// AskEarly is [Place.Ask] before the place is connected. It asks nothing if the settings so far lead to no cluster.
+// AskEarly is like [Place.Ask], for use before [Place.Connect]. It opens a client of its own for ask, and does nothing
+// if the settings known so far lead to no cluster.
 func (p *Place) AskEarly(ctx context.Context, doing string, ask func(context.Context, *kubernetes.Backend) error) error {
 	cluster, err := kubernetes.Open(p.Settings, p.dir.Root)
 	if err != nil || p.run.DryRun {

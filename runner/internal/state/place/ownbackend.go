@@ -14,10 +14,12 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// initOwnBackend ties a root's own backend to the Secrets of its object. It stops a run that would start from another
-// state than earlier runs.
+// initOwnBackend runs init for a state in the root module's own backend, and records that state's location in the
+// stack's pointer Secret. It stops a run that would use another state than earlier runs did, since that run could
+// create everything again.
 func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) error {
-	// This comes before the Lease is taken over: that of a state in Secrets may be what protects it.
+	// Check before taking over the Lease. If the state is in Secrets after all, a stale Lease may be all that protects
+	// it.
 	if _, err := p.checkPointer(ctx, ""); err != nil {
 		return err
 	}
@@ -46,7 +48,8 @@ func (p *Place) initOwnBackend(ctx context.Context, op *operation.Operation) err
 	return p.point(ctx, found, location)
 }
 
-// runOnOwnBackend frees the object from its state once a destroy has left nothing of that.
+// runOnOwnBackend runs the operation on a state in the root module's own backend, and copies its outputs. After a
+// complete destroy it clears the location in the pointer Secret, so that the stack may use another state from then on.
 func (p *Place) runOnOwnBackend(ctx context.Context, op *operation.Operation) error {
 	if err := outputs.OfOwnBackend(ctx, op, p.Cluster); err != nil {
 		return err
@@ -65,14 +68,16 @@ func (p *Place) runOnOwnBackend(ctx context.Context, op *operation.Operation) er
 	return nil
 }
 
-// point ties the object to the state at a location, or to none if that is empty.
+// point records the location of the state in the stack's pointer Secret. An empty location lets later runs use any
+// state.
 func (p *Place) point(ctx context.Context, found kubernetes.Place, location string) error {
 	ctx, cancel := timeout.BeforeStep(ctx, p.steps.Stop)
 	defer cancel()
 	return clusterFailure(p.Cluster.Point(ctx, found, p.Settings.Kind, location), p.steps.Stop)
 }
 
-// checkPointer returns an error if the object has its state elsewhere. The location is empty before init.
+// checkPointer reads the stack's first Secret, and returns an error if it shows that the stack's state is somewhere
+// other than location. location is empty before init.
 func (p *Place) checkPointer(ctx context.Context, location string) (kubernetes.Place, error) {
 	found, err := p.readFirstSecret(ctx, p.Cluster)
 	if err != nil {

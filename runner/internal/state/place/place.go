@@ -1,7 +1,11 @@
-// Package place finds the state that a run means, and keeps the run from starting on another. It hides whether that
-// state is in Secrets, in a root's own backend beside them, or elsewhere.
+// Package place finds the state that a run is meant to use, and keeps the run from starting on another, where it could
+// create everything again. It hides from its callers whether that state is in Secrets or in another backend.
 //
-// A run learns of its place in this order: [Place.ReadFlags], [Place.Choose], [Place.Connect] and [Place.Init].
+// With --own-backend, the state is in the backend that the root module declares, and the runner keeps its other data in
+// Secrets. The first of those Secrets is then a pointer, which records the state's location. "The bare runtime" is
+// Terraform or OpenTofu as the user would run it without the runner.
+//
+// A run calls these in order: [Place.ReadFlags], [Place.Choose], [Place.Connect] and [Place.Init].
 package place
 
 import (
@@ -22,7 +26,7 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Run has what a place needs to know of its run. Most fields are the options of the same name.
+// Run holds the facts about the run that a [Place] needs. Most fields are the runner's options of the same name.
 type Run struct {
 	Op            naming.Op
 	DryRun, InPod bool
@@ -33,9 +37,10 @@ type Run struct {
 
 // Place is where the state of one run is.
 type Place struct {
-	Settings *backend.Settings // of the state's backend
+	Settings *backend.Settings // the settings of the backend that has the state
 	Backend  backend.Backend
-	// Cluster has the run's Secrets, with the state or beside a root's own backend. It is nil without access to any.
+	// Cluster gives access to the run's Secrets. They include the state, unless the root module keeps its own backend.
+	// It is nil if the run has no Secrets, or no access to them.
 	Cluster *kubernetes.Backend
 	// NoAccess says why Cluster is nil, although the settings name Secrets.
 	NoAccess error
@@ -47,17 +52,17 @@ type Place struct {
 	from      backend.Sources
 	steps     *step.Runner
 	dir       *workdir.Dir
-	beside    *backend.Settings // of the Secrets, if the root keeps its own backend
-	proxy     *locking.Proxy    // nil unless it does
+	beside    *backend.Settings // the settings for the run's Secrets, if the root module keeps its own backend
+	proxy     *locking.Proxy    // nil unless the root module keeps its own backend
 	selection selection
 }
 
-// New returns a place of which nothing is read yet.
+// New returns a Place that has read nothing yet. Call [Place.ReadFlags] next.
 func New(run Run, from backend.Sources, steps *step.Runner) *Place {
 	return &Place{Settings: &backend.Settings{}, Backend: backend.Opaque{}, run: run, from: from, steps: steps}
 }
 
-// IsOwnBackend reports whether the root keeps its own backend, beside the run's Secrets.
+// IsOwnBackend reports whether the state is in the root module's own backend, while the run's other data is in Secrets.
 func (p *Place) IsOwnBackend() bool { return p.beside != nil }
 
 // InSecrets reports whether the state itself is in [Place.Cluster].
@@ -71,12 +76,13 @@ func (p *Place) IsBesidePod() bool {
 // NamesSecrets reports whether the settings give the run any Secrets, even if it has no access to them.
 func (p *Place) NamesSecrets() bool { return p.secrets().Kind == "kubernetes" }
 
-// Suffix returns that of the run's Secrets.
+// Suffix returns the secret_suffix of the run's Secrets.
 func (p *Place) Suffix() string { return p.secrets().Values["secret_suffix"] }
 
 func (p *Place) secrets() *backend.Settings { return cmp.Or(p.beside, p.Settings) }
 
-// ID returns a unique name for the state, after init. Two objects may name the same backend of their own.
+// ID returns a unique name for the state. Call it after init. For a root module's own backend it includes the namespace
+// and the suffix, because two stacks may point to the same state there.
 func (p *Place) ID() string {
 	if p.IsOwnBackend() {
 		return p.location() + " " + p.Cluster.Namespace() + "/" + p.Suffix()
@@ -88,7 +94,8 @@ func (p *Place) location() string { return p.Settings.Fingerprint(p.dir.Configur
 
 func (p *Place) getenv(name string) string { return input.Getenv(p.from.Environ, name) }
 
-// ReadFlags sets what the flags and the environment alone say about the state. That holds until the root is read.
+// ReadFlags chooses the state from the flags and the environment alone. That choice holds until [Place.Choose] has seen
+// the root module.
 func (p *Place) ReadFlags(dir *workdir.Dir) (err error) {
 	p.dir = dir
 	if p.run.Stack != "" {
@@ -137,7 +144,8 @@ func (p *Place) Choose(ctx context.Context, module *root.Module, dir *workdir.Di
 	return nil
 }
 
-// Connect gives the runner its own access to the backend, if it has one for that type. dir is nil if the run has none.
+// Connect sets up the runner's direct access to the backend and to the run's Secrets. Only the types kubernetes and
+// http have such access. dir is the working directory, or nil if the run has none.
 func (p *Place) Connect(dir *workdir.Dir) error {
 	p.dir = cmp.Or(dir, p.dir)
 	p.steps.Console.Secrets.Add(p.Settings.Secrets()...)

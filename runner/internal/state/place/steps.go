@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Track returns the trackers of the state's lock, and of the Lease that other pods see. They differ only for a root's
-// own backend. stale is the ID that was handed down, which is that of the Lease.
+// Track returns the tracker of the state's lock, and the tracker of the Lease that other pods see. They are the same
+// unless the root module keeps its own backend. stale is the ID from --force-unlock, which always refers to the Lease.
 func (p *Place) Track(stale string) (ofState, ofLease *locking.Tracker) {
 	if !p.IsOwnBackend() {
 		ofState = locking.New(p.Backend, p.steps, stale)
@@ -36,7 +36,9 @@ func (p *Place) Init(ctx context.Context, op *operation.Operation) error {
 	return p.initAndConfirm(ctx, op)
 }
 
-// initAndConfirm lets no other command come between the two. Not all settings of a backend are known before init.
+// initAndConfirm runs init, and at once checks that it has configured the intended backend and workspace, before any
+// other command can use them. That cannot be checked earlier, because not all settings of a backend are known before
+// init.
 func (p *Place) initAndConfirm(ctx context.Context, op *operation.Operation) error {
 	err := op.Init(ctx)
 	if f, failed := errors.AsType[*failure.Error](err); failed && noSuchWorkspace().MatchString(f.Tail) {
@@ -63,7 +65,9 @@ func (p *Place) ForceUnlock(ctx context.Context, op *operation.Operation) error 
 	return op.Locks.ForceUnlock(ctx)
 }
 
-// StartRelay lets an apply that saves after each resource do so through the runner. The caller has to stop the relay.
+// StartRelay starts the runner's own state server, through which an apply with checkpoints saves faster than through
+// the kubernetes backend. It does nothing unless the state is in Secrets and the apply has checkpoints. The caller has
+// to call stop.
 func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop func()) {
 	if !p.InSecrets() || !op.Recorder.HasCheckpointsIn(ctx, op.Checkpoints, p.Cluster) {
 		return func() {}
@@ -77,8 +81,8 @@ func (p *Place) StartRelay(ctx context.Context, op *operation.Operation) (stop f
 	return started.Close
 }
 
-// Run runs the operation's commands, and copies the outputs of a state that captf cannot read. Those of an encrypted
-// state in Secrets are copied only with evenEncrypted.
+// Run runs the operation's commands. Afterwards it copies the outputs into a Secret for `captf output`, if the state is
+// in the root module's own backend. With evenEncrypted, it also does so for an encrypted state in Secrets.
 func (p *Place) Run(ctx context.Context, op *operation.Operation, evenEncrypted bool) error {
 	mayChangeOutputs := op.Op != naming.Plan && !op.OnlyReads()
 	switch {
@@ -99,7 +103,8 @@ func (p *Place) Leave(ctx context.Context) {
 
 var encryptionBlock = lazyregexp.New(`\bencryption\s*\{|"encryption"\s*:`)
 
-// CheckPlainText returns the reason why the state may be encrypted. Of one in a root's own backend, only its settings tell.
+// CheckPlainText returns an error if the state is or may be encrypted. For a state in the root module's own backend, it
+// can only look for encryption settings in the configuration and the environment.
 func (p *Place) CheckPlainText(ctx context.Context, root *input.Root) error {
 	if p.IsOwnBackend() {
 		if input.Getenv(p.steps.Runtime.Env.Vars, "TF_ENCRYPTION") != "" || root.Mentions(encryptionBlock()) {

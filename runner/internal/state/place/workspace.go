@@ -19,16 +19,17 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// selection is a workspace that the bare runtime would use, while the run uses default. The run goes on only if that
-// workspace has no state. The zero value stands for none.
+// selection is a workspace that Terraform would use if the user ran it directly, while this run would use the workspace
+// default. The run goes on only if the selected workspace has no state. The zero value means that none is selected.
 type selection struct {
 	workspace string
 	by        string // what selects it, for an error
-	root      string // the root as its author keeps it
+	root      string // the folder of the user's original root module, and not the run's copy
 }
 
-// CheckMounted looks at what else the bare runtime would go by in origin, which is the root as its author keeps it: the
-// settings of its last init, and the selected workspace.
+// CheckMounted looks at the user's original root module in origin for signs that Terraform, run there directly, would
+// use another state. It returns an error if the last init there had other backend settings. It also notes a selected
+// workspace, for later checks.
 func (p *Place) CheckMounted(origin string) error {
 	data := cmp.Or(p.getenv("TF_DATA_DIR"), ".terraform")
 	found := selection{workspace: p.getenv("TF_WORKSPACE"), by: "TF_WORKSPACE", root: origin}
@@ -42,7 +43,7 @@ func (p *Place) CheckMounted(origin string) error {
 	if found.workspace != backend.DefaultWorkspace && p.from.Workspace == "" {
 		p.selection = found
 	}
-	if data == p.dir.Data() { // that is what the runner's last init has recorded
+	if data == p.dir.Data() { // this directory only has what the runner's own last init recorded
 		return nil
 	}
 	return p.from.CheckInitialised(p.Settings, data)
@@ -60,7 +61,8 @@ func (w selection) refusal(kind string) error {
 		w.by, w.workspace, wayOn)
 }
 
-// CheckWorkspaceInSecrets looks for the selected workspace by a request. It comes before init, which would leave an empty state.
+// CheckWorkspaceInSecrets returns an error if the user has selected another workspace than the run would use, and that
+// workspace has a state in Secrets. Call it before init, which would leave an empty state behind.
 func (p *Place) CheckWorkspaceInSecrets(ctx context.Context) error {
 	if !p.InSecrets() || p.selection.workspace == "" {
 		return nil
@@ -74,7 +76,8 @@ func (p *Place) CheckWorkspaceInSecrets(ctx context.Context) error {
 	})
 }
 
-// checkListedWorkspace asks the runtime for the selected workspace, if the runner has no access of its own to the state.
+// checkListedWorkspace returns an error if the user has selected another workspace than the run would use, and
+// `workspace list` shows that it exists. It is for the backends whose workspaces the runner cannot read itself.
 func (p *Place) checkListedWorkspace(ctx context.Context) error {
 	hasNoWorkspaces := p.Settings.Kind == "http"
 	if p.selection.workspace == "" || p.InSecrets() || hasNoWorkspaces {
@@ -91,7 +94,8 @@ func (p *Place) checkListedWorkspace(ctx context.Context) error {
 	exists := slices.ContainsFunc(strings.Split(string(listed), "\n"), func(line string) bool {
 		return strings.TrimSpace(strings.TrimPrefix(line, "* ")) == p.selection.workspace
 	})
-	if !exists && p.Settings.Kind == "local" { // by default its workspaces are in the root, whose copy lacks them
+	// By default, local workspaces are stored inside the root module's folder, and the run's copy lacks them.
+	if !exists && p.Settings.Kind == "local" {
 		exists, err = barestate.HoldsResources(barestate.OfWorkspace(p.selection.root, p.selection.workspace))
 	}
 	if exists {
@@ -102,8 +106,10 @@ func (p *Place) checkListedWorkspace(ctx context.Context) error {
 
 var workspaceName = lazyregexp.New(`\b(terraform|tofu)\.workspace\b`)
 
-// GuardWorkspaceName keeps an apply from replacing what is named after the selected workspace, as in a state that was
-// moved from there. It follows init, which has installed the modules.
+// GuardWorkspaceName blocks deletes and replacements in an apply if the user has selected another workspace, and the
+// configuration uses terraform.workspace. The run uses the workspace default, so resources that are named after the
+// selected workspace would be replaced, for example in a state that was moved from there. Call it after init, which
+// installs the modules.
 func (p *Place) GuardWorkspaceName(op *operation.Operation) {
 	if p.selection.workspace == "" || op.Op != naming.Apply || !op.Root.Mentions(workspaceName()) {
 		return
@@ -116,7 +122,7 @@ func (p *Place) GuardWorkspaceName(op *operation.Operation) {
 // noSuchWorkspace is how init fails for a workspace that does not exist, unless the backend has only one.
 var noSuchWorkspace = lazyregexp.New(`Currently\s+selected\s+workspace\s+\S+\s+does\s+not\s+exist`)
 
-// explainNoWorkspace adds the way on to the error of a run whose workspace does not exist.
+// explainNoWorkspace adds advice on what to do to the error of a run whose workspace does not exist.
 func (p *Place) explainNoWorkspace(ctx context.Context, missing error) error {
 	name := cmp.Or(p.Settings.Workspace, backend.DefaultWorkspace)
 	missing = fmt.Errorf("--workspace %s: %w", name, missing)

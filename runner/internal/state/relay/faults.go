@@ -8,8 +8,9 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// The http backend prints nothing of a failed request but its status. So each error gets a status of its own, from a
-// range that means nothing to a runtime or to [runtime.Classify].
+// The runtime's http backend prints only the HTTP status of a failed request. So the relay answers each distinct error
+// with a status of its own, and [faults.explain] later puts the error's text back. The statuses in this range mean
+// nothing to a runtime or to [runtime.Classify].
 const (
 	firstStatus = 452
 	lastStatus  = 499
@@ -30,8 +31,8 @@ func (f *faults) add(err error) (status int) {
 	return firstStatus + i
 }
 
-// explain puts each error in the place of its status. The output then says what it would with the kubernetes backend,
-// and the failure gets the same reason.
+// explain replaces each of the relay's HTTP statuses in a command's errors with the error that it stands for. The
+// output then says what it would with the kubernetes backend, and the failure gets the same reason.
 func (f faults) explain(out *runtime.Output) {
 	if len(f) == 0 {
 		return
@@ -45,9 +46,9 @@ func (f faults) explain(out *runtime.Output) {
 			return printed
 		})
 	}
-	out.Errors = out.Diagnostics() // a plan for people has them only in its text
+	out.Errors = out.Diagnostics() // a command without -json has its errors only in its text
 	for i, d := range out.Errors {
-		if d.Address == "" { // a provider may speak of a status too
+		if d.Address == "" { // leave a provider's errors alone, which may mention a status too
 			out.Errors[i].Summary = explained(d.Summary)
 			out.Errors[i].Detail = explained(d.Detail)
 		}

@@ -27,7 +27,7 @@ type handler struct {
 	state  State
 	faults faults
 
-	// These serve every save, because a new gzip.Writer takes 1 MiB.
+	// These are reused for every save, because a new gzip.Writer takes 1 MiB.
 	compressor *gzip.Writer
 	compressed bytes.Buffer
 }
@@ -65,14 +65,16 @@ func (h *handler) load(ctx context.Context, w http.ResponseWriter) error {
 		w.WriteHeader(http.StatusNoContent)
 		return nil
 	}
-	if err := decompress(io.Discard, compressed); err != nil { // before the answer has begun, and without a copy in memory
+	// Verify the state before the response begins, without holding a decompressed copy in memory.
+	if err := decompress(io.Discard, compressed); err != nil {
 		return fmt.Errorf("the state is damaged: %w", err)
 	}
 	_ = decompress(w, compressed) // only the runtime can fail now
 	return nil
 }
 
-// decompress reads only the first member. What follows is a chunk left behind by a larger state.
+// decompress writes the first gzip member of compressed to w. It ignores what follows, which is a chunk left behind by
+// a larger state.
 func decompress(w io.Writer, compressed []byte) error {
 	z, err := gzip.NewReader(bytes.NewReader(compressed))
 	if err != nil {
@@ -97,7 +99,8 @@ func (h *handler) save(ctx context.Context, body io.Reader) error {
 	return h.repeat(ctx, func(ctx context.Context) error { return h.state.Save(ctx, h.compressed.Bytes()) })
 }
 
-// lock names the holder of a lock that is held, because only then does a runtime wait for it.
+// lock serves a LOCK request. If the lock is held, the response names its holder, because a runtime waits for a lock
+// only then.
 func (h *handler) lock(ctx context.Context, w http.ResponseWriter, body io.Reader) error {
 	own, err := readInfo(body)
 	if err == nil {
@@ -112,8 +115,9 @@ func (h *handler) lock(ctx context.Context, w http.ResponseWriter, body io.Reade
 	return nil
 }
 
-// unlock fails in the words of the kubernetes backend if somebody has taken the lock away. It looks before it
-// releases, because a release whose answer is lost finds the lock gone too.
+// unlock serves an UNLOCK request. If somebody has broken the lock, it fails with the same text as the kubernetes
+// backend. It checks the holder before it releases, because afterwards a broken lock could not be told from a retried
+// release whose first answer was lost.
 func (h *handler) unlock(ctx context.Context, body io.Reader) error {
 	own, err := readInfo(body)
 	if err != nil {

@@ -24,26 +24,29 @@ const (
 	outageTime = 2 * time.Minute
 	// tryTime limits one try, which may be several requests to the API server.
 	tryTime = time.Minute
-	// After a stop, failing requests share a fifth of its budget. Each later one gets a fortieth, since a runtime may
-	// have a dozen saves to go before it leaves its state to the rescue.
+	// Once the run is asked to stop, failing requests may together take 1/stopParts of the stop timeout. After that,
+	// each request gets 1/lastTryParts, since a runtime may attempt a dozen more saves before it gives up and leaves
+	// its state to be rescued.
 	stopParts    = 5
 	lastTryParts = 40
-	// After a success the server may be healthy again, so a request gets a fifth of what remains. That ends once failing
-	// requests have taken this many fifths in all, since a server that comes and goes must not use up the rescue's time.
+	// After a successful request the server may be healthy again, so the next one gets 1/stopParts of the time that
+	// remains. That ends once failing requests have taken mostFailingParts/stopParts of the stop timeout in all, since
+	// a server that comes and goes must not use up the time for the rescue.
 	mostFailingParts = 2
 )
 
-// patience repeats requests, because a failed save halts all that depends on its resource. The requests of a run share
-// its limits, so that an outage leaves time for the rescue.
+// patience retries failed requests, because a failed save makes the runtime skip everything that depends on the
+// resource. All requests of a run share its time limits, so that an outage leaves time to rescue the state.
 type patience struct {
 	stop *runtime.Stop
 	log  *slog.Logger
 
 	failingSince   time.Time     // zero unless the last try has failed
-	spentAfterStop time.Duration // on requests that had a failure
+	spentAfterStop time.Duration // the time that requests with a failure have taken since the stop
 }
 
-// repeat returns the error of the last try. A try may follow one that was carried out without an answer.
+// repeat calls request until it succeeds, fails for good, or the time is up, and returns the last error. request must
+// be safe to repeat, because an earlier try may have been carried out although no answer came.
 func (p *patience) repeat(ctx context.Context, request func(context.Context) error) (last error) {
 	began, budget := time.Now(), p.stop.Budget()
 	leftAfterStop := budget/stopParts - p.spentAfterStop
@@ -82,7 +85,8 @@ func (p *patience) try(ctx context.Context, request func(context.Context) error,
 	ctx, cancel := context.WithTimeout(ctx, tryTime)
 	defer cancel()
 	err := request(ctx)
-	if errors.Is(err, context.Canceled) { // in those words it would pass for a harmless effect of the stop
+	// Hide "context canceled", which would be taken for a harmless effect of the stop.
+	if errors.Is(err, context.Canceled) {
 		err = cmp.Or(before, backend.ErrUnanswered)
 	}
 	if err == nil || !mayPass(err) {

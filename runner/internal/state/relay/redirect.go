@@ -22,11 +22,12 @@ type settings struct {
 	RetryMax      int    `json:"retry_max"`
 }
 
-// redirect sets init's record of the backend aside, and writes one that names the relay.
+// redirect makes the next command use the relay. It sets aside the file in which init has recorded the backend, and
+// writes one that names an http backend at address.
 //
-// A runtime uses whatever that file says, as long as its hash is that of the root's backend block. It does not compare the
-// types. That is not documented, so a command falls back if it fails without a request. The variables TF_HTTP_* would not
-// do, because terraform_remote_state reads them too.
+// A runtime uses whatever that file says, as long as its hash is that of the root module's backend block. It does not
+// compare the backend types. That is not documented, so a command that fails without a request to the relay is run
+// again without it. The variables TF_HTTP_* cannot be used instead, because terraform_remote_state reads them too.
 func redirect(dir *workdir.Dir, address, password string) error {
 	recorded, err := os.ReadFile(dir.Configured())
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 type State interface {
 	// Load returns the compressed state, or nil if there is none.
 	Load(context.Context) ([]byte, error)
-	// CheckUnchanged is that of [step.Relay].
+	// CheckUnchanged does what [step.Relay] describes for its method of that name.
 	CheckUnchanged(context.Context) error
 	// Save returns once the compressed state is stored. It must not keep the slice.
 	Save(ctx context.Context, compressed []byte) error
@@ -36,7 +36,8 @@ type State interface {
 	Release(ctx context.Context, id string, command backend.UnlockFunc) (lock.Unlock, error)
 }
 
-// Relay is a [step.Relay]. It keeps its address for the whole run, because a saved plan has that.
+// Relay implements [step.Relay]. It keeps the same address for the whole run, because a saved plan records the
+// backend's address.
 type Relay struct {
 	dir      *workdir.Dir
 	steps    *step.Runner
@@ -50,7 +51,7 @@ type Relay struct {
 	handler
 	requests context.Context // nil unless a command runs
 	reached  bool            // a runtime has made a request
-	failures error           // of the last command
+	failures error           // the errors of the last command's requests
 
 	watchSave func(waiting bool, err error) // nil unless somebody watches the present or the next command
 }
@@ -79,7 +80,7 @@ func (r *Relay) Begin(ctx context.Context) (end func(*runtime.Output) error) {
 			r.giveUp(err)
 		}
 	}
-	// A request outlasts its runtime, since a write that is cancelled could still arrive.
+	// Do not cancel a request when its runtime ends, because a cancelled write could still arrive later.
 	requests, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -151,7 +152,8 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.requests == nil { // its runtime has been killed, and the state may have another writer by now
+	// No command is running, so the sender has been killed, and the state may have another writer by now.
+	if r.requests == nil {
 		w.WriteHeader(http.StatusGone)
 		return
 	}

@@ -13,7 +13,8 @@ import (
 var (
 	lacksRight = lazyregexp.New(`is forbidden: User .* cannot |\bUnauthorized\b|\bAccessDenied\b|permission denied for table|` +
 		`(?i)\b(error|status ?(code)?)[:= ]+40[13]\b`)
-	overQuota = lazyregexp.New(`(?i)quota.*exceed|exceed.*quota|cap exceeded`) // which is a 403 too; a cap is Backblaze's quota
+	// A quota error is a 403 too. Backblaze calls its quota a cap.
+	overQuota = lazyregexp.New(`(?i)quota.*exceed|exceed.*quota|cap exceeded`)
 )
 
 // SaveDenied reports whether all that has gone wrong in a command is that it lacks the right to save its state.
@@ -23,7 +24,8 @@ func SaveDenied(out *runtime.Output) bool {
 		lacksRight().MatchString(causes[0].Detail) && !overQuota().MatchString(causes[0].Detail)
 }
 
-// DropIfUnchanged gives up the state that a refresh could not save, if the backend still has the version that was read.
+// DropIfUnchanged discards the state that a refresh could not save, if the backend still has the lineage and serial in
+// read. It reports whether it has done so.
 func (s *Saver) DropIfUnchanged(ctx context.Context, read tfstate.Header) bool {
 	stored := s.pull(ctx) // nil unless it is whole
 	isUnchanged := stored != nil && tfstate.ReadHeader(bytes.NewReader(stored)) == read

@@ -17,9 +17,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// PushEarlier pushes the states that earlier runs could not save, before anything is built on an
-// older one. It leaves a state where it is if the backend refuses it, because it has a newer or a
-// different one, or if the file is incomplete.
+// PushEarlier pushes the states that earlier runs could not save, before this run builds on an older one. It leaves a
+// file where it is if the file is incomplete, or if the backend refuses it because it has a newer or a different state.
 func (s *Saver) PushEarlier(ctx context.Context) error {
 	for _, path := range s.Earlier {
 		if err := s.pushFile(ctx, path); err != nil {
@@ -32,7 +31,8 @@ func (s *Saver) PushEarlier(ctx context.Context) error {
 	return nil
 }
 
-// pushFile handles one of these states. An error means that it still has to be pushed.
+// pushFile pushes the file with an unsaved state of an earlier run, and then removes it. An error means that it still
+// has to be pushed.
 func (s *Saver) pushFile(ctx context.Context, path string) error {
 	if err := s.checkBackend(path); err != nil {
 		return err
@@ -128,8 +128,8 @@ func (s *Saver) pushWhenFree(ctx context.Context, state tfstate.File) error {
 	return s.push(ctx, state)
 }
 
-// checkBackend returns an error if a kept state belongs to another backend or workspace than the one that init has
-// configured, where it could pass for a first state.
+// checkBackend returns an error if the unsaved state in the file kept belongs to another backend or workspace than the
+// one that init has configured. If that backend is empty, it would accept the foreign state as its first.
 func (s *Saver) checkBackend(kept string) error {
 	noted, now := backend.Configured(workdir.BackendNote(kept)), backend.Configured(s.dir.Configured())
 	workspace, _ := os.ReadFile(workdir.WorkspaceNote(kept))

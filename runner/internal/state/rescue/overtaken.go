@@ -15,8 +15,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// saveOrSetAside puts the state of a run that another one has overtaken where no run looks for one to push. Its serial may
-// be the higher one, so a runtime would not refuse it.
+// saveOrSetAside rescues a state, and returns how and where it was saved. If another run has written the stored state
+// meanwhile, it puts this state where no later run looks for one to push. A push would undo the other run's work, and
+// the runtime would not refuse it if its serial is higher.
 func (s *Saver) saveOrSetAside(ctx context.Context, o step.Outcome, state tfstate.File) (saved result.Saved, where string) {
 	if o.Overtaken() {
 		s.removeErrored()
@@ -36,8 +37,9 @@ func (s *Saver) saveOrSetAside(ctx context.Context, o step.Outcome, state tfstat
 	return saved, where
 }
 
-// checkOvertaken is for a command that was cut off from the API server, and so has not seen what other runs did. It returns an
-// error unless the state may be pushed. If another run has written, it replaces the command's failure.
+// checkOvertaken returns an error unless the state being rescued may be pushed. It checks only a command whose relay
+// requests have failed, which may have missed what other runs did meanwhile. If another run has written the state, it
+// also replaces the command's failure with one that says so.
 func (s *Saver) checkOvertaken(ctx context.Context, state tfstate.File) error {
 	o := s.rescuing
 	if o.RelayErr == nil {
@@ -64,7 +66,7 @@ func (s *Saver) checkOvertaken(ctx context.Context, state tfstate.File) error {
 
 func (s *Saver) keepAside(state tfstate.File) (where string) {
 	parent := s.dir.Path
-	if s.dir.Temporary { // it goes with the run
+	if s.dir.Temporary { // a temporary working directory is deleted when the run ends
 		parent = os.TempDir()
 	}
 	dir, err := os.MkdirTemp(parent, "captf-overtaken-")

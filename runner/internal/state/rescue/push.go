@@ -18,8 +18,8 @@ import (
 // forbiddenTime is how long a forbidden push is repeated.
 const forbiddenTime = 10 * time.Second
 
-// pushWait is how long a single push waits for the lock. The lock may be the run's own, which could
-// not be released before this push; the next attempt then releases it.
+// pushWait is how long a single push waits for the lock. The lock may be the run's own, which could not be released
+// before this push. The next attempt then releases it.
 const pushWait = 15 * time.Second
 
 // How long reading the state back may take. Once a stop is requested, it is a share of the
@@ -52,7 +52,7 @@ func (s *Saver) fault() error {
 	return s.Fault()
 }
 
-// pusher is the common state of the attempts of a push.
+// pusher holds what the attempts of one push have in common.
 type pusher struct {
 	once      func(attempt int) error
 	fault     func() error // returns an error of the disk that the state goes to

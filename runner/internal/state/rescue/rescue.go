@@ -1,7 +1,11 @@
-// Package rescue gets a state that the runtime could not save to safety, and names the changes that
-// are in no saved state.
+// Package rescue saves a state that the runtime could not write to its backend, and names the changes that are in no
+// saved state.
 //
-// [Saver] gathers and acts; the decisions are in verdict.go.
+// It first pushes the state again. If that fails, it stores the state in a folder or as a rescue set, which is a group
+// of Secrets. A run is overtaken if another run has written the stored state meanwhile, and its state must then never
+// be pushed. The stop budget is the time that a run has left once it is asked to stop.
+//
+// [Saver] gathers the facts and acts. The decisions are in verdict.go.
 package rescue
 
 import (
@@ -22,17 +26,16 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// How long the parts of a rescue may take. Without a stop, the push gets the lock timeout. Once a
-// stop is requested, it gets half of the remaining stop budget, and the rescue set most of the
-// rest.
+// How long the parts of a rescue may take. Normally the push gets the lock timeout. Once the run is asked to stop, the
+// push gets half of the remaining time, and storing the state elsewhere gets most of the rest.
 const (
 	pushShare  = 0.5
 	setShare   = 0.7
-	againShare = 0.8 // for another round, of which push and rescue set get their shares
+	againShare = 0.8 // for further rounds, each of which again has a push and a store
 	setTime    = time.Minute
 	// minPush is what the push gets at least, however short the lock timeout is.
 	minPush = 30 * time.Second
-	// A push that hangs is stopped within pressShare of the stop budget, at most maxPress.
+	// A push that hangs is given pressShare of the stop timeout to exit, and at most maxPress.
 	pressShare = 0.15
 	maxPress   = 10 * time.Second
 )
@@ -45,7 +48,8 @@ type Places struct {
 	Lasting bool
 	// Fault returns an error of the backend's disk, if the runner can see that. It may be nil.
 	Fault func() error
-	// Earlier has the files of earlier runs. Handled, if not nil, is told of each that needs no more care.
+	// Earlier has the paths of the state files that earlier runs could not save. Handled, if not nil, is called for
+	// each once it has been pushed or given up.
 	Earlier []string
 	Handled func(path string)
 }
@@ -79,7 +83,7 @@ type Saver struct {
 	locks *locking.Tracker
 	dir   *workdir.Dir
 
-	rescuing step.Outcome // of the command whose state is being rescued, or zero
+	rescuing step.Outcome // the outcome of the command whose state is being rescued, or zero
 }
 
 // New returns a saver for the runtime that works in dir.
@@ -87,8 +91,8 @@ func New(steps *step.Runner, locks *locking.Tracker, dir *workdir.Dir, places Pl
 	return &Saver{Places: places, steps: steps, locks: locks, dir: dir}
 }
 
-// Save takes care of the state of a command that failed, and adds to its failure where that is now.
-// It returns that too, or the zero value if nothing was left to save.
+// Save rescues the unsaved state of a failed command, and adds to the command's failure where that state is now. It
+// also returns that location, or the zero value if nothing was left to save.
 func (s *Saver) Save(ctx context.Context, o step.Outcome) (where result.State) {
 	f, data := o.Failure, o.Output.State
 	var err error
@@ -107,7 +111,7 @@ func (s *Saver) Save(ctx context.Context, o step.Outcome) (where result.State) {
 		where.Saved = result.SavedLost
 		s.noteLost(o, where)
 	case !o.Concluded() && slices.ContainsFunc(o.Output.Changes, completed):
-		s.steps.Report.Save() // save the list before this takes time
+		s.steps.Report.Save() // store the report with the unsaved changes first, since the pull takes time
 		stored, _ := tfstate.Parse(s.pull(ctx))
 		left := unproven(o, stored)
 		s.steps.Report.Unsaved(left)

@@ -17,12 +17,13 @@ var transient = lazyregexp.New(`Internal error occurred|an error on the server .
 	`etcdserver: (request timed out|leader changed|no leader)|i/o timeout|TLS handshake timeout|Client\.Timeout|context deadline exceeded|` +
 	`(HTTP error|StatusCode): (5\d\d|429)\b`)
 
-// restarting matches what backends say while their server restarts. After a 5xx, the http backend names no cause;
-// a cause that it does name has to be transient by itself.
+// restarting matches what backends say while their server restarts. After repeated 5xx answers, the http backend says
+// "giving up" without a cause. If it does name a cause, that cause has to match by itself.
 var restarting = lazyregexp.New(`giving up after \d+ attempt\(s\)($|[^:])|connection refused|connection reset|` +
 	`http2: client connection lost|rpc error: code = Unavailable|: (unexpected )?EOF\b`)
 
-// aboutState matches the errors of saving a state or releasing its lock. Anything can have its connection refused.
+// aboutState matches the errors of saving a state or releasing its lock. It is used together with [restarting], because
+// an error such as "connection refused" can come from anywhere.
 var aboutState = lazyregexp.New(`(?i)failed to (save|upload) state|error saving state|error releasing the state lock|(/secrets|write Secret )\S*tfstate`)
 
 // lasting matches the causes that the next save would meet too, even if they come as a 500.
@@ -50,7 +51,8 @@ func OnlySaveFailed(o step.Outcome) bool {
 	return saveFailed
 }
 
-// followsFailedSave is true for the error that follows the one with the cause.
+// followsFailedSave reports whether d is the general error that the runtime prints after the one with the cause of a
+// failed save.
 func followsFailedSave(d runtime.Diagnostic) bool {
 	return d.Summary == "Failed to persist state to backend"
 }

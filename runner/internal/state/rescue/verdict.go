@@ -21,7 +21,8 @@ import (
 // errRefused means that the backend refused a push because it has a newer state.
 var errRefused = errors.New("the backend has a different or newer state")
 
-// refused matches the messages of such a push. It is never repeated with -force.
+// refused matches the messages with which a push is refused because the backend has a newer or unrelated state. The
+// runner never repeats that push with -force.
 var refused = lazyregexp.New(`cannot (import|overwrite)|over (newer|unrelated|existing) state|HTTP error: 409`)
 
 // errUnreadable means that this runtime cannot read the pushed state. Repeating the push with it is
@@ -70,9 +71,9 @@ func completed(c runtime.Started) bool { return c.Ended && !c.Failed }
 // made reports whether the change created something.
 func made(c runtime.Started) bool { return completed(c) && c.Action == plan.Create }
 
-// unproven returns the changes of a command that a saved state does not prove to be in it. A created
-// resource is proven if the state has its ID, and a deletion if the state no longer has the ID. An
-// update is proven only by a command that reached its own end.
+// unproven returns the changes of a command that may be missing from a saved state. If the command did not end in an
+// orderly way, each change needs proof. A create is proven if the state has its new ID, and a delete if the state no
+// longer has the old ID. An update cannot be proven.
 func unproven(o step.Outcome, state tfstate.File) []runtime.Started {
 	if o.Concluded() || state.Instances == nil {
 		return o.Unsaved()
@@ -87,8 +88,8 @@ func unproven(o step.Outcome, state tfstate.File) []runtime.Started {
 	})
 }
 
-// plannedActions returns the planned action for each address, according to the step or the plan
-// that it applied. If there are different ones for an address, it returns "".
+// plannedActions returns the planned action for each address, according to the command's events or the saved plan that
+// it applied. An address with conflicting actions maps to "".
 func plannedActions(o step.Outcome) map[string]string {
 	actions := map[string]string{}
 	add := func(address, action string) {
