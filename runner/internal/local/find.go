@@ -18,9 +18,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// FindHome returns the home of a module in an environment for a run that starts in start. It has one state from
-// wherever it is run, or everything would be created twice: so the search also covers the module's
-// own directory, and those above it and above start.
+// FindHome returns the [Home] of a module's state, for a run that starts in the directory start. env is the name from
+// --state. A module has to get the same state from wherever it is run, or everything would be created twice. So the
+// search covers start, the module's own directory, and the directories above both.
 func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 	own := Home{home.In(start, module).Of(env)}
 	var found, claims []Home
@@ -34,7 +34,7 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 			continue
 		}
 		found = append(found, h)
-		// An emptied state still shows that runs from here are meant to have their own.
+		// An empty state in the start directory still shows that runs from here are meant to have their own.
 		if written, _ := workdir.Exists(h.StatePath()); h.Holds() || written && h == own {
 			claims = append(claims, h)
 		}
@@ -43,7 +43,8 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 		return own, fmt.Errorf("%w, or remove %s to create everything a second time", elsewhere(module, noted), home.NoteFile(module, env))
 	}
 	chosen := slices.Concat(claims, found, []Home{own})[0]
-	// A directory beside the module may be meant as another environment, with other variables.
+	// A start directory that is neither above nor below the module may be meant as another environment, with other
+	// variables.
 	beside := !slices.Contains(home.Upwards(module), start) && !slices.Contains(home.Upwards(start), module)
 	if len(claims) > 1 {
 		return own, fmt.Errorf("two states claim the module %s: %s and %s: move the folder of the one that does not count elsewhere",
@@ -63,8 +64,9 @@ func FindHome(start, module, env string, log *slog.Logger) (Home, error) {
 	return chosen, nil
 }
 
-// WarnIfNew says so if a run starts from nothing although the module has states of other names: the name
-// may be misspelt or forgotten. An apply always says so, because a Job may have the module's state.
+// WarnIfNew warns if the run starts from an empty state although the module has states under other names, since the
+// name may be misspelt or forgotten. An apply always mentions that it starts empty, because the module's real state may
+// be that of a Job.
 func (h Home) WarnIfNew(start, module string, applies bool, log *slog.Logger) {
 	if written, _ := workdir.Exists(h.StatePath()); written {
 		return
@@ -96,9 +98,9 @@ func (h Home) is(other Home) bool {
 	return os.SameFile(one, two)
 }
 
-// CheckForeignState returns an error if the module was applied by hand and has no local state yet:
-// the run would start with an empty state. The same applies to a module that declares a backend.
-// selected is the workspace that the person has selected.
+// CheckForeignState returns an error if the module has a terraform.tfstate from a run without the runner, and the
+// runner has no local state for it yet. The run would start with an empty state, and create everything again. That
+// holds even if the module declares a backend. selected is the workspace that the person has selected.
 func (s *Server) CheckForeignState(ctx context.Context, module, selected string) error {
 	page, err := s.states.Versions(ctx, s.Name, 0, 1)
 	if err != nil {

@@ -1,5 +1,8 @@
-// Package local stands in for the controller when a person runs a module without a cluster. It finds
-// the module's state and serves it, and hands the run what killed ones left behind.
+// Package local stands in for the controller when a person runs a module without a cluster. It finds the module's
+// state, serves it to the runtime over HTTP, and hands the run what killed runs have left behind.
+//
+// A home is the folder with a module's local state, journal and results. An environment is one of several states of a
+// module, chosen with --state. A note is a file in the module that says where its state is.
 package local
 
 import (
@@ -22,7 +25,7 @@ import (
 // resultsDir is the subdirectory of a home for results and related documents.
 const resultsDir = "results"
 
-// Home is where the state of a module is, with what else its runs keep.
+// Home is the folder that holds the local state of a module, and the other files that its runs keep.
 type Home struct{ home.Home }
 
 // Title names the state in messages.
@@ -39,8 +42,8 @@ func (h Home) Workdir() string { return filepath.Join(h.Dir, "work", home.Flat(h
 // Journal returns the file of the state's journal.
 func (h Home) Journal() string { return filepath.Join(h.Dir, home.Flat(h.Name)+".journal") }
 
-// Create creates the folder, unless it exists, so that git ignores it: a state contains secrets.
-// Whoever writes there next reports a failure.
+// Create creates the home's folder with a .gitignore, unless it exists, because a state contains secrets. It ignores
+// errors, which the next write to the folder reports.
 func (h Home) Create() { h.create(0o700) }
 
 func (h Home) create(mode os.FileMode) {
@@ -52,8 +55,8 @@ func (h Home) create(mode os.FileMode) {
 	}
 }
 
-// CheckOwner returns an error if root would write into the folder of another user, who could not
-// read the files later.
+// CheckOwner returns an error if the runner runs as the user root and would write into the folder of another user, who
+// could not read the files later.
 func (h Home) CheckOwner() error {
 	if uid, foreign := dir.Foreign(h.Top()); foreign {
 		return fmt.Errorf("%s belongs to the user with ID %[2]d, whose next run could not read what root writes there: "+

@@ -56,7 +56,7 @@ func (r *Results) inheritFrom(path string) (told bool, err error) {
 	}
 	if s := earlier.State; s != nil && s.Where != "" && s.Saved != result.SavedNormally && s.Saved != result.SavedPushed {
 		if r.earlier.State != nil {
-			return false, nil // one at a time: the next run takes this one
+			return false, nil // carry only one state at a time; the next run takes this one
 		}
 		if err := r.inheritState(s); err != nil {
 			return false, err
@@ -71,8 +71,8 @@ func (r *Results) inheritFrom(path string) (told bool, err error) {
 	return true, nil
 }
 
-// inheritState adds a state that an earlier run could not save to this run's result, until it is
-// pushed. It leaves out a state that is still where the runtime left it, which will be found there.
+// inheritState adds a state that an earlier run could not save to this run's result, until it is pushed. It skips an
+// errored.tfstate that is still where the runtime left it, because the working directory is searched for those anyway.
 func (r *Results) inheritState(s *result.State) error {
 	switch there, err := workdir.Exists(s.Where); {
 	case err != nil:
@@ -109,7 +109,9 @@ func (r *Results) Settle(ctx context.Context, s *Server) {
 	}
 	r.Report.Earlier(r.earlier)
 	log, unnamed := r.Log, before.Count-len(before.Resources)
-	if unnamed > 0 { // they are reported only once, and only the lists name them
+	// The resources that the result does not name are reported only once. Keep the lists of changes, which alone name
+	// them.
+	if unnamed > 0 {
 		r.lists = nil
 		log = log.With("and more, in the list", unnamed, "list", before.Planned)
 	}

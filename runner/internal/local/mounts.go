@@ -42,7 +42,7 @@ func (m Mounts) onVolume(path string) bool {
 	return false
 }
 
-// bringIn reports whether a module, or a part of it, is on a mount that does not also hold the state.
+// bringIn reports whether the module, or a part of it, is mounted from a file system that does not also hold the state.
 func (m Mounts) bringIn(module, state string) bool {
 	for point := range m {
 		hasModule := subpath.Contains(point, module) || subpath.Contains(module, point)

@@ -21,8 +21,9 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv/store/dir"
 )
 
-// CheckLostState refuses an apply or a destroy if the module's note names a state with resources that is gone, as
-// it is after its container was removed. Any other operation gets a warning.
+// CheckLostState refuses an apply or a destroy if the note in the module says that its state had resources, and that
+// state is gone. This happens when the state was inside a container that has been removed. Any other operation gets a
+// warning.
 func (s *Server) CheckLostState(ctx context.Context, module string, op naming.Op, log *slog.Logger) error {
 	noted := home.Noted(module, s.Home.Env)
 	if !noted.Resources {
@@ -53,8 +54,9 @@ func supersedes(now, earlier home.Note) bool {
 	return !earlier.Resources || now.Resources || isSameState
 }
 
-// KeepNote records the state in the module, now and after each write, so that a killed run leaves the note too. It
-// does so if a search from the module would not find the state, or if the state is unmounted.
+// KeepNote writes a note into the module that says where its state is. It updates the note after each write of the
+// state, so that a killed run leaves it too. It does so only if a search from the module would not find the state, or
+// if unmounted says that the state would be lost with its container.
 func (s *Server) KeepNote(ctx context.Context, module string, unmounted bool, log *slog.Logger) {
 	if !unmounted && slices.Contains(home.Candidates(module, module, s.Home.Env), s.Home.Home) {
 		return
@@ -88,7 +90,8 @@ func (s *Server) writeNote(ctx context.Context, module string) error {
 		return nil
 	}
 	folder := Home{home.In(module, module).Of(now.Env)}
-	// The next container may run as another user, who must find the note too. All else in the folder has a mode of its own.
+	// The next container may run as another user, who must be able to read the note. Everything else in the folder has
+	// its own, stricter mode.
 	folder.create(0o711)
 	if err := os.MkdirAll(folder.Dir, 0o700); err != nil { // create does not say why it has failed
 		return err

@@ -18,7 +18,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Project stands in for the controller of a local run.
+// Project does for a local run what a controller does for a Job: it provides the working directory, the state server,
+// and what earlier runs have left.
 type Project struct {
 	Steps   *step.Runner
 	Request *operation.Request
@@ -38,13 +39,13 @@ func (p *Project) Claim(ctx context.Context, claimer workdir.Claimer, path strin
 	}
 	p.Dir = p.Dirs.Own
 	if p.Dir.Path != path && filepath.Dir(p.Results.State()) == path {
-		p.Results.Forget(p.Results.State()) // it is for the run in that directory to push
+		p.Results.Forget(p.Results.State()) // the run that has that directory will push it
 	}
 	return nil
 }
 
-// Leftovers returns what a launcher would hand down: the ID of the lock to release, and the places of
-// unsaved states. given is the ID that the person has named, or "".
+// Leftovers returns what earlier runs have left, as a launcher would pass it to a Job: the ID of the stale lock to
+// release, and the places of unsaved states. given is the ID from --force-unlock, or "".
 func (p *Project) Leftovers(ctx context.Context, server *Server, given string) (staleLock string, _ rescue.Places, _ error) {
 	stale, states, err := p.Dirs.Leftovers(ctx, server)
 	if err != nil {
@@ -62,7 +63,8 @@ func (p *Project) Leftovers(ctx context.Context, server *Server, given string) (
 	return staleLock, rescue.Places{Lasting: true, Fault: server.Fault, Earlier: states, Handled: p.Results.Forget}, nil
 }
 
-// Hints returns the advice for a person. With the default result, the next run knows of any state.
+// Hints returns the advice that errors give in a local run. defaultResult is true if the run uses the default result
+// file, from which the next run learns where an unsaved state is.
 func (p *Project) Hints(defaultResult bool) failure.Hints {
 	const saves = "the next run saves it before anything else"
 	return failure.Hints{

@@ -26,8 +26,8 @@ type Results struct {
 	path    string
 	claimed *os.File
 	earlier report.Earlier
-	taken   []string // results whose content is in this run's own result now
-	lists   []string // lists of the changes that those runs were about to make
+	taken   []string // the files of earlier results whose content is now in this run's result
+	lists   []string // the files that list the changes which those earlier runs were about to make
 }
 
 const resultExt = ".json"
@@ -62,7 +62,8 @@ func (r *Results) Open() (err error) {
 // Close releases the claim.
 func (r *Results) Close() { _ = r.claimed.Close() } // harmless for nil
 
-// Store returns the place for the run's documents. Those of a result in it are named after that.
+// Store returns the place for the run's further documents, such as its list of changes. Their names start with that of
+// the result file.
 func (r *Results) Store() report.Store {
 	stem := home.Flat(r.Home.Name)
 	if r.path != "" {
@@ -71,8 +72,8 @@ func (r *Results) Store() report.Store {
 	return report.Folder(filepath.Join(r.Home.Dir, resultsDir), stem+"-", r.path != "")
 }
 
-// Prune removes what the final result has made needless. Call it only once that is written: what does
-// not fit into a partial one is stored nowhere else yet.
+// Prune removes the earlier results and lists of changes that the final result has taken over. Call it only after the
+// final result is written, because a partial result may lack some of their content.
 func (r *Results) Prune(final *result.Result) {
 	for _, path := range r.taken {
 		_ = os.Remove(path)
@@ -98,9 +99,9 @@ func newBeside(path string) (string, error) {
 	return file.Name(), file.Close()
 }
 
-// resultsBeside returns the results of ended runs that ran next to another one. The result of a
-// running one is locked. An empty result is left alone: it may have just been created and not
-// locked yet, and its run would find it locked.
+// resultsBeside returns the result files next to path that belong to concurrent runs which have ended. A running one
+// holds a lock on its file. An empty file is skipped: its run may not have locked it yet, and would fail if this check
+// held the lock.
 func resultsBeside(path string) ([]string, error) {
 	stem := filepath.Base(resultStem(path))
 	found, err := workdir.List(filepath.Dir(path), stem+workdir.BesideMark, resultExt)

@@ -38,10 +38,10 @@ type Server struct {
 
 	store  *dir.Store
 	states *statesrv.States
-	fault  atomic.Pointer[error] // the last error of the disk, of which a runtime only sees that the server failed
+	fault  atomic.Pointer[error] // the last disk error, which the runtime sees only as a failure of the server
 	stop   func()
 
-	notedIn atomic.Pointer[string] // the module whose note follows the state, or nil
+	notedIn atomic.Pointer[string] // the module whose note is updated after each write, or nil
 }
 
 // localUser is the user name of a local run at its state server.
@@ -102,7 +102,8 @@ func (s *Server) openStates(ctx context.Context, op naming.Op, log *slog.Logger)
 
 // checkWritable checks that the state can be saved, before anything runs.
 func (s *Server) checkWritable() error {
-	for _, folder := range []string{filepath.Dir(s.StateDir()), s.StateDir()} { // the second comes with the first version
+	// the state's own folder exists only after its first write
+	for _, folder := range []string{filepath.Dir(s.StateDir()), s.StateDir()} {
 		// The store removes such files if they are left behind.
 		if err := workdir.CheckWritable(folder, ".tmp-*"); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return s.stateError(err)
@@ -111,7 +112,8 @@ func (s *Server) checkWritable() error {
 	return nil
 }
 
-// Release goes past the server, so that the history says that the lock was forced.
+// Release releases the lock with this ID. It calls the store's ForceUnlock directly and not the HTTP server, so that
+// the state's history shows that the lock was forced.
 func (s *Server) Release(ctx context.Context, id string, _ backend.UnlockFunc) (lock.Unlock, error) {
 	broken, refused := s.states.ForceUnlock(ctx, s.Name, statesrv.ForceUnlockRequest{ID: id, Who: localUser})
 	if broken != nil {
@@ -124,7 +126,7 @@ func (s *Server) Release(ctx context.Context, id string, _ backend.UnlockFunc) (
 	return lock.Unlock{}, refused
 }
 
-// Inspect comes before each command, which must not be blamed for an earlier fault.
+// Inspect is called before each command. It only clears the last disk error, so that the command is not blamed for it.
 func (s *Server) Inspect(context.Context, func(*lock.Info) bool) (backend.State, error) {
 	s.fault.Store(nil)
 	return backend.State{}, nil
@@ -162,7 +164,7 @@ func (s *Server) stored(ctx context.Context) (state tfstate.File) {
 	return state
 }
 
-// flushTime limits how long writing the files for people may take at the end.
+// flushTime limits [statesrv.States.Flush], which writes the readable copies of the states when the server closes.
 const flushTime = 10 * time.Second
 
 // Close stops the server.

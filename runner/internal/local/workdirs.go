@@ -40,7 +40,7 @@ func (w *Workdirs) Claim(ctx context.Context, claimer workdir.Claimer, path stri
 	for _, path := range beside {
 		dead, err := claimer.Claim(ctx, path)
 		if errors.Is(err, workdir.ErrInUse) {
-			continue // by this run or another
+			continue // this run or another is using it
 		}
 		if err != nil {
 			return err
@@ -54,8 +54,8 @@ func (w *Workdirs) Claim(ctx context.Context, claimer workdir.Claimer, path stri
 	return w.WriteBack(true, claimer.Log)
 }
 
-// WriteBack gives the module the files that runs in these directories have written: killed ones
-// before this run, or this one at its end.
+// WriteBack copies the files that runs have written in these working directories back to the module. It is called
+// before this run for killed runs, and again at the end of this run.
 func (w *Workdirs) WriteBack(killed bool, log *slog.Logger) (err error) {
 	for _, dir := range w.all {
 		if failed := worktree.WriteBack(dir, killed, log); failed != nil {

@@ -18,16 +18,17 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Workspace compares the workspace that a person has selected with that of the last apply. No run uses
-// it, so whoever selects another one expects another state, and would delete the resources of this one.
+// Workspace compares the Terraform workspace that a person has selected with the one that was selected at the last
+// apply. A local run ignores workspaces. So a person who selects another one expects another state, and would in fact
+// delete the resources of this one.
 type Workspace struct {
 	home     Home
 	selected string
 	applied  string // empty if it is not known
 }
 
-// Workspace reads both. variable is the value of TF_WORKSPACE, which comes before what `workspace select`
-// has left in the module.
+// Workspace reads the selected workspace and that of the last apply. variable is the value of TF_WORKSPACE, which takes
+// precedence over what `workspace select` has left in the module.
 func (h Home) Workspace(variable, module string) (Workspace, error) {
 	w := Workspace{home: h, selected: cmp.Or(variable, barestate.Selected(module), h.Env, home.Default)}
 	applied, err := os.ReadFile(w.file())
@@ -45,7 +46,7 @@ func (w Workspace) file() string {
 // Switched reports whether the last apply was meant for another workspace.
 func (w Workspace) Switched() bool { return w.applied != "" && w.applied != w.selected }
 
-// Refusal returns why a run that has switched deletes nothing.
+// Refusal returns the error for a run that would delete or edit resources after the workspace was switched.
 func (w Workspace) Refusal() error {
 	return fmt.Errorf("the last apply was meant for the workspace %q and this run for %q, but all workspaces share one state, "+
 		"whose resources this run would delete or edit: nothing was changed; give each environment a state of its own with --state NAME, "+
@@ -63,7 +64,7 @@ func (w Workspace) Record() error {
 	return nil
 }
 
-// Forget is for a state that has nothing left to guard.
+// Forget removes the record of the workspace. Call it after a destroy, when the state has no resources left to protect.
 func (w Workspace) Forget() { _ = os.Remove(w.file()) }
 
 // GuardWorkspace keeps a local run from deleting what was applied for another workspace. Whoever
@@ -86,8 +87,9 @@ func (p *Project) GuardWorkspace(variable, module string) (err error) {
 	return nil
 }
 
-// claimWorkspace comes before an apply or an import, which may be killed after it has added something.
-// One that has switched must get past its guard first.
+// claimWorkspace records the selected workspace before an apply or an import, which may be killed after it has added a
+// resource. After a switch of the workspace it records nothing yet, because the run must first get past the guard
+// against deletes.
 func (p *Project) claimWorkspace() error {
 	if p.Request.Op != naming.Apply && p.Request.Exec.Name != statecmd.Import || p.workspace.Switched() {
 		return nil
@@ -95,8 +97,9 @@ func (p *Project) claimWorkspace() error {
 	return p.workspace.Record()
 }
 
-// settleWorkspace follows a run that ended with err. A targeted run has left resources of the earlier
-// workspace alone, so these stay guarded.
+// settleWorkspace updates the record of the workspace after a run that has ended with err, and explains an apply that
+// the guard has blocked. A run with -target changes nothing in the record, because resources of the earlier workspace
+// may remain, and have to stay guarded.
 func (p *Project) settleWorkspace(err error) {
 	f, failed := errors.AsType[*failure.Error](err)
 	if failed && f.Kind == result.KindBlocked && p.workspace.Switched() {
@@ -117,5 +120,5 @@ func (p *Project) settleWorkspace(err error) {
 	}
 }
 
-// SelectedWorkspace follows [Project.GuardWorkspace].
+// SelectedWorkspace returns the workspace that the person has selected. Call it after [Project.GuardWorkspace].
 func (p *Project) SelectedWorkspace() string { return p.workspace.selected }

@@ -8,13 +8,15 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// The runtime may have wrapped these lines. They have the words of Go, of git and ssh, and of the runner.
+// These match the errors of Go, git, ssh and the runner for an unreachable host and for rejected credentials. The
+// runtime may have wrapped the lines.
 var (
 	unreached = lazyregexp.New(`no\s+such\s+host|dial\s+tcp:\s+lookup\s|Could\s+not\s+resolve\s+host|does not reach the API server`)
 	rejected  = lazyregexp.New(`\bUnauthorized\b|provide\s+credentials`)
 )
 
-// AdviceForDocker returns what a person can do about an error that the Job itself may not have had, or "".
+// AdviceForDocker returns advice for an error that may come only from running the Job's image under docker, such as a
+// missing cluster network or an expired token. It returns "" for any other error.
 func AdviceForDocker(err error) string {
 	f, failed := errors.AsType[*failure.Error](err)
 	if !failed {

@@ -16,17 +16,20 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// refused has the commands that change real objects, or whose edit of the copy could pass for one of the state.
+// refused lists the commands that the sandbox blocks. They change real objects, or edit the copy of the state in a way
+// that a person could mistake for an edit of the real state.
 var refused = []string{
 	"apply", "destroy", "test", "import", "refresh", "taint", "untaint", "force_unlock",
 	"state_rm", "state_remove", "state_mv", "state_move", "state_push", "state_replace_provider",
 	"workspace_new", "workspace_select", "workspace_delete",
 }
 
-// refusal is a flag that no command defines. The runtime repeats it in its error.
+// refusal is passed to each refused command as a flag. No command defines it, so the runtime fails, and quotes this
+// text in its error.
 const refusal = "-this is a copy of the state, so make changes with a Job"
 
-// runtimeNames both stand for the run's runtime, which an image need not have on its PATH.
+// runtimeNames are the commands that both run the Job's runtime in the sandbox, even if the image does not have it on
+// its PATH.
 var runtimeNames = []string{"tofu", "terraform"}
 
 // Plan prints the plan with its diff, masked as that of a run. It writes the plan's JSON to jsonFile, unless that is empty.
@@ -40,7 +43,8 @@ func (s Sandbox) Plan(ctx context.Context, jsonFile string) error {
 		return out.Failure
 	}
 	shown := filepath.Join(s.folder(), "plan.json")
-	if _, err := s.Steps.ShowPlanIn(ctx, s.Dir.Plan(), shown); err != nil { // it tells the console what is sensitive
+	// this also registers the sensitive values for masking
+	if _, err := s.Steps.ShowPlanIn(ctx, s.Dir.Plan(), shown); err != nil {
 		return err
 	}
 	s.Steps.Console.PrintDiff(s.Steps.Console.Safe(out.Output.Diff))

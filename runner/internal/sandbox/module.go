@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// callFromBelow returns the name under which a rendered root calls the image's module as ../../module, as CAPTF's does, or "".
+// callFromBelow returns the name of the module call by which a generated root module calls the image's module through a
+// relative path such as ../../module, as CAPTF's does. It returns "" if there is none.
 func callFromBelow(from *source.Source) string {
 	if from.Root != "" {
 		return ""
@@ -25,8 +26,9 @@ func callFromBelow(from *source.Source) string {
 	return ""
 }
 
-// moveToCopy copies the module into tree, moves the root to where the same relative path leads to that copy, and leaves a link
-// in its place. So the module can be edited, and path.module, which a state may hold, stays the same.
+// moveToCopy makes the image's module editable. It copies the module into tree, moves the root module to where the same
+// relative path leads to that copy, and leaves a symbolic link in the root module's old place. So path.module, which a
+// state may hold, stays the same.
 func moveToCopy(from *source.Source, tree string) error {
 	module, rootDir := from.Module, from.Dir.Root
 	copied, err := worktree.Copy(module, tree)

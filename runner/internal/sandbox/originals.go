@@ -19,7 +19,8 @@ import (
 func originalsOf(source string, dir *workdir.Dir) []string {
 	top, _, _ := runflag.CutArchive(source)
 	originals := []string{top}
-	// The tree repeats a folder's whole path, and so shows which modules beside that folder were copied. The rest are links.
+	// The copy repeats the source folder's whole path. Anything beside that path which is not a symbolic link was
+	// copied too, such as a neighbouring module.
 	folder, _ := filepath.EvalSymlinks(top)
 	if filepath.Join(dir.Tree(), folder) != dir.Root || folder == "" {
 		return originals
@@ -36,8 +37,8 @@ func originalsOf(source string, dir *workdir.Dir) []string {
 	return originals
 }
 
-// digestOf changes when a file in the originals is edited, added or deleted. Times do not count, so the same files
-// in the folder of a later captf debug have the same digest.
+// digestOf returns a hash of the files in originals, which changes when one is edited, added or deleted. Times do not
+// count, so the same files in the folder of a later `captf debug` have the same digest.
 func digestOf(originals []string, dir *workdir.Dir) string {
 	hash := sha256.New()
 	for _, top := range originals {

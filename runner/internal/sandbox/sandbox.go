@@ -1,8 +1,8 @@
-// Package sandbox lets a person work in a prepared root, on a local copy of its state. It takes no lock, and writes
-// only into the working directory.
+// Package sandbox lets a person run commands in a Job's root module, on a local copy of its state, as `captf debug`
+// does. It takes no lock, and writes only into the working directory.
 //
-// An apply on a copy would create objects that the real state never learns of, so the runtime is made to refuse it. That
-// guards against habit, and not against intent.
+// An apply on a copy would create objects that the real state never learns of, so the runtime is made to refuse it.
+// That prevents a mistake, but a person can bypass it on purpose.
 package sandbox
 
 import (
@@ -36,7 +36,7 @@ type Sandbox struct {
 	Dir      *workdir.Dir
 	Root     *input.Root
 	Steps    *step.Runner
-	Settings *backend.Settings // of the real state
+	Settings *backend.Settings // the settings of the backend with the real state
 }
 
 // Open takes a fresh copy of the state, and initialises the root on it. Call [Sandbox.Close] even after an error.
@@ -68,7 +68,8 @@ func (s Sandbox) Open(ctx context.Context) error {
 	return cmp.Or(s.Root.InspectModules(ctx), s.Root.MarkOutputs(), worktree.Called(s.Dir))
 }
 
-// Close removes the copy, and leaves a root that a person can take back. It needs only Dir and Steps.
+// Close removes the copy of the state and the runner's own files, so that a person can take the edited root module
+// back. It needs only Dir and Steps.
 func (s Sandbox) Close() {
 	if err := cmp.Or(os.RemoveAll(s.folder()), removeOwnFiles(s.Dir)); err != nil {
 		s.Steps.Console.Warn("the copy of the state, or a file that points to it, could not be removed", "error", err)
@@ -78,7 +79,8 @@ func (s Sandbox) Close() {
 func (s Sandbox) folder() string     { return filepath.Join(s.Dir.Path, ".captf-sandbox") }
 func (s Sandbox) workspaces() string { return filepath.Join(s.folder(), "workspaces") }
 
-// stateFile is where the local backend looks for the run's workspace, so terraform.workspace keeps its value.
+// stateFile returns the path of the state's copy. It is where the local backend looks for the run's workspace, so that
+// terraform.workspace keeps its value.
 func (s Sandbox) stateFile() string {
 	if s.Settings.Workspace == "" {
 		return filepath.Join(s.folder(), barestate.File)
@@ -86,7 +88,8 @@ func (s Sandbox) stateFile() string {
 	return filepath.Join(s.workspaces(), s.Settings.Workspace, barestate.File)
 }
 
-// copyFromSecrets keeps the runtime away from that backend, where even init creates a Secret and a Lease.
+// copyFromSecrets copies a state from the kubernetes backend with the runner's own client. The runtime must not open
+// that backend, where even init creates a Secret and a Lease.
 func (s Sandbox) copyFromSecrets(ctx context.Context) error {
 	cluster, err := kubernetes.Open(s.Settings, s.Dir.Root)
 	if err != nil {
@@ -104,7 +107,8 @@ func (s Sandbox) copyFromSecrets(ctx context.Context) error {
 	return s.initOnCopy(ctx)
 }
 
-// copyByRuntime pushes the state into the copy, because a pull decrypts it, and only a push encrypts it again.
+// copyByRuntime copies the state of any other backend with `state pull` and `state push`. It does not just write the
+// pulled state to a file, because a pull decrypts the state, and only a push encrypts it again.
 func (s Sandbox) copyByRuntime(ctx context.Context) error {
 	state, err := s.pull(ctx)
 	if err != nil {
@@ -144,7 +148,7 @@ func (s Sandbox) pull(ctx context.Context) (state []byte, _ error) {
 	return state, err
 }
 
-// initOnCopy replaces the root's backend.
+// initOnCopy overrides the root module's backend with a local one that points to the copy, and runs init.
 func (s Sandbox) initOnCopy(ctx context.Context) error {
 	path, _ := json.Marshal(filepath.Join(s.folder(), barestate.File)) // cannot fail for a string
 	override := fmt.Appendf(nil, `{"terraform": {"backend": {"local": {"path": %s}}}}`, path)
@@ -154,8 +158,8 @@ func (s Sandbox) initOnCopy(ctx context.Context) error {
 	return s.init(ctx, runtime.Args{BackendConfig: []string{s.localSetting()}})
 }
 
-// localSetting is one that only the local backend takes. So an init that has it fails without the override, and never
-// migrates the copy over the real state.
+// localSetting returns a -backend-config setting that only the local backend accepts. An init with it fails if the
+// override file is missing, and so can never migrate the copy over the real state.
 func (s Sandbox) localSetting() string { return "workspace_dir=" + s.workspaces() }
 
 func (s Sandbox) init(ctx context.Context, args runtime.Args) error {

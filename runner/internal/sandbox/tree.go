@@ -15,16 +15,17 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// note describes the tree that an earlier start has made.
+// note is the stored description of the copy of the root module that an earlier start of the sandbox has made.
 type note struct {
 	Source    string // --root or --config
 	Root      string
 	Originals []string
-	Digest    string // of the originals
+	Digest    string // the result of [digestOf] for Originals
 }
 
-// Fill takes the place of [workdir.Dir.Reset] and [source.Source.Fill]. It keeps the tree of an earlier start, which a
-// person may have edited. If the source was edited, it sets that tree aside, so no edit is ignored or lost.
+// Fill puts the root module into the working directory, in place of [workdir.Dir.Reset] and [source.Source.Fill]. It
+// keeps the copy from an earlier start, which a person may have edited. If the source has changed too, it moves that
+// copy aside and makes a new one, so that no edit is ignored or lost.
 func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 	dir, origin := from.Dir, cmp.Or(from.Root, from.Config)
 	file := filepath.Join(dir.Path, ".captf-sandbox.json")
@@ -78,7 +79,8 @@ func InTree(from *source.Source, mark string, args []string) (moved []string) {
 	return moved
 }
 
-// removeOwnFiles removes what a start has written for its own flags. The next start does so for one that was killed.
+// removeOwnFiles removes the files that the runner has added for one start of the sandbox, such as the backend override
+// and the variable files. If that start was killed, the next one removes them.
 func removeOwnFiles(dir *workdir.Dir) error {
 	paths, err := workdir.List(dir.Root, "", "")
 	for _, path := range paths {

@@ -31,13 +31,13 @@ type Checkout struct {
 	Source  gitsource.Source
 	Dir     *workdir.Dir
 	Steps   *step.Runner
-	Environ []string      // of the runner
-	Login   []string      // from [Login.Write]
-	Retries int           // after a temporary failure
+	Environ []string      // the runner's environment
+	Login   []string      // the environment variables from [Login.Write]
+	Retries int           // how often to retry after a temporary failure
 	Limit   time.Duration // for all attempts together
 
 	git  *runtime.Runtime
-	exit runtime.Exit // of the last command
+	exit runtime.Exit // how the last git command ended
 }
 
 // Run checks out the revision with its submodules, and returns its commit.
@@ -46,7 +46,7 @@ func (c *Checkout) Run(ctx context.Context) (commit string, err error) {
 	if err != nil {
 		return "", failure.Layoutf("a root from git needs git in the image: %w: add it, or give the root in another way", err)
 	}
-	// Like a runtime, git has children, which must end with it.
+	// Run git like a runtime, because git has child processes too, which must end with it.
 	c.git = &runtime.Runtime{Command: []string{path}, Dir: c.Dir.Tree(), Env: c.environ(), Stop: c.Steps.Stop, Inherited: c.Dir.InUse}
 	ctx, cancel := context.WithTimeout(ctx, c.Limit)
 	defer cancel()
@@ -57,7 +57,8 @@ func (c *Checkout) Run(ctx context.Context) (commit string, err error) {
 	return commit, cmp.Or(err, c.Dir.DropErrored())
 }
 
-// environ keeps the image's settings for proxies and certificates, but none that name another repository.
+// environ returns git's environment. It keeps the image's settings for proxies and certificates, but drops the
+// variables that would point git to another repository.
 func (c *Checkout) environ() runtime.Environ {
 	env := runtime.NewEnviron(c.Environ, map[string]string{
 		"HOME":                     c.Dir.Path,
@@ -102,7 +103,8 @@ func (c *Checkout) withRetries(ctx context.Context) (string, error) {
 	}
 }
 
-// attempt starts with an empty tree, so that nothing of a failed one is left.
+// attempt makes one try to check out the revision. It starts with an empty tree, so that nothing is left of a failed
+// try.
 func (c *Checkout) attempt(ctx context.Context) (commit string, err error) {
 	tree := c.Dir.Tree()
 	if err := cmp.Or(os.RemoveAll(tree), os.Mkdir(tree, 0o700)); err != nil {
@@ -127,8 +129,8 @@ func (c *Checkout) attempt(ctx context.Context) (commit string, err error) {
 	return commit, err
 }
 
-// fetch gets the one commit that the ref names. It needs the history only for a commit that is
-// abbreviated, or that the server does not give out by its name.
+// fetch fetches only the commit that the ref names, and returns its hash. It fetches the whole history if the ref is an
+// abbreviated hash, or a hash that the server does not serve directly.
 func (c *Checkout) fetch(ctx context.Context) (commit string, err error) {
 	ref, fetched := cmp.Or(c.Source.Ref, "HEAD"), "FETCH_HEAD"
 	fetch := []string{"fetch", "--quiet", "--no-auto-gc", "--no-recurse-submodules"}

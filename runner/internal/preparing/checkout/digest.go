@@ -16,9 +16,11 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Digest returns a digest of the fresh checkout in tree, as far as it may matter to the root in its folder sub.
-// It leaves out only the folders of other roots and modules, to which no string and no link of this root leads.
-// It leaves out nothing if a module may be called from the same remote, or may read any file around the root.
+// Digest returns a hash of the files in a fresh checkout that may matter to the root module in its folder sub. tree is
+// the checkout's top folder.
+//
+// It leaves out only the folders of other modules that no string and no symbolic link of this root module leads to. It
+// leaves out nothing if a module may be called from the same remote, or may read any file outside the root module.
 func Digest(tree, sub, remote string) (string, error) {
 	tree, err := filepath.EvalSymlinks(tree)
 	if err != nil {
@@ -56,7 +58,7 @@ func Digest(tree, sub, remote string) (string, error) {
 
 // listing has the paths in a checkout, in lexical order.
 type listing struct {
-	files   []string // links too
+	files   []string // all files, including symbolic links
 	links   []string
 	modules []string // the folders with configuration files
 }
@@ -82,8 +84,8 @@ func list(tree string) (found listing, err error) {
 	return found, err
 }
 
-// reachedFrom returns the root's folder, and all paths to which strings and links lead from there. A path that is
-// partly computed counts as the whole folder in which it begins.
+// reachedFrom returns the root module's folder dir, and all paths that its strings and symbolic links lead to, directly
+// or indirectly. A path that is partly computed counts as the whole folder in which it begins.
 func (l listing) reachedFrom(dir string) ([]string, error) {
 	reached := []string{dir}
 	add := func(path string) {
@@ -130,8 +132,8 @@ func (l listing) unbounded(dir string, folders []string) bool {
 	})
 }
 
-// mention reports whether a configuration file in these folders has the remote's name, as the source of a
-// module in a subfolder spells it under any protocol.
+// mention reports whether a configuration file in these folders contains the name of the remote repository, as a module
+// source such as "…/name.git//sub" would under any protocol.
 func (l listing) mention(remote string, folders []string) bool {
 	name := strings.TrimSuffix(remote[strings.LastIndexAny(remote, "/:")+1:], ".git")
 	return slices.ContainsFunc(l.files, func(file string) bool {

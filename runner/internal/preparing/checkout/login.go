@@ -16,20 +16,21 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// strictSSH asks nothing, trusts no unknown host, and notices a dead connection.
+// strictSSH is an ssh command that never prompts, trusts no unknown host, and notices a dead connection.
 const strictSSH = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes -o ConnectTimeout=30 -o ServerAliveInterval=20"
 
-// defaultUsername suits the servers that look only at the token.
+// defaultUsername is sent with a token if no user name is given. It suits the servers that look only at the token.
 const defaultUsername = "x-access-token"
 
 // Login is what git logs in with. It may be empty.
 type Login struct {
 	username, token string
 	key, knownHosts string
-	settings        int // how many the environment gives to git already
+	settings        int // GIT_CONFIG_COUNT: how many settings the environment already gives to git
 }
 
-// ReadLogin returns the login in an environment. A value that was made from a file ends in a newline.
+// ReadLogin reads the git credentials from an environment. It trims them, because a value that was made from a file
+// ends in a newline.
 func ReadLogin(environ []string) Login {
 	get := func(name string) string { return strings.TrimSpace(input.Getenv(environ, name)) }
 	settings, _ := strconv.Atoi(get("GIT_CONFIG_COUNT"))
@@ -79,7 +80,8 @@ func (l Login) Write(dir string, source gitsource.Source) (env []string, err err
 		helper := "credential." + server.String() + ".helper"
 		server.User = url.UserPassword(l.user(), l.token)
 		env = l.configure(
-			setting{helper, ""}, // no helper of the image answers first, or stores the token
+			// an empty value turns off the image's helpers, which could answer first or store the token
+			setting{helper, ""},
 			setting{helper, "store --file=" + shell.Quote(file("credentials", server.String()))},
 		)
 	}
@@ -95,7 +97,7 @@ func (l Login) Write(dir string, source gitsource.Source) (env []string, err err
 
 type setting struct{ key, value string }
 
-// configure returns the variables that give git these settings, after those that it has.
+// configure returns the GIT_CONFIG_* variables that add these settings after the ones that the environment already has.
 func (l Login) configure(settings ...setting) []string {
 	env := []string{fmt.Sprintf("GIT_CONFIG_COUNT=%d", l.settings+len(settings))}
 	for i, s := range settings {

@@ -14,7 +14,8 @@ import (
 
 var (
 	errNoRef = errors.New("the repository has no such branch, tag or commit: correct the ref of --root")
-	// A drift check or a destroy runs the commit that was applied, which nobody has typed.
+	// errCommitGone replaces errNoRef for a pinned commit. A drift check or a destroy fetches the commit of the last
+	// apply, so the user has no ref to correct.
 	errCommitGone = errors.New("the commit is not on the server, perhaps since a force push or a deleted branch: " +
 		"push it again under any name, or give --root with a ref that exists")
 	errNoSSH = errors.New("git over SSH needs ssh in the image, and an entry for the Job's user in /etc/passwd")
@@ -45,7 +46,7 @@ var verdicts = map[gitsource.Cause]struct {
 // maxQuote is how many bytes of git's message an error quotes.
 const maxQuote = 600
 
-// explain returns the failure of a command of git that has said this.
+// explain returns the failure, with advice, for a git command that has failed and printed the text said.
 func explain(source gitsource.Source, command string, exit runtime.Exit, said string) *failure.Error {
 	reason, advice := result.ReasonConfig, fmt.Errorf("git %s ended with %d", command, exit.Code)
 	if v, known := verdicts[gitsource.CauseOf(said)]; known {

@@ -11,8 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// A launcher renders the root that calls a module without seeing that module, which is in the image.
-// What it cannot know is made up for here, after [Root.InspectModules].
+// A launcher generates the root module that calls the image's module, without being able to see that module. This is
+// called a rendered root. The code in this file adds what the launcher could not know, after [Root.InspectModules].
 
 // called returns the directory of the module that a rendered root calls, or "".
 func (r *Root) called() string {
@@ -24,8 +24,8 @@ func (r *Root) called() string {
 
 const outputsOverride = "captf_outputs_override.tf.json"
 
-// MarkOutputs declares those outputs of a rendered root sensitive that only pass on a sensitive one of
-// its module. A runtime would refuse the root otherwise.
+// MarkOutputs marks an output of a rendered root as sensitive if it just passes on a sensitive output of the called
+// module. The runtime would otherwise refuse the root module.
 func (r *Root) MarkOutputs() error {
 	if r.called() == "" {
 		return nil
@@ -56,8 +56,8 @@ func (r *Root) MarkOutputs() error {
 	return nil
 }
 
-// Ephemeral returns the names of the root's variables that it, or the module that it was rendered for,
-// declares ephemeral.
+// Ephemeral returns the names of the root module's ephemeral variables. For a rendered root, it includes those that
+// only the called module declares as ephemeral.
 func (r *Root) Ephemeral() (names []string, err error) {
 	called := &root.Module{}
 	if dir := r.called(); dir != "" {

@@ -7,7 +7,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/lazyregexp"
 )
 
-// CAPTF copies a run's error into the status of an object, and its users expect what its own runner masks.
+// This file masks further values for the controller CAPTF. It copies a run's error into the status of a Kubernetes
+// object, and its users expect the same values to be masked as by its own runner.
 
 // minLongValue is the length in bytes from which a variable of the environment may be a credential, whatever its name.
 const minLongValue = 16
@@ -15,7 +16,8 @@ const minLongValue = 16
 var (
 	// ofThePod matches the variables that Kubernetes or the runner sets.
 	ofThePod = lazyregexp.New(`^(KUBERNETES_\w*|HOSTNAME|PATH|PWD|HOME|TMPDIR|TF_DATA_DIR|TF_CLI_CONFIG_FILE|KUBE_NAMESPACE)$`)
-	// inImportIDs matches the variables whose values a person needs, to answer a question.
+	// inImportIDs matches the variables whose values appear in import IDs, such as a project or a region. They stay
+	// visible, because a person needs them to answer a recovery's question.
 	inImportIDs = lazyregexp.New(`(^|_)(PROJECT|SUBSCRIPTION|REGION|ZONE)(_ID|_NAME)?$`)
 )
 
@@ -38,7 +40,8 @@ func (r *Root) bootstrapData() []string {
 	return r.leaves("bootstrap_data")
 }
 
-// hide masks the values of variables. Bootstrap data may come under any name, as a called module's variable.
+// hide registers values of variables for masking. Bootstrap data among them is masked as a script instead. It is
+// recognised by its value, because a called module may have it under any variable name.
 func (r *Root) hide(values []string) {
 	scripts := r.bootstrapData()
 	r.console.Secrets.AddScripts(scripts...)

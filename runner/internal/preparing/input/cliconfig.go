@@ -52,7 +52,8 @@ func (r *Root) WriteCLIConfig(ctx context.Context, mirror string) (mirrored bool
 	return mirrored, nil
 }
 
-// warnOfUnreadCLIConfig names the files that the bare runtime would read. They may have credentials, so it reads none.
+// warnOfUnreadCLIConfig warns of each CLI configuration file, such as ~/.terraformrc, that Terraform would read without
+// the runner. The runner passes none of them on by itself, because they may have credentials.
 func (r *Root) warnOfUnreadCLIConfig() {
 	files := []string{Getenv(r.Environ, "TF_CLI_CONFIG_FILE")}
 	if home := Getenv(r.Environ, "HOME"); files[0] == "" && home != "" {
@@ -65,9 +66,10 @@ func (r *Root) warnOfUnreadCLIConfig() {
 	}
 }
 
-// checkCLIConfig asks the runtime what it makes of the user's file. It alone knows the syntax and the
-// settings of its version, and after an error it goes on without them: providers would then come from
-// the registry instead of a mirror. The file has no additions yet, so that the lines are the user's.
+// checkCLIConfig has the runtime check the user's CLI configuration, and returns its first error. Only the runtime
+// knows the syntax and the settings of its version. After an error it would go on without those settings, and fetch
+// providers from the registry instead of a mirror. The file is checked without the runner's additions, so that the line
+// numbers are the user's.
 func (r *Root) checkCLIConfig(ctx context.Context, config []byte) error {
 	if err := os.WriteFile(r.dir.CLIConfig(), config, 0o600); err != nil {
 		return failure.Workdir(err)
@@ -100,7 +102,8 @@ func withMirror(config []byte, mirror string) (_ []byte, added bool, _ error) {
 	if bytes.HasPrefix(bytes.TrimSpace(config), []byte("{")) {
 		return withMirrorJSON(config, mirror)
 	}
-	// The file is in HCL 1, of which today's parser accepts only a part. The words are the same.
+	// The file is in HCL 1, which the HCL 2 parser accepts only in part. So only split it into tokens, which are the
+	// same in both.
 	tokens, _ := hclsyntax.LexConfig(config, "", hcl.InitialPos)
 	if mirror == "" || slices.ContainsFunc(tokens, func(t hclsyntax.Token) bool { return string(t.Bytes) == installation }) {
 		return config, false, nil

@@ -12,11 +12,12 @@ import (
 // choosers has the variables by which the providers for Kubernetes choose their cluster.
 var choosers = []string{"KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS", "KUBE_CTX", "KUBE_CTX_CLUSTER", "KUBE_HOST", "KUBE_LOAD_CONFIG_FILE"}
 
-// kubeProviders has the types of the providers that read them.
+// kubeProviders lists the providers that read the variables in choosers.
 var kubeProviders = []string{"argocd", "flux", "helm", "k8s", "kubectl", "kubernetes"}
 
-// CheckCluster returns an error if a provider that init has installed goes without a variable that
-// chooses its cluster. It would fall back on another one, such as the current context.
+// CheckCluster returns an error if the runner has dropped an environment variable, such as KUBE_CTX, by which an
+// installed provider chooses its cluster. The provider would fall back on another cluster, such as that of the current
+// context.
 func (r *Root) CheckCluster() error {
 	lost := slices.DeleteFunc(slices.Clone(r.runtime.Env.Dropped), func(name string) bool {
 		return !slices.Contains(choosers, name) || Getenv(r.Environ, name) == ""

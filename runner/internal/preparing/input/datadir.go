@@ -13,12 +13,13 @@ var (
 	listsOwnFolder = lazyregexp.New(`(fileset\(|source_dir\s*=)\s*("?(\$\{)?path\.\w+\}?|"\.)[./]*"?\s*(,\s*"\*\*|[\n#]| \})`)
 )
 
-// RelativeDataDir returns the NAME=value pairs for a command that may run provisioners. Call remove once it has ended.
+// RelativeDataDir returns the NAME=value pairs that give a command which may run provisioners a relative TF_DATA_DIR.
+// Call remove once the command has ended.
 //
-// A provisioner inherits TF_DATA_DIR. With an absolute path, a runtime that the provisioner starts in another
-// folder would use the backend of this run. So the command reaches its data directory through a link in the root.
-// Init keeps the absolute path, which is part of path.module and so of users' states. A root that lists its own
-// folder gets no link, because it would find more files than its plan did.
+// A provisioner inherits TF_DATA_DIR. With an absolute path, a Terraform that the provisioner starts in another folder
+// would use the backend of this run. So the command reaches its data directory through a link in the root module's
+// folder. Init keeps the absolute path, which is part of path.module and so of users' states. A root module that lists
+// its own folder gets no link, because it would find more files than its plan did.
 func (r *Root) RelativeDataDir() (env []string, remove func()) {
 	const name = ".terraform"
 	if !r.Mentions(localExec()) || mentions(r.dir.Root, listsOwnFolder()) {

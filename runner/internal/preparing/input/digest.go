@@ -27,8 +27,8 @@ var (
 // calls. Different salts keep a reader from telling that two runs had the same secrets.
 func (r *Root) Digest(salt string) string { return r.digestWithout(salt, nil) }
 
-// LastingDigest is [Root.Digest] without the ephemeral variables, or empty if there are none. It proves less, because
-// such a variable may choose a provider's account.
+// LastingDigest is like [Root.Digest], but leaves out the ephemeral variables. It returns "" if there are none. A match
+// proves less than one of Digest, because an ephemeral variable may choose a provider's account.
 func (r *Root) LastingDigest(salt string) string {
 	ephemeral, _ := r.Ephemeral() // the run has read the modules before
 	if len(ephemeral) == 0 {
@@ -60,7 +60,8 @@ func (r *Root) digestWithout(salt string, variables []string) string {
 	return fmt.Sprintf("%x", hash.Sum(nil)[:16])
 }
 
-// sumOf returns nil for anything but a readable file. The runtime reports that, if it needs the file.
+// sumOf returns the SHA-256 of a file, or nil if the path is not a readable regular file. The runtime reports that
+// error if it needs the file.
 func sumOf(path string) []byte {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a pipe would wait for a writer
 		return nil
@@ -75,7 +76,7 @@ func sumOf(path string) []byte {
 	return hash.Sum(nil)
 }
 
-// sumWithout is [sumOf] for a file of variables, of which these do not count.
+// sumWithout returns a hash of a variables file that ignores the values of the named variables.
 func sumWithout(path string, variables []string) []byte {
 	content, unread := hclfile.Read(path)
 	values, err := root.VarFile{Name: path, Content: content}.Split()
@@ -98,7 +99,7 @@ func (r *Root) ConfigDigest(salt string) string {
 	hash := sha256.New()
 	fmt.Fprintln(hash, salt)
 	r.hashFiles(hash, root.IsConfig, sumOf)
-	// The run has read all of these before.
+	// Errors are ignored, because the run has already read all these files.
 	ephemeral, _ := r.Ephemeral()
 	files, _ := readAutoLoaded(r.dir.Root)
 	var values root.Inputs
@@ -114,7 +115,8 @@ func (r *Root) ConfigDigest(salt string) string {
 	return fmt.Sprintf("%x", hash.Sum(nil)[:16])
 }
 
-// hashFiles adds those files of the root and its modules whose names count.
+// hashFiles writes to hash a line for each file of the root module and its modules for whose name counts is true. sum
+// returns the digest of a file.
 func (r *Root) hashFiles(hash io.Writer, counts func(name string) bool, sum func(path string) []byte) {
 	dirs := r.moduleDirs()
 	for _, call := range slices.Sorted(maps.Keys(dirs)) {

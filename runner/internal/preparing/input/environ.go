@@ -13,7 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// environ returns the environment of the children.
+// environ returns the environment for the runtime's processes.
 func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
 	set := map[string]string{
 		"HOME":               r.dir.Path,
@@ -45,8 +45,9 @@ func (r *Root) environ(backendEnv map[string]string) runtime.Environ {
 	return env
 }
 
-// forChildren returns the path by which a child opens the same file as the runner. A child's own /dev/stderr is the
-// output of its step, which goes into the result and the kept log.
+// forChildren returns the path by which a child process opens the same file as path names for the runner. That matters
+// for /dev/stderr and /dev/stdout. In a child they are the output of its step, which goes into the result and the
+// stored log.
 func forChildren(path string) string {
 	file, _ := os.Stat(path)
 	for _, stream := range []int{2, 1} {
@@ -58,8 +59,8 @@ func forChildren(path string) string {
 	return path
 }
 
-// warnDropped logs the variables that the children do not get, and one by one those that were
-// probably meant for them.
+// warnDropped logs the environment variables that the runtime does not get. It adds a warning of its own for each one
+// that was probably meant for the runtime.
 func warnDropped(log *slog.Logger, dropped []string, module *root.Module) {
 	if len(dropped) > 0 {
 		log.Warn("dropped environment variables that would change the run", "names", dropped)

@@ -14,8 +14,9 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// PreferMirror puts a filesystem mirror before the sources of providers in the configuration that
-// [Root.WriteCLIConfig] wrote. It returns the text that names those sources, "" for the registries.
+// PreferMirror adds a filesystem mirror as the first source of providers to the CLI configuration that
+// [Root.WriteCLIConfig] wrote. It returns the text of the sources that the configuration had before, or "" if it had
+// none and so used the registries.
 func (r *Root) PreferMirror(mirror string) (sources string, _ error) {
 	config, err := os.ReadFile(r.dir.CLIConfig())
 	if err != nil {
@@ -67,7 +68,7 @@ func withFirstSourceJSON(config []byte, mirror string) (_ []byte, sources string
 	if sources = string(block); block == nil {
 		block = []byte(`{"direct": [{}]}`)
 	}
-	// The order of the members counts, so the block stays text.
+	// The order of the JSON members matters, so edit the block as text.
 	before, methods, ok := bytes.Cut(block, []byte("{"))
 	if !ok {
 		return nil, "", errNoBlock

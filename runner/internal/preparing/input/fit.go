@@ -18,8 +18,10 @@ import (
 // prefix starts every address of a module that the rendered root calls.
 const prefix = "module." + naming.ModuleCall + "."
 
-// CheckFit returns an error if the root would do with the state what its author cannot have meant,
-// because a root is called as a module or the other way round. It follows [Root.InspectModules].
+// CheckFit returns an error if a module is used as the root module although the state was made by calling it, or the
+// other way round. The resources would then be destroyed and created again under other addresses. It also objects to
+// files and blocks that the run would silently ignore, such as a terraform.tfstate. Call it after
+// [Root.InspectModules].
 func (r *Root) CheckFit(state tfstate.Managed) (err error) {
 	var own, called root.Outline
 	dir := r.tree[naming.ModuleCall]
@@ -52,8 +54,8 @@ func (r *Root) CheckFit(state tfstate.Managed) (err error) {
 
 func prefixed(address string) bool { return strings.HasPrefix(address, prefix) }
 
-// shifted returns a resource that the root would rebuild only because the prefix has come or gone,
-// with its new address. called is the module that the prefix stands for.
+// shifted returns a resource of the state that would be created again only because its address has gained or lost
+// [prefix], together with its new address. own is the root module, and called is the module that the prefix stands for.
 func shifted(state []string, own, called root.Outline) (from, to string) {
 	mixed := slices.ContainsFunc(state, func(address string) bool { return prefixed(address) != prefixed(state[0]) })
 	if mixed || slices.ContainsFunc(own.Moved, func(address string) bool { return prefixed(address + ".") }) {
@@ -81,7 +83,8 @@ func (r *Root) checkBareState(state tfstate.Managed) error {
 	return r.object(state, path+" is a state of this root, which the run does not read: bring it in with captf state push, or remove it")
 }
 
-// checkRootOnly objects to what a runtime heeds only in a root, in the module at source.
+// checkRootOnly objects if the called module at source has something that works only in a root module, such as a
+// backend block, import blocks or a .tfvars file.
 func (r *Root) checkRootOnly(state tfstate.Managed, source string, called root.Outline) error {
 	entries, err := os.ReadDir(source)
 	var module *root.Module
@@ -115,7 +118,8 @@ func (r *Root) checkRootOnly(state tfstate.Managed, source string, called root.O
 		source, strings.Join(slices.Compact(ignored), ", ")))
 }
 
-// object refuses a first run. Once there are resources it only warns, since they must stay manageable.
+// object returns the objection as an error if the state is empty. Once the state has resources it only warns, since
+// they must stay manageable.
 func (r *Root) object(state tfstate.Managed, objection string) error {
 	if state.Complete && len(state.Addresses) == 0 {
 		return failure.Usagef("%s", objection)

@@ -13,7 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// The runtime's HOME is the working directory, which it can write. These checks find what it may miss of the real one.
+// The runtime gets the working directory as its HOME, because it can write there. The checks in this file find files in
+// the real home directory that the runtime may need and will not see.
 
 // loginReaders has the folders of a home directory with a login, and the providers and backends that read each.
 var loginReaders = map[string][]string{
@@ -27,7 +28,7 @@ var loginReaders = map[string][]string{
 // WarnOfHome names the logins in the real home directory that this root may miss. It follows init, which installs the providers.
 func (r *Root) WarnOfHome(initErr error) {
 	var used []string
-	if r.backend != "kubernetes" { // that gets the whole path of its kubeconfig
+	if r.backend != "kubernetes" { // the kubernetes backend gets the absolute path of its kubeconfig
 		used = append(used, r.backend)
 	}
 	for _, source := range r.dir.Providers() {
@@ -54,7 +55,8 @@ func (r *Root) warnOfSSH() {
 	}
 }
 
-// warnOfNamedPaths warns of the paths below ~ that only the real home has, if the root, its variables or a known module names them.
+// warnOfNamedPaths warns of each path below ~ that exists only in the real home directory, and that the root module,
+// its variables or an installed module refers to.
 func (r *Root) warnOfNamedPaths() {
 	var named reach.Home
 	given, names := map[string][]string{}, r.values.Names()
@@ -65,7 +67,7 @@ func (r *Root) warnOfNamedPaths() {
 			given[name] = []string{""}
 		}
 		for _, value := range given[name] {
-			named.AddPath(value) // only a whole value is masked
+			named.AddPath(value) // only whole values, since a part of a secret would not be masked in the warning
 		}
 	}
 	named.AddModule(r.dir.Root, given)
@@ -91,7 +93,8 @@ func (r *Root) CheckHome() error {
 	return nil
 }
 
-// MissedPaths returns the paths that a whole string names, and that only the real home has. It follows [Root.InspectModules].
+// MissedPaths returns the paths below ~ that the configuration names and that exist only in the real home directory. A
+// path that is only a word in a longer string, such as a command, does not count. Call it after [Root.InspectModules].
 func (r *Root) MissedPaths() []string {
 	missed := slices.DeleteFunc(slices.Concat(r.namedInHome.Paths, r.namedInHome.Listed), func(name string) bool { return !r.onlyRealHome(exists, name) })
 	slices.Sort(missed)
@@ -104,7 +107,8 @@ func (r *Root) warnIfMissed(name, effect string) {
 	}
 }
 
-// onlyRealHome reports whether something holds for a path below ~ in the runner's home, and not in the runtime's.
+// onlyRealHome reports whether holds is true for the path name, which starts with ~, in the runner's home directory but
+// not in the runtime's.
 func (r *Root) onlyRealHome(holds func(path string) bool, name string) bool {
 	return isInHome(r.Environ, holds, name) && !isInHome(r.runtime.Env.Vars, holds, name)
 }
@@ -119,7 +123,8 @@ func exists(pattern string) bool {
 	return len(matches) > 0
 }
 
-// hasFiles counts a link as a file, since a mounted Secret consists of links.
+// hasFiles reports whether there is any file below dir. A symbolic link counts as a file, since a mounted Secret
+// consists of links.
 func hasFiles(dir string) (found bool) {
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, entry fs.DirEntry, err error) error {
 		if found = err == nil && !entry.IsDir(); found {

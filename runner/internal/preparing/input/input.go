@@ -1,5 +1,8 @@
-// Package input gives the runtime what the user meant it to have: variables, environment and CLI
-// configuration. It tells the console which of their values are secret.
+// Package input gives the runtime what the user meant it to have: variables, environment and CLI configuration. It
+// tells the console which of their values are secret.
+//
+// The runtime is the program terraform or tofu, and the root is the root module. A rendered root is a small root module
+// that a launcher generates to call the module in the image.
 package input
 
 import (
@@ -24,11 +27,11 @@ type Sources struct {
 	HideVars                              []string
 	CLIConfig, DebugLog                   string
 	DryRun, MasksAsCAPTF                  bool
-	Origin                                string // the directory that a root was copied from, unless a controller has rendered it
+	Origin                                string // the directory that the root module was copied from; empty for a rendered root
 	NoRuntime                             string // the hint if Bin is not executable
 }
 
-// Root is the root in the working directory, with its inputs.
+// Root is the root module in the working directory, with its inputs.
 type Root struct {
 	Sources
 	Module  *root.Module // what the root declares
@@ -38,15 +41,15 @@ type Root struct {
 	console *console.Console
 	stop    *runtime.Stop
 	tree    root.Tree        // nil until init has run
-	backend string           // its type, empty until that is known
-	values  root.Inputs      // until the called modules are known
+	backend string           // the backend's type; empty until it is known
+	values  root.Inputs      // the variables' values; cleared by [Root.InspectModules]
 	runtime *runtime.Runtime // nil until it is needed
 
-	maskedByName []string   // variables; known once the called modules are
-	namedInHome  reach.Home // likewise
+	maskedByName []string   // the variables that are masked only for their name; set by [Root.InspectModules]
+	namedInHome  reach.Home // the paths below ~ that the modules name; set by [Root.InspectModules]
 
 	pins    map[string]string // the versions that were added to the lock file, by source
-	ownLock []byte            // the lock file without them
+	ownLock []byte            // the lock file as it was before pins were added
 }
 
 // Read reads what the root in dir declares.
@@ -55,8 +58,8 @@ func Read(ctx context.Context, from Sources, dir *workdir.Dir, con *console.Cons
 	return r, r.scan(ctx)
 }
 
-// Runtime gives the root its variables, and returns the runtime in its clean environment, to which
-// a backend of this type adds backendEnv.
+// Runtime writes the root module's variable files, and returns the runtime with its filtered environment. backend is
+// the type of the backend, and backendEnv has the variables that it needs.
 func (r *Root) Runtime(backend string, backendEnv map[string]string) (*runtime.Runtime, error) {
 	if err := passenv.CheckBackend(r.PassEnv, backend); err != nil && backend != "" { // init explains a root whose backend cannot be read
 		return nil, failure.Usagef("--pass-env: %w", err)

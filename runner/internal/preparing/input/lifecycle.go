@@ -16,7 +16,8 @@ var (
 	metaBlocks     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "lifecycle"}}}
 )
 
-// Triggers returns the resources in the replace_triggered_by at an address, without keys. It follows init.
+// Triggers returns the resources in the replace_triggered_by of the resource at an address, without instance keys. Call
+// it after init.
 func (r *Root) Triggers(at string) (triggers []string) {
 	var calls []string
 	names, module := strings.Split(address.WithoutKeys(at), "."), ""

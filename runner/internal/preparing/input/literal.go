@@ -17,8 +17,9 @@ import (
 // path, if any, and the rest of the path.
 var literalRead = lazyregexp.New(`\b(?:file\w*|templatefile)\(\s*\\?"(?:\$\{\s*path\.(\w+)\s*\})?([^"$\\\n]+)\\?"`)
 
-// FilesDigest returns a hash of the files that the root and its modules read by a literal path, or "" if there are none.
-// [Root.Digest] lacks most of those, and has to stay as released runners have recorded it.
+// FilesDigest returns a hash of the files that the root module and its modules read by a literal path, as in
+// file("init.sh"), or "" if there are none. [Root.Digest] lacks most of those files. It cannot be extended, because
+// journals of earlier releases have recorded it.
 func (r *Root) FilesDigest(salt string) string {
 	var lines []string
 	dirs := r.moduleDirs()

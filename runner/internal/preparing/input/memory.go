@@ -8,11 +8,13 @@ import (
 	"strings"
 )
 
-// minRoom is the memory in bytes from which a runtime and its providers may trade some for time.
+// minRoom is the available memory, in bytes, from which the runtime and its providers may use more memory to run
+// faster.
 const minRoom = 4 << 30
 
-// collectorSettings returns the variables that make Go programs collect garbage less often, which
-// is where a large provider spends much of its start. The limit holds back a process with a large heap.
+// collectorSettings returns GOGC and GOMEMLIMIT values that make the runtime and its providers collect garbage less
+// often. A large provider spends much of its start on that. GOMEMLIMIT, at half of the available memory room, holds
+// back a process with a large heap. It returns nil if room is small, or if the user has set either variable.
 func collectorSettings(environ []string, room int64) map[string]string {
 	if room < minRoom || Getenv(environ, "GOGC") != "" || Getenv(environ, "GOMEMLIMIT") != "" {
 		return nil
@@ -34,7 +36,8 @@ func memoryRoom(system fs.FS) (room int64) {
 		_, rest, _ := strings.Cut(line, ":")
 		controller, group, _ := strings.Cut(rest, ":")
 		file, limits := map[string]string{"": "memory.max", "memory": "memory.limit_in_bytes"}[controller]
-		for below := ""; limits && group != below; below, group = group, path.Dir(group) { // a container has its own at the top
+		// Walk up to the top, which is where a container sees its own limit.
+		for below := ""; limits && group != below; below, group = group, path.Dir(group) {
 			if limit, err := strconv.ParseInt(read("sys/fs/cgroup", controller, group, file), 10, 64); err == nil {
 				room = min(room, limit)
 			}

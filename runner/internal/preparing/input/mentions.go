@@ -11,8 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Mentions reports whether the text of the root, or of a module that it calls, has a match. It is a cheap
-// way to spare most roots some work. A comment counts too.
+// Mentions reports whether pattern matches the configuration text of the root module, or of a module that it calls. It
+// is a cheap way to skip work that most configurations do not need. A match in a comment counts too.
 func (r *Root) Mentions(pattern *regexp.Regexp) bool {
 	dirs := slices.AppendSeq([]string{r.dir.Root}, maps.Values(r.tree))
 	return slices.ContainsFunc(dirs, func(dir string) bool { return mentions(dir, pattern) })

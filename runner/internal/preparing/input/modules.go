@@ -42,7 +42,8 @@ func backendType(m *root.Module) string {
 	return ""
 }
 
-// InspectModules does for the modules that init has installed what was done for the root before.
+// InspectModules reads the modules that init has installed. As was done for the root module, it checks for .tofu files
+// that the runtime would ignore, and masks the values that reach sensitive variables.
 func (r *Root) InspectModules(ctx context.Context) error {
 	tree, err := root.Installed(r.dir.Root, r.dir.Data())
 	if err != nil {
@@ -79,7 +80,8 @@ func (r *Root) ignoresTofuFiles(ctx context.Context, what, dir string) (bool, er
 	if len(only.Files) == 0 || r.DryRun {
 		return false, nil
 	}
-	if r.runtime == nil { // its environment depends on the root, which is about to be read
+	// The runtime's final environment depends on the root module, which has not been read yet.
+	if r.runtime == nil {
 		if err := r.findRuntime(r.environ(nil)); err != nil {
 			return false, err
 		}

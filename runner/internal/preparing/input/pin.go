@@ -30,7 +30,8 @@ func (r *Root) PinProviders(pairs []string, mirror string, mirrored bool) error 
 		switch {
 		case slices.Contains(locked, source):
 		case mirrored && !mirrorHas(mirror, source, version):
-			// Whoever has rebuilt the image has chosen its versions, and must still be able to destroy.
+			// Only warn: whoever has rebuilt the image has chosen its provider versions, and must still be able to
+			// destroy.
 			r.console.Warn("the mirror lacks the pinned version of a provider, so init chooses another", "provider", source, "version", version)
 		default:
 			r.console.Info("pinned a provider; a lock file in the root overrides that", "provider", source, "version", version)

@@ -9,15 +9,18 @@ import (
 )
 
 var (
-	// qualifiers look secret to [redact.SecretName], but often only describe an ordinary thing.
+	// qualifiers are words that look secret to [redact.SecretName], but often only describe an ordinary thing, as in
+	// private_subnets.
 	qualifiers = strings.Fields(`private privatelink auth oauth authorized authorised authentication authorization
 		cert certificate session bypass keycloak keyvault`)
-	// ordinary things are no secrets, whichever qualifiers they have.
+	// ordinary lists the nouns for things that are not secret, whichever qualifiers come before them.
 	ordinary = strings.Fields(`subnet subnetwork network vpc vnet cidr ip ipv4 ipv6 range zone port domain hostname
 		region route group label version mode affinity timeout duration ttl count enabled`)
-	// references leave it to the word before them: subnet_id is ordinary, and session_id is not.
+	// references are endings that are skipped, so that the word before them decides: subnet_id is ordinary, and
+	// session_id is not.
 	references = strings.Fields("id block list address addresses prefix prefixes suffix table tag")
-	// After prepositions, the last word no longer says what the value is, as in auth_by_region.
+	// prepositions keep a name secret, because its last word then no longer says what the value is, as in
+	// auth_by_region.
 	prepositions = strings.Fields("by per for of")
 )
 
@@ -57,7 +60,8 @@ func isCertLocation(name string) bool {
 }
 
 var (
-	// productSetting matches the name of a variable for where a service is, and product those products whose names look secret.
+	// productSetting matches the name of a variable with the address of a service. product matches the products whose
+	// names look secret.
 	productSetting = lazyregexp.New(`(?i)(urls?|uris?|origins?|realm)$`)
 	product        = lazyregexp.New(`(?i)keycloak|fusionauth|authentik|authelia|auth0`)
 	// serviceLink matches a variable that the kubelet sets for a Service, with its value.
@@ -73,16 +77,21 @@ const (
 	serviceIP   = `(\d{1,3}(\.\d{1,3}){3}|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7})`
 )
 
-// isPublicAddress reports whether a variable such as keycloak_url looks secret only for its product. Its values must have
-// no place for a credential.
+// isPublicAddress reports whether a variable such as keycloak_url looks secret only because of the product in its name.
+// None of its values may contain @, ? or ;, which could introduce a credential.
 func isPublicAddress(name string, values []string) bool {
 	return productSetting().MatchString(name) && !redact.SecretName(product().ReplaceAllString(name, "_")) &&
 		!strings.ContainsAny(strings.Join(values, ""), "@?;")
 }
 
-// Secrets returns the secrets in an environment. Those of the runner's own variables are known by
-// the flag, and other values, such as the path in CAPTF_PLAN_KEY_FILE, only look secret. The values
-// of the root's variables are judged as those in a file are. With asCAPTF, a long value counts under almost any name.
+// Secrets returns the values in an environment that have to be masked. It skips three kinds of variables:
+//
+//   - CAPTF_* variables are the runner's flags, whose secrets are masked by flag. Others, such as the path in
+//     CAPTF_PLAN_KEY_FILE, only look secret.
+//   - TF_VAR_* variables are judged like the values in a variables file.
+//   - The variables that the kubelet sets for a Service are not secret.
+//
+// With asCAPTF, a long value counts as secret under almost any name.
 func Secrets(environ []string, asCAPTF bool) []string {
 	environ = slices.DeleteFunc(slices.Clone(environ), func(pair string) bool {
 		return strings.HasPrefix(pair, "CAPTF_") || strings.HasPrefix(pair, "TF_VAR_") || serviceLink().MatchString(pair)
@@ -122,7 +131,8 @@ func (r *Root) MaskingNote() string {
 	return "these variables are masked because their names look secret, unless the root declares them with sensitive = false: " + strings.Join(r.maskedByName, ", ")
 }
 
-// hides reports whether the values of a variable are masked, as far as they are read.
+// hides reports whether the values of a variable are masked, going by its declaration, its name and the values read so
+// far.
 func (r *Root) hides(name string) bool {
 	return r.markedSensitive(name) || (r.sensitive(name) && !isPublicAddress(name, r.leaves(name)) && !isCertLocation(name))
 }

@@ -11,8 +11,9 @@ import (
 // TerragruntUse says what a run does with a root, as far as a terragrunt.hcl beside it matters.
 type TerragruntUse struct {
 	Applies bool // it plans or applies the root
-	// Stored is true for a root in an archive or a Secret. That may lack the files that the settings include, and nobody
-	// can remove a file from the root of an earlier apply.
+	// Stored is true for a root module from an archive or a Secret. Problems with Terragrunt's settings then only warn:
+	// the copy may lack the files that they include, and nobody can remove a file from the stored root module of an
+	// earlier apply.
 	Stored bool
 	// MayStartEmpty is true if a launcher has stored the root, and so has checked the state.
 	MayStartEmpty bool
@@ -43,8 +44,8 @@ func (r *Root) CheckTerragrunt(use TerragruntUse) error {
 	return nil
 }
 
-// CheckTerragruntState refuses to start from an empty state if only Terragrunt knows the root's backend. It calls
-// hasResources only in that rare case.
+// CheckTerragruntState refuses to start from an empty state if the root module's backend is declared only in
+// terragrunt.hcl, because the real state is then elsewhere. It calls hasResources only in that rare case.
 func (r *Root) CheckTerragruntState(use TerragruntUse, hasResources func() (bool, error)) error {
 	if !use.Applies || use.MayStartEmpty || r.Module.Backend != nil {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// collectVariables gives the root the values of --var-file and --var, and hides the values of its
-// sensitive variables, wherever they come from. environ is that of the children.
+// collectVariables writes the values of --var-file and --var into files in the root module's folder. It also masks the
+// values of sensitive variables, wherever they come from. environ is the runtime's environment.
 func (r *Root) collectVariables(environ []string) error {
 	own, err := readAutoLoaded(r.dir.Root)
 	if err != nil {
@@ -67,8 +67,9 @@ func (r *Root) fromEnvironment(environ []string) (files []root.VarFile) {
 	return files
 }
 
-// add notes the values in a file. Secrets in JSON are also hidden as they are written: a runtime
-// normalises Unicode and numbers, but a program that has the same secret from elsewhere does not.
+// add records the values in a variables file, and masks its secrets. Secrets in JSON are also masked exactly as they
+// are written: the runtime normalises Unicode and numbers, but a program that has the same secret from elsewhere does
+// not.
 func (r *Root) add(file root.VarFile) error {
 	err := r.values.Add(file)
 	hides := r.hides
@@ -105,9 +106,9 @@ func (r *Root) secrets() (found []string) {
 	return found
 }
 
-// overridingNames returns the names under which the given files go into the root. A runtime loads
-// them by itself, in their order and after the root's own. So every command sees the same values,
-// although the versions disagree on which commands take -var-file, and which need it.
+// overridingNames returns the *.auto.tfvars names under which the given files are written into the root module's
+// folder. The runtime loads them by itself, in their order and after the root module's own files. So every command sees
+// the same values, although the runtime versions disagree on which commands take -var-file, and which need it.
 func overridingNames(own, given []root.VarFile) []string {
 	last := "~" // the files are loaded in the order of their names
 	for _, file := range own {
@@ -153,7 +154,7 @@ func readAutoLoaded(dir string) ([]root.VarFile, error) {
 	return files, err
 }
 
-// variableArgs returns VarFiles and Vars in the form of Vars, where a path follows an @.
+// variableArgs returns VarFiles and Vars as one list, in which each file appears as @PATH.
 func (s Sources) variableArgs() (all []string) {
 	for _, path := range s.VarFiles {
 		all = append(all, "@"+path)

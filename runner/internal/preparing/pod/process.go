@@ -16,7 +16,7 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// Process is what the runner knows of its place without a request.
+// Process holds what the runner knows about where it runs, without asking the API server.
 type Process struct {
 	PID     int
 	Host    string
@@ -25,11 +25,11 @@ type Process struct {
 
 // Self returns this process.
 func Self() Process {
-	host, _ := os.Hostname() // without one, it is not that of the pod
+	host, _ := os.Hostname() // if this fails, the empty name matches no pod
 	return Process{PID: os.Getpid(), Host: host, Account: "/var/run/secrets/kubernetes.io/serviceaccount"}
 }
 
-// Namespace returns that of the process's pod, or "" outside of a pod.
+// Namespace returns the namespace of the process's pod, or "" outside of a pod.
 func (p Process) Namespace() string {
 	data, _ := os.ReadFile(filepath.Join(p.Account, "namespace"))
 	return strings.TrimSpace(string(data))
@@ -41,8 +41,9 @@ type Reader interface {
 	Pod(ctx context.Context, name string) (*Pod, error)
 }
 
-// Find returns the pod of the process. It proves what a later run relies on: that the host name in this run's
-// lock leads to this pod, in the cluster and the namespace of the state. If that is not so, the error is a usage error.
+// Find returns the pod of the process. It also verifies that the host name, which goes into this run's state lock, is
+// the name of this pod in the state's cluster and namespace. A later run relies on that to tell whether the lock's
+// holder is dead. If it is not so, Find returns a usage error.
 func (p Process) Find(ctx context.Context, pods Reader) (*Pod, error) {
 	token, err := os.ReadFile(filepath.Join(p.Account, "token"))
 	if err != nil {
@@ -85,7 +86,8 @@ type binding struct {
 
 var errUnbound = errors.New("the token of the ServiceAccount names no pod")
 
-// parseToken does not check the signature, because the API server confirms the pod. Its error never quotes the token.
+// parseToken returns the pod that a ServiceAccount token is bound to. It does not check the signature, because the API
+// server confirms the pod. Its error never quotes the token.
 func parseToken(token string) (binding, error) {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {

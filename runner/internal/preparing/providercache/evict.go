@@ -10,11 +10,12 @@ import (
 	"strings"
 )
 
-// Evict follows init. It removes the offered entries whose files no longer have their checksum, and
-// returns their names. If there are any, init must run again, and then downloads them. failure is the
-// error that init has printed, or "".
+// Evict removes the cache entries that were offered to init and no longer match their checksum, and returns their
+// names. If there are any, init must run again, and then downloads them. failure is the error that init has printed, or
+// "".
 //
-// A provider may have gigabytes, so only an entry is read that init has given reason to suspect.
+// A provider may have gigabytes, so Evict verifies only the suspect entries: those that init's error names, and those
+// whose checksum is missing from the lock file after init.
 func (c *Cache) Evict(failure string) (evicted []string, err error) {
 	selected := readLockFile(c.dir.LockFile())
 	for _, id := range packages(c.dir.Offered()) {
@@ -54,8 +55,8 @@ func intact(dir, want string) bool {
 	return err == nil && got == want
 }
 
-// discard removes a directory of the cache, if it can. It renames it first, so that no other run finds
-// or publishes one that is half removed.
+// discard removes a directory of the cache, if it can. It renames the directory first, so that no other run sees it
+// half removed.
 func (c *Cache) discard(dir string) {
 	aside := filepath.Join(c.path, incomingDir, rand.Text())
 	if os.MkdirAll(filepath.Dir(aside), 0o777) == nil && os.Rename(dir, aside) == nil {

@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// abandonedAfter is far longer than it takes to copy a provider.
+// abandonedAfter is the age at which an unfinished entry counts as left by a killed run. It is far longer than it takes
+// to copy a provider.
 const abandonedAfter = time.Hour
 
 // Keep adds the packages that init has downloaded, and returns their names. Whatever fails, and
@@ -74,7 +75,7 @@ func publish(draft, entry, hash string) error {
 	return nil
 }
 
-// sweep removes the drafts of killed runs.
+// sweep removes the unfinished entries that killed runs have left.
 func (c *Cache) sweep() {
 	incoming := filepath.Join(c.path, incomingDir)
 	drafts, _ := os.ReadDir(incoming) // what stays costs only space
@@ -96,7 +97,7 @@ func copyPackage(ctx context.Context, to, from string) (string, error) {
 	})
 }
 
-// checksum returns that of the package in from, in the scheme h1: a SHA-256 of the lines that sha256sum
+// checksum returns the h1: checksum of the package in the folder from. That is a SHA-256 of the lines that sha256sum
 // prints for its files, in the order of their names. sumOf returns the SHA-256 of one file.
 func checksum(from string, sumOf func(name string) ([]byte, error)) (string, error) {
 	var names []string

@@ -21,26 +21,27 @@ type lockFile struct {
 	pins map[string]pin // by HOST/NAMESPACE/TYPE
 }
 
-// pin is what a lock file says about one provider. It is zero if that is nothing.
+// pin is the entry of one provider in a lock file. It is zero if the file has none.
 type pin struct {
 	version string
 	hashes  []string
-	list    int // the offset in the file behind the bracket that opens hashes
+	list    int // the byte offset in the file just after the "[" of hashes
 }
 
-// allows reports whether the runtime would take an unpacked package with this version and checksum.
-// Of a lock file that was made on another platform it takes none: that has only the checksum of this
-// platform's archive.
+// allows reports whether the runtime would accept an unpacked package with this version and checksum. With a lock file
+// that was made on another platform it accepts none, because that file has only the checksum of this platform's zip
+// archive.
 func (p pin) allows(version, hash string) bool {
 	return p.version == "" || p.version == version && (len(p.hashes) == 0 || slices.Contains(p.hashes, hash))
 }
 
-// receipt returns the name of the file which says that a package has passed this pin.
+// receipt returns the name of the marker file which records that a runtime has verified a download of the package
+// against this pin.
 func (p pin) receipt() string {
 	return receiptPrefix + digest(append(slices.Sorted(slices.Values(p.hashes)), p.version)...)
 }
 
-// readLockFile ignores what it cannot read: init reports that.
+// readLockFile reads a lock file. It ignores errors, because init reports them.
 func readLockFile(path string) lockFile {
 	text, _ := os.ReadFile(path)
 	return parseLockFile(text)
@@ -75,7 +76,8 @@ func parsePin(attributes hclsyntax.Attributes) (p pin) {
 	return p
 }
 
-// add gives providers one more checksum each, as the runtime does once it has checked a download.
+// add writes the lock file to path with one more checksum for each provider in hashes, as the runtime does after it has
+// verified a download.
 func (l lockFile) add(path string, hashes map[string]string) error {
 	if len(hashes) == 0 {
 		return nil

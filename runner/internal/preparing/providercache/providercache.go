@@ -1,11 +1,12 @@
-// Package providercache shares downloaded providers between runs, through a directory that any number
-// of them use at once.
+// Package providercache shares downloaded providers between runs, through a directory that any number of them use at
+// once.
 //
-// The runtimes' own plugin cache does not fit: it is unpacked in place, where other runs see half a
-// file, and a root without a lock file downloads over what they are running. Here the runtime never
-// writes to the cache. It gets the entries that fit its root as a filesystem mirror, ahead of its own
-// sources, which it still asks for their versions. What it downloads is added after init, each package
-// by one rename, and never changes. So there is no lock that a killed run could leave.
+// The runtimes' own plugin cache is not suitable. A provider is unpacked into it in place, so other runs see half a
+// file, and a root module without a lock file downloads over a provider that they are running.
+//
+// Here the runtime never writes to the cache. The entries that fit its lock file are offered to it as a filesystem
+// mirror, ahead of its own sources, which it still asks for their versions. What it downloads is added after init, each
+// package by one rename, and never changes. So there is no lock that a killed run could leave.
 package providercache
 
 import (
@@ -36,9 +37,9 @@ const (
 // Cache is the cache as one run uses it.
 type Cache struct {
 	path    string
-	shelf   string // has the entries from the sources of this run
+	shelf   string // the subdirectory with the entries for this run's provider sources
 	dir     *workdir.Dir
-	lock    lockFile    // as the root had it
+	lock    lockFile    // the root module's lock file, as it was before init
 	damaged []packageID // not to be offered, even if the cache is read-only
 }
 

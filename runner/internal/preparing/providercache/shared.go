@@ -34,7 +34,7 @@ func Use(path, mirror string, mirrored bool, root *input.Root, dir *workdir.Dir,
 	if err != nil {
 		return Shared{}, err
 	}
-	// A runtime looks there only as long as its configuration names no source.
+	// The runtime looks in terraform.d/plugins only if the CLI configuration names no source of providers.
 	if _, err := os.Stat(filepath.Join(dir.Root, "terraform.d", "plugins")); err == nil && sources == "" {
 		return Shared{}, failure.Usagef("--provider-cache would hide the providers in the root's terraform.d/plugins: leave the flag out, or name that folder in --cli-config")
 	}
@@ -45,7 +45,8 @@ func Use(path, mirror string, mirrored bool, root *input.Root, dir *workdir.Dir,
 	return Shared{cache: cache, steps: steps}, nil
 }
 
-// Keep follows init. The run has its providers, so it goes on if the cache is full or read-only.
+// Keep adds the providers that init has downloaded to the cache. It only warns if the cache is full or read-only,
+// because the run already has its providers.
 func (s Shared) Keep(ctx context.Context) error {
 	if s.cache == nil {
 		return nil
@@ -62,8 +63,8 @@ func (s Shared) Keep(ctx context.Context) error {
 	return nil
 }
 
-// Repair follows an init that has ended as out says. It reports whether init must run again, because a
-// provider from the cache was damaged.
+// Repair is called with the outcome of init. It removes damaged providers from the cache, and reports whether there
+// were any, so that init must run again.
 func (s Shared) Repair(out step.Outcome) (again bool, err error) {
 	if s.cache == nil || s.steps.Stop.Cause() != nil {
 		return false, nil

@@ -18,15 +18,16 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Home has the paths below ~ that are written out in modules. Each starts with ~/. Those that are computed are missing.
+// Home lists the paths below ~ that appear literally in modules. Each starts with ~/. Computed paths are not found.
 type Home struct {
 	Paths  []string // whole strings, and the patterns of a fileset of ~ itself
 	Words  []string // parts of a string, such as a command
 	Listed []string // the folders whose files a fileset lists
 }
 
-// AddModule adds what the module in dir names. It skips what it cannot read or parse, which the runtime reports.
-// It also skips the defaults of the variables in given, which has the strings and numbers in their values.
+// AddModule adds the paths that the module in dir names. It skips files that it cannot read or parse, which the runtime
+// reports. given maps each variable that has a value to the strings and numbers in that value. The defaults of those
+// variables are skipped too.
 func (h *Home) AddModule(dir string, given map[string][]string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
@@ -53,7 +54,8 @@ func blankDefaults(src []byte, file string, given map[string][]string) {
 	top, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "variable", LabelNames: []string{"name"}}}})
 	for _, block := range top.Blocks {
 		leaves, isGiven := given[block.Labels[0]]
-		if a := hclfile.Argument(block.Body, "nullable"); a != nil && len(leaves) == 0 { // a null may stand for the default
+		// With nullable = false, a given null falls back on the default.
+		if a := hclfile.Argument(block.Body, "nullable"); a != nil && len(leaves) == 0 {
 			nullable, _ := a.Value(nil)
 			isGiven = isGiven && nullable.RawEquals(cty.True)
 		}
@@ -73,7 +75,8 @@ func (h *Home) AddPath(name string) {
 
 // addText adds the paths in a text, which may be a command.
 func (h *Home) addText(text string) {
-	h.AddPath(text) // a path may have spaces, and a command that is taken for one names no file
+	// Try the whole text too, since a path may have spaces. A command that is mistaken for a path names no file.
+	h.AddPath(text)
 	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" \t\r\n\"'=:;,()<>|&", c) }) {
 		if word != text && isBelowHome(word) {
 			h.Words = append(h.Words, path.Clean(word))
@@ -99,7 +102,7 @@ func (h *Home) addBody(body *hclsyntax.Body) {
 	}
 }
 
-// addJSON takes each string for a template.
+// addJSON adds the paths in a JSON configuration file, reading each string as a template.
 func (h *Home) addJSON(src []byte) {
 	tokens := json.NewDecoder(bytes.NewReader(src))
 	for token, err := tokens.Token(); err == nil; token, err = tokens.Token() {
@@ -131,7 +134,7 @@ func (h *Home) addNode(node hclsyntax.Node) hcl.Diagnostics {
 	return nil
 }
 
-// keepingTilde lets pathexpand return its argument.
+// keepingTilde is an evaluation context in which pathexpand returns its argument, so that the ~ stays.
 var keepingTilde = &hcl.EvalContext{Functions: map[string]function.Function{
 	"pathexpand": function.New(&function.Spec{
 		Params: []function.Parameter{{Type: cty.String}},

@@ -1,5 +1,6 @@
-// Package reach tells whether the strings of a module show which files around its root it reads. The plan
-// hash and the digest of a checkout may leave files out only if they do. It also finds the paths below ~ that a module names.
+// Package reach tells whether the strings in a module show exactly which files outside the root module it reads. Only
+// then may the plan hash and the digest of a git checkout leave out other files. The package also finds the paths below
+// ~ that a module names.
 package reach
 
 import (

@@ -47,7 +47,8 @@ func CheckLFS(dir *workdir.Dir) error {
 // findPointer returns the path in the repository of a pointer that the pattern names, or "".
 func findPointer(pattern root.Pattern, dir *workdir.Dir) (found string) {
 	start, err := filepath.Rel(dir.Tree(), pattern.Dir)
-	around := strings.HasPrefix(dir.Root, pattern.Dir+"/") && pattern.Glob == "" // such a ".." may be no path at all
+	// a ".." that leads to a parent of the root module may not be meant as a path
+	around := strings.HasPrefix(dir.Root, pattern.Dir+"/") && pattern.Glob == ""
 	if err != nil || !filepath.IsLocal(start) || around {
 		return ""
 	}

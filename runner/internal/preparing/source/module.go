@@ -25,8 +25,8 @@ func CheckModule(dir, hint string) error {
 	return nil
 }
 
-// LacksModule reports whether the image has no module and none was named, which suits a root that
-// calls none.
+// LacksModule reports whether module is the default path, and the image has nothing there. That is fine for a root
+// module that does not call it.
 func LacksModule(module string) bool {
 	_, err := os.Stat(module)
 	return module == naming.ModulePath && errors.Is(err, fs.ErrNotExist)

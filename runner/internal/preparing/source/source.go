@@ -1,5 +1,5 @@
-// Package source puts the root of a Job into the working directory: a rendered configuration, a
-// directory, an archive, or a checkout from git.
+// Package source puts the root module of a Job into the working directory. It comes from a configuration that a
+// launcher has generated, a directory, an archive, or git.
 package source
 
 import (
@@ -25,8 +25,8 @@ import (
 // Source says where the root comes from. Most fields are the options of the same name.
 type Source struct {
 	Root, Config, Module string
-	Environ              []string // of the runner
-	Retries              int      // of a fetch from git
+	Environ              []string // the runner's environment
+	Retries              int      // how often a fetch from git is retried
 	Dir                  *workdir.Dir
 	Steps                *step.Runner
 
@@ -83,7 +83,8 @@ func (s *Source) copy() error {
 	return err
 }
 
-// WarnOfWritten names the files that the bare runtime would have written into the root's folder.
+// WarnOfWritten warns of files that the run has written into its copy of the root module. Without the runner, Terraform
+// would have written them into the original folder.
 func (s *Source) WarnOfWritten() {
 	if s.copied == nil || unix.Access(s.Root, unix.W_OK) != nil {
 		return
@@ -130,7 +131,8 @@ func (s *Source) fetch(ctx context.Context) (Fetched, error) {
 	return Fetched{Commit: commit, Login: env}, s.enter(from.Dir)
 }
 
-// LogIn returns [Fetched.Login].
+// LogIn writes the files with git's credentials, and returns the environment variables that make git use them. It
+// returns nil if the root module is not from git.
 func (s *Source) LogIn() ([]string, error) {
 	from, err := gitsource.Parse(s.Root)
 	if err != nil {
@@ -147,7 +149,8 @@ func (s *Source) enter(sub string) error {
 	if err := s.checkRoot(s.Dir.Root); err != nil {
 		return err
 	}
-	_ = os.Remove(s.Dir.Errored()) // from a manual run: if a step failed, it would be pushed over the true state
+	// Remove an errored.tfstate from a manual run. If a step failed, it would be pushed over the true state.
+	_ = os.Remove(s.Dir.Errored())
 	return nil
 }
 
@@ -163,7 +166,8 @@ func (s *Source) checkRoot(dir string) error {
 	return nil
 }
 
-// Origin returns the directory in which the root of --root is as its author keeps it, or "".
+// Origin returns the directory with the user's own files of the root module: the folder of --root, or the unpacked
+// archive or checkout. It returns "" without --root.
 func (s *Source) Origin() string {
 	_, _, packed := runflag.CutArchive(s.Root)
 	if packed || gitsource.Is(s.Root) {

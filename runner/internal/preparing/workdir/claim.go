@@ -17,8 +17,8 @@ import (
 	"github.com/captf/captf-runner/runner/runtime"
 )
 
-// There are two locks: one is held by the runner alone, the other is inherited by its children and
-// therefore held until the last of them has ended.
+// A working directory has two lock files. The runner alone holds runningFile. Its child processes inherit inUseFile,
+// which is therefore held until the last of them has ended.
 const (
 	runningFile = ".running"
 	inUseFile   = ".in-use"
@@ -40,9 +40,9 @@ type Claimer struct {
 	DryRun bool
 }
 
-// Claim claims a directory, or returns [ErrInUse]. It waits for the processes that a killed runner
-// left behind: they save their state, or leave it in the directory, and nothing may be built on an
-// older state before that.
+// Claim locks a directory for this run, or returns [ErrInUse]. It waits for the processes that a killed runner has left
+// behind. They may still save their state, or leave it in the directory, and the run must not start from an older
+// state.
 func (c Claimer) Claim(ctx context.Context, path string) (*Dir, error) {
 	if c.DryRun {
 		return ClaimBeside(filepath.Join(os.TempDir(), "captf-dry-run"))
@@ -103,8 +103,8 @@ func orKill(inUse string) string {
 	return fmt.Sprintf(", or end it (%s) with `kill%s`", strings.TrimSpace(names), pids)
 }
 
-// BesideMark follows the name of the regular directory in the name of one next to it. It cannot
-// occur in the name of a state.
+// BesideMark separates the name of a regular working directory from the random suffix of a temporary one next to it. It
+// cannot occur in the name of a state.
 const BesideMark = "~"
 
 // ClaimBeside creates and claims a temporary directory next to the one at path.

@@ -12,11 +12,11 @@ import (
 	"github.com/captf/captf-runner/runner/internal/reporting/failure"
 )
 
-// checkOwned returns an error if no run has used the directory, and it has something that a run would delete.
-// It writes nothing, so the next attempt is refused too.
+// checkOwned returns an error if no run has used the directory before, and it contains something that a run would
+// delete. That may be the user's files. It writes nothing, so the next attempt is refused too.
 func (d *Dir) checkOwned() error {
 	atRisk, unread := d.deletable()
-	// The mark is read last, because a run that starts at the same time writes it first.
+	// Look for the lock file last, because a run that starts at the same time creates it before anything else.
 	if used, _ := Exists(filepath.Join(d.Path, runningFile)); used {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (d *Dir) checkOwned() error {
 		strings.Join(atRisk, ", "), d.Path)
 }
 
-// deletable returns what the directory has of the paths that [Dir.Reset] or a later step deletes.
+// deletable returns the existing paths in the directory that [Dir.Reset] or a later step would delete.
 func (d *Dir) deletable() (found []string, err error) {
 	paths, err := List(d.Path, runflag.CalledPrefix, "")
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 // generatedPrefix starts the names of the files that recovery adds to a module for one command.
 const generatedPrefix = "captf_recovery_"
 
-// IsGenerated reports whether a file in the root is one of those.
+// IsGenerated reports whether a file name is that of a temporary file which a recovery adds to a module.
 func IsGenerated(name string) bool { return strings.HasPrefix(name, generatedPrefix) }
 
-// Generate adds such a file to the root.
+// Generate adds a temporary file to the root module, for one command of a recovery. Call remove afterwards.
 func (d *Dir) Generate(name string, content []byte) (remove func(), err error) {
 	path := filepath.Join(d.Root, generatedPrefix+name)
 	remove = func() { _ = os.Remove(path) } // the next run makes the root anew
@@ -27,9 +27,11 @@ func (d *Dir) Generate(name string, content []byte) (remove func(), err error) {
 	return remove, nil
 }
 
-// GenerateIn adds such a file to several modules, given by their address; that of the root is empty.
-// A called module may be read-only or the user's own folder, so it gets a stand-in of links, which
-// only a command with the returned NAME=value pairs uses.
+// GenerateIn adds a temporary file to several modules. contents has the file's content by module address, which is ""
+// for the root module.
+//
+// A called module may be read-only, or the user's own folder. So its file goes into a stand-in folder with symbolic
+// links to the module's files. Only a command that gets the returned NAME=value pairs uses the stand-ins.
 func (d *Dir) GenerateIn(name string, contents map[string][]byte) (env []string, remove func(), err error) {
 	scratch, removeOwn := d.scratch(), func() {}
 	if content, inRoot := contents[""]; inRoot {

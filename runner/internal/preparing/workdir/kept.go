@@ -31,8 +31,9 @@ const (
 // Errored returns the file in which the runtime of this run would leave its state.
 func (d *Dir) Errored() string { return filepath.Join(d.Root, ErroredState) }
 
-// unsavedStates returns the states that runtimes left anywhere below the root, and those that were
-// kept or rescued. After an error nothing may be removed, because what cannot be read may be a state.
+// unsavedStates returns the errored.tfstate files anywhere in the root module's tree, and the states that earlier runs
+// have kept in the working directory. After an error the caller must remove nothing, because what cannot be read may be
+// a state.
 func (d *Dir) unsavedStates() ([]string, error) {
 	found, err := d.erroredStates()
 	if err != nil {
@@ -42,8 +43,8 @@ func (d *Dir) unsavedStates() ([]string, error) {
 	return append(found, kept...), err
 }
 
-// DropErrored is for a tree that was just filled from elsewhere. It removes the states that came
-// with it, which the next run would take for this one's.
+// DropErrored removes the errored.tfstate files from a tree that was just fetched from elsewhere. The next run would
+// take them for unsaved states of this run, and push them.
 func (d *Dir) DropErrored() error {
 	found, err := d.erroredStates()
 	for _, path := range found {
@@ -54,7 +55,8 @@ func (d *Dir) DropErrored() error {
 	return err
 }
 
-// erroredStates does not follow links, which lead into the user's module.
+// erroredStates returns the errored.tfstate files in the root module's tree. It does not follow symbolic links, which
+// lead into the user's module.
 func (d *Dir) erroredStates() ([]string, error) {
 	var found []string
 	err := filepath.WalkDir(filepath.Join(d.Path, "root"), func(path string, entry fs.DirEntry, err error) error {
@@ -118,13 +120,15 @@ func (d *Dir) KeepErrored(log *slog.Logger) error {
 // BackendNote returns the file that records the backend of a kept state.
 func BackendNote(kept string) string { return kept + ".backend" }
 
-// WorkspaceNote returns the file that records the workspace of a kept state. Releases up to fbfa05a0 have written none.
+// WorkspaceNote returns the file that records the workspace of a kept state. Early releases of the runner did not write
+// it.
 func WorkspaceNote(kept string) string { return kept + ".workspace" }
 
 // noteBackends records the backend of the states that the last run left. The directory still has the
 // configuration of that run.
 func (d *Dir) noteBackends() error {
-	if err := d.PutBackConfigured(); err != nil { // that run may have been killed with a relay in place
+	// That run may have been killed while the backend was redirected to its relay.
+	if err := d.PutBackConfigured(); err != nil {
 		return err
 	}
 	kept, err := d.KeptStates()

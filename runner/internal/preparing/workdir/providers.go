@@ -19,7 +19,8 @@ func (d *Dir) Installed() string { return filepath.Join(d.Data(), "providers") }
 // Offered returns the directory for the links into a provider cache.
 func (d *Dir) Offered() string { return filepath.Join(d.Path, ".cached-providers") }
 
-// ForgetCache removes an earlier init's links into a provider cache. Init would unpack a download through them.
+// ForgetCache removes the links into a provider cache that an earlier init has left. Otherwise init would unpack a
+// download through them, into the cache.
 func (d *Dir) ForgetCache() error {
 	if _, err := os.Lstat(d.Offered()); err != nil {
 		return nil

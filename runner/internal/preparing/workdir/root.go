@@ -14,9 +14,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// CopyConfig makes the root of a rendered configuration. It skips hidden files, such as those in
-// which a mounted Secret keeps its versions. It also skips a state that a manual run could not save
-// and left there: if a step failed, that state would be pushed over the true one.
+// CopyConfig copies a root module that a launcher has generated from the folder from. It skips hidden files, such as
+// those in which a mounted Secret keeps its versions. It also skips an errored.tfstate that a manual run has left
+// there: if a step failed, that state would be pushed over the true one.
 func (d *Dir) CopyConfig(from string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {
@@ -39,7 +39,7 @@ func (d *Dir) CopyConfig(from string) error {
 	return nil
 }
 
-// ErrNoConfig follows the name of a directory in a message.
+// ErrNoConfig means that a directory has no configuration files. Its text is meant to follow the directory's name.
 var ErrNoConfig = errors.New("has no .tf, .tf.json, .tofu or .tofu.json file at its top level")
 
 // CheckConfig returns [ErrNoConfig] for a directory without configuration. With only variables in a

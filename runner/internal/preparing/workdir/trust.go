@@ -9,14 +9,14 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// standInMark starts a lock file that only stands in for the root's own.
+// standInMark is the first line of the temporary lock file that [Dir.TrustProviders] writes.
 const standInMark = "# captf-runner uses this file in place of the root's own during a recovery.\n"
 
 var hashes = lazyregexp.New(`(?m)^\s*hashes\s*=\s*\[[^]]*\]`)
 
-// TrustProviders keeps the commands that follow init from checking the providers again, until restore is called.
-// Every command hashes every provider that has hashes in the lock file. For a large one that takes longer
-// than the command itself, and a recovery has many commands. If the file cannot be replaced, they check.
+// TrustProviders replaces the dependency lock file with one that has no hashes, until restore is called. The commands
+// after init then do not verify the providers again. Verifying a large provider takes longer than the command itself,
+// and a recovery has many commands. If the file cannot be replaced, they verify as usual.
 func (d *Dir) TrustProviders() (restore func()) {
 	own := filepath.Join(d.Path, "own"+root.LockFile)
 	text, err := os.ReadFile(d.LockFile())
@@ -30,7 +30,7 @@ func (d *Dir) TrustProviders() (restore func()) {
 	return restore
 }
 
-// IsStandIn reports whether a file is the lock file of a run that was killed during [Dir.TrustProviders].
+// IsStandIn reports whether a file is the temporary lock file of [Dir.TrustProviders], which a killed run has left.
 func IsStandIn(path string) bool {
 	if filepath.Base(path) != root.LockFile {
 		return false

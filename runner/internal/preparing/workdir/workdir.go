@@ -17,7 +17,7 @@ import (
 // Dir is a working directory.
 type Dir struct {
 	Path      string
-	Root      string   // in which every step runs: Tree, or a directory below it
+	Root      string   // where every step runs: [Dir.Tree], or a directory below it
 	InUse     *os.File // flock that the children inherit
 	Temporary bool     // to be removed at the end, unless it contains a state
 
@@ -33,7 +33,7 @@ func (d *Dir) Tree() string { return At(d.Path).Root }
 // Called returns the directory that every run makes anew for the copy of a module that it calls.
 func (d *Dir) Called(call string) string { return filepath.Join(d.Path, runflag.CalledPrefix+call) }
 
-// GitLogin returns the directory for the files that git logs in with. No run finds that of an earlier one.
+// GitLogin returns the directory for git's credential files. Every run starts by removing it.
 func (d *Dir) GitLogin() string { return filepath.Join(d.Path, ".git-login") }
 
 // Data returns the runtime's data directory.
@@ -42,7 +42,7 @@ func (d *Dir) Data() string { return filepath.Join(d.Path, ".terraform") }
 // Configured returns the file in which init records the settings of the backend.
 func (d *Dir) Configured() string { return filepath.Join(d.Data(), "terraform.tfstate") }
 
-// Selected returns the file that names the workspace. No run finds that of an earlier one.
+// Selected returns the file that names the selected workspace. Every run starts by removing it.
 func (d *Dir) Selected() string { return filepath.Join(d.Data(), "environment") }
 
 // Workspace returns the workspace that is selected in the data directory.
@@ -130,7 +130,8 @@ func (d *Dir) Close() {
 	d.InUse, d.running = nil, nil
 }
 
-// remove removes the directory. The file by which the next run would find it comes last.
+// remove deletes the directory. It deletes runningFile last, so that the next run still finds a partly deleted
+// directory.
 func (d *Dir) remove() {
 	entries, err := os.ReadDir(d.Path)
 	for _, entry := range entries {

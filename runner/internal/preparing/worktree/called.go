@@ -13,9 +13,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Called lets the read-only modules that a root calls by an absolute path write to their path.module.
-// init has installed each as a symbolic link, which now leads to a copy. So path.module, which a state
-// may hold, stays the same. The next init in this directory finds the link broken, and makes it anew.
+// Called makes path.module writable for the read-only modules that the root module calls by an absolute path. Init has
+// installed each as a symbolic link, and Called points that link to a copy. So path.module, which a state may hold,
+// stays the same. The next init in this directory finds the link broken, and makes it anew.
 func Called(work *workdir.Dir) error {
 	installed, err := root.Installed(work.Root, work.Data())
 	if err != nil {

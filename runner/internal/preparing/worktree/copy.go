@@ -7,16 +7,16 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Copied is a worktree whose changes stay in it.
+// Copied is a copy of a module for one run. Changes in it are not written back to the module.
 type Copied struct{ worktree }
 
-// Copy makes such a worktree of the module in tree.
+// Copy copies a module into the folder tree, under the module's whole path, so that its ../ paths still work.
 func Copy(module, tree string) (*Copied, error) {
 	c := &Copied{worktree{Tree: tree, detached: true}}
 	return c, c.make(module)
 }
 
-// Dir returns the twin of the module.
+// Dir returns the folder of the module's copy.
 func (c *Copied) Dir() string { return c.twin(c.Module) }
 
 // Written returns the files that are new or changed, relative to the module. It leaves out the lock file, which init writes.

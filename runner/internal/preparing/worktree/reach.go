@@ -10,9 +10,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// reach is what a module may use above itself, judged by the words of its configuration, variables
-// and scripts. It errs towards too much, which only costs time. Too little leaves a symbolic link in
-// the worktree, and a command that copies the link and changes the copy changes the original.
+// reach is an estimate of which files outside its own folder a module may use, from the words in its configuration,
+// variables and scripts. Those files are mirrored, and the others get only a symbolic link. It errs towards too many,
+// which only costs time. With too few, a command that copies a link and edits the copy would change the original.
 type reach struct {
 	words  map[string]bool
 	levels int // the most .. in one line
@@ -39,8 +39,8 @@ func (r *reach) read(path string) {
 	}
 }
 
-// above returns what the module names in the directories above it. The root directory is left out:
-// dev and var are common words.
+// above returns the entries of the module's parent directories whose names the module mentions. It skips the directory
+// /, because dev and var are common words.
 func (r *reach) above(m worktree) (named []string) {
 	way := home.Upwards(m.Module)
 	for level := 1; level <= r.levels && level < len(way)-1; level++ {

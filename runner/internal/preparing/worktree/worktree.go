@@ -1,5 +1,7 @@
-// Package worktree gives a run a tree to work in instead of the module. It writes back what a local run
-// has changed there.
+// Package worktree gives a run a mirror of its module to work in, so that the runner's own files never end up in the
+// module. After a local run it writes the changed files back.
+//
+// The mirror is called a worktree. An original is a file or folder outside it, and its twin is the counterpart inside.
 package worktree
 
 import (
@@ -21,30 +23,32 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// Past these limits a worktree has symbolic links, so that a huge module does not delay every run.
+// Beyond these limits a worktree uses symbolic links in place of copies, so that a huge module does not delay every
+// run.
 const (
 	maxEntries = 20_000   // files and directories
 	maxCopied  = 16 << 20 // bytes of a file that cannot be hard-linked
 )
 
-// worktree is the record of the tree in which a run works instead of the module. The runtime needs a
-// backend block in its root, and one that a killed run left in the module itself would send the bare
-// runtime to a server that is gone.
+// worktree describes the mirror in which a run works instead of the module. The runner has to add a backend block to
+// the root module. If a killed run left that block in the module itself, Terraform without the runner would look for a
+// state server that is gone.
 //
-// The tree repeats the module's whole path, so that names and every ../ mean the same. Each original
-// has a twin in it: a directory, or a hard link or copy of a file, in the module and in what that names
-// above itself; a symbolic link for the rest.
+// The mirror repeats the module's whole path, so that names and every ../ mean the same. Each original has a twin in
+// it. For the module, and for what it names in its parent folders, the twin is a directory, a hard link or a copy. For
+// everything else it is a symbolic link.
 type worktree struct {
 	Module, Tree string
-	Root         stamp // of Tree: the record is not about a copy of it
-	Levels       int   // how far above itself the module reaches
+	Root         stamp // the inode of Tree, which shows if the mirror was moved or copied
+	Levels       int   // how many parent directories the module may refer to
 	Made         time.Time
 	Twins        map[string]stamp // by the path of the original
 
-	detached bool // it has no hard links, so that the originals never change
+	detached bool // files are copied and not hard-linked, so that the originals never change
 }
 
-// stamp changes when a twin does. That of a hard link or a directory has only type and inode.
+// stamp is the file metadata by which a change of a twin is detected. For a hard link or a directory it has only the
+// type and the inode.
 type stamp struct {
 	Mode       fs.FileMode
 	Inode      uint64
@@ -59,13 +63,14 @@ func stampOf(info fs.FileInfo) stamp {
 	return stamp{info.Mode(), identity(info).Inode, info.Size(), info.ModTime().UnixNano()}
 }
 
-// worktreeNote returns the file of the record. It exists from when the tree is complete until its
+// worktreeNote returns the file in which the [worktree] is stored. It exists from when the mirror is complete until its
 // changes are written back, by this run or, after a kill, by the next.
 func worktreeNote(work *workdir.Dir) string { return filepath.Join(work.Tree(), home.Folder) }
 
 func (m worktree) twin(original string) string { return filepath.Join(m.Tree, original) }
 
-// Make makes the root of work a worktree of the module, for [WriteBack].
+// Make builds a mirror of the module in the working directory, and sets work.Root to it. [WriteBack] later copies the
+// changes back.
 func Make(module string, work *workdir.Dir) error {
 	m := worktree{Tree: work.Tree()}
 	if err := m.make(module); err != nil {
@@ -109,8 +114,9 @@ func (m *worktree) make(module string) (err error) {
 	return nil
 }
 
-// list returns the originals for what is in dir below tree, except for the way to the module and what
-// belongs to a runtime or to this runner. Git would take the links above the module for changes.
+// list returns the entries of the directory dir, as paths of originals. It reads dir inside the mirror tree, or the
+// real dir if tree is "". It skips the folders on the path to the module, and the files of the runtime and the runner.
+// It also skips a .git above the module, because git would take the mirror's symbolic links for changes.
 func (m worktree) list(tree, dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(filepath.Join(tree, dir))
 	way := home.Upwards(m.Module)
@@ -126,7 +132,8 @@ func (m worktree) list(tree, dir string) (paths []string, err error) {
 	return paths, err
 }
 
-// fill makes the twins of what is in queue and below, level by level, and shows each file to visit.
+// fill makes the twins of the paths in queue and of everything below them, level by level. It calls visit for each
+// regular file.
 func (m worktree) fill(queue []string, visit func(path string)) error {
 	work, _ := os.Stat(filepath.Dir(m.Tree))
 	tree, _ := os.Stat(m.Tree) // a module inside the working directory may name it
@@ -215,8 +222,9 @@ func (m worktree) record(path string, original fs.FileInfo, failed error) error 
 	return nil
 }
 
-// collapse replaces the twins by symbolic links, since a state may hold their absolute paths. It
-// leaves none above what the module refers to: whoever follows links would walk the whole machine.
+// collapse replaces the twins by symbolic links to their originals, after the run. They cannot just be removed, since a
+// state may hold their absolute paths. It leaves no links in directories above those that the module refers to, because
+// a program that follows links would walk the whole machine.
 func (m worktree) collapse() {
 	way := home.Upwards(m.Module)
 	for _, dir := range way {

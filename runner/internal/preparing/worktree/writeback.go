@@ -23,9 +23,9 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// WriteBack does to the module what the run in work did to its worktree. It can be killed and repeated.
-// After a killed run it removes nothing, since anybody may have deleted twins in the meantime. A module
-// that is read-only, as in an image, only gets a warning.
+// WriteBack copies the changes that a run has made in its mirror back to the module. It can be killed and repeated.
+// With killed, for the mirror of a killed run, it removes no originals, since anybody may have deleted files from the
+// mirror in the meantime. If the module is read-only, as in an image, it only warns.
 func WriteBack(work *workdir.Dir, killed bool, log *slog.Logger) error {
 	m, err := readWorktree(work)
 	if m == nil {
@@ -111,10 +111,11 @@ func (m worktree) changes() (changed, removed []string, err error) {
 	return changed, slices.Sorted(maps.Keys(missing)), nil
 }
 
-// apply makes the changes, and tells done how each went.
+// apply removes the originals in removed, and writes back those in changed. It calls done with the result for each
+// path.
 func (m worktree) apply(changed, removed []string, done func(path string, err error)) {
 	for _, path := range changed {
-		if target, moved := m.movedLink(path); moved { // it needs its original
+		if target, moved := m.movedLink(path); moved { // keep the original that the link points to
 			removed = slices.DeleteFunc(removed, func(gone string) bool { return gone == target })
 		}
 	}
@@ -129,13 +130,14 @@ func (m worktree) apply(changed, removed []string, done func(path string, err er
 	}
 }
 
-// aside returns where a file is kept that the last run to remove any has removed.
+// aside returns the path to which an original is moved when it is removed. It stays there until a later run removes any
+// file.
 func (m worktree) aside(original string) string {
 	return filepath.Join(workdir.At(filepath.Dir(m.Tree)).Removed(), original)
 }
 
-// discard removes a file that nobody has written since the worktree was made, or an empty directory. The
-// removal is inferred and not seen, so the file is only moved aside.
+// discard removes an original whose twin is gone: an empty directory, or a file that nobody has written since the
+// mirror was made. It only infers that the run has deleted the file, so it moves the file aside and does not delete it.
 func (m worktree) discard(original string) error {
 	info, err := os.Lstat(original)
 	if err != nil {
@@ -160,8 +162,8 @@ func (m worktree) movedLink(path string) (target string, moved bool) {
 	return target, moved
 }
 
-// bringBack moves a changed twin to its original. As between any two writers, the later one wins, but
-// a link of the worktree never takes the place of real content.
+// bringBack moves a changed twin to its original. If both have changed, the later one wins. One of the mirror's own
+// symbolic links never replaces an existing original.
 func (m worktree) bringBack(original string) error {
 	info, err := os.Lstat(m.twin(original))
 	if err != nil {

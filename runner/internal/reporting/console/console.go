@@ -70,7 +70,8 @@ func (c *Console) Safe(text string) string {
 	return short.String()
 }
 
-// Command returns a command to advise. One that would be masked cannot be run, so the doctor takes its place.
+// Command returns a command for use in advice. If masking would hide a part of it, so that it could not be run, it
+// returns a `captf doctor` command instead.
 func (c *Console) Command(command string) string {
 	if c.Secrets.String(command) != command {
 		return "captf doctor STACK  # this log would mask a value in the command itself"

@@ -45,7 +45,7 @@ func (c *Console) SendEvents(send func(context.Context, Event)) {
 	c.events = q
 }
 
-// Drain sends the queued events, as far as there is time, and no later ones.
+// Drain sends the queued events, waiting at most [DrainTime]. Later events are dropped.
 func (c *Console) Drain(stop *runtime.Stop) {
 	if q := c.events; q != nil {
 		c.events = nil
@@ -55,8 +55,8 @@ func (c *Console) Drain(stop *runtime.Stop) {
 	}
 }
 
-// DrainTime returns how long the run waits for queued events, or for its log, at its end. After a stop that is part
-// of the stop budget, some of which must remain for the end of the process.
+// DrainTime returns how long the run waits at its end for queued events, or for its log to be stored. After a request
+// to stop, it is at most a quarter of the time that is left, so that the process can still end in time.
 func DrainTime(stop *runtime.Stop) time.Duration {
 	if stop.Cause() == nil {
 		return eventDrain

@@ -16,7 +16,7 @@ import (
 // ErrDeadline is the cause of a stop after the --deadline.
 var ErrDeadline = errors.New("deadline reached")
 
-// Error is an error that ends a run, with the details for the result.
+// Error is an error that ends a run, with the details for the run's result.
 type Error struct {
 	Kind      result.Kind
 	Reason    result.Reason
@@ -27,7 +27,7 @@ type Error struct {
 	Cause     cause.Stop
 }
 
-// New returns the failure of a step or, if step is empty, of what comes before the first.
+// New returns the failure of the step with this name. step is empty for a failure before the first step.
 func New(reason result.Reason, step string, err error) *Error {
 	return &Error{Kind: result.KindStep, Reason: reason, Step: step, Err: err}
 }
@@ -61,7 +61,7 @@ func Interrupted(stop *runtime.Stop, step, what string) *Error {
 	return f
 }
 
-// signalled is the cause of a stop that knows its signal.
+// signalled is implemented by the cause of a stop if a signal has caused it.
 type signalled interface {
 	error
 	Signal() os.Signal

@@ -11,17 +11,17 @@ import (
 
 // Hints is the advice that differs between a Job and a person's machine.
 type Hints struct {
-	Module  string // there is no module
-	Runtime string // there is no runtime
-	Init    string // init rejects the configuration
-	Unread  string // a state that could not be saved cannot be read either
-	// DeadHolder is for a lock of someone else who may be dead.
+	Module  string // the advice if there is no module
+	Runtime string // the advice if there is no runtime
+	Init    string // the advice if init rejects the configuration
+	Unread  string // the advice if a state that could not be saved cannot be read either
+	// DeadHolder says how to release a lock whose holder is dead.
 	DeadHolder string
-	// DiskFull is for a working directory without room.
+	// DiskFull is the advice if the disk of the working directory is full.
 	DiskFull string
-	// Whereabouts is for a state that is not in its backend.
+	// Whereabouts says where a state is that could not be saved in its backend, and what to do with it.
 	Whereabouts func(saved result.Saved, where string) string
-	// LeftLock is for a lock that the run could not release.
+	// LeftLock says what to do about a lock that the run could not release.
 	LeftLock func(id string) string
 }
 
@@ -31,7 +31,7 @@ const (
 	OtherWorkdir = "make room, or name another directory with --workdir"
 )
 
-// File adds advice to the error of a file: that of full if its disk is full, and otherwise hint.
+// File adds advice to the error of a file operation. The advice is full if the disk is full, and otherwise hint.
 func File(err error, hint, full string) error {
 	if DiskFull(err) {
 		hint = full

@@ -9,7 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Request returns the failure for a request to the backend. It advises to wait only if that can help.
+// Request returns the failure for a failed request to the backend. It advises trying again later only if that can help,
+// and not for a certificate error, for example.
 func Request(step string, err error) *Error {
 	proxy, atProxy := errors.AsType[*viaproxy.Error](err)
 	untrusted := errors.As(err, new(*tls.CertificateVerificationError))

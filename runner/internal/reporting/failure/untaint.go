@@ -16,7 +16,8 @@ func TaintCommand(at string) string {
 	return "`captf launch exec STACK -- taint " + shell.Quote(at) + "`"
 }
 
-// WithoutMasked returns a text with those commands, in which a placeholder stands for an address that mask would change.
+// WithoutMasked edits a text that contains [TaintCommand] or [UntaintCommand] for the address at. If mask would hide a
+// part of the address, it puts the placeholder ADDRESS into the command, and says where to find the real one.
 func WithoutMasked(text, at string, mask func(string) string) string {
 	if mask(at) == at {
 		return text

@@ -38,8 +38,8 @@ func (t *Tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// since returns the end of the log from the start of a line, and its whole length. If that is still known,
-// it returns no text.
+// since returns the end of the log, starting at a whole line, and the number of bytes written so far. It returns no
+// text if that number equals known, because nothing has been added.
 func (t *Tail) since(known int64) (_ history.Log, length int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

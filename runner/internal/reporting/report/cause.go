@@ -7,8 +7,8 @@ import (
 	"github.com/captf/captf-runner/internal/stored/cause"
 )
 
-// encodeCause returns [result.Error.Cause] without secrets. It leaves out a candidate that masking has spoilt, since
-// a person would import by that ID.
+// encodeCause returns the value for [result.Error.Cause], with secrets masked. It leaves out an import candidate whose
+// ID would be masked, since a person might try to import the masked ID.
 func (r *Report) encodeCause(s cause.Stop) json.RawMessage {
 	secrets := r.console.Secrets
 	s.Objects = each(s.Objects, func(o *cause.Object) {

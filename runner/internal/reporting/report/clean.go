@@ -7,10 +7,10 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// cleaned returns a copy of the result so far without secrets in free text, such as a key of
-// for_each, the ID of an object or an argument of --bin. It does not change what readers decide by
-// or look up (kinds, IDs of locks, names of objects): if a password is the word "apply", the
-// document must not claim that something else ran.
+// cleaned returns a copy of the result so far, with secrets masked in free text such as a key of for_each, the ID of an
+// object or an argument of --bin. It does not mask the fields that programs decide by or look up, such as kinds, lock
+// IDs and the names of Kubernetes objects. Otherwise a password such as "apply" would change what the result says has
+// run.
 func (r *Report) cleaned() *result.Result {
 	clean, address := r.console.Secrets.String, r.console.Secrets.Address
 	c := r.doc

@@ -10,9 +10,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// End records how the run ended. For a failure it returns the whole story for the log, without
-// secrets: the error, what is unsaved, and last, if that is not empty. The state that the run was about
-// gets a line of its own, so that the error begins with what has happened.
+// End records how the run ended. For a failure it returns the complete error for the log, with secrets masked: err, the
+// changes that are unsaved, and the text last, if that is not empty. state names the run's state. It is logged on a
+// line of its own, so that the error begins with what has happened.
 func (r *Report) End(err error, state, last string) error {
 	r.saver.settle()
 	if err == nil {
@@ -34,8 +34,8 @@ func (r *Report) End(err error, state, last string) error {
 	return errors.New(r.console.Secrets.String(text))
 }
 
-// savedText returns a clause for an apply or a destroy that was stopped and has lost nothing. The runtime's own last words
-// are about data loss even then.
+// savedText returns a clause that says that the state is saved, for an apply or a destroy that was stopped and has lost
+// nothing. The runtime's own last message warns of data loss even then.
 func (r *Report) savedText() string {
 	doc := r.cleaned() // it also has what earlier runs have left unsaved
 	wasStopped := doc.Error.Kind == result.KindInterrupted && r.stop.Cause() != nil
@@ -68,9 +68,9 @@ func (r *Report) Finish() (*result.Result, error) {
 	return r.cleaned(), err
 }
 
-// writeLast writes the final result. A result that cannot be written makes the run fail, whatever
-// else it did. A file is written once before anything that takes time; a stream can only take a
-// single document.
+// writeLast writes the final result. A result that cannot be written makes the run fail, whatever else it did. A file
+// is written at once, and again if the slower [Report.overflow] has stored the full result elsewhere. A stream can take
+// only one document, so it is written after overflow.
 func (r *Report) writeLast() (err error) {
 	stream := r.file != nil && r.file.Stream()
 	if !stream {

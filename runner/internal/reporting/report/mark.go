@@ -1,7 +1,7 @@
 package report
 
-// MarkSteps returns a function that forgets the steps recorded after this call. Steps that are repeated for
-// an hour would push all else out of a result.
+// MarkSteps returns a function that removes the steps recorded after this call from the result. A wait that repeats a
+// plan for an hour would otherwise push everything else out of the result.
 func (r *Report) MarkSteps() (rewind func()) {
 	var n int
 	r.locked(func() { n = len(r.doc.Steps) })

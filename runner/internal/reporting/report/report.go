@@ -1,5 +1,5 @@
-// Package report writes the result of a run, and the documents that do not fit into it. The parts
-// of a run tell it what they know, and never ask it: each keeps the facts that it decides by.
+// Package report writes the result of a run, and the documents that do not fit into it. Other packages record facts in
+// the report, but do not read them back: each keeps the facts that it needs for its own decisions.
 package report
 
 import (
@@ -23,19 +23,19 @@ type Report struct {
 
 	mu      sync.Mutex // guards the rest
 	doc     result.Result
-	begun   [maxBegun]result.UnsavedResource // backs doc.Unsaved, which every change renews
+	begun   [maxBegun]result.UnsavedResource // the storage for doc.Unsaved, which is rebuilt after every change
 	earlier Earlier
-	listed  string // location of the list of the step's changes
+	listed  string // where the list of the step's planned changes is stored
 	outputs map[string]runtime.Value
 	drifted map[string]string // see runtime.Output.Drifted
-	refresh string            // its summary
+	refresh string            // the summary of a refresh
 }
 
 // Earlier is what earlier runs left unsaved. The result repeats it, or it would be forgotten.
 type Earlier struct {
 	State     *result.State
 	Resources *result.Unsaved
-	// Journal makes it repeat what is pending or unknown in the journal, too.
+	// Journal makes the result also list the journal's pending and unknown creates as unsaved.
 	Journal bool
 }
 
@@ -45,8 +45,8 @@ func New(header result.Result, con *console.Console, stop *runtime.Stop) *Report
 	return &Report{console: con, stop: stop, doc: header}
 }
 
-// Open writes a first result. This shows before anything runs whether the result can be written,
-// and leaves one even if the runner dies while it prepares.
+// Open opens the result file and writes a first, partial result. That shows before anything runs whether the result can
+// be written, and leaves a result even if the runner dies while it prepares.
 func (r *Report) Open(open func(string) (*result.File, error), path string) (err error) {
 	if r.file, err = open(path); err == nil {
 		if err = r.write(true); err == nil {
@@ -86,7 +86,8 @@ func (r *Report) locked(do func()) {
 	do()
 }
 
-// Runtime records what runs the steps, and saves the result.
+// Runtime records the runtime's command, whether providers come from a mirror, and the dropped environment variables.
+// It then saves the result.
 func (r *Report) Runtime(rt *runtime.Runtime, mirror bool) {
 	r.locked(func() {
 		r.doc.Runtime.Command, r.doc.Image.ProvidersMirror, r.doc.Env = rt.Command, mirror, &result.Env{Dropped: rt.Env.Dropped}
@@ -133,7 +134,7 @@ func (r *Report) Waited(d time.Duration) {
 	r.locked(func() { r.doc.Lock.WaitedSeconds = result.Seconds(d) })
 }
 
-// Lock records everything else about the lock.
+// Lock records the facts about the state lock, except the time that [Report.Waited] records.
 func (r *Report) Lock(l result.Lock) {
 	r.locked(func() { l.WaitedSeconds, r.doc.Lock = r.doc.Lock.WaitedSeconds, &l })
 }
@@ -141,8 +142,9 @@ func (r *Report) Lock(l result.Lock) {
 // State records where the run's state is.
 func (r *Report) State(s result.State) { r.locked(func() { r.doc.State = &s }) }
 
-// LeaveToJournal takes back the loss of a state that the runtime has never written, if the journal has its creates. It
-// reports whether that state stays lost.
+// LeaveToJournal is called if the runtime was killed before it wrote its state. If the result calls the state lost, but
+// the journal has the creates, it removes that claim, because the next run recovers them. It reports whether the state
+// still counts as lost.
 func (r *Report) LeaveToJournal() (isLost bool) {
 	r.locked(func() {
 		isLost = r.doc.State != nil && *r.doc.State == result.State{Saved: result.SavedLost}

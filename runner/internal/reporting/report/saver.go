@@ -10,7 +10,7 @@ import (
 const (
 	// savePause is short, because the result may be the only record of what a killed run has created.
 	savePause = 2 * time.Millisecond
-	// crowdedPause is for a step that has a journal, and more changes than a result names.
+	// crowdedPause applies instead if the step has a journal, and has begun more changes than a result can name.
 	crowdedPause = 100 * time.Millisecond
 )
 

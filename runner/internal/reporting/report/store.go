@@ -40,9 +40,9 @@ type Store struct {
 // AddStore adds a store, which is used if those before it fail.
 func (r *Report) AddStore(s Store) { r.stores = append(r.stores, s) }
 
-// Folder stores documents in files; with latest, only the last full result. Like the result they
-// survive the end of the process, but not necessarily a crash of the machine: waiting for the disk
-// would delay the writes of the result while resources are being created.
+// Folder returns a Store that writes documents into files in dir. With latest, it keeps only the last full result. Like
+// the result, the files survive the end of the process, but not necessarily a crash of the machine: waiting for the
+// disk would delay the writes of the result while resources are being created.
 func Folder(dir, prefix string, latest bool) Store {
 	return Store{Put: func(_ context.Context, kind Kind, document []byte) (string, error) {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -117,11 +117,14 @@ func (r *Report) discardList() {
 	}
 }
 
-// overflow stores the full result where it outlives the pod, if it does not fit into a termination
-// message, and adds the location to the short one. It reports whether it did. The result of a run
-// that was told to stop always goes into the Job's ConfigMap: whoever stops a pod usually deletes
-// it, and its termination message with it. So does one with an unsaved state, which must still block
-// its stack after the restore of a cluster: that brings back no pod that has ended.
+// overflow stores the full result where it outlives the pod, if it does not fit into a termination message, and adds
+// the location to the short result. It reports whether it has stored anything.
+//
+// In two cases, even a result that fits goes into the Job's ConfigMap:
+//
+//   - The run was told to stop. Whoever stops a pod usually deletes it, and its termination message with it.
+//   - The run has an unsaved state. That must still block the stack after a cluster is restored from a backup, which
+//     brings back no pod that has ended.
 func (r *Report) overflow() bool {
 	full := r.cleaned()
 	stores := r.stores

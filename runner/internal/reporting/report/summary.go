@@ -18,8 +18,9 @@ import (
 // shownValue is how many bytes of an output's value are printed. The state has the full value.
 const shownValue = 400
 
-// Summarise prints for a person how the run on a state ended, after [Report.End]. stored, which may
-// be nil, is what its backend has now: the result says so unless a state is unsaved.
+// Summarise prints for a person how the run has ended. Call it after [Report.End]. state is the name of the run's
+// state. stored, which may be nil, describes the state that the backend has now. It goes into the result, unless that
+// already reports an unsaved state.
 func (r *Report) Summarise(w io.Writer, state string, stored *result.State) {
 	r.doc.State = cmp.Or(r.doc.State, stored)
 	fmt.Fprintf(w, "\n%s %s: %s\n", r.doc.Op, state, r.outcome())
@@ -66,8 +67,8 @@ func (r *Report) outcome() string {
 	return cmp.Or(r.refresh, "done") + r.doc.ChecksSummary()
 }
 
-// interrupted returns the outcome of a run that was stopped. Another run is the next step only if it
-// cannot create anything twice.
+// interrupted returns the outcome of a run that was stopped. It advises running the command again only if that cannot
+// create anything twice.
 func interrupted(doc *result.Result) string {
 	mayHaveLostObjects := doc.Unsaved != nil && doc.Journal == ""
 	if mayHaveLostObjects || doc.ExitCode() != result.ExitRetry {

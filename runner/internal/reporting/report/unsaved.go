@@ -29,7 +29,8 @@ func (r *Report) Begun(changes []runtime.Started) {
 	r.saver.soon(pause, r.Save)
 }
 
-// countCompleted stands in for the runtime's own counts, which it prints only after a success.
+// countCompleted counts the changes that have succeeded so far. The runtime prints its own counts only after the whole
+// command has succeeded.
 func countCompleted(changes []runtime.Started) *result.Changes {
 	var counts result.Changes
 	for _, c := range changes {
@@ -88,7 +89,8 @@ func WithEarlier(own, earlier *result.Unsaved) *result.Unsaved {
 	}
 	all := *own
 	all.Resources, all.Planned = slices.Clone(own.Resources), cmp.Or(own.Planned, earlier.Planned)
-	all.Count += max(earlier.Count-len(earlier.Resources), 0) // those that it does not name
+	// add the earlier resources that were counted but not named
+	all.Count += max(earlier.Count-len(earlier.Resources), 0)
 	for _, u := range earlier.Resources {
 		if !slices.Contains(all.Resources, u) {
 			all.Count++
