@@ -6,7 +6,8 @@
 //   - The runtime is the program terraform or tofu, and the root is the root module.
 //   - "The block" is the root module's backend block, and the given settings are those of --backend-config.
 //   - A chunk is one of the Secrets over which the kubernetes backend splits a large state.
-//   - With --own-backend, the state stays in the backend that the root module declares. The runner's other data, such as the journal, is still kept in Secrets.
+//   - With --own-backend, the state stays in the backend that the root module declares. The runner's other data, such
+//     as the journal, is still kept in Secrets.
 package backend
 
 import (

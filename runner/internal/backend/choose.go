@@ -55,7 +55,7 @@ type Choice struct {
 // module's backend block, and then the environment. The runner's own defaults come last. Choose makes no request, and
 // writes nothing.
 func Choose(from Sources) (Choice, error) {
-	// a null only unsets a value of the backend block
+	// A null only unsets a value of the backend block.
 	given := slices.DeleteFunc(slices.Clone(from.Given), backendconfig.Setting.IsNull)
 	var err error
 	if from.Stack != nil {

@@ -39,7 +39,7 @@ func (s *Settings) handOver(given []backendconfig.Setting, b block) error {
 		variable := setting.Credentials[s.Kind][g.Key]
 		overridesBlock := b.differs(g.Key, g.Value) // an environment variable would not override the block
 		switch {
-		// early releases of the runner used the block's database in this case
+		// Early releases of the runner used the block's database in this case.
 		case overridesBlock && g.Key == "conn_str":
 			return failure.Usagef("--backend-config: %s sets conn_str too, and either database may have the state: remove the one that you do not mean", b.file)
 		case variable != "" && variable != setting.InFile && !overridesBlock:

@@ -102,7 +102,7 @@ func (s *Server) openStates(ctx context.Context, op naming.Op, log *slog.Logger)
 
 // checkWritable checks that the state can be saved, before anything runs.
 func (s *Server) checkWritable() error {
-	// the state's own folder exists only after its first write
+	// The state's own folder exists only after its first write.
 	for _, folder := range []string{filepath.Dir(s.StateDir()), s.StateDir()} {
 		// The store removes such files if they are left behind.
 		if err := workdir.CheckWritable(folder, ".tmp-*"); err != nil && !errors.Is(err, os.ErrNotExist) {

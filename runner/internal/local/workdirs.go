@@ -17,7 +17,7 @@ import (
 // them before are gone, so a lock that one of them requested is stale.
 type Workdirs struct {
 	Own *workdir.Dir
-	all []*workdir.Dir // those of killed runs that worked next to another, and Own last
+	all []*workdir.Dir // the directories that killed concurrent runs have left, followed by Own
 }
 
 // Claim claims the directory at path or, if another run has it, one next to it: this run then waits

@@ -88,7 +88,8 @@ func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Dr
 	stored, err := o.Recovery.Pull(ctx) // the two states in the plan are already upgraded to this run's formats
 	r.version = tfstate.Header{Serial: stored.Serial, Lineage: stored.Lineage}
 	_, refreshed, _ := runtime.PlannedStates(o.Dir.Plan())
-	mayHideDeposed := r.isOpaque && (r.lacksID || r.plans(plan.Delete)) // a plan deletes those that it finds
+	// A plan deletes each deposed object that it finds.
+	mayHideDeposed := r.isOpaque && (r.lacksID || r.plans(plan.Delete))
 	switch {
 	case mayHideDeposed && slices.ContainsFunc(slices.Collect(maps.Keys(stored.Instances)), stored.HasDeposed):
 		return "an encrypted plan does not show whether the state's deposed objects exist", nil
@@ -105,7 +106,7 @@ func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *read
 		return err
 	}
 	if why != "" {
-		// In any other case the stored outputs are the plan's, so a controller may pass them on.
+		// If SaveSkipped stays false, the stored outputs equal the plan's, so a controller may pass them on.
 		found.SaveSkipped = r.changesOutput() || len(r.missing) > 0 || r.Output.Protected() != nil
 		if len(r.missing) > 0 || (r.changesOutput() && !found.Detected) {
 			o.Steps.Console.Warn(stateStays + why)
@@ -129,7 +130,7 @@ func (o *Operation) saveDrift(ctx context.Context, refresh step.Command, r *read
 	debug.FreeOSMemory() // the runtime needs the memory more
 	out, err := o.runReading(ctx, refresh)
 	switch {
-	// denied before the runtime has started
+	// Denied before the runtime has started.
 	case mayGoUnsaved && out.Output == nil && failure.ReasonOf(err) == result.ReasonRBAC:
 		o.Steps.Console.Warn(stateStays+"this run may not write", "error", err)
 	case err != nil:

@@ -5,8 +5,10 @@
 //
 //   - The runtime is the program terraform or tofu, and the root is the root module.
 //   - A launcher is the CLI or controller that has started the run. CAPTF is one such controller.
-//   - A stop is a request to end the run early, such as SIGTERM. A change that a stop or a kill has interrupted is cut off.
-//   - An approval is the hash of a plan. A resumed apply carries out the rest of an approved plan that an earlier run has begun.
+//   - A stop is a request to end the run early, such as SIGTERM. A change that a stop or a kill has interrupted is cut
+//     off.
+//   - An approval is the hash of a plan. A resumed apply carries out the rest of an approved plan that an earlier run
+//     has begun.
 //   - A review is a plan's diff and summary, stored for people to read.
 //   - The handover holds the facts by which a launcher decides whether it may retry a run whose pod was lost.
 //   - A Helm release is locked while its newest revision is pending.

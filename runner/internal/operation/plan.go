@@ -131,7 +131,7 @@ func (o *Operation) obtainApproval(ctx context.Context, saved savedPlan, v verdi
 }
 
 func (o *Operation) describe(shown *tfjson.Plan, doc result.Plan) review.Review {
-	changes, _ := plan.Changes(shown, o.PlanKey) // it fails only where the hash does
+	changes, _ := plan.Changes(shown, o.PlanKey) // an error here has already failed the plan's hash
 	for i, c := range changes {
 		changes[i].Address = o.Steps.Console.Secrets.Address(c.Address)
 	}

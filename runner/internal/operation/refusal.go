@@ -38,7 +38,7 @@ func (o *Operation) whyNotTheRest(ctx context.Context, differences []remainder.D
 	if len(o.helmLocks) == 0 {
 		return stop, fmt.Errorf("%w: %s; %s", errNotTheRest, firstOf(texts), o.nextAfterRefusedRest(stop, differences))
 	}
-	// No plan can be applied while a release is locked, so all of those come first.
+	// No plan can be applied while a Helm release is locked, so the advice starts with the locked releases.
 	advice, locks := o.helmAdvice(ctx, o.helmLocks)
 	stop.Objects = slices.Concat(locks, slices.DeleteFunc(stop.Objects, isOfKind(cause.HelmPending)))
 	next := "repeat this command"

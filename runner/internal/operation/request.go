@@ -78,7 +78,7 @@ func (r Request) commands(dir *workdir.Dir) []step.Command {
 	if r.Approval.Await > 0 || r.Approval.KeepDiff {
 		plan = readable // a person is going to read it
 	}
-	// the operation plan can have a policy too, but must not apply
+	// The operation plan can have a policy too, but must not apply.
 	if r.Approval.needsPlan() && r.Op != naming.Plan {
 		// A plan without changes is applied too: that saves what its refresh found, and a new encryption.
 		return []step.Command{plan, show, change(string(r.Op), func(a runtime.Args) []string { return a.ApplyPlan(dir.Plan()) })}

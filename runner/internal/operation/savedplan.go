@@ -44,7 +44,7 @@ func (p savedPlan) result() result.Plan {
 // readPlan reads the plan that a command has saved, gives its JSON to the policy, and keeps that if it is asked for.
 func (o *Operation) readPlan(ctx context.Context, planning step.Outcome) (p savedPlan, err error) {
 	file := planjson.Beside(o.Dir.Plan())
-	defer os.Remove(file) // it contains every input
+	defer os.Remove(file) // the plan's JSON has every input, including secrets
 	p = savedPlan{planning: planning, hasChanges: planning.Exit.Code != 0}
 	hasPolicy := o.Approval.Policy != ""
 	needsContent := p.hasChanges || hasPolicy || len(o.PlanJSON) > 0 || o.Resumption.Resumes(o.Approval.ExpectPlan)

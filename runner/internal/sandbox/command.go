@@ -43,7 +43,7 @@ func (s Sandbox) Plan(ctx context.Context, jsonFile string) error {
 		return out.Failure
 	}
 	shown := filepath.Join(s.folder(), "plan.json")
-	// this also registers the sensitive values for masking
+	// This also registers the sensitive values for masking.
 	if _, err := s.Steps.ShowPlanIn(ctx, s.Dir.Plan(), shown); err != nil {
 		return err
 	}

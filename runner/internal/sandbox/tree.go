@@ -65,8 +65,8 @@ func Fill(ctx context.Context, from *source.Source) (source.Fetched, error) {
 	return fetched, os.WriteFile(file, text, 0o600)
 }
 
-// InTree returns args with each path of a file in the source's folder replaced by that of its copy, which is the one that a
-// person edits. An argument is a path if it follows mark.
+// InTree rewrites the arguments that name a file in the source folder, so that they name its copy, which is the file
+// that a person edits. An argument names a file if it is mark followed by a path.
 func InTree(from *source.Source, mark string, args []string) (moved []string) {
 	for _, arg := range args {
 		name, inSource := strings.CutPrefix(arg, mark+filepath.Clean(cmp.Or(from.Root, from.Config))+"/")

@@ -55,7 +55,7 @@ func (a *Actions) see(e runtime.Event) (isNews bool) {
 	case e.Type == "action_complete":
 		a.end(i)
 		return true
-	// after a request to stop, a failed action counts as interrupted
+	// After a request to stop, a failed action counts as interrupted.
 	case e.Type == actionErrored && e.Hook != nil && a.stop.Cause() == nil:
 		a.end(i)
 		if !a.destroys && e.Hook.OnFailure != "Continue" {

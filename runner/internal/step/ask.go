@@ -26,7 +26,7 @@ func (r *Runner) Do(name string, do func() error) error {
 // ShowPlan reads a saved plan, and registers its sensitive values so that the console masks them.
 func (r *Runner) ShowPlan(ctx context.Context, file string) (*tfjson.Plan, error) {
 	document := planjson.Beside(file)
-	defer os.Remove(document) // it contains every input
+	defer os.Remove(document) // the plan's JSON has every input, including secrets
 	return r.ShowPlanIn(ctx, file, document)
 }
 

@@ -68,7 +68,7 @@ func (w *watchdog) judge(foreign bool, before, now runtime.Work) error {
 	switch {
 	case w.out.waitsForLock() && foreign:
 		return errOverdue
-	// a step that waits for the relay is not stuck, and would be killed with the lock held
+	// A step that waits for the relay is not stuck, and would be killed with the lock held.
 	case before != nil && now.Idle(before) && !w.command.WaitsForRelay():
 		return backend.ErrUnanswered
 	}

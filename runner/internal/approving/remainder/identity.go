@@ -44,7 +44,7 @@ func (k key) identity(kind string, o object) string {
 }
 
 func (k key) fingerprint(kind string, o object, deleted bool) fingerprint {
-	unique := object{"metadata": block(o["metadata"])["uid"]} // of a Kubernetes object
+	unique := object{"metadata": block(o["metadata"])["uid"]} // a Kubernetes object has its UID in metadata
 	for _, name := range uniqueAttributes {
 		unique[name] = o[name]
 	}

@@ -39,7 +39,7 @@ func (k key) unplannedSecrets(approved edits, before, after object, sensitive va
 		if sensitive == true {
 			mask = true
 		}
-		// a _wo_version stands for a write-only argument
+		// A _wo_version stands for a write-only argument.
 		isSecret := marksAny(mask) || strings.HasSuffix(name, "_wo_version")
 		switch {
 		case !isEdited || !config.maySet(name, after[name]):

@@ -35,7 +35,7 @@ func withEvent(s approval.Steps, e runtime.Event, cancelled bool) approval.Steps
 		s.Create = stage
 	case e.Hook.Action == plan.Update:
 		s.Update = stage
-	// any further delete is that of a partly created new object
+	// Any further delete is that of a partly created new object.
 	case e.Hook.Action == plan.Delete && s.Delete != approval.Ended:
 		s.Delete = stage
 	}

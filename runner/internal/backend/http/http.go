@@ -26,7 +26,7 @@ import (
 type Backend struct {
 	backend.Opaque
 	Settings *backend.Settings
-	// Configured is the file in which init records the settings. It is read if those are incomplete.
+	// Configured is the file in which init records the backend's settings. It is read if Settings is incomplete.
 	Configured string
 	// Poll is the pause between two checks of a held lock.
 	Poll time.Duration

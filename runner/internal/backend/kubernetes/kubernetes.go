@@ -70,7 +70,7 @@ func Open(s *backend.Settings, root string) (*Backend, error) {
 		return nil, err
 	}
 	client, err := kube.New(config)
-	// a file inside the root module may not have been fetched yet
+	// A file inside the root module may not have been fetched yet.
 	if missing, ok := errors.AsType[*kube.MissingFileError](err); ok && !strings.HasPrefix(missing.Path, root) {
 		return nil, failure.Usagef("--backend-config: %w: the runtime would look for the state on localhost; name an existing kubeconfig", err)
 	}

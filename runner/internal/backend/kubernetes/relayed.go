@@ -28,7 +28,7 @@ type Relayed struct {
 	*Backend
 	splits bool                 // the runtime reads a state of several Secrets
 	known  map[int]*kube.Secret // the chunks as they were last read or written
-	// digests of the writes that have failed since the last success; any may have arrived
+	// Digests of the writes that have failed since the last success; any may have arrived.
 	unsure    [][sha256.Size]byte
 	lockID    string // the ID of the runtime's lock
 	overtaken error  // set once another run has written the state; every save then returns it

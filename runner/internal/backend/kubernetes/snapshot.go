@@ -43,7 +43,7 @@ func (b *Backend) Snapshot(ctx context.Context) ([]byte, error) {
 // factsByLabels returns the [preflight.Facts] for a plan of the stack that the backend's labels name. It returns zero
 // facts if the labels name no stack, since such a state has no backups to compare it with.
 func (b *Backend) factsByLabels(ctx context.Context) (preflight.Facts, error) {
-	// its annotations have the stack's name if that is too long for a label
+	// The history's annotations have the stack's name, if that is too long for a label.
 	runs, err := b.metadata(ctx, history.SecretName(b.suffix))
 	if err != nil && !denied(err) {
 		return preflight.Facts{}, err

@@ -80,7 +80,7 @@ func (l Login) Write(dir string, source gitsource.Source) (env []string, err err
 		helper := "credential." + server.String() + ".helper"
 		server.User = url.UserPassword(l.user(), l.token)
 		env = l.configure(
-			// an empty value turns off the image's helpers, which could answer first or store the token
+			// An empty value turns off the image's helpers, which could answer first or store the token.
 			setting{helper, ""},
 			setting{helper, "store --file=" + shell.Quote(file("credentials", server.String()))},
 		)

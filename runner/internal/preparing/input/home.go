@@ -25,7 +25,8 @@ var loginReaders = map[string][]string{
 	".oci":           {"oci"},
 }
 
-// WarnOfHome names the logins in the real home directory that this root may miss. It follows init, which installs the providers.
+// WarnOfHome warns of the credentials in the real home directory, such as ~/.aws, that this run's providers or backend
+// may need and will not see. Call it after init, which installs the providers. initErr is init's error, or nil.
 func (r *Root) WarnOfHome(initErr error) {
 	var used []string
 	if r.backend != "kubernetes" { // the kubernetes backend gets the absolute path of its kubeconfig
@@ -82,7 +83,8 @@ func (r *Root) warnOfNamedPaths() {
 	}
 }
 
-// CheckHome returns an error if a fileset lists a folder that has files only in the real home. It follows [Root.InspectModules].
+// CheckHome returns an error if a fileset lists a folder below ~ that has files only in the real home directory. The
+// runtime would find none, and could destroy what was made from them. Call it after [Root.InspectModules].
 func (r *Root) CheckHome() error {
 	for _, folder := range r.namedInHome.Listed {
 		if r.onlyRealHome(hasFiles, folder) {

@@ -122,7 +122,8 @@ func overridingNames(own, given []root.VarFile) []string {
 	return names
 }
 
-// IsOverriding reports whether a file in the root may be one of those for --var and --var-file.
+// IsOverriding reports whether a file in the root module's folder may be one that the runner has written for --var or
+// --var-file.
 func IsOverriding(name string) bool { return name >= "~" && root.IsAutoLoaded(name) }
 
 // IsWritten reports whether this package has written a file in the root.

@@ -21,9 +21,9 @@ const (
 	maxLFSPointer = 1024
 )
 
-// CheckLFS refuses a root from git that would apply the text of a pointer in place of a file. It looks in the
-// folders of the root and of its modules, and at the paths that their strings name. It follows init, which
-// installs the modules.
+// CheckLFS returns an error if a root module from git may read a file that is in Git LFS. The checkout has only a
+// pointer in its place, whose text would be applied. It looks in the folders of the root module and its modules, and at
+// the paths that their strings name. Call it after init, which installs the modules.
 func CheckLFS(dir *workdir.Dir) error {
 	modules, err := root.Installed(dir.Root, dir.Data())
 	if err != nil {
@@ -47,7 +47,7 @@ func CheckLFS(dir *workdir.Dir) error {
 // findPointer returns the path in the repository of a pointer that the pattern names, or "".
 func findPointer(pattern root.Pattern, dir *workdir.Dir) (found string) {
 	start, err := filepath.Rel(dir.Tree(), pattern.Dir)
-	// a ".." that leads to a parent of the root module may not be meant as a path
+	// A ".." that leads to a parent of the root module may not be meant as a path.
 	around := strings.HasPrefix(dir.Root, pattern.Dir+"/") && pattern.Glob == ""
 	if err != nil || !filepath.IsLocal(start) || around {
 		return ""

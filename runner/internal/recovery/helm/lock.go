@@ -61,7 +61,7 @@ func (u Upgrade) WhyKeepLock(steps approval.Steps) string {
 // which revision its update started from. So the pending revision has to be the first one that began after the update
 // did.
 func (u Upgrade) WhyKeepLockUnapproved(update approval.Update) string {
-	// whyKeepLock objects to a nil history itself
+	// whyKeepLock objects to a nil history itself.
 	mayBeFirst := u.history == nil || u.history.previousBeganBefore(update.Began)
 	return u.whyKeepLock(u.Release.BeganWith(update) && mayBeFirst)
 }

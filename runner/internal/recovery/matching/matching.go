@@ -73,7 +73,7 @@ type solver struct {
 
 // add assigns one more row. It looks for the cheapest chain of moves that ends in a free column.
 func (s *solver) add(newRow int) {
-	// the least weight that is lost in reaching each column
+	// The least weight that is lost in reaching each column.
 	slack := slices.Repeat([]int64{math.MaxInt64}, len(s.rowOf))
 	previous := make([]int, len(s.rowOf)) // the column before each in its chain
 	reached := make([]bool, len(s.rowOf))

@@ -213,7 +213,7 @@ func (c *Change) takeUnread(from Origin) {
 		}
 		unread = append(unread, c.Before.outermostMissing(path))
 	}
-	// a setting cannot add an element to a list
+	// A setting cannot add an element to a list.
 	isNewElement := func(path string) bool { return blockEnd().MatchString(path) }
 	if slices.ContainsFunc(unread, c.hasUnknown) || slices.ContainsFunc(unread, isNewElement) || c.losesOutput(from) {
 		return
@@ -226,8 +226,9 @@ func (c *Change) takeUnread(from Origin) {
 
 var secretName = lazyregexp.New(`password|secret|token|encrypted|key`)
 
-// losesOutput reports whether the root uses an attribute that only a create returns. An import leaves such an attribute
-// null, or empties it if it is a secret. Any other empty value has been read, such as a public address that a machine lacks.
+// losesOutput reports whether the configuration uses an attribute that only a create returns, such as a generated
+// secret. An import leaves that attribute null, or empty if it is a secret. Any other empty value has really been read,
+// such as the public address of a machine that has none.
 func (c Change) losesOutput(from Origin) bool {
 	return slices.ContainsFunc(from.Create.Unknown, func(path string) bool {
 		name := argument(path)

@@ -62,7 +62,7 @@ type Provider struct {
 
 	tags   string   // the argument for tags, unless that is "tags"
 	places []string // the arguments within which a name is unique, apart from commonPlaces
-	// by type, the argument with the object's name, where the general rule of [IsName] fails
+	// By type, the argument with the object's name, where the general rule of [IsName] fails.
 	names map[string]string
 	// containers has the parent types for [Inside]. A type is listed only if its create always makes a new object, and
 	// never takes over an existing one. The values are the arguments by which a child refers to the parent, such as

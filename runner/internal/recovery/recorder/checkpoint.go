@@ -79,8 +79,8 @@ func intervalFor(size int64) time.Duration {
 	return min(max(time.Duration(seconds)*time.Second, shortestInterval), longestInterval)
 }
 
-// maxCheckpoints is the number of changes up to which the state is saved after each. The work of those saves
-// grows with the square of the plan.
+// maxCheckpoints is the largest number of planned changes for which the state is saved after each change. The total
+// work of those saves grows with the square of the plan's size.
 const maxCheckpoints = 200
 
 // The oldest versions for which `make matrix` shows that [persistEvery] works.

@@ -57,7 +57,7 @@ type recording struct {
 	copies  backend.Secrets // where the copy of the state goes; nil unless a copy was begun
 	written bool            // the stored journal may contain this run
 
-	// the [Fingerprints] of the state before the step; nil unless a trigger may need them
+	// The [Fingerprints] of the state before the step; nil unless a trigger may need them.
 	fingerprints map[string]string
 
 	startWrites   *rate.Limiter // limits the early writes for the start of a create

@@ -34,7 +34,7 @@ func (s *Search) Metadata(ctx context.Context, imports []*object.Change) (map[st
 	for name, c := range asked {
 		for _, read := range s.listsOf(found, name, c, err) {
 			for _, listed := range byPrefix(read)[""] {
-				if listed.uid == c.Before["metadata.0.uid"] { // and not a newer object with the same name
+				if listed.uid == c.Before["metadata.0.uid"] { // skip a newer object with the same name
 					byAddress[c.Address] = listed
 				}
 			}

@@ -8,7 +8,8 @@
 //   - An open step is a change of an earlier run that was not seen to succeed.
 //   - A look is a plan that is made only to read the statuses of objects, and is never applied.
 //   - A workload is a Kubernetes object that its provider waits for, such as a Deployment or a Job.
-//   - An update holds up an apply if it makes the apply wait or stop. Once it is given up, it only causes a warning, except in an apply that resumes its plan.
+//   - An update holds up an apply if it makes the apply wait or stop. Once it is given up, it only causes a warning,
+//     except in an apply that resumes its plan.
 //   - An update in doubt stays on record even after an apply has succeeded.
 //
 // An interrupted update goes through these steps:

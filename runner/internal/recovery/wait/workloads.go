@@ -81,7 +81,7 @@ func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) erro
 	waiting := newPoll(all, time.Time{})
 	err = w.await(ctx, waiting, first, look)
 	mayNeverBeReadable := errors.Is(err, errReadsFail) && len(waiting.wasBusy) == 0 // as with an old provider
-	// with OffersNextPlan, the launcher would repeat this error for ever
+	// With OffersNextPlan, the launcher would repeat this error for ever.
 	if mayNeverBeReadable && w.resumesApply() && !w.OffersNextPlan {
 		return withAdvice(err, "if that does not help, check the object, run the operation recover and approve a new plan")
 	}

@@ -89,7 +89,7 @@ func WithEarlier(own, earlier *result.Unsaved) *result.Unsaved {
 	}
 	all := *own
 	all.Resources, all.Planned = slices.Clone(own.Resources), cmp.Or(own.Planned, earlier.Planned)
-	// add the earlier resources that were counted but not named
+	// Add the earlier resources that were counted but not named.
 	all.Count += max(earlier.Count-len(earlier.Resources), 0)
 	for _, u := range earlier.Resources {
 		if !slices.Contains(all.Resources, u) {

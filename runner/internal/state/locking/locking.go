@@ -5,10 +5,12 @@
 // The package uses these words of its own:
 //
 //   - The child is the runtime process, terraform or tofu, that the run has started last.
-//   - A stale lock is one whose holder is known to be dead. A launcher hands its ID down to the run with --force-unlock.
+//   - A stale lock is one whose holder is known to be dead. A launcher hands its ID down to the run with
+//     --force-unlock.
 //   - The budget is what remains of --lock-timeout.
 //   - To fence is to make any write fail that a dead holder has sent and that is still on its way.
-//   - A turn is the right of one run with --unlock-stale to work on the state. A second Lease, the record, says which pod has it.
+//   - A turn is the right of one run with --unlock-stale to work on the state. A second Lease, the record, says which
+//     pod has it.
 //
 // [Tracker] gathers the facts and acts. The decisions are in verdict.go.
 package locking

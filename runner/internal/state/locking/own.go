@@ -36,7 +36,7 @@ func (t *Tracker) observe(ctx context.Context, c step.Command) (step.Outcome, er
 	switch {
 	case o.Failure == nil:
 		t.child.lock = ""
-		// keep reporting any other holder that the force-unlock has found
+		// Keep reporting any other holder that the force-unlock has found.
 		t.saw(&cmp.Or(t.unlock, &lock.Unlock{}).Holder)
 	case o.Failure.Reason != result.ReasonLocked:
 		t.backend.Explain(o.Failure)

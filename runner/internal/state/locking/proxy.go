@@ -35,13 +35,14 @@ type Proxy struct {
 	OfLease *Tracker
 
 	lease  Lease
-	behind *Tracker // follows the real lock
+	behind *Tracker // tracks the backend's real lock
 
 	id   string   // the lock ID of this run's Lease, once the run may have taken it
 	dead []string // the hosts that may still hold the real lock
 }
 
-// NewProxy returns a proxy for the lock that behind follows, which must have no stale lock of its own.
+// NewProxy returns a Proxy that holds lease. stale is the ID of a dead run's Lease, or empty. behind tracks the
+// backend's real lock, and must have no stale lock of its own.
 func NewProxy(lease Lease, stale string, behind *Tracker) *Proxy {
 	return &Proxy{OfLease: New(lease, behind.steps, stale), lease: lease, behind: behind}
 }

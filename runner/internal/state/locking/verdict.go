@@ -77,7 +77,7 @@ func afterCommand(now *lock.Unlock, exit int, text string) (lock.Unlock, bool) {
 	switch {
 	case now == nil, now.Outcome == lock.Released && exit != 0:
 		return lock.ClassifyUnlock(exit, text)
-	case now.Outcome == lock.Released: // it reports success, but the same ID still holds the lock
+	case now.Outcome == lock.Released: // the command reports success, but the same ID still holds the lock
 		return lock.Unlock{Outcome: lock.Unsupported}, true
 	case now.Outcome == lock.AlreadyUnlocked && exit == 0:
 		return lock.Unlock{Outcome: lock.Released}, true

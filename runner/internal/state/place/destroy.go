@@ -22,7 +22,7 @@ func (p *Place) WarnOfEmptyDestroy(ctx context.Context, op *operation.Operation)
 		if history.UnfinishedDestroy(past.Runs) != nil {
 			return
 		}
-		// the emptied state has not been backed up yet
+		// The emptied state has not been backed up yet.
 		copies, _ := p.Cluster.Copies().ListBySuffix(ctx, p.Suffix())
 		if len(copies) > 0 && p.InSecrets() {
 			backup = copies[0].Name

@@ -9,7 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/internal/preparing/workdir"
 )
 
-// settings are those of the http backend. They name everything that the relay relies on, so that no variable can change it.
+// settings is the configuration of the http backend that points to the relay. It sets everything that the relay relies
+// on, so that no TF_HTTP_* variable can change it.
 type settings struct {
 	Address       string `json:"address"`
 	LockAddress   string `json:"lock_address"`

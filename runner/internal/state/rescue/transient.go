@@ -57,7 +57,7 @@ func followsFailedSave(d runtime.Diagnostic) bool {
 	return d.Summary == "Failed to persist state to backend"
 }
 
-// isTransient reports whether an error is a backend's, and may pass.
+// isTransient reports whether an error comes from the backend, and is temporary.
 func isTransient(d runtime.Diagnostic) bool {
 	text := strings.Join(strings.Fields(d.Text()), " ")
 	mayPass := transient().MatchString(text) || (restarting().MatchString(text) && aboutState().MatchString(text))

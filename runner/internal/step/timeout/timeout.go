@@ -19,7 +19,7 @@ const (
 	Request = 5 * time.Second
 	// RequestShare is the fraction of the remaining stop budget that one request may take after a stop was requested.
 	RequestShare = 0.2
-	// minShare is how long anything may take if the stop budget is used up.
+	// minShare is the least time that [Share] grants after a stop, even if the stop budget is used up.
 	minShare = 100 * time.Millisecond
 )
 
