@@ -12,8 +12,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// copySelf copies this executable to where another container's image finds it. An init container
-// runs it.
+// copySelf implements captf-runner copy DEST, which copies this executable. An init container runs it to put the runner
+// on a shared volume, so that the image of the main container need not have the runner.
 func copySelf(args []string, stdout, stderr io.Writer) int {
 	switch {
 	case len(args) == 1 && isHelp(args[0]):

@@ -49,7 +49,7 @@ func debugRoot(args, environ []string, stdout, stderr io.Writer) (code int) {
 		return result.ExitUsage
 	}
 	o.Scope.Command = flags.Args()
-	if flags.NArg() > 0 { // standard output is the command's alone
+	if flags.NArg() > 0 { // keep the runner's own text out of the standard output of COMMAND
 		stdout = stderr
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
@@ -61,7 +61,9 @@ func debugRoot(args, environ []string, stdout, stderr io.Writer) (code int) {
 	return code
 }
 
-// withPrivate adds what the file of [runflag.EnvPrivate] has.
+// withPrivate returns args and environ with the flags and variables from the file that [runflag.EnvPrivate] names, if
+// that is set. captf debug uses the file for the inputs of a Job that it cannot pass on a command line, or not in
+// secret.
 func withPrivate(args, environ []string) (_, _ []string, _ error) {
 	file, _ := lookup(environ, runflag.EnvPrivate)
 	if file == "" {
@@ -83,11 +85,13 @@ func withPrivate(args, environ []string) (_, _ []string, _ error) {
 	return slices.Concat(private.Flags, args), environ, nil
 }
 
-// wait is the process of the pod that captf debug --pod prints. A kubelet expands $(NAME) only in the arguments of
-// that process, so it leaves them for each debug that kubectl exec starts.
+// wait implements captf-runner wait, the main process of the pod that captf debug --pod prints. It saves its flags in a
+// file, and sleeps until a signal arrives. Each captf-runner debug that kubectl exec starts reads the flags from there,
+// because the kubelet expands $(NAME) only in the arguments of the main process.
 func wait(flags, environ []string, stderr io.Writer) int {
 	signals := listen()
-	signal.Ignore(syscall.SIGCHLD) // as process 1, it would collect the zombies that a shell leaves
+	// As process 1, this process inherits the orphans of a shell. With SIGCHLD ignored, they do not stay as zombies.
+	signal.Ignore(syscall.SIGCHLD)
 	file, _ := lookup(environ, runflag.EnvPrivate)
 	if file == "" {
 		fmt.Fprintln(stderr, "captf-runner wait: this is only for the pod that captf debug --pod prints")
@@ -101,7 +105,8 @@ func wait(flags, environ []string, stderr io.Writer) int {
 	return result.ExitDone
 }
 
-// leavePrivate also links to the runner, because captf cannot know the entry point of an image.
+// leavePrivate writes the file that [withPrivate] reads, with the flags and the names of the variables to unset. It
+// also puts a link to this executable beside the file, because captf cannot know where an image has the runner.
 func leavePrivate(file string, flags, environ []string) error {
 	private := runflag.Private{Flags: flags}
 	for _, pair := range environ {

@@ -10,13 +10,15 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// What the Jobs of CAPTF's controller take for granted. Their result is result.CAPTF.
+// The program name and the path of the plan key that the controller of CAPTF, the Cluster API provider for Terraform,
+// assumes in its Jobs. Those Jobs get their result in the dialect result.CAPTF.
 const (
 	captfProgram = "runner"
 	captfPlanKey = "/captf/plan-key/key"
 )
 
-// dialectOf returns the default of --dialect: CAPTF's controller does not know the flag.
+// dialectOf returns the default of --dialect, from the name under which the program was started. CAPTF's controller
+// does not know the flag, but always starts the program as "runner".
 func dialectOf(program string) result.Dialect {
 	if filepath.Base(program) == captfProgram {
 		return result.CAPTF
@@ -40,7 +42,8 @@ func (d *dialectFlag) Set(name string) error {
 	return nil
 }
 
-// translate returns the options that a command line in o.Dialect stands for. defaultKey is the file of the key for plan hashes.
+// translate adjusts the options to what the same command line means for CAPTF's controller, if o.Dialect is CAPTF.
+// defaultKey is the file in which that controller mounts the key for plan hashes.
 func translate(o runner.Options, defaultKey string) runner.Options {
 	if o.Dialect != result.CAPTF {
 		return o
@@ -48,7 +51,8 @@ func translate(o runner.Options, defaultKey string) runner.Options {
 	if o.ExpectPlan != "" {
 		o.GuardDeletes = false // to approve a plan is to approve its deletes
 	}
-	// The newer manager can offer a blocked plan for approval only by its hash. The older one mounts no key for that apply.
+	// With --guard-deletes, use the key only if it is mounted. Newer versions of CAPTF's controller need the hash of a
+	// blocked plan to offer it for approval. Older ones mount no key for such an apply.
 	_, errKey := os.Stat(defaultKey)
 	wantsHash := o.Op == naming.Plan || o.ExpectPlan != "" || (o.GuardDeletes && errKey == nil)
 	if o.PlanKeyFile == "" && !o.Local && wantsHash {
@@ -57,7 +61,8 @@ func translate(o runner.Options, defaultKey string) runner.Options {
 	return o
 }
 
-// exitCodeIn returns an exit code in a dialect. CAPTF knows only 0, 1 and 2.
+// exitCodeIn converts an exit code of the runner for a dialect. CAPTF's controller knows only 0, 1 and 2, so it gets 1
+// for any higher code.
 func exitCodeIn(d result.Dialect, code int) int {
 	if d == result.CAPTF && code > result.ExitUsage {
 		return result.ExitFailed

@@ -14,8 +14,8 @@ import (
 // counted as unset, the run would go ahead without its approval or its targets, or on another state. So
 // an empty value is an error, unless its flag is harmless or does not apply to the run.
 
-// harmless has the flags without which a run is no less careful. Manifests leave some of them empty, and
-// every released launcher passes an empty --allow-deletes-hash.
+// harmless lists the flags that may be empty, because leaving them out removes no safeguard. Manifests leave some of
+// them empty, and every released launcher passes an empty --allow-deletes-hash.
 var harmless = []runflag.Flag{
 	runflag.AdoptByName, runflag.AllowDeletesHash, runflag.AttachPlanJSON, runflag.BackedUp, runflag.Backend, runflag.Bin, runflag.Checkpoint,
 	runflag.CLIConfig, runflag.Config, runflag.Deadline, runflag.DebugLog, runflag.Destroy, runflag.Dialect,
@@ -50,11 +50,11 @@ func applies(f runflag.Flag, op naming.Op, local bool) bool {
 	return guards[f] == nil || slices.Contains(guards[f], op)
 }
 
-// emptyValues has the flags that were given an empty value, by their names.
+// emptyValues holds the names of the flags that were given an empty value, on the command line or in the environment.
 type emptyValues struct{ args, variables map[string]bool }
 
-// noteEmptyValues returns a record of the empty variables, to which f adds the empty arguments that it
-// parses from here on. An argument takes the place of an empty variable.
+// noteEmptyValues finds the flags whose CAPTF_ variables are empty. It also wraps the flags of f, so that the returned
+// record gains each empty argument that f parses later. A flag on the command line overrides its empty variable.
 func noteEmptyValues(f *flag.FlagSet, environ []string) emptyValues {
 	empty := emptyValues{args: map[string]bool{}, variables: map[string]bool{}}
 	f.VisitAll(func(fl *flag.Flag) {
@@ -72,7 +72,8 @@ func noteEmptyValues(f *flag.FlagSet, environ []string) emptyValues {
 	return empty
 }
 
-// isEmptyVariable also counts a list without elements, such as [], and one with an empty element.
+// isEmptyVariable reports whether the value of a flag's environment variable is empty. For a repeatable flag, a list
+// without elements, such as [], and a list with an empty element count as empty too.
 func isEmptyVariable(fl *flag.Flag, value string) bool {
 	_, list := fl.Value.(*listFlag)
 	if !list {
@@ -82,7 +83,7 @@ func isEmptyVariable(fl *flag.Flag, value string) bool {
 	return len(elements) == 0 || slices.Contains(elements, "")
 }
 
-// check returns an error for an empty value that would make this run less careful.
+// check returns an error if a flag is empty that applies to this run and is not [harmless].
 func (e emptyValues) check(op naming.Op, local bool) error {
 	for _, name := range slices.Sorted(maps.Keys(runflag.All)) {
 		f := runflag.All[name]
@@ -97,7 +98,7 @@ func (e emptyValues) check(op naming.Op, local bool) error {
 	return nil
 }
 
-// notingValue is the value of a flag that tells note each argument.
+// notingValue wraps the value of a flag, and calls note with each argument that the flag is given.
 type notingValue struct {
 	flag.Value
 	note func(string)

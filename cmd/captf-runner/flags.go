@@ -16,7 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// newFlags binds the flags of `run` to the options. Flag names are a contract.
+// newFlags binds the flags of `run` to the options. Released launchers and users' manifests rely on the flags' names,
+// so these must not change.
 func newFlags(o *runner.Options) *flag.FlagSet {
 	f := flag.NewFlagSet("captf-runner run", flag.ContinueOnError)
 	f.SetOutput(io.Discard) // the caller prints the error, once
@@ -138,7 +139,8 @@ func parseFlags(f *flag.FlagSet, args, environ []string) error {
 	return empty.check(naming.Op(op.String()), local.String() == "true")
 }
 
-// implyDefaults sets the options whose defaults depend on something else, unless their flags were given.
+// implyDefaults sets the options whose defaults are not fixed, unless their flags were given: --stack implies
+// --unlock-stale, and --stop-timeout may follow the pod's grace period.
 func implyDefaults(o *runner.Options, parsed *flag.FlagSet, environ []string) {
 	isGiven := func(f runflag.Flag) bool {
 		value, _ := lookup(environ, f.Env())
@@ -152,7 +154,8 @@ func implyDefaults(o *runner.Options, parsed *flag.FlagSet, environ []string) {
 	o.StopTimeoutFromPod = !isGiven(runflag.StopTimeout)
 }
 
-// parseEnv sets each flag whose variable is not empty. [emptyValues] judges the empty ones.
+// parseEnv sets each flag whose CAPTF_ variable is not empty. [emptyValues.check] later decides whether an empty
+// variable is an error.
 func parseEnv(f *flag.FlagSet, environ []string) (err error) {
 	f.VisitAll(func(fl *flag.Flag) {
 		variable := runflag.All[fl.Name].Env()
@@ -179,8 +182,8 @@ func lookup(environ []string, name string) (value string, set bool) {
 	return "", false
 }
 
-// setFromEnv takes a list either one element per line or as a JSON array of strings, because an
-// element such as a PEM block may have several lines.
+// setFromEnv sets a flag from the value of its environment variable. A repeatable flag takes one element per line, or a
+// JSON array of strings, because an element such as a PEM block may have several lines.
 func setFromEnv(f *flag.Flag, value string) error {
 	list, ok := f.Value.(*listFlag)
 	if !ok {
@@ -197,9 +200,10 @@ func setFromEnv(f *flag.Flag, value string) error {
 	return err
 }
 
-// backendFileLine matches a setting as a backend file has it. Init takes the value of key=value as it is,
-// so the space and the quotes would become part of a key, which names another state. They are not removed
-// either, since a state may have been written under that name.
+// backendFileLine matches a line in the syntax of a backend file, such as key = "value", which CAPTF_BACKEND_CONFIG
+// must not have. terraform init takes the value of key=value literally, so the spaces and quotes would become part of a
+// setting, and might select another state. Such a line is refused and not corrected, because a state may already have
+// been written under the name with the quotes.
 var backendFileLine = lazyregexp.New(`(?m)^[ \t]*\w+([ \t]*=[ \t]*".*"[ \t]*\r?$|[ \t]+=[ \t]+[^\s{\[])`)
 
 var errBackendFile = errors.New(`it has a line of a backend file, such as key = "value": write key=value without spaces and quotes, or name the file with --backend-config; ` +
@@ -227,13 +231,15 @@ type opFlag naming.Op
 func (o *opFlag) String() string     { return string(*o) }
 func (o *opFlag) Set(s string) error { *o = opFlag(s); return nil }
 
-// listFlag is repeated, once per element. The first one replaces the value from the environment or
-// the default, unless adds is set.
+// listFlag is a repeatable flag, with one element for each occurrence. The first occurrence replaces the value from the
+// environment or the default, unless adds is set.
 type listFlag struct {
 	values   *[]string
 	replaced bool
 	adds     bool
-	vars     *listFlag // takes the files that follow one of its elements, so that their order is kept
+	// vars is set for --var-file, to the flag --var. A file that follows a --var is added to that list as @FILE, so
+	// that the order of the two flags is kept.
+	vars *listFlag
 }
 
 func newList(values *[]string, defaults ...string) *listFlag {
@@ -259,7 +265,8 @@ func (l *listFlag) Set(s string) error {
 	return nil
 }
 
-// secondsFlag is a duration. A plain number means seconds, as in the objects' lockTimeoutSeconds.
+// secondsFlag is a flag for a duration, such as 5m. A plain number means seconds, as in the field lockTimeoutSeconds of
+// CAPTF's custom resources.
 type secondsFlag time.Duration
 
 func seconds(f *flag.FlagSet, d *time.Duration, name string, value time.Duration, help string) {

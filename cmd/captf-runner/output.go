@@ -11,9 +11,9 @@ import (
 	"github.com/captf/captf-runner/cmd/captf-runner/internal/outlet"
 )
 
-// outlets keep a run going when nobody reads its output: it must still record what its child did,
-// and obey signals. If stdout and stderr are the same file (a terminal, or `2>&1`), they share one
-// outlet, which keeps the lines in order.
+// outlets wraps stdout and stderr in buffered writers that drop lines rather than block for long. If nobody reads its
+// output, the runner must still record what Terraform has done, and react to signals. If stdout and stderr are the same
+// file (a terminal, or `2>&1`), they share one writer, which keeps the lines in order.
 func outlets(stdout, stderr io.Writer, stopped <-chan struct{}) (out, errOut io.Writer, closeBoth func()) {
 	patience := outlet.Patience{Running: 10 * time.Second, Stopped: time.Second}
 	first := outlet.New(stdout, patience, stopped)

@@ -61,7 +61,7 @@ func execute(o runner.Options, signals chan os.Signal, environ []string, stdout,
 	stop := runtime.NewStop(o.StopTimeout)
 	out, errOut, closeOutlets := outlets(stdout, stderr, stop.Done())
 	defer closeOutlets()
-	if o.DryRun { // it starts no child that a slow reader could hold up
+	if o.DryRun { // A dry run writes directly, because it starts no child that a slow reader could hold up.
 		out, errOut = stdout, stderr
 	}
 	log := newLog(errOut, o.Local)
@@ -86,7 +86,7 @@ func execute(o runner.Options, signals chan os.Signal, environ []string, stdout,
 // the Job reads.
 func refuse(o runner.Options, err error, stderr io.Writer) int {
 	fmt.Fprintf(stderr, "captf-runner run: %v (captf-runner run -h lists the flags)\n", err)
-	_ = o.ClearPlanJSON() // the run has its error already
+	_ = o.ClearPlanJSON() // ignore this error, since the usage error is the one to report
 	if o.DryRun || o.Local && o.Result == runner.DefaultResult {
 		return result.ExitUsage
 	}
@@ -97,8 +97,8 @@ func refuse(o runner.Options, err error, stderr io.Writer) int {
 	return result.ExitUsage
 }
 
-// reportPanic ends a run after a bug in the runner. The exit code matches the partial result: the
-// Go runtime's own exit code, 2, would mean a wrong command line.
+// reportPanic, when deferred, prints a panic and sets the exit code to "try again later". That code matches the partial
+// result that the run has left. Go's own exit code for a panic, 2, would mean a wrong command line.
 func reportPanic(code *int, stderr io.Writer) {
 	if fault := recover(); fault != nil {
 		fmt.Fprintf(stderr, "captf-runner: internal error, please report it: %v\n%s", fault, debug.Stack())
@@ -106,33 +106,33 @@ func reportPanic(code *int, stderr io.Writer) {
 	}
 }
 
-// dropOwnEnvironment removes the variables that its children must not get from the runner's own
-// environment too: a library that reads the environment could pass them on.
+// dropOwnEnvironment unsets, in the runner's own process, the environment variables that its children must not get. A
+// library that reads the process's environment could otherwise pass them on.
 func dropOwnEnvironment(environ []string) {
 	for _, name := range runtime.NewEnviron(environ, nil).Dropped {
 		os.Unsetenv(name)
 	}
 }
 
-// stopSignals ask a run to stop. Without a handler, all but the first two would crash a Go process
-// with exit code 2, which means a wrong command line. A fault in the process itself still does: Go
-// only delivers those signals if another process sent them.
+// stopSignals are the signals that ask a run to stop. Without a handler, all but SIGTERM and SIGINT would crash a Go
+// process with exit code 2, which here means a wrong command line. A real fault in the process still crashes it,
+// because Go delivers these signals to a handler only if another process has sent them.
 var stopSignals = []os.Signal{
 	syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGABRT,
 	syscall.SIGILL, syscall.SIGTRAP, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGSEGV, syscall.SIGSYS,
 	unix.SignalNum("SIGSTKFLT"), // only Linux has it
 }
 
-// received is the cause of a stop by a signal. The run tells a person's Ctrl-C from an eviction by that signal.
+// received is the error that says which signal has stopped the run. The run uses the signal to tell a person's Ctrl-C
+// (SIGINT) from an eviction (SIGTERM).
 type received struct{ signal os.Signal }
 
 func (r received) Error() string     { return fmt.Sprintf("%s: %s", runner.ErrSignal, r.signal) }
 func (r received) Unwrap() error     { return runner.ErrSignal }
 func (r received) Signal() os.Signal { return r.signal }
 
-// watchSignals turns the first of these signals, or SIGHUP, into the stop request. Later ones
-// change nothing, but are caught until the very end: without a handler, they would end the process
-// with a meaningless exit code.
+// watchSignals turns the first signal on the channel into a request to stop the run. Later signals are only logged.
+// They are still caught until the process ends, because they would otherwise kill it with a meaningless exit code.
 func watchSignals(signals chan os.Signal, stop *runtime.Stop, log *slog.Logger) {
 	go func() {
 		for s := range signals {

@@ -4,8 +4,8 @@ package abandon
 
 import "context"
 
-// OnCancel returns the result of work, or the cause as soon as ctx is done. Then work runs on until
-// the process exits, so it must change nothing that lasts.
+// OnCancel runs work in a goroutine, and returns its result. If ctx ends first, OnCancel returns the context's cause at
+// once. work then keeps running until the process exits, so it must have no lasting effects.
 func OnCancel[T any](ctx context.Context, work func() (T, error)) (T, error) {
 	var value, zero T
 	done := make(chan error, 1)

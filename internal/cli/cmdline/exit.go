@@ -1,5 +1,5 @@
-// Package cmdline is what captf and statesrv have in common at the command line: errors with an exit
-// code, the checks of arguments, and output whose loss is noticed.
+// Package cmdline has the command-line helpers that captf and statesrv share: errors with an exit code, checks of
+// arguments, and a writer that remembers a failed write.
 package cmdline
 
 import (
@@ -35,8 +35,8 @@ func (e Exit) Unwrap() error { return e.Err }
 // ErrReported fails a command that has already told the user why.
 var ErrReported error = Exit{Code: ExitFailed}
 
-// Report prints the error of a command, and returns the exit code. An error in the command line is
-// followed by usage, and any other goes through advise, which may add what to do.
+// Report prints the error of a command, and returns the exit code. After an error in the command line, it also prints
+// usage. Any other error is first passed through advise, which may add what to do.
 func Report(w io.Writer, command, usage string, err error, advise func(error) error) int {
 	if err == nil {
 		return ExitOK

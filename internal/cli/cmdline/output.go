@@ -9,11 +9,11 @@ import (
 	"golang.org/x/term"
 )
 
-// Output remembers whether something could not be written, so that a command checks once, at its
-// end.
+// Output is a writer that remembers its first error. A command can then check once, at its end, whether all its output
+// was written.
 type Output struct {
 	To  io.Writer
-	Err error // the first one
+	Err error // the first error from To
 }
 
 func (o *Output) Write(p []byte) (int, error) {

@@ -15,13 +15,15 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// ErrClusters means that labels name several clusters, so all but one are wrong.
+// ErrClusters means that the labels on a stack's state, backups and leases name different Cluster API clusters, so that
+// some of them must be wrong.
 var ErrClusters = errors.New("the labels of its state, copies and leases disagree")
 
-// Cluster returns the object's Cluster API cluster, and whether anything names one: for an object
-// outside any cluster, labels name an empty one. A cluster that o has already, from a flag, comes
-// first. Then come the labels of its Jobs, because the library wrote them, whereas those of the
-// state may be wrong.
+// Cluster returns the name of the Cluster API cluster that the stack o belongs to. named is false if nothing says which
+// it is. A stack outside any cluster has labels with an empty name, so named is true for it.
+//
+// A cluster that o already has, from a flag, comes first. Next are the labels of the stack's Jobs, which package launch
+// has written. The labels of its state, backups and leases come last, because they may be wrong.
 func (n Namespace) Cluster(ctx context.Context, o naming.Object) (name string, named bool, err error) {
 	if o.Cluster != "" {
 		return o.Cluster, true, nil
@@ -35,8 +37,9 @@ func (n Namespace) Cluster(ctx context.Context, o naming.Object) (name string, n
 	return name, named, nil
 }
 
-// ClusterOfNextJob returns the cluster for the labels of a Job. If nothing names one, only an object
-// without a state gets the default: with other labels, a Job would not see the state.
+// ClusterOfNextJob returns the Cluster API cluster to put in the labels of the stack's next Job. If [Namespace.Cluster]
+// finds none, a stack without a state gets the default: its own name for the kind TerraformCluster, and otherwise "". A
+// stack with a state never gets a default, because a Job with other labels than the state's would not see that state.
 func (n Namespace) ClusterOfNextJob(ctx context.Context, id naming.Object) (string, error) {
 	if cluster, named, err := n.Cluster(ctx, id); named || err != nil {
 		return cluster, err
@@ -52,15 +55,17 @@ func (n Namespace) ClusterOfNextJob(ctx context.Context, id naming.Object) (stri
 	case err != nil:
 		return "", fmt.Errorf("find the state of %s: %w", id, err)
 	}
-	cluster, there := base.Labels[naming.LabelCluster] // it may only lack the label that the inventory lists by
+	// The Secret may name its cluster and still be missing from the inventory, if it lacks the label by which that
+	// lists.
+	cluster, there := base.Labels[naming.LabelCluster]
 	if !there {
 		return "", fmt.Errorf("secret %s lacks the label %s, which names the cluster of %s: give --cluster-name, or set the label, empty if there is no cluster", name, naming.LabelCluster, id)
 	}
 	return cluster, nil
 }
 
-// clusterByLabels returns the cluster that the labels of a state, its newest copy and its leases agree
-// on. Missing labels do not count. If the user may not list leases, the Secrets decide alone.
+// clusterByLabels returns the Cluster API cluster on which the labels of a state, its newest backup or rescue set, and
+// its leases agree. Missing labels do not count. If the user may not list leases, the Secrets decide alone.
 func (n Namespace) clusterByLabels(ctx context.Context, suffix string) (name string, named bool, err error) {
 	found := map[string]*Entry{}
 	if err := n.addSecrets(ctx, found); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// NoMatch is the error for a target that fits nothing in the namespace.
+// NoMatch is the error for a command-line argument that names no stack in the namespace.
 type NoMatch struct{ error }
 
 func (e NoMatch) Unwrap() error { return e.error }
@@ -46,8 +46,8 @@ func (n Namespace) Find(ctx context.Context, t Target) (naming.Object, error) {
 	return o, err
 }
 
-// FindOrNew is [Namespace.Find] for a command that may start a state. A name alone that fits nothing is
-// then a new object of the default kind.
+// FindOrNew is [Namespace.Find] for a command that may create a stack. A name without a kind that matches no existing
+// stack then means a new stack of the default kind, and isNew is true.
 func (n Namespace) FindOrNew(ctx context.Context, t Target) (o naming.Object, isNew bool, err error) {
 	o, err = n.Find(ctx, t)
 	if isNew = errors.As(err, new(NoMatch)) && t == (Target{Name: t.Name}); isNew {
@@ -56,8 +56,8 @@ func (n Namespace) FindOrNew(ctx context.Context, t Target) (o naming.Object, is
 	return o, isNew, err
 }
 
-// byName picks the only object that has the name, and the kind if the target spells one. It
-// compares suffixes, because a long name does not fit into its label.
+// byName picks the only stack that has the target's name, and also its kind if the target has one. It compares the
+// suffixes that are derived from the names, because a long name does not fit into a label.
 func (n Namespace) byName(all []*Entry, t Target) (naming.Object, error) {
 	ofKind := func(e *Entry) bool { return t.Resource == "" || Spells(t.Resource, e.Object.Kind) }
 	if t.Resource != "" && !slices.ContainsFunc(all, ofKind) {
@@ -84,7 +84,8 @@ func (n Namespace) byName(all []*Entry, t Target) (naming.Object, error) {
 	return naming.Object{}, cmdline.Usagef("%q is ambiguous in namespace %s: write one of %s", t.Name, n.Name, strings.Join(names, ", "))
 }
 
-// bySuffix picks the owner of a state by the labels of anything that has its suffix.
+// bySuffix returns the stack whose Secrets and Leases have the target's suffix in their names. It takes the stack's
+// kind and name from their labels.
 func (n Namespace) bySuffix(all []*Entry, t Target) (naming.Object, error) {
 	i := slices.IndexFunc(all, func(e *Entry) bool { return e.Suffix == t.Suffix })
 	if i < 0 {
@@ -98,9 +99,9 @@ func (n Namespace) bySuffix(all []*Entry, t Target) (naming.Object, error) {
 	return o, nil
 }
 
-// Exists returns an error if the namespace does not exist, which a list does not show: it is empty,
-// as in an empty namespace. It returns nil if the user may not read namespaces, as is usual for
-// users who only have permissions in one.
+// Exists returns an error if the namespace does not exist. A list request does not show that, because it just returns
+// no items. Exists returns nil if the user may not read namespaces, as is usual for users who only have permissions in
+// one.
 func (n Namespace) Exists(ctx context.Context) error {
 	_, err := n.Client.CoreV1().Namespaces().Get(ctx, n.Name, metav1.GetOptions{})
 	if absent.Is(err) {

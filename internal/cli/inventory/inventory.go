@@ -1,5 +1,9 @@
-// Package inventory tells what a namespace holds for each object, and from that which object and
-// cluster a command line means. Every command of captf asks it, so they all mean the same.
+// Package inventory lists the stacks of a namespace, and finds the stack and the Cluster API cluster that a command
+// line means. Every command of captf uses it, so that all resolve a name in the same way.
+//
+// An object, as in [naming.Object], is the identity of a stack: its kind, namespace and name. The suffix is derived
+// from those, and is part of the names of the stack's Secrets and Leases. A copy is a backup or a rescue set of a
+// state.
 package inventory
 
 import (
@@ -22,16 +26,18 @@ import (
 type Namespace struct {
 	Client kubernetes.Interface
 	Name   string // empty to list all namespaces
-	Captf  string // how the commands in advice begin
+	Captf  string // the program as the user types it, for suggested commands
 }
 
-// Entry is everything that exists for one object in a namespace.
+// Entry holds the state Secrets, backups and Leases that exist for one stack.
 type Entry struct {
 	Suffix string
-	Object naming.Object // according to the labels; without a cluster if they disagree
-	// clusters are the ones that labels name. An object outside any cluster has an empty one.
+	// Object is the stack, according to the labels. Its Cluster is empty if the labels disagree about that.
+	Object naming.Object
+	// clusters are the Cluster API clusters that the labels name. For a stack outside any cluster, that is "".
 	clusters []string
-	// newest is the newest copy that names a cluster. Older ones may be from an earlier object of this name.
+	// newest is the newest backup or rescue set whose labels name a cluster. Older ones are ignored, because they may
+	// be from an earlier stack of the same name.
 	newest *metav1.PartialObjectMetadata
 	// Chunks are the Secrets of the state, without their data.
 	Chunks []metav1.PartialObjectMetadata
@@ -40,8 +46,8 @@ type Entry struct {
 	Run    *coordinationv1.Lease
 }
 
-// Exact reports whether the labels name the owner exactly. They cannot if its name is too long for
-// a label.
+// Exact reports whether e.Object, which comes from the labels, is the stack that e.Suffix is derived from. It is not if
+// the name is too long for a label, or if the Secrets were restored from another namespace.
 func (e *Entry) Exact() bool { return e.belongsTo(e.Object) }
 
 func (e *Entry) belongsTo(o naming.Object) bool {
@@ -71,8 +77,9 @@ func (e *Entry) compare(other *Entry) int {
 	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(e.Suffix, other.Suffix))
 }
 
-// entryOf returns the entry that a resource with these labels belongs to. The suffix confirms the
-// kind and name, but nothing confirms the cluster, whose label may be wrong.
+// entryOf returns the entry in found for a namespace and a suffix, and adds it if it is missing. It takes the stack's
+// kind and name from the labels in marks, until it has a pair that matches the suffix. It does not set the cluster,
+// because the suffix cannot confirm that label.
 func entryOf(found map[string]*Entry, namespace, suffix string, marks map[string]string) *Entry {
 	key := namespace + "/" + suffix
 	e := found[key]
@@ -86,7 +93,8 @@ func entryOf(found map[string]*Entry, namespace, suffix string, marks map[string
 	return e
 }
 
-// noteCluster adds the cluster that these labels name, if any.
+// noteCluster adds the Cluster API cluster that the labels in marks name, if any. It sets e.Object.Cluster only while
+// all labels seen so far agree.
 func (e *Entry) noteCluster(marks map[string]string) {
 	if name, there := marks[naming.LabelCluster]; there && !slices.Contains(e.clusters, name) {
 		e.clusters = append(e.clusters, name)
@@ -99,8 +107,8 @@ func (e *Entry) noteCluster(marks map[string]string) {
 
 var managed = metav1.ListOptions{LabelSelector: naming.LabelManaged + "=true", Limit: 500}
 
-// onlyMetadata asks for a list without the data. client-go's metadata client does the same, but
-// cannot be made from a clientset, which is all that the launch command is given.
+// onlyMetadata is the Accept header that asks the API server to list Secrets without their data. client-go's metadata
+// client does the same, but cannot be made from a clientset, which is all that the launch command is given.
 const onlyMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
 func (n Namespace) addSecrets(ctx context.Context, found map[string]*Entry) error {
@@ -131,7 +139,7 @@ func (n Namespace) listSecrets(ctx context.Context, opts metav1.ListOptions) (li
 		return list, err
 	}
 	answer := client.Get().Namespace(n.Name).Resource("secrets").VersionedParams(&opts, scheme.ParameterCodec).SetHeader("Accept", onlyMetadata).Do(ctx)
-	body, _ := answer.Raw() // its error lacks the server's message
+	body, _ := answer.Raw() // use answer.Error instead, which has the server's message
 	err = cmp.Or(answer.Error(), json.Unmarshal(body, &list))
 	return list, err
 }
@@ -141,7 +149,7 @@ func addSecret(found map[string]*Entry, s metav1.PartialObjectMetadata) {
 		name, _ := naming.CutPart(s.Name)
 		e := entryOf(found, s.Namespace, suffix, s.Labels)
 		e.Copies[name] = true
-		// An empty label may date from a time when nothing named the cluster.
+		// Ignore an empty cluster label on a backup, which may be from before the stack's cluster was known.
 		if s.Labels[naming.LabelCluster] != "" && (e.newest == nil || !s.CreationTimestamp.Before(&e.newest.CreationTimestamp)) {
 			e.newest = &s
 		}

@@ -11,8 +11,9 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// CopiedOutputs returns the outputs that a Job has copied from a state that is encrypted, or in its root's own
-// backend. stateData is that of its first Secret. It returns nil if there is no copy, or only one of an earlier state.
+// CopiedOutputs returns the outputs of a state that captf cannot read, because it is encrypted or in the root module's
+// own backend. The runner copies the outputs of such a state into a Secret. stateData is the data of the stack's first
+// state Secret. CopiedOutputs returns nil if there is no copy, or if the copy is of an earlier state.
 func (n Namespace) CopiedOutputs(ctx context.Context, suffix string, stateData map[string][]byte) (map[string]state.Output, error) {
 	outputs, found := ownoutputs.Decode(stateData)
 	if found {

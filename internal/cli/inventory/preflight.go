@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// Facts reads what the checks before a launch need. The error is that of the API server.
+// Facts reads from the cluster what [preflight.Check] needs to know about a run. An error comes from the API server.
 func (n Namespace) Facts(ctx context.Context, run preflight.Run) (f preflight.Facts, err error) {
 	if run.Needs(preflight.SharedObjects) {
 		f.Twin, err = n.twinOf(ctx, run.Stack)
@@ -26,7 +26,8 @@ func (n Namespace) Facts(ctx context.Context, run preflight.Run) (f preflight.Fa
 	return f, err
 }
 
-// TwinWarning returns "" unless a destroy of the stack would take an object of another one.
+// TwinWarning returns a warning if a destroy of the stack would delete a resource that is also in another stack's
+// state. Otherwise it returns "".
 func (n Namespace) TwinWarning(ctx context.Context, o naming.Object) (string, error) {
 	other, err := n.twinOf(ctx, o)
 	if other == nil {
@@ -35,7 +36,8 @@ func (n Namespace) TwinWarning(ctx context.Context, o naming.Object) (string, er
 	return preflight.DescribeTwin(o, *other, n.Captf), nil
 }
 
-// ForgottenWarning returns "" unless the stack's state was forgotten, and the name has not been put to use since.
+// ForgottenWarning returns a warning, and the time of the removal, if the stack's state was removed with captf state
+// forget and the name has not been used since. Otherwise the warning is "".
 func (n Namespace) ForgottenWarning(ctx context.Context, o naming.Object) (warning string, at time.Time, _ error) {
 	f, err := n.forgotten(ctx, o)
 	return f.Describe(o), f.At, err
@@ -63,7 +65,8 @@ func (n Namespace) forgotten(ctx context.Context, o naming.Object) (f preflight.
 		return f, err
 	}
 	f.Empty = isEmpty(now)
-	past, _ := store.Store{Secrets: secrets}.Read(ctx, suffix) // without it, the warning stands
+	// if the history cannot be read, the warning is still given
+	past, _ := store.Store{Secrets: secrets}.Read(ctx, suffix)
 	f.Runs = past.Runs
 	return f, nil
 }

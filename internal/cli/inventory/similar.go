@@ -10,8 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Similar returns the objects in the namespace whose names are similar to o's, best match first. It
-// only serves advice, so if they cannot be read, it returns none.
+// Similar returns the names of the stacks in the namespace that are similar to the name of o, best match first. They
+// are only for a "did you mean", so it returns none if the list fails.
 func (n Namespace) Similar(ctx context.Context, o naming.Object) []string {
 	all, err := n.List(ctx)
 	if err != nil {
@@ -33,7 +33,8 @@ func (n Namespace) Similar(ctx context.Context, o naming.Object) []string {
 	return similar
 }
 
-// PlainName is [PlainNames] for one object. It is the full name if the object cannot be found in a list.
+// PlainName returns the name by which a person knows the stack o, as [PlainNames] chooses it. It returns the full name,
+// with the kind, if the list fails or lacks the stack.
 func (n Namespace) PlainName(ctx context.Context, o naming.Object) string {
 	all, err := n.List(ctx)
 	if err != nil || !slices.ContainsFunc(all, func(e *Entry) bool { return e.belongsTo(o) }) {
@@ -45,7 +46,8 @@ func (n Namespace) PlainName(ctx context.Context, o naming.Object) string {
 // maxSimilar is how many names are suggested.
 const maxSimilar = 3
 
-// nearest returns the names that differ from name in at most a third of its characters.
+// nearest returns up to maxSimilar names from all, closest first. Their edit distance to name is at most 2, or a third
+// of its length if that is more.
 func nearest(name string, all []string) []string {
 	distance := func(other string) int { return levenshtein.Distance(name, other, nil) }
 	near := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return distance(other) > max(2, len(name)/3) })

@@ -17,10 +17,11 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Stack is an object that has a state, a history or a Job. Of its Entry, only Suffix, Object and Chunks are set.
+// Stack is what a namespace has of one stack: its state, its history or its Jobs. Of its Entry, only Suffix, Object and
+// Chunks are set.
 type Stack struct {
 	*Entry
-	// History is the Secret with its runs, without the data. It is nil if there is none.
+	// History is the metadata of the Secret that records the stack's runs. It is nil if there is none.
 	History *metav1.ObjectMeta
 	// Jobs has the runs of the Jobs that exist, oldest first.
 	Jobs []history.Run
@@ -32,7 +33,8 @@ func (n Namespace) Stacks(ctx context.Context) ([]*Stack, error) {
 	return n.stacks(ctx, managed.LabelSelector)
 }
 
-// stacks lists the Jobs last, so a Job that a history names is missing only if it is gone.
+// stacks lists the stacks whose Secrets or Jobs match a label selector. It lists the Jobs after the Secrets, so that a
+// Job which a history names is missing from the result only if it was really deleted.
 func (n Namespace) stacks(ctx context.Context, selector string) ([]*Stack, error) {
 	secrets, err := n.Secrets(ctx, selector+",!"+naming.LabelCopySuffix)
 	if err != nil {
@@ -92,8 +94,9 @@ func (n Namespace) eachJob(ctx context.Context, selector string, visit func(*bat
 	}
 }
 
-// candidates lists the stacks that have the target's name. It has to list all stacks for a suffix without a
-// history, and to tell a mistyped kind from a mistyped name.
+// candidates lists the stacks that the target may mean, normally only those with its name. It lists all stacks in two
+// cases: for a suffix that has no history from which to take the name, and if no stack of that name has the target's
+// kind, so that the caller can tell a mistyped kind from a mistyped name.
 func (n Namespace) candidates(ctx context.Context, t Target) ([]*Stack, error) {
 	label, err := naming.LabelValue(t.Name + t.Suffix)
 	if err != nil {
@@ -117,7 +120,8 @@ func (n Namespace) candidates(ctx context.Context, t Target) ([]*Stack, error) {
 	return stacks, err
 }
 
-// FindStack is [Namespace.Find] for a stack, of which only the history may be left.
+// FindStack returns the stack that t names. Unlike [Namespace.Find], it also finds a stack of which only the history or
+// a Job is left.
 func (n Namespace) FindStack(ctx context.Context, t Target) (*Stack, error) {
 	stacks, err := n.candidates(ctx, t)
 	if err != nil {

@@ -10,15 +10,15 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Target is what a command line says about an object.
+// Target is a parsed command-line argument that names a stack.
 type Target struct {
-	// Kind is set if the spelling alone decides it. Only then can the target be an object that has
-	// nothing yet.
+	// Kind is set if the argument names a kind that can be recognised without a look at the cluster. Only then can the
+	// target be a stack that has no Secret or Lease yet.
 	Kind naming.Kind
 	// Resource is any other spelling of a kind, such as "workspaces", in lower case.
 	Resource string
 	Name     string
-	// Suffix stands instead of all other fields.
+	// Suffix is set, and no other field, if the argument was the name of a state Secret or of a Lease.
 	Suffix string
 }
 
@@ -87,11 +87,13 @@ func suffixOf(name string) (string, bool) {
 	return "", false
 }
 
-// Name returns the full name of an object, as JSON has it. [ParseTarget] reads it back with its kind.
+// Name returns the full name of a stack, such as tc/prod, as JSON output shows it. [ParseTarget] reads it back with its
+// kind.
 func Name(o naming.Object) string { return stackname.Full(o) }
 
-// PlainNames returns a function that gives the name by which a person knows one of these objects. That has a
-// kind only if the name alone is ambiguous, and for the machines of Cluster API.
+// PlainNames returns a function that gives the name by which a person knows one of these stacks. That is the name
+// alone, with three exceptions that get KIND/NAME: a name that several kinds have, a name that looks like that of a
+// Secret or a Lease, and the machines and machine pools of Cluster API.
 func PlainNames(all []naming.Object) func(naming.Object) string {
 	kinds := map[string][]naming.Kind{}
 	for _, o := range all {
@@ -108,7 +110,7 @@ func PlainNames(all []naming.Object) func(naming.Object) string {
 	}
 }
 
-// Objects returns the objects of entries.
+// Objects returns the Object of each entry.
 func Objects(entries []*Entry) (all []naming.Object) {
 	for _, e := range entries {
 		all = append(all, e.Object)

@@ -1,8 +1,13 @@
-// Package next says how to go on after a run has stopped. The launch, the doctor and status all print its result.
+// Package next tells a person what to do after a run has stopped unfinished. captf launch, captf doctor and captf
+// status all print its result.
 //
-// A [Reader] gathers the [Facts] of an incident: the cause that the run has recorded, and what has happened since.
-// [Facts.Step] is the one rule, and makes no request. Without a recorded cause, as after a kill or from an older
-// runner, it goes by the Job and the history.
+// An incident is the stopped run, with its latest retry and the later plan or exec that matter for going on. A stop, or
+// cause, is the runner's record of the resources that have stopped a run. A question is a case that the recovery cannot
+// decide, and that a person answers with captf state recover. A plain Job is one that the user has created from a
+// manifest, without captf launch.
+//
+// A [Reader] gathers the [Facts] of an incident. [Facts.Step] turns them into advice, and makes no request. Without a
+// recorded cause, as after a kill or from an older runner, it goes by the Job and the history.
 package next
 
 import (
@@ -22,7 +27,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Facts is all that is known about an incident.
+// Facts is all that is known about a run that has stopped unfinished, and about the runs after it.
 type Facts struct {
 	history.Incident
 	// Jobs has the incident's Jobs that still exist, by UID.
@@ -32,30 +37,33 @@ type Facts struct {
 	Journal   *journal.Journal
 	// State has no Instances unless the caller has read the state.
 	State tfstate.File
-	// Judged has the runs as a launcher sees them, as far as the caller has those. They add detail to the texts.
+	// Judged has those of the runs for which the caller has a launcher's full outcome. That adds detail to the texts,
+	// since the history keeps only a summary.
 	Judged []launch.Run
 	// Overtaken names a later Job that has changed the stack, if the incident is no longer the stack's newest.
 	Overtaken string
 }
 
-// Job is what the history does not keep of a run.
+// Job holds the facts about a run that come from its Kubernetes Job and that Job's Secrets, because the history does
+// not keep them.
 type Job struct {
 	Command *relaunch.Command // nil if the Job records none
 	Scope   *naming.Scope
 	// Managed is true for a controller's Job.
 	Managed   bool
 	Cancelled bool
-	// Yes is the hash that a person has said yes to. The history lacks it if the run's result was lost.
+	// Yes is the plan hash that a person has approved at the prompt. The history lacks it if the run's result was lost.
 	Yes      string
-	Handover *handover.Facts // nil if the runner has left none
+	Handover *handover.Facts // the runner's record of whether a retry is safe; nil if it has left none
 
-	lacksDiff bool // it stands for a plain run, and no Job has the diff of that run's plan
+	lacksDiff bool // the run is a user's own Job, and no Secret has the diff of its plan
 }
 
-// Alone returns the incident of one finished run, whatever came before or after it.
+// Alone returns an incident that consists of one finished run, and ignores the runs before and after it.
 func Alone(r launch.Run) *history.Incident {
 	var approval launch.Approval
-	_ = json.Unmarshal([]byte(r.Approval), &approval) // it is empty for most runs
+	// r.Approval is empty for most runs, which leaves approval zero
+	_ = json.Unmarshal([]byte(r.Approval), &approval)
 	run := history.Run{
 		UID: string(r.UID), Job: r.Name, Op: r.Op, Started: r.CreatedAt, Finished: r.FinishedAt,
 		Approved: approval.ExpectPlan, Asks: approval.Await > 0,
@@ -64,12 +72,12 @@ func Alone(r launch.Run) *history.Incident {
 	return &history.Incident{Run: &run}
 }
 
-// SetOutcome gives a run the outcome that a launcher has found.
+// SetOutcome copies a launcher's outcome into the history's entry for the run.
 func SetOutcome(r *history.Run, o launch.Outcome) {
 	r.SetOutcome(history.Outcome{Verdict: string(o.Verdict), Reason: o.Reason, Message: o.Message, Unfinished: o.Unfinished, Untouched: o.Untouched}, o.Result)
 }
 
-// Managed reports whether it is a controller's turn to go on, and not a person's.
+// Managed reports whether the stopped run belongs to a controller. The controller then retries it, and not a person.
 func (f Facts) Managed() bool {
 	job, exists := f.Jobs[f.Run.UID]
 	if exists {
@@ -78,7 +86,8 @@ func (f Facts) Managed() bool {
 	return slices.ContainsFunc(f.Judged, func(r launch.Run) bool { return r.Owner.UID != "" })
 }
 
-// judged returns a run as a launcher sees it, or as much of that as is known otherwise.
+// judged returns the run r with its full outcome from f.Judged. If it is not there, judged builds as much of that as
+// the history and the Job show.
 func (f Facts) judged(r *history.Run) launch.Run {
 	for _, run := range f.Judged {
 		if string(run.UID) == r.UID && run.Outcome != nil {
@@ -87,7 +96,7 @@ func (f Facts) judged(r *history.Run) launch.Run {
 	}
 	run := launch.Run{Job: naming.Job{Op: r.Op}, Scope: f.Jobs[r.UID].Scope}
 	run.Outcome = &launch.Outcome{Verdict: launch.Verdict(r.Outcome), Reason: r.Reason, Message: r.Message}
-	if run.Scope == nil && r.Targeted { // the history knows only that it had targets
+	if run.Scope == nil && r.Targeted { // The history records only that the run had targets, so use a placeholder.
 		run.Scope = &naming.Scope{Targets: []string{"ADDRESS"}}
 	}
 	return run
@@ -101,8 +110,9 @@ func (f Facts) command(r *history.Run) relaunch.Command {
 	return relaunch.Of(run, f.Jobs[r.UID].Command).Approving(f.approved(r)).After(*run.Outcome)
 }
 
-// repeated returns the run whose command goes on. That is the retry, unless it was only a recovery, or was refused
-// for another hash than the one which still covers the rest.
+// repeated returns the run whose command the person should repeat. That is the retry, if there is one. It is the
+// original run if the retry was only a recovery, or if the retry was refused with another plan hash while the original
+// approval still covers the remaining changes.
 func (f Facts) repeated() *history.Run {
 	if f.Retry == nil || f.Retry.Op == naming.Recover {
 		return f.Run
@@ -115,8 +125,8 @@ func (f Facts) repeated() *history.Run {
 	return f.Retry
 }
 
-// approvedSteps says how far the approved apply has got with each resource. It is nil unless the record is that of
-// the run which is repeated.
+// approvedSteps returns how far the last approved apply has got with each resource, by address. It returns nil unless
+// that apply had the approval of the run that is to be repeated.
 func (f Facts) approvedSteps() map[string]approval.Steps {
 	if f.Approvals == nil || !f.Approvals.Last.ApprovedBy(f.approved(f.repeated())) {
 		return nil
@@ -124,7 +134,8 @@ func (f Facts) approvedSteps() map[string]approval.Steps {
 	return f.Approvals.Last.Progress.Resources
 }
 
-// stop returns the cause of the latest stop, which is zero if none is recorded.
+// stop returns the runner's record of the resources that have stopped the latest run. It is zero if there is none, or
+// if this version does not understand it.
 func (f Facts) stop() cause.Stop {
 	recorded := f.Latest().Cause
 	if !recorded.IsUnderstood() { // a newer launcher may have written the history

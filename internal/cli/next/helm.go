@@ -10,7 +10,8 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// locksIn returns the Helm releases that a run has seen locked, whether or not that has stopped it.
+// locksIn returns the Helm releases that a run has found locked by a pending revision, whether or not that has stopped
+// the run.
 func locksIn(r *history.Run) []cause.Object {
 	for _, recorded := range []*cause.Stop{r.Cause, r.Obstacles} {
 		if locks := ofKinds(recorded, cause.HelmPending); len(locks) > 0 {
@@ -20,12 +21,13 @@ func locksIn(r *history.Run) []cause.Object {
 	return nil
 }
 
-// wasPlannedSince reports whether a plan has looked at the same resources after the last stop.
+// wasPlannedSince reports whether a plan with the same scope has started after the latest stopped run.
 func (f Facts) wasPlannedSince() bool {
 	return f.Plan != nil && f.Plan.Started.After(f.Latest().Started) && f.hasSameScope(f.Plan)
 }
 
-// lastLook returns the run that has seen the releases last.
+// lastLook returns the run with the newest information about the Helm releases: a later plan if there is one, and
+// otherwise the latest stopped run.
 func (f Facts) lastLook() *history.Run {
 	if f.wasPlannedSince() {
 		return f.Plan
@@ -35,18 +37,20 @@ func (f Facts) lastLook() *history.Run {
 
 func (f Facts) lockedReleases() []cause.Object { return locksIn(f.lastLook()) }
 
-// isUpgradeAbandoned reports whether somebody has turned away from the pending revision, which may well be faulty.
+// isUpgradeAbandoned reports whether the user seems to have given up the interrupted Helm upgrade, by cancelling it or
+// by planning other values since. Its pending revision may then be faulty, and should not be completed.
 func (f Facts) isUpgradeAbandoned() bool {
 	upgrade := cmp.Or(f.CutOff, f.Run)
 	helmRefusedNewerPlan := f.Latest().Outcome == string(launch.Failed) && f.stop().NeedsPlan
-	// Without an approved plan on both sides, no run can compare the values, and only the commits show a change.
+	// The runner can compare a release's values only if both runs had an approved plan. Otherwise, take another commit
+	// as the sign of a change.
 	isCompared := f.approved(upgrade) != "" && f.approved(f.Latest()) != ""
 	then, now := f.commit(upgrade), f.commit(f.lastLook())
 	hasOtherCommit := then != "" && now != "" && then != now
 	return f.isCancelled(upgrade) || f.Superseded || helmRefusedNewerPlan || (hasOtherCommit && !isCompared)
 }
 
-// goesBack reports whether the way on begins with a rollback to the last deployed revision.
+// goesBack reports whether the advice is to first roll a locked Helm release back to its last deployed revision.
 func (f Facts) goesBack() bool { return len(f.lockedReleases()) > 0 && f.isUpgradeAbandoned() }
 
 // unlockReleases returns the advice for releasing Helm's locks.
@@ -73,7 +77,9 @@ func (f Facts) helmSteps() (steps []advice.HelmStep) {
 			steps = append(steps, advice.HelmForward(o)...)
 		}
 	}
-	// The plan of an older runner records no lock. A second rollback would make that plan void, so none is offered.
+	// These releases have stopped the run, but a later plan shows no lock. They may have been rolled back, or the
+	// plan's runner was too old to record locks. Suggest only a look, because a second rollback would invalidate that
+	// plan.
 	for _, o := range stoppedBy {
 		if !slices.ContainsFunc(locked, func(l cause.Object) bool { return l.Address == o.Address }) {
 			steps = append(steps, advice.HelmHistory("Helm refuses the next upgrade if "+o.Address+" is still pending", o.Release))

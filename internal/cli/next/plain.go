@@ -9,13 +9,13 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// A plain Job has its root and its flags in a manifest that captf does not know. So the way on is a sentence about
-// that Job, where a launch gets a command.
+// A plain Job is one that the user creates from a manifest, without captf launch. captf does not know its root module
+// and its flags. So where a launch gets a command to paste, a plain Job gets a sentence about what to change in it.
 
-// isPlain reports whether it is a plain Job that has to go on.
+// isPlain reports whether the run to repeat is a Job that the user has created without captf launch.
 func (f Facts) isPlain() bool { return f.repeated().Plain != nil }
 
-// attempt returns the noun for what a person repeats.
+// attempt returns the word, "Job" or "launch", by which the advice calls the run that a person repeats.
 func (f Facts) attempt() string {
 	if f.isPlain() {
 		return "Job"
@@ -23,7 +23,7 @@ func (f Facts) attempt() string {
 	return "launch"
 }
 
-// same returns the noun for what a person could run again unchanged.
+// same returns the word, "Job" or "command", for sentences such as "The same command would be refused again".
 func (f Facts) same() string {
 	if f.isPlain() {
 		return "Job"
@@ -31,7 +31,8 @@ func (f Facts) same() string {
 	return "command"
 }
 
-// readPlain returns what the history has of a plain run's Job. The diff of its plan goes with that Job.
+// readPlain returns the facts about a Job that the user has created without captf launch. They come from the history.
+// It also checks whether the Secret with the diff of the run's plan still exists, since that is deleted with the Job.
 func (r Reader) readPlain(ctx context.Context, run *history.Run) (Job, error) {
 	job := Job{Scope: &run.Plain.Scope, lacksDiff: true}
 	if run.Job == "" || run.Plan == nil || run.Plan.Hash == "" {
@@ -42,7 +43,8 @@ func (r Reader) readPlain(ctx context.Context, run *history.Run) (Job, error) {
 	return job, err
 }
 
-// createAgain rewords a sentence of [Facts.repeat] that introduces a launch.
+// createAgain rewords a sentence of [Facts.repeat] for a user's own Job: "launch it again" becomes "create the Job
+// again".
 func createAgain(text string) Part {
 	return say(strings.NewReplacer(
 		"Launch it again:", "Unless the Job is still active and retries by itself, create the Job again.",
@@ -51,7 +53,7 @@ func createAgain(text string) Part {
 	).Replace(text))
 }
 
-// planInJob is [Facts.planAgain] for a plain Job.
+// planInJob returns the advice to plan again and approve that plan, for a user who creates their own Jobs.
 func (f Facts) planInJob() Part {
 	plan := []string{"--op=plan"}
 	if f.repeated().Op == naming.Destroy {
@@ -63,7 +65,8 @@ func (f Facts) planInJob() Part {
 	return say("Plan again, in a Job with " + shell.Join(plan...) + ". With that plan's hash in --expect-plan, create the Job again.")
 }
 
-// approveInJob is the second half of [Facts.offer] for a plain Job.
+// approveInJob returns the advice to approve the plan of the run newer, for a user who creates their own Jobs. text is
+// the start of the sentence.
 func (f Facts) approveInJob(text string, newer *history.Run) Part {
 	flags := []string{"--expect-plan=" + newer.Plan.Hash}
 	for _, at := range newer.Plain.Scope.Replace {
@@ -72,7 +75,7 @@ func (f Facts) approveInJob(text string, newer *history.Run) Part {
 	return say(text + ", give " + shell.Join(flags...) + ", and create the Job again.")
 }
 
-// recoverFirst returns the part that recovers the objects of the stopped run, and applies nothing.
+// recoverFirst returns the advice to run a recovery, which imports the objects of the stopped run and applies nothing.
 func (f Facts) recoverFirst(w Words) Part {
 	const why = "A plan gets no hash until the objects of the stopped run are recovered"
 	if f.isPlain() {
@@ -81,7 +84,8 @@ func (f Facts) recoverFirst(w Words) Part {
 	return say(why+":", w.command("launch recover"))
 }
 
-// untaint returns the part in which a clause without its final colon introduces the untaint of a resource.
+// untaint returns the advice to untaint the resource at address. text is the sentence that introduces it, without the
+// final punctuation.
 func (f Facts) untaint(w Words, text, address string) Part {
 	if f.isPlain() {
 		return say(text + ", by a Job with --op=exec --backed-up -- untaint " + shell.Quote(address) + ".")
@@ -89,7 +93,8 @@ func (f Facts) untaint(w Words, text, address string) Part {
 	return say(text+":", w.command("launch exec", "-- untaint", shell.Quote(address)))
 }
 
-// logOf returns the command that prints the log of a run. A plain Job saves none unless it is told to.
+// logOf returns the command that prints the log of a run. For a user's own Job it reads the pod's log, because such a
+// Job saves no log in a Secret unless it has --keep-log.
 func (w Words) logOf(r *history.Run) string {
 	if r.Plain != nil && w.PodLog != nil {
 		return w.PodLog(r.Plain.Pod)
@@ -97,6 +102,6 @@ func (w Words) logOf(r *history.Run) string {
 	return w.command("logs", shell.Quote(r.ID()))
 }
 
-// lacksSavedState reports whether only a person can put the state of a plain run into its backend. After a launched
-// run, the launcher refuses to go on by itself.
+// lacksSavedState reports whether a user's own Job could not save its state, so that a person has to restore that
+// first. A Job of captf launch needs no such advice, because the launcher itself refuses to start another Job then.
 func (f Facts) lacksSavedState() bool { return f.isPlain() && f.Latest().NeedsRestore() }

@@ -11,7 +11,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// planAgain makes a plan with the flags of the stopped run.
+// planAgain returns the advice to make a new plan, with the flags of the stopped run.
 func (f Facts) planAgain(w Words) (parts []Part) {
 	command := f.command(f.repeated()).Plan()
 	if command.Value("replace") != "" {
@@ -24,7 +24,8 @@ func (f Facts) planAgain(w Words) (parts []Part) {
 	return append(parts, w.launch("Plan again; the doctor then prints the command that approves that plan:", command))
 }
 
-// toReplace returns the objects that only a replacement gives their new secret.
+// toReplace returns the addresses of the resources that still have an old secret, and can get the new one only by being
+// replaced.
 func (f Facts) toReplace() (addresses []string) {
 	for _, o := range f.objects(cause.StaleSecret) {
 		addresses = append(addresses, o.Address)
@@ -34,7 +35,8 @@ func (f Facts) toReplace() (addresses []string) {
 
 // newerPlan returns the run with the newest plan that could be approved in place of the stopped one, or nil.
 func (f Facts) newerPlan() *history.Run {
-	if len(f.lockedReleases()) > 0 { // Helm would refuse it, and a rollback makes it void
+	// Helm would refuse to apply any plan, and the rollback that unlocks the release invalidates it.
+	if len(f.lockedReleases()) > 0 {
 		return nil
 	}
 	refused := f.Retry
@@ -52,7 +54,7 @@ func (f Facts) newerPlan() *history.Run {
 }
 
 func (f Facts) isApprovable(r *history.Run) bool {
-	job, hasJob := f.Jobs[r.UID] // which has the diff
+	job, hasJob := f.Jobs[r.UID] // without its Job, nobody can read the plan's diff
 	if !hasJob || job.lacksDiff || r.Plan == nil || r.Plan.Hash == "" || (r.Refused() && r.Plan.Empty()) {
 		return false
 	}
@@ -67,14 +69,17 @@ func (f Facts) isApprovable(r *history.Run) bool {
 	return !ended
 }
 
-// isAboutTheSame reports whether a plan has the scope of the stopped run, and can be a way out of its stop.
+// isAboutTheSame reports whether a later plan can take the place of the stopped run. It must have the same scope, and
+// must replace each resource of [Facts.toReplace].
 func (f Facts) isAboutTheSame(plan *history.Run) bool {
 	scope := cmp.Or(f.Jobs[plan.UID].Scope, &naming.Scope{})
 	isLeftOut := func(at string) bool { return !slices.Contains(scope.Replace, at) }
 	switch {
-	case !f.hasSameScope(plan), f.isPlain() != (plan.Plain != nil): // a launch and a plain Job have different keys for their hashes
+	// A hash of captf launch is not valid in a user's own Job, or the reverse, because they use different keys.
+	case !f.hasSameScope(plan), f.isPlain() != (plan.Plain != nil):
 		return false
-	case len(f.objects(cause.HelmPending)) > 0: // the rollback will change what it has seen, unless that came first
+	// A Helm rollback invalidates a plan, so only a plan from after the stopped run can count.
+	case len(f.objects(cause.HelmPending)) > 0:
 		return f.wasPlannedSince()
 	}
 	return !slices.ContainsFunc(f.toReplace(), isLeftOut)
@@ -85,7 +90,8 @@ func (f Facts) hasSameScope(plan *history.Run) bool {
 	return scope.Destroy == (f.Run.Op == naming.Destroy) && plan.Targets == f.Run.Targets
 }
 
-// offer shows a newer plan, and approves it. Anybody may have made that plan, from any branch.
+// offer returns the advice to read the plan of the run newer, and the command that approves it. The person has to read
+// it first, because anybody may have made that plan, from any branch.
 func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
 	hash := newer.Plan.Hash
 	look := say("Read the plan that the retry has made ("+newer.Plan.Summary()+"):", w.command("plan show", "--hash", shell.Quote(hash))).as(Look)
@@ -109,7 +115,7 @@ func (f Facts) offer(w Words, newer *history.Run, role Role) []Part {
 	}
 	if command.Value("guard-deletes") == "true" && newer.Plan.Delete+newer.Plan.Replace > 0 {
 		command = command.Without("guard-deletes")
-		role = Choice // no script may drop a guard
+		role = Choice // only a person may decide to drop --guard-deletes, so this command is never marked as needed
 		text += ", and without --guard-deletes, which would refuse what it deletes"
 	}
 	return []Part{look, w.launch(text+":", command).as(role)}

@@ -15,12 +15,14 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// IsUntracked reports whether only a person can find out if an entry's object exists. A recovery may settle the others.
+// IsUntracked reports whether only a person can find out if the object of a journal entry exists. That is so if its
+// create was interrupted, and the recovery cannot search for the object or has already done so.
 func IsUntracked(run journal.Run, e journal.Entry) bool {
 	return run.InDoubt(e) && !e.StateOnly() && (!run.Searchable(e) || e.Searched)
 }
 
-// inJournal returns the addresses of the entries that match. Without a journal there are none.
+// inJournal returns the addresses of the journal's entries for which matches is true. It returns nil if the journal was
+// not read.
 func (f Facts) inJournal(matches func(journal.Run, journal.Entry) bool) (addresses []string) {
 	if f.Journal == nil {
 		return nil
@@ -35,17 +37,18 @@ func (f Facts) inJournal(matches func(journal.Run, journal.Entry) bool) (address
 	return addresses
 }
 
-// questions returns all that are on record.
+// questions returns all recovery questions that the journal, the approvals and the latest stopped run record.
 func (f Facts) questions() []question.Question {
 	stop := &result.Error{Reason: result.ReasonRecovery, Cause: f.stop().Encode()}
 	return question.Facts{Journal: *cmp.Or(f.Journal, &journal.Journal{}), Approvals: *cmp.Or(f.Approvals, &approval.Ledger{}), Error: stop}.All()
 }
 
-// openQuestions returns the incident's questions about creates: those of the run, and then those that only the journal shows.
+// openQuestions returns the unanswered questions about interrupted creates. Those with which the latest run has stopped
+// come first, and then those of this incident that only the journal shows.
 func (f Facts) openQuestions() (open []question.Question) {
 	all := slices.DeleteFunc(f.questions(), func(q question.Question) bool { return !q.IsOpen || !q.IsCreate })
 	for _, o := range f.stop().Objects {
-		if f.Journal == nil && question.IsAboutCreate(o) { // nothing shows an answer
+		if f.Journal == nil && question.IsAboutCreate(o) { // without the journal, assume that nobody has answered
 			open = append(open, question.Question{Question: advice.Question{Object: o}, Name: o.Address})
 		}
 		for _, q := range all {
@@ -60,8 +63,8 @@ func (f Facts) openQuestions() (open []question.Question) {
 	return slices.DeleteFunc(open, func(q question.Question) bool { return q.Kind == cause.HalfMade && f.wasUntainted(q.Address) })
 }
 
-// isOfIncident reports whether the run that goes on would ask about an entry. The journal also keeps unknown creates from
-// before an apply that has succeeded.
+// isOfIncident reports whether a journal entry belongs to this incident, so that the repeated run would ask about it.
+// The journal also keeps unresolved creates from before the last successful apply, which do not count.
 func (f Facts) isOfIncident(run journal.Run, e journal.Entry) bool {
 	if e.DestroyOnly {
 		return f.repeated().Op != naming.Destroy
@@ -69,7 +72,8 @@ func (f Facts) isOfIncident(run journal.Run, e journal.Entry) bool {
 	return IsUntracked(run, e) && e.Begun() && !e.Failed && !run.Started.Before(f.Since)
 }
 
-// isOnlyInLog reports whether the run has asked about an entry, with candidates for which its cause had no room.
+// isOnlyInLog reports whether the run's question about a journal entry is only in its log, because the result had no
+// room for the question and its import candidates.
 func (f Facts) isOnlyInLog(run journal.Run, e journal.Entry) bool {
 	isNamed := slices.ContainsFunc(f.stop().Objects, func(o cause.Object) bool { return o.Address == e.Address })
 	return f.stop().More > 0 && !isNamed && awaitsRecovery(run, e) && e.Begun()
@@ -83,12 +87,14 @@ func (f Facts) wasUntainted(at string) bool {
 	return scope != nil && slices.Contains(scope.Command, "untaint") && slices.Contains(scope.Command, at)
 }
 
-// dismissalNeedsPlan reports whether the approved apply has seen the create end. An approval covers each create once.
+// dismissalNeedsPlan reports whether dismissing the question about a resource makes a new approval necessary. It does
+// if the approved apply has seen the create end, because an approval covers each create only once.
 func (f Facts) dismissalNeedsPlan(address string) bool {
 	return f.approvedSteps()[address].Create == approval.Ended
 }
 
-// dismissedOnce returns the addresses whose dismissal has made a new approval necessary.
+// dismissedOnce returns the addresses whose question a person has dismissed, and whose second create the approval does
+// not cover.
 func (f Facts) dismissedOnce() (addresses []string) {
 	left := f.inJournal(func(journal.Run, journal.Entry) bool { return true })
 	for _, o := range f.stop().Objects {
@@ -109,7 +115,7 @@ func (f Facts) recoveryIsDue() bool { return len(f.inJournal(awaitsRecovery)) > 
 
 const importMayNeedApproval = "If an imported object differs from the root, the apply stops and needs a new approval."
 
-// mayStopAgain announces the stops that the same command may come to.
+// mayStopAgain returns warnings that the repeated command may stop again, for a new approval or with a question.
 func (f Facts) mayStopAgain() (parts []Part) {
 	named := f.inJournal(func(_ journal.Run, e journal.Entry) bool { return e.ImportID != "" })
 	if len(named) > 0 && f.approved(f.repeated()) != "" {
@@ -124,7 +130,9 @@ func (f Facts) mayStopAgain() (parts []Part) {
 	return parts
 }
 
-// ask puts the run's list, and the first few other questions, each with all its answers.
+// ask returns the questions with the commands that answer them. If several objects each have one import candidate that
+// lacks only a proof, they become one list, with one command that accepts them all. Of the other questions only the
+// first [maxNamed] are shown, followed by a command that shows the rest.
 func (f Facts) ask(w Words, questions []question.Question, addresses []string) (parts []Part) {
 	for _, text := range advice.Times(*cmp.Or(f.Journal, &journal.Journal{}), addresses...) {
 		parts = append(parts, advise(text, ""))
@@ -159,7 +167,8 @@ func (f Facts) ask(w Words, questions []question.Question, addresses []string) (
 		parts = append(parts, say(importMayNeedApproval))
 	}
 	more -= len(asked)
-	if len(listed) > 1 { // the journal does not show the questions about creates that were not seen to begin
+	// Also use the run's own count, because the journal lacks the questions about creates that were not seen to begin.
+	if len(listed) > 1 {
 		more = max(more, f.stop().More)
 	}
 	if more > 0 {
@@ -178,7 +187,7 @@ func (f Facts) ask(w Words, questions []question.Question, addresses []string) (
 func (f Facts) answers(w Words, q question.Question) []Part {
 	parts := w.unmask(q)
 	q.DismissalNeedsPlan = f.dismissalNeedsPlan(q.Address)
-	q.Address = q.Name // a launch prints this into a pipeline's log
+	q.Address = q.Name // use the masked address, because a launch prints this into a pipeline's log
 	if q.Kind == cause.LostSecret && !q.Blocks && q.ObjectID != "" {
 		q.Candidates = []string{q.ObjectID}
 	}
@@ -193,7 +202,8 @@ func (f Facts) answers(w Words, q question.Question) []Part {
 	return parts
 }
 
-// unmask says where to find an address that the run has masked.
+// unmask returns the advice on where to find a question's full address, if the run has masked a secret in it. Otherwise
+// it returns nil.
 func (w Words) unmask(q question.Question) []Part {
 	if q.Name == q.Address {
 		return nil
@@ -201,7 +211,8 @@ func (w Words) unmask(q question.Question) []Part {
 	return []Part{say("An answer needs the whole address in place of "+q.Name+". This shows it:", w.command("state recover")).as(Look)}
 }
 
-// reasonFor returns the run's own words about an object, as long as its Job has them.
+// reasonFor returns the run's error summary for a resource. It returns "" if there is none, or if the run's result is
+// no longer available.
 func (f Facts) reasonFor(q cause.Object) string {
 	for _, r := range f.failedResources(f.Latest()) {
 		if r.Address == q.Address && r.Summary != "" {

@@ -23,8 +23,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Reader reads the facts of one stack. It lists each Job and Secret by its name, because status has no right to get
-// any. Only the journal needs that right.
+// Reader reads the [Facts] of one stack. It fetches each Job and Secret by a list with a field selector, because a user
+// of captf status may have the right to list them, but not to get them. Only the journal needs the right to get.
 type Reader struct {
 	Client            kubernetes.Interface
 	Namespace, Suffix string
@@ -95,7 +95,7 @@ func (r Reader) readSecrets(ctx context.Context, stored *batchv1.Job, run *histo
 	if err != nil {
 		return err
 	}
-	// The restore of a cluster drops the owner of a Secret, or leaves the original Job there.
+	// After the restore of a cluster, the Secret has no owner, or still has the UID of the original Job.
 	_, isCopy := store.OriginalOf(stored)
 	isOfRun := ownedBy(secret, types.UID(run.UID)) || (isCopy && len(secret.OwnerReferences) == 0)
 	var record handover.Facts
@@ -126,7 +126,8 @@ func (r Reader) Approvals(ctx context.Context) (*approval.Ledger, error) {
 	return &record, nil
 }
 
-// secretOf returns an empty Secret unless the Job owns one of this name.
+// secretOf returns the Secret of this name if the Job owns it. If it is missing or has another owner, secretOf returns
+// an empty Secret.
 func (r Reader) secretOf(ctx context.Context, job *batchv1.Job, name string) (corev1.Secret, error) {
 	secret, err := r.secret(ctx, name)
 	if !ownedBy(secret, job.UID) {
@@ -139,7 +140,7 @@ func ownedBy(secret corev1.Secret, job types.UID) bool {
 	return slices.ContainsFunc(secret.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == job })
 }
 
-// secret returns an empty Secret if there is none of this name.
+// secret returns the Secret of this name, or an empty Secret if there is none.
 func (r Reader) secret(ctx context.Context, name string) (corev1.Secret, error) {
 	list, err := r.Client.CoreV1().Secrets(r.Namespace).List(ctx, named(name))
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// remedies says what to do about each object that is neither a question nor a locked release.
+// remedies returns the advice for each resource that has stopped the run. It leaves questions about creates to
+// [Facts.ask], and locked Helm releases to [Facts.unlockReleases].
 func (f Facts) remedies(w Words) (parts []Part) {
 	blocking := map[string]question.Question{}
 	for _, q := range f.questions() {
@@ -28,7 +29,8 @@ func (f Facts) remedies(w Words) (parts []Part) {
 			parts = append(parts, say("Correct what keeps "+o.Address+" from becoming ready, unless that has been done."))
 		case cause.RanOnce:
 			keep := "Check what " + o.Address + " has done. The next apply runs it again, unless you keep it as it is"
-			if q.Kind == cause.RanOnce && f.approved(f.repeated()) == "" { // an approved apply needs a new plan instead
+			// An approved apply gets no dismissal here, because it needs a new plan to run the resource again.
+			if q.Kind == cause.RanOnce && f.approved(f.repeated()) == "" {
 				parts = append(parts, say("Check what "+o.Address+" has done. To have it run again, dismiss it:", dismiss).as(Choice))
 				keep = "Or keep it as it is"
 			}
@@ -46,7 +48,8 @@ func (f Facts) remedies(w Words) (parts []Part) {
 			parts = append(parts, say("A repeat does not get past "+o.Address+" until it is ready. To go on without that:", dismiss).as(Choice))
 		}
 	}
-	if stop := f.stop(); stop.More > 0 && !stop.Objects[0].Listed && len(f.inJournal(f.isOnlyInLog)) == 0 { // or ask says so
+	// If the omitted objects are questions, [Facts.ask] points to the log instead.
+	if stop := f.stop(); stop.More > 0 && !stop.Objects[0].Listed && len(f.inJournal(f.isOnlyInLog)) == 0 {
 		parts = append(parts, say("The log names the other objects:", w.logOf(f.Latest())).as(Look))
 	}
 	return parts

@@ -15,15 +15,16 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Step is the way on from an incident.
+// Step is the advice for a stopped run: what has happened, and what a person has to do next.
 type Step struct {
-	// Waits is the first thing that a person has to provide. It is empty for a run that changes no resources.
+	// Waits is what the stack needs first from a person, such as a recovery, a plan or an approval. It is empty for a
+	// run that changes no resources.
 	Waits history.Wait
 	// Story says what has happened, in a few sentences.
 	Story []string
 	// Parts says what to do, in order.
 	Parts []Part
-	// Asks has the addresses about which Parts has questions.
+	// Asks has the addresses of the resources about which Parts asks a question.
 	Asks []string
 	// OnlyRepeats is true if Parts says no more than to remove the cause of a failure, and to launch the same command.
 	OnlyRepeats bool
@@ -37,22 +38,22 @@ type Part struct {
 	Commands []string `json:"commands,omitempty"`
 	Role     Role     `json:"role,omitempty"`
 
-	needsValues bool // a command takes withheld values from the person's shell
+	needsValues bool // a command has a --var whose value has to come from the person's shell
 }
 
 // Role says whether the commands of a part have to be run.
 type Role string
 
-// The roles.
+// The roles of a [Part]. The commands of a Needed part have to be run.
 const (
 	Needed Role = ""
-	Look   Role = "look"   // they change nothing
-	Choice Role = "choice" // they are one of several ways, and only a person can choose
+	Look   Role = "look"   // the commands only show something
+	Choice Role = "choice" // the commands are one of several alternatives, between which a person has to choose
 )
 
 func say(text string, commands ...string) Part { return Part{Text: text, Commands: commands} }
 
-// advise makes a sentence of a clause from package advice. The command may be empty.
+// advise turns a lower-case clause from package advice into a part with a full sentence. The command may be empty.
 func advise(clause, command string) Part {
 	sentence := capital(clause)
 	if command == "" {
@@ -68,7 +69,8 @@ func (p Part) as(role Role) Part {
 	return p
 }
 
-// Line returns the commands that leave no choice, in one line.
+// Line returns the step's commands in one line: those that only show something, and then those that have to be run. It
+// leaves out the alternatives between which a person has to choose.
 func (s Step) Line() string {
 	byRole := map[Role][]string{}
 	for _, p := range s.Parts {
@@ -82,7 +84,7 @@ func (s Step) Line() string {
 	return "look first: " + looks + "; then: " + needed
 }
 
-// Step is the one rule for how to go on. It is a pure function.
+// Step decides what a person has to do next, and puts that into words. It is a pure function.
 func (f Facts) Step(w Words) Step {
 	questions := f.openQuestions()
 	s := Step{Story: f.story(w, questions), Parts: slices.Concat(f.hazardChecks(), f.unlockReleases(), f.remedies(w))}
@@ -109,13 +111,14 @@ func (f Facts) Step(w Words) Step {
 	return s
 }
 
-// wayOn returns the launch that goes on, once the objects of the cause are dealt with.
+// wayOn returns what the stack needs next, and the advice for it: to restore, recover, plan again, approve a newer
+// plan, or repeat the command. The person follows it after dealing with the resources that have stopped the run.
 func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 	why := f.whyNewPlan()
 	newer := f.newerPlan()
 	recoverFirst := f.recoverFirst(w)
 	hasHashlessPlan := f.Plan != nil && f.Plan.Plan.Hash == "" && !hasQuestions
-	if hasQuestions || f.recoveryIsDue() { // no plan shows yet what an apply would do
+	if hasQuestions || f.recoveryIsDue() { // Until the recovery is done, no plan shows what an apply would do.
 		newer = nil
 	}
 	switch {
@@ -139,7 +142,8 @@ func (f Facts) wayOn(w Words, hasQuestions bool) (history.Wait, []Part) {
 	return f.waitsForRepeat(), f.repeat(w, hasQuestions)
 }
 
-// whyNewPlan says why the same command is not the way on, or is empty.
+// whyNewPlan returns a sentence that says why a new plan is needed. It returns "" if the person can repeat the same
+// command.
 func (f Facts) whyNewPlan() string {
 	run := *f.repeated()
 	if !changesResources(run.Op) {
@@ -197,7 +201,7 @@ func (f Facts) waitsForRepeat() history.Wait {
 	return ""
 }
 
-// repeat launches the same command again.
+// repeat returns the advice to run the same command again, with what to check or correct first.
 func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	run := f.judged(f.repeated())
 	latest := f.judged(f.Latest())
@@ -216,7 +220,8 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 		text = "Check what the state has now, before you launch it again:"
 	case run.Outcome.Reason == launch.ReasonOOMKilled:
 		text = "Raise --memory, and launch it again:"
-	case run.Outcome.Result == nil && run.Outcome.Untouched: // for example because of its image
+	// the runner never started, for example because its image could not be pulled
+	case run.Outcome.Result == nil && run.Outcome.Untouched:
 		inspect("It had not started, so find out what stopped it:")
 	case latest.Outcome.Verdict == launch.Failed && !f.Latest().CutOff() && len(f.stop().Objects) == 0:
 		inspect("This shows more:")
@@ -243,8 +248,9 @@ func (f Facts) repeat(w Words, hasQuestions bool) (parts []Part) {
 	return append(parts, w.launch(text, f.command(f.repeated())))
 }
 
-// warnOfTainted says that the approval of an apply does not cover the replacement of what its failed creates have left.
-// A create that fails may leave a tainted object or nothing, and only the state shows which.
+// warnOfTainted warns that the repeated apply will stop for a new approval if a failed create has left a tainted
+// object, because the approval does not cover its replacement. A failed create may also leave nothing. Only the state
+// shows which, so the warning says "may" if the state was not read.
 func (f Facts) warnOfTainted() []Part {
 	addresses := f.FailedCreates()
 	text := "A failed create may have left %s tainted. If so, "
@@ -269,7 +275,8 @@ func (f Facts) FailedCreates() (addresses []string) {
 	return addresses
 }
 
-// hazards are those of the run that has begun to change resources. A retry that has changed nothing has not removed them.
+// hazards returns the resources that a person has to check before a repeat, as the original stopped run has recorded
+// them. It ignores the retry, which has changed nothing and so has not removed any hazard.
 func (f Facts) hazards() handover.Hazards {
 	if h := f.Jobs[f.Run.UID].Handover; h != nil {
 		return h.Hazards

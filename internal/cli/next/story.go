@@ -18,7 +18,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// story says what has become of the run, and of its retry.
+// story returns the sentences that say how the stopped run has ended, and how its retry has, if there was one.
 func (f Facts) story(w Words, questions []question.Question) []string {
 	subject := "The " + string(f.Run.Op)
 	if folder := f.command(f.Run).Value("file"); folder != "" && f.Jobs[f.Run.UID].Command != nil {
@@ -66,7 +66,8 @@ func (f Facts) commit(r *history.Run) string {
 	return r.Commit
 }
 
-// plainEnds has the ends to which the run's message adds nothing, by reason.
+// plainEnds maps the reason of an outcome to the words for it, for those reasons to which the run's message adds
+// nothing.
 var plainEnds = map[string]string{
 	launch.ReasonDisruption:       "was evicted",
 	launch.ReasonNodeLost:         "was lost with its node",
@@ -82,7 +83,8 @@ func (f Facts) end(r *history.Run, w Words, questions []question.Question) strin
 	case r == f.Latest() && len(f.stop().Objects) > 0:
 		verb = "stopped"
 		why = f.causeText(questions)
-	case r.CutOff() && f.Jobs[r.UID].Cancelled && r.Outcome == string(launch.Failed): // it was killed at the end of its grace period
+	// A cancelled run counts as failed if it was killed at the end of its grace period.
+	case r.CutOff() && f.Jobs[r.UID].Cancelled && r.Outcome == string(launch.Failed):
 		verb = plainEnds[jobmark.ReasonCancelled]
 	case verb == "":
 		verb = verbOf(r)
@@ -141,10 +143,13 @@ func (f Facts) causeText(open []question.Question) string {
 	return strings.Join(clauses, "; ")
 }
 
-// message returns the first line of a run's message, after the resources that have failed.
+// message returns the first line of a run's message. For a failed run, it puts the addresses of the failed resources in
+// front, unless the line names them.
 func (f Facts) message(r *history.Run) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(f.judged(r).Outcome.Message), "\n")
-	isAboutPolicy := func(clause string) bool { return strings.Contains(clause, jobmark.PolicyMatched) } // an earlier launcher has kept that
+	// Older launchers have stored the Job controller's clause about its pod failure policy, which tells a person
+	// nothing.
+	isAboutPolicy := func(clause string) bool { return strings.Contains(clause, jobmark.PolicyMatched) }
 	line = strings.Join(slices.DeleteFunc(strings.Split(line, "; "), isAboutPolicy), "; ")
 	var failed []string
 	for _, resource := range f.failedResources(r) {
@@ -181,7 +186,8 @@ func (f Facts) progress(r *history.Run) string {
 	return fmt.Sprintf(", with %d of %d changes left", left, all)
 }
 
-// cutOffUpdates returns those that the run has left. The record may also have older ones.
+// cutOffUpdates returns the addresses whose update the stopped run has left unfinished. The stack's record may also
+// have interrupted updates of older runs, which are left out.
 func (f Facts) cutOffUpdates() []string {
 	if f.Approvals == nil || !f.Run.CutOff() {
 		return nil

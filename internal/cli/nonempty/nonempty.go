@@ -13,8 +13,8 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
-// harmless names the flags that may be empty, because no command does more without them than with
-// them. A new flag must not be empty unless it is added here.
+// harmless names the flags that may be empty, because leaving them out removes no safeguard. A new flag must not be
+// empty unless it is added here.
 var harmless = []string{
 	"cli-config", "cpu", "image-pull-policy", "lineage", "name", "note", "output", "plan-json", "provider-cache", "runner-image",
 	"output-name", // an empty name asks for all outputs

@@ -20,8 +20,9 @@ func (c Command) Encode() string {
 
 // Decode is the inverse of [Command.Encode]. It returns nil if there is no readable command.
 //
-// Whoever may edit a Job may have written the annotation, and a person runs the command with their own login. So
-// only the operation's own flags are kept, in the form that the operation gives them.
+// Anybody who may edit a Job may have written the annotation, and a person will run the command with their own login.
+// So Decode keeps only the flags that the operation has, and drops others such as --server. It also takes from flagsOf,
+// and not from the annotation, whether a flag needs a value.
 func Decode(annotation string, flagsOf FlagsOf) *Command {
 	var stored Command
 	if json.Unmarshal([]byte(annotation), &stored) != nil || stored.Op == "" {
@@ -40,7 +41,7 @@ func Decode(annotation string, flagsOf FlagsOf) *Command {
 		}
 		f.Switch = known.NoOptDefVal != ""
 		f.Withheld = f.Name == "var"
-		if f.Withheld { // an older launch has recorded the values that looked harmless
+		if f.Withheld { // Drop the value of a --var. Older versions have recorded the values that looked harmless.
 			f.Value, _, _ = strings.Cut(f.Value, "=")
 		}
 		c.Flags = append(c.Flags, f)

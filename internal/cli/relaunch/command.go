@@ -35,7 +35,8 @@ type Flag struct {
 	Switch bool `json:"switch,omitempty"`
 	// Withheld is true for a --var whose Value is only the name of the variable.
 	Withheld bool `json:"withheld,omitempty"`
-	// OverridesShell is true if the launch's shell had another value in TF_VAR_name than the withheld one.
+	// OverridesShell is true for a --var whose variable also had a TF_VAR_ value, a different one, in the shell of the
+	// launch. The repeated command must then not take the value from there.
 	OverridesShell bool `json:"overridesShell,omitempty"`
 	// NotForPlan is true if the operation plan has no such flag.
 	NotForPlan bool `json:"notForPlan,omitempty"`
@@ -57,7 +58,8 @@ func (c Command) Without(names ...string) Command {
 	return c
 }
 
-// Attended returns the command for a person, who has to see the plan and to be asked.
+// Attended returns the command without --auto-approve, --detach and --dry-run, so that the person who runs it sees the
+// plan and is asked.
 func (c Command) Attended() Command { return c.Without("auto-approve", "detach", "dry-run") }
 
 func (c Command) with(f Flag) Command {
@@ -87,7 +89,8 @@ func (c Command) Plan() Command {
 	return c
 }
 
-// NamingRoot returns the command with a placeholder for its root, and false if it names a root already.
+// NamingRoot returns the command with the placeholder -f ROOT. The second result is false if the command already names
+// a root module.
 func (c Command) NamingRoot() (Command, bool) {
 	return c.with(Flag{Name: "file", Value: "ROOT"}), c.Value("file")+c.Value("root")+c.Value("module") == ""
 }
@@ -103,8 +106,9 @@ func (c Command) Replacing(addresses ...string) Command {
 	return c
 }
 
-// CarryingOut turns the command of a plan into one with the operation of another, and with those of its flags that a
-// plan cannot have. Any other command stays as it is.
+// CarryingOut turns the plan command c into the command that carries the plan out. It takes the operation, apply or
+// destroy, from other, and also those flags of other that a plan does not have. If c is not a plan, it is returned
+// unchanged.
 func (c Command) CarryingOut(other Command) Command {
 	if c.Op != naming.Plan {
 		return c
@@ -119,7 +123,8 @@ func (c Command) CarryingOut(other Command) Command {
 	return c
 }
 
-// After returns the command without the limit that has ended its run, which the next run would reach too.
+// After returns the command with a higher limit, if its run has ended by reaching one. After an out-of-memory kill it
+// has the placeholder --memory MORE, and after a timeout twice the --deadline.
 func (c Command) After(o launch.Outcome) Command {
 	if o.Reason == launch.ReasonOOMKilled {
 		return c.with(Flag{Name: "memory", Value: "MORE"})

@@ -12,7 +12,8 @@ import (
 // Of returns the command that repeats a run, with the run's approval. recorded is nil if the Job records no command.
 func Of(run launch.Run, recorded *Command) Command {
 	var approval launch.Approval
-	_ = json.Unmarshal([]byte(run.Approval), &approval) // it is empty for most runs
+	// run.Approval is empty for most runs, which leaves approval zero
+	_ = json.Unmarshal([]byte(run.Approval), &approval)
 	if recorded != nil && recorded.Op == run.Op {
 		return recorded.Approving(approval.ExpectPlan)
 	}

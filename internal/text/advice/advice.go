@@ -1,7 +1,9 @@
-// Package advice puts the cause of a stop into words, with what a person can do about it. It makes no requests.
+// Package advice has the texts that say which resources have stopped a run, and what a person can do about them. It
+// makes no requests.
 //
-// The runner prints these texts when it stops, and package next when somebody asks later. Each text is a clause in
-// lower case, as an error needs it.
+// The runner prints these texts when it stops, and package next prints them later, for captf doctor and the like. Each
+// text is a clause in lower case, so that it fits into an error. A question is a case that the recovery cannot decide.
+// A person answers it with captf state recover: by importing an object, or by dismissing the question.
 package advice
 
 import (
@@ -11,13 +13,16 @@ import (
 	"github.com/captf/captf-runner/internal/stored/handover"
 )
 
-// BeforeRecovery says what is wrong with a plan that was made while a recovery was due. The plan is its subject.
+// BeforeRecovery completes a sentence such as "this plan …", for a plan that was made before the objects of a killed
+// run were recovered.
 const BeforeRecovery = "lacks what a killed run has begun"
 
-// NoHash says that such a plan cannot be approved.
+// NoHash completes a sentence such as "this plan …". It says that a plan from before a recovery has no hash, and so
+// cannot be approved.
 const NoHash = "has no hash, because it " + BeforeRecovery
 
-// Describe says what is wrong with an object. It is empty for a question, which has [Question.Statement].
+// Describe says why a resource has stopped a run. It returns "" for a question about a create, which
+// [Question.Statement] describes.
 func Describe(o cause.Object) string {
 	switch o.Kind {
 	case cause.HelmPending:

@@ -9,7 +9,7 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// HelmStep is a part of the way to release the lock of a Helm release.
+// HelmStep is one instruction for unlocking a Helm release that an interrupted upgrade has left pending.
 type HelmStep struct {
 	Text string
 	// Command may be empty. OnlyReads is true if it changes nothing.
@@ -22,7 +22,8 @@ func HelmHistory(text string, r cause.Release) HelmStep {
 	return HelmStep{Text: text, Command: shell.Join("helm", "history", r.Name, "-n", r.Namespace), OnlyReads: true}
 }
 
-// rollback names a revision, because Helm would otherwise take the one before the newest, even if that has failed.
+// rollback returns the command helm rollback for a revision. It always names the revision, because Helm would otherwise
+// take the one before the newest, even if that has failed.
 func rollback(r cause.Release, revision int) string {
 	return shell.Join("helm", "rollback", "--wait", r.Name, strconv.Itoa(revision), "-n", r.Namespace)
 }
@@ -41,7 +42,9 @@ func HelmForward(o cause.Object) (steps []HelmStep) {
 	if r.Hook {
 		steps = append(steps, HelmStep{Text: hasHook})
 	}
-	if mayHaveHook := r.Hook || r.Deployed == 0; mayHaveHook { // its Secrets may be out of reach
+	// Without a known deployed revision, the runner may have been unable to read the release's Secrets, and so its
+	// hooks.
+	if mayHaveHook := r.Hook || r.Deployed == 0; mayHaveHook {
 		steps = append(steps, HelmStep{Text: skipsHooks}, HelmStep{Text: repeatsHooks}, HelmStep{Text: checkHooks})
 	}
 	return append(steps, HelmStep{

@@ -9,16 +9,19 @@ import (
 	"github.com/captf/captf-runner/runner/journal"
 )
 
-// The words around a [List].
+// The clauses that follow a [List]: how to accept all objects, how to reject one, and how to avoid the questions.
 const (
 	AcceptAll = "if the run has made them all, run this to accept them"
 	RejectAny = "to reject one, put --dismiss 'ADDRESS' in place of its --import"
 	ByName    = "an apply with --adopt-by-name would end each question, but it takes older objects too"
 )
 
-// List asks about objects that are [cause.Object.Listed]. The flags of `captf state recover` accept them all.
+// List returns one question about several objects, each of which has one import candidate that lacks only a proof
+// ([cause.Object.Listed]). flags are the flags of `captf state recover` that import them all.
 func List(objects []cause.Object) (text, flags string) {
-	const longLine = 8000 // a log cuts a line of twice that, and half an ID may name another object
+	// Break the command after this many bytes. A log cuts a line of twice that length, and a truncated ID may name
+	// another object.
+	const longLine = 8000
 	text = fmt.Sprintf("nothing proves that the killed run made these %d objects, so check them:", len(objects))
 	var line string
 	for _, o := range objects {
@@ -41,10 +44,12 @@ func Age(made time.Time) string {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// TimesPrefix begins each clause of [Times], and so a runner's question. A launch looks for it in the log.
+// TimesPrefix begins each clause of [Times], and so marks the start of the runner's recovery question. captf launch
+// looks for it in the log.
 const TimesPrefix = "the killed run began creating "
 
-// Times says when the objects at these addresses can have been made, with a clause for each run.
+// Times returns a clause for each killed run that may have created one of the resources at these addresses. The clause
+// says when the run began that, and when it was last seen, so that a person can compare the age of an object.
 func Times(j journal.Journal, addresses ...string) (clauses []string) {
 	for _, run := range j.Runs {
 		var first time.Time

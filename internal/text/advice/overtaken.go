@@ -2,11 +2,12 @@ package advice
 
 import "strings"
 
-// Overtaken begins the error of a run whose state must not be restored, and AfterOvertaken says what to do instead.
+// Overtaken begins the error of a run that could not save its state, because another run has taken the lock and written
+// the state meanwhile. The first run's state must then not be restored. AfterOvertaken says what to do instead.
 const (
 	Overtaken      = "another run has taken the lock and written the state"
 	AfterOvertaken = "a restore would undo the other run: compare the two states with captf state diff, and import what the stored one lacks"
 )
 
-// WasOvertaken reports whether this is the message of such a run, as a Job's outcome or the history has it.
+// WasOvertaken reports whether a run's message, from its outcome or from the history, contains [Overtaken].
 func WasOvertaken(message string) bool { return strings.Contains(message, Overtaken) }

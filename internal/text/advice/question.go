@@ -8,7 +8,8 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// Question is about the object of a create, which only a person can account for.
+// Question asks a person what has become of a resource that an earlier run was creating, because the recovery cannot
+// decide that.
 type Question struct {
 	cause.Object
 	// Exists is true if the create is known to have made an object.
@@ -20,15 +21,17 @@ type Question struct {
 // Answer is one way to settle a question.
 type Answer struct {
 	Text string
-	// Alone is set if Text relies on the sentences before it. A run's log has none of those, and prints Alone instead.
+	// Alone, if set, replaces Text in the runner's log. It is needed where Text only makes sense after the question's
+	// statement, which the log does not have.
 	Alone string
-	// Brief is set if it can stand for Text where there is little room.
+	// Brief, if set, is a shorter form of Text for places with little room.
 	Brief string
 	// Flags are those of `captf state recover`, quoted for a shell. An answer without flags is to untaint the object.
 	Flags string
 }
 
-// Statement says what has happened to the object. why has the run's own words about it, and may be empty.
+// Statement returns the clause that says what has happened to the resource. why is the run's own explanation, which is
+// added in brackets, and may be empty.
 func (q Question) Statement(why string) string {
 	if q.Kind == cause.LostSecret {
 		why = cmp.Or(why, "an import cannot read its "+q.Attribute)
@@ -47,8 +50,8 @@ func (q Question) Statement(why string) string {
 	return "the create of " + q.Address + " was interrupted, so look for its object" + why
 }
 
-// dismissingCreates advises a delete only if there would be two objects. Creating a grant or a label again does no
-// harm, but deleting it would.
+// dismissingCreates says what dismissing does for a resource that cannot be imported. It advises a delete only if there
+// would be two objects: creating a grant or a label again does no harm, but deleting it would.
 const dismissingCreates = "Dismissing creates it again. If that would make a second object, delete the first"
 
 // Answers returns all ways to settle the question.
@@ -87,7 +90,8 @@ func (q Question) dismissal(text string) Answer {
 	return Answer{Text: text, Flags: "--dismiss " + shell.Quote(q.Address)}
 }
 
-// imports returns an answer for each candidate.
+// imports returns an answer with --import for each candidate, or one that asks for the ID if there is no candidate.
+// when is the condition with which each answer's text begins.
 func (q Question) imports(when string) (answers []Answer) {
 	if len(q.Candidates) == 0 {
 		answer := q.importByHand(when + ", import it")
@@ -116,7 +120,8 @@ func (q Question) importOf(id, text string) Answer {
 	return Answer{Text: text, Flags: "--import " + shell.Quote(q.Address+"="+id)}
 }
 
-// importByHand leaves the ID to a variable. A shell refuses the command while that is not set.
+// importByHand returns an answer whose command takes the import ID from the shell variable IMPORT_ID. A shell refuses
+// the command while that is not set.
 func (q Question) importByHand(text string) Answer {
 	return Answer{Text: text + ", with the ID that its provider documents", Flags: "--import " + shell.Quote(q.Address) + `="${IMPORT_ID?}"`}
 }

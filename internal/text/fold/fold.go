@@ -1,5 +1,5 @@
 // Package fold shortens the output of a run for a person at a terminal. It leaves out only text that it knows word for
-// word: the routine of an init that succeeds, and what the runtime says about a stop that the runner has asked for.
+// word: the routine lines of a successful init, and what Terraform prints when the runner has interrupted it.
 package fold
 
 import (
@@ -18,7 +18,8 @@ var (
 
 	stopRoutine = lazyregexp.New(`^(Interrupt received\.|Please wait for \w+ to exit or data loss may occur\.|Gracefully shutting down\.\.\.|Stopping operation\.\.\.|` +
 		`\S.*: (\w+ errored after \w+|\(\S+\) Provisioning errored))$`)
-	// cancelledChange needs a resource, because a save of the state can be cancelled too.
+	// cancelledChange matches the error of a resource change that an interrupt has cancelled. A "context canceled" has
+	// to name a resource, because the same error from a save of the state must be shown.
 	cancelledChange = lazyregexp.New(`^Error: (execution halted|.*\bcontext canceled` + ofResource + `|` +
 		`.*` + ofResource + `\n\n.*(\bcontext canceled|: signal: killed\. Output:.*| request was cancelled\.))$`)
 	killedProvider = lazyregexp.New(`^Error: Plugin did not respond` + ofResource + `\n\n.*$`)
@@ -29,7 +30,8 @@ var (
 
 const ofResource = `\n  (on .*, )?with .*`
 
-// OfStop reports whether a message of the runtime only confirms a stop. A message may have several lines.
+// OfStop reports whether a message of Terraform says no more than that it was interrupted. A message may have several
+// lines.
 func OfStop(message string) bool {
 	message = strings.TrimSpace(message)
 	if strings.HasPrefix(message, "Error: ") {
@@ -51,13 +53,14 @@ func IsStopRequest(line string) bool {
 // IsRunEnd reports whether a line is the one in which the runner names the state of a run that has failed.
 func IsRunEnd(line string) bool { return runEnds().MatchString(line) }
 
-// Log folds the log of one pod. The runner's warning that it was asked to stop is the line that stands for the stop.
+// Log shortens the log of one pod, line by line. Of an interrupt it shows only the runner's warning that it was asked
+// to stop. The zero value is ready to use.
 type Log struct {
-	init    []string // the lines of an init that has not ended, which explain an error
-	failure []string // the lines of an error after the stop, which may not be complete
+	init    []string // the held-back lines of a running init, which are shown if it fails
+	failure []string // the held-back lines of an error after an interrupt; more may follow
 	stopped bool
 	killed  bool // the runner has killed a provider
-	showing bool // the last line with text was shown
+	showing bool // the last non-empty line was shown
 }
 
 // Line takes the next line, and returns the lines to show now.

@@ -1,4 +1,5 @@
-// Package incurable recognises those messages of a runtime that neither waiting nor a change of the module cures.
+// Package incurable recognises the errors of Terraform that come from its surroundings, such as an untrusted
+// certificate. Neither a retry nor a change of the module cures those.
 package incurable
 
 import (

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Line returns the value in one line, with &, < and > as themselves: a runtime escapes them in a state. Text
-// that is not JSON is returned as it is.
+// Line returns the JSON value in one line. It prints &, < and > unescaped, although Terraform escapes them in a state.
+// Text that is not JSON is returned as it is.
 func Line(text json.RawMessage) string {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()

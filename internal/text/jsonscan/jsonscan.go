@@ -10,18 +10,18 @@ import (
 
 const windowSize = 32 << 10
 
-// Scanner has a window that moves over the input, so memory does not grow with it. It cannot be used
-// after an error.
+// Scanner reads a JSON document through a fixed buffer, the window, so that its memory does not grow with the input. It
+// cannot be used after an error.
 type Scanner struct {
 	r      io.Reader
-	err    error  // of r
+	err    error  // the error that r has returned, or io.EOF at the end of the input
 	buf    []byte // the window
-	pos    int    // start of its unread part
+	pos    int    // index in buf of the first unread byte
 	before int64  // number of bytes in earlier windows
 	depth  int    // number of open brackets
 
-	mark int    // start in buf of the text to keep, -1 for none
-	kept []byte // the part of that text from earlier windows
+	mark int    // index in buf where the value that Text is reading starts; -1 outside Text
+	kept []byte // the part of that value that was in earlier windows
 	name []byte // the last key
 }
 

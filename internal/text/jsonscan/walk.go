@@ -103,7 +103,7 @@ func (s *Scanner) key() error {
 	s.name = append(s.name[:0], text[1:len(text)-1]...)
 	if bytes.IndexByte(text, '\\') >= 0 || !utf8.Valid(text) {
 		var key string
-		_ = json.Unmarshal(text, &key) // it was read as a string
+		_ = json.Unmarshal(text, &key) // cannot fail, since text was just scanned as a valid string
 		s.name = append(s.name[:0], key...)
 	}
 	return s.expect(':')

@@ -1,4 +1,5 @@
-// Package plugin knows what the runtimes say about their calls to a provider.
+// Package plugin recognises the errors with which Terraform and OpenTofu report that a provider has not answered a
+// call.
 package plugin
 
 import "strings"
@@ -15,8 +16,9 @@ func BrokeOff(summary string) bool {
 	return summary == noResponse || summary == cancelled || summary == "Plugin error"
 }
 
-// Died reports whether an error of a run that nobody has stopped shows that the process of a provider has ended.
-// If that happens while the runtime loads the schemas, only the detail says so, and its text may be wrapped.
+// Died reports whether an error shows that the process of a provider has ended. It is only valid for a run that nobody
+// has interrupted. If the provider dies while Terraform loads the schemas, only the error's detail says so, and that
+// text may be wrapped over several lines.
 func Died(summary, detail string) bool {
 	return summary == cancelled || strings.Contains(strings.Join(strings.Fields(summary+" "+detail), " "), noResponse)
 }

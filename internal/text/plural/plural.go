@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Of returns word for n = 1, otherwise its plural, which must end in an s.
+// Of returns word if n is 1, and otherwise word with an s appended.
 func Of(word string, n int) string {
 	if n == 1 {
 		return word

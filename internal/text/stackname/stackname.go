@@ -7,7 +7,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Kind returns how commands print a kind.
+// Kind returns a stack's kind as commands print it: a short form such as tc for the built-in kinds, and Kind.group for
+// any other.
 func Kind(k naming.Kind) string {
 	if !slices.Contains(naming.Kinds(), k) {
 		return string(k)

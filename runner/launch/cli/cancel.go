@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/launch/cli/internal/request"
 )
 
-// cancelTimeout ends a cancel whose API server does not answer. A signal does not, so that a cancel is not left half done.
+// cancelTimeout limits the command cancel, in case the API server does not answer. The command does not react to
+// signals, so that an interrupt cannot leave a cancel half done.
 const cancelTimeout = 2 * time.Minute
 
 func (e Env) newCancel() *cobra.Command {

@@ -1,6 +1,6 @@
-// Package cli implements the command captf launch, which runs one operation in the cluster, from a
-// terminal or from CI, without a controller. It makes the passes of package launch in a loop until
-// the Job is booked. Start with [New].
+// Package cli implements the command captf launch, which runs one operation in the cluster, from a terminal or from CI,
+// without a controller. It calls [launch.Launcher.Pass] in a loop until the Job has ended and its outcome is recorded.
+// Each such call is a pass: one step of reconciliation. Start with [New].
 //
 // A controller does not need this package.
 //
@@ -38,16 +38,16 @@ type Env struct {
 	Interrupts <-chan os.Signal
 	// Connect returns a client, and the namespace selected by flags and kubeconfig.
 	Connect func() (kubernetes.Interface, string, error)
-	// Kind parses the kind of KIND/NAME, for a program that takes only its own. If it is nil, an
-	// object is written as for captf.
+	// Kind parses the KIND of an argument KIND/NAME. A program that embeds the commands sets it to accept only its own
+	// kinds of stacks. If Kind is nil, a stack is named as for captf, where a plain name is enough.
 	Kind func(string) (naming.Kind, bool)
-	// Poll is the interval between passes; 0 means 2 seconds.
+	// Poll is how long a command waits between two looks at its Job; 0 means 2 seconds.
 	Poll time.Duration
 }
 
 const defaultPoll = 2 * time.Second
 
-// about describes the operations.
+// about lists the operations that get a subcommand, each with its line in the help.
 var about = []struct {
 	op   naming.Op
 	text string
@@ -90,7 +90,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 try again later, 4 a person is needed, 
 			return nil
 		},
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
-		// The flags after a mistyped operation are not what is wrong.
+		// Ignore unknown flags here, so that a mistyped operation is reported, and not the flags that follow it.
 		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
 	}
 	for _, a := range about {

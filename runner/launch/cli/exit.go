@@ -20,8 +20,9 @@ func (e Exit) Error() string { return cmdline.Exit(e).Error() }
 
 func (e Exit) Unwrap() error { return e.Err }
 
-// failed adds an exit code to an error that has none. Trying again helps if the API server does not
-// answer, but not if it says that something is forbidden or does not exist.
+// failed turns an error into an [Exit] with the right exit code, and passes nil through. If the API server has not
+// answered, the code says to try again later. It does not if the server has said that something is forbidden or does
+// not exist.
 func failed(err error) error {
 	var ended follow.Exit
 	switch {

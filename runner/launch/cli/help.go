@@ -43,8 +43,8 @@ var examples = map[string][]string{
 	"cancel": {"launch cancel prod", "launch cancel JOB"},
 }
 
-// flagGroups has the flags of the operations in the order of the help. After the common flags, the
-// groups order the flags in the help.
+// flagGroups divides the flags of the operations into the sections of the help. The sections, and the flags in each,
+// are printed in this order.
 var flagGroups = []struct {
 	title string
 	names string
@@ -95,7 +95,8 @@ func hideRefusedFlags(flags *pflag.FlagSet, op naming.Op) {
 func printUsage(c *cobra.Command) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "Usage:\n  %s\n\nExamples:\n%s\n", c.UseLine(), c.Example)
-	// What no group takes is left over, such as a flag of a program that embeds the command.
+	// left has the flags that no group has printed yet. Any that remain, such as those of a program that embeds the
+	// command, go under "Other flags".
 	left := map[string]*pflag.Flag{}
 	c.LocalFlags().VisitAll(func(flag *pflag.Flag) { left[flag.Name] = flag })
 	for _, group := range flagGroups {

@@ -8,11 +8,12 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// nameTimeout limits a lookup that only makes a message shorter.
+// nameTimeout limits the lookup of a stack's short name. It is brief, because a message can use the full name instead.
 const nameTimeout = 3 * time.Second
 
-// stackNamer returns display.Screen.Stack for a command with this argument. If that names a Job or a
-// Secret, the stack's name is looked up once a message needs it.
+// stackNamer returns the function that gives a stack's name for messages (display.Screen.Stack). arg is the command's
+// argument. If the user has named the stack there, messages repeat arg. If arg names a Job or a Secret, the stack's
+// name is looked up when a message first needs it.
 func (e Env) stackNamer(ctx context.Context, arg string) func(naming.Object) string {
 	return func(o naming.Object) string {
 		target, err := inventory.ParseTarget(arg)

@@ -22,11 +22,12 @@ const (
 	chunk = 4 << 10
 )
 
-// Patience is how long the reader may take nothing before lines are dropped from a full buffer,
-// while the process is running and after a stop.
+// Patience is how long the reader may read nothing before an [Outlet] with a full buffer drops lines. Running applies
+// normally, and Stopped once the process has been asked to stop.
 type Patience struct{ Running, Stopped time.Duration }
 
-// Outlet is an [io.Writer] that is safe for concurrent use. See [New].
+// Outlet is a buffered [io.Writer] that drops lines rather than block on a stuck reader. It is safe for concurrent use.
+// See [New].
 type Outlet struct {
 	w        io.Writer
 	patience Patience
@@ -34,7 +35,7 @@ type Outlet struct {
 	closed   chan struct{}
 
 	mu    sync.Mutex
-	moved sync.Cond // a field below has changed, or a wait has timed out
+	moved sync.Cond // signalled when a field below has changed, or a wait has timed out
 	queue []byte
 	since time.Time // when the reader last took something, or when text was added to an empty queue
 	lost  int       // dropped lines that no notice has reported yet
@@ -78,8 +79,8 @@ func (o *Outlet) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Close waits until the reader has taken everything. There is no time limit, because a person may
-// be reading page by page. After a stop, it gives up if the reader takes nothing for a while.
+// Close waits until the reader has taken everything. There is no time limit, because a person may be reading page by
+// page. But once the process has been asked to stop, Close gives up if the reader takes nothing for [Patience.Stopped].
 func (o *Outlet) Close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -159,8 +160,8 @@ func (o *Outlet) hurried() bool {
 	}
 }
 
-// wait waits for a change. It returns false if there is no point in waiting: writing has failed, or
-// the reader took nothing for that long.
+// wait blocks until the outlet changes, or its timer fires. It returns false without waiting if writing has failed, or
+// if the reader has taken nothing for the time patience.
 func (o *Outlet) wait(patience time.Duration) bool {
 	left := patience - time.Since(o.since)
 	if o.err != nil || left <= 0 {

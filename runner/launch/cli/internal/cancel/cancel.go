@@ -1,5 +1,8 @@
-// Package cancel ends launches for good. It marks their Jobs, so that no watcher starts a successor, ends their
-// approvals, and only then stops their pods.
+// Package cancel implements captf launch cancel. A launch is one run of captf launch: its first Job, and the
+// successors, which are the Jobs that replace an evicted one. Any command that follows a Job may start its successor.
+//
+// A cancel first marks the Jobs, so that no such command starts a successor. It then ends their approvals, so that no
+// later apply resumes the approved plan. Only then does it stop their pods.
 package cancel
 
 import (
@@ -24,23 +27,27 @@ import (
 )
 
 const (
-	// cause is what a later run names as the end of the approval.
+	// cause is stored with an ended approval. A later run prints it as the reason why the approval has ended.
 	cause = "a cancel"
-	// lookPause is the time between two looks for a successor that is being created. A pod takes longer to start.
+	// lookPause is the time between two lists of the Jobs, while the cancel waits for a successor Job that another
+	// command is creating. It is shorter than a pod takes to start.
 	lookPause = 200 * time.Millisecond
 )
 
 // Request says what to cancel.
 type Request struct {
 	successor.Stack
-	// Job and Note, if set, narrow the request to the launch of that Job, and to the launches with that note.
+	// Job, if set, limits the request to that Job and the other Jobs of the same launch. Note, if set, limits it to the
+	// Jobs that were launched with this --note.
 	Job  *batchv1.Job
 	Note string
 }
 
 func (r Request) wholeStack() bool { return r.Job == nil && r.Note == "" }
 
-// selects reports whether the request is about a Job, and there is anything left to cancel.
+// selects reports whether the request has to cancel a Job. The Job must match the request's Job and Note, and must not
+// have succeeded or had its plan refused. A request for the whole stack also skips a Job that has ended, if that can
+// get no successor and has no approval left to end.
 func (r Request) selects(job *batchv1.Job) bool {
 	run := store.RunOf(job)
 	switch {
@@ -62,7 +69,7 @@ type canceller struct {
 	screen *display.Screen
 
 	done    map[types.UID]bool
-	claimed []*batchv1.Job // the Jobs whose successors may be on their way
+	claimed []*batchv1.Job // cancelled Jobs for which another command was about to create a successor
 	stopped bool
 }
 
@@ -72,7 +79,8 @@ func (r Request) Run(ctx context.Context, screen *display.Screen) error {
 	if err := c.cancelAll(ctx); err != nil {
 		return err
 	}
-	if r.wholeStack() { // the Job of an unfinished apply may be gone
+	// An unfinished apply may have left an approval although its Job is gone, so end any approval of the stack.
+	if r.wholeStack() {
 		if err := c.endApproval(ctx, ""); err != nil {
 			return err
 		}
@@ -83,7 +91,8 @@ func (r Request) Run(ctx context.Context, screen *display.Screen) error {
 	return nil
 }
 
-// cancelAll cancels the selected Jobs, and the successors that watchers had claimed by then.
+// cancelAll cancels the selected Jobs. If another command was just about to create the successor of one, cancelAll
+// waits up to [successor.PassTimeout] for the new Job, and cancels that too.
 func (c *canceller) cancelAll(ctx context.Context) error {
 	var failures error
 	var lastMark time.Time
@@ -119,7 +128,8 @@ func (c *canceller) cancel(ctx context.Context, job *batchv1.Job, jobs []*batchv
 	if successor.Claimed(marked) && job.Annotations[jobmark.Cancelled] == "" {
 		c.claimed = append(c.claimed, marked)
 	}
-	unrevoked := errors.Join(c.revoke(ctx, marked, jobs), c.cancelWaits(ctx, marked)) // the pod has to stop in any case
+	// Report these errors only later, because the pod has to be stopped in any case.
+	unrevoked := errors.Join(c.revoke(ctx, marked, jobs), c.cancelWaits(ctx, marked))
 	runs, err := c.runs(ctx, marked)
 	if !runs {
 		return errors.Join(unrevoked, err)
@@ -136,8 +146,9 @@ func (c *canceller) cancel(ctx context.Context, job *batchv1.Job, jobs []*batchv
 	return unrevoked
 }
 
-// runs reports whether a launch would wait for the Job. It waits for a copy only while one of its pods is running,
-// which takes more than a moment only with an older runner.
+// runs reports whether the Job counts as running, so that a new launch would wait for it. A copy of a Job, as the
+// restore of a cluster makes, counts only while one of its pods is running. A current runner exits at once in a copy,
+// but an older one does not.
 func (c *canceller) runs(ctx context.Context, job *batchv1.Job) (bool, error) {
 	run := store.RunOf(job)
 	_, isCopy := store.OriginalOf(job)
@@ -153,7 +164,8 @@ func (c *canceller) runs(ctx context.Context, job *batchv1.Job) (bool, error) {
 	return len(running.Items) > 0, nil
 }
 
-// revoke ends the approval of a Job, unless a later run has taken it over.
+// revoke ends the approval of the Job's plan. It keeps the approval if a later run has the same hash, or may still get
+// it by asking the user, because that run is not being cancelled.
 func (c *canceller) revoke(ctx context.Context, job *batchv1.Job, jobs []*batchv1.Job) error {
 	hash, _, err := c.Approval(ctx, job)
 	if err != nil || hash == "" {
@@ -181,8 +193,9 @@ func (c *canceller) endApproval(ctx context.Context, hash string) error {
 	return c.store().EndApproval(ctx, c.ID, cause, hash)
 }
 
-// cancelWaits keeps later applies from waiting for what a running apply waits for. Its runner cannot tell a cancel
-// from an eviction.
+// cancelWaits handles a running apply that is waiting for the cloud to finish an interrupted update. It records that
+// the wait is given up, so that later applies do not wait again, as they would after an eviction. The runner cannot
+// record that, because it cannot tell a cancel from an eviction.
 func (c *canceller) cancelWaits(ctx context.Context, job *batchv1.Job) error {
 	run := store.RunOf(job)
 	if run.Op != naming.Apply || run.Outcome != history.Running {
@@ -213,10 +226,11 @@ func (c *canceller) stop(ctx context.Context, job *batchv1.Job) error {
 	return nil
 }
 
-// preventPod ends a Job by its deadline, which also stops a pod that is created at this moment.
+// preventPod ends a Job that has no pod yet, by setting its deadline to 0. That also stops a pod that is being created
+// at this moment.
 func (c *canceller) preventPod(ctx context.Context, job *batchv1.Job) error {
 	jobs := c.Client.BatchV1().Jobs(job.Namespace)
-	if job.Spec.Suspend != nil && *job.Spec.Suspend { // its deadline does not run
+	if job.Spec.Suspend != nil && *job.Spec.Suspend { // a suspended Job never reaches its deadline
 		return jobs.Delete(ctx, job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)})
 	}
 	_, err := jobs.Patch(ctx, job.Name, types.MergePatchType, []byte(`{"spec":{"activeDeadlineSeconds":0}}`), metav1.PatchOptions{})

@@ -17,16 +17,16 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Ending is a run that has ended, and what the command has seen of it beyond its outcome.
+// Ending is what [Screen.End] reports: a run that has ended, and what the command has learned while following it.
 type Ending struct {
 	Object naming.Object
 	Run    launch.Run
 	// StartProblem is what last kept the Job's pod from starting.
 	StartProblem string
-	// OmittedFlags has the flags that the last apply had, and this run had not.
+	// OmittedFlags lists the flags that the last apply had and that this run lacks, such as --cli-config.
 	OmittedFlags []string
-	// TakeFinalLine returns the line in which the runner has summed up its failure, or "". The log leaves
-	// that line out once it is taken.
+	// TakeFinalLine returns the last line of the runner's log, which sums up its failure, or "". After the call, that
+	// line is no longer printed as part of the log.
 	TakeFinalLine func() string
 }
 
@@ -43,7 +43,8 @@ func (s *Screen) End(e Ending) {
 	case o.Reason == launch.ReasonDisruption:
 		s.Say("%s: %s (its pod was evicted, or lost with its node): %s", op, o.Verdict, s.Pasteable(launchAdvice.Replace(e.why())))
 	case e.lacksFlagsForInit():
-		e.TakeFinalLine() // the runner cannot know this cause, and advises something else
+		// Drop the runner's own advice: it cannot know about the missing flags, and suggests something else.
+		e.TakeFinalLine()
 		s.Say("%s: %s (%s): init has failed, probably because this run lacks the %s of the last apply: give that again: %s",
 			op, o.Verdict, o.Reason, strings.Join(e.OmittedFlags, " and the "), oneLine(o.Message))
 	default:
@@ -64,7 +65,8 @@ func (s *Screen) End(e Ending) {
 // aboutDownload matches the errors of init about a provider or a module that it could not get.
 var aboutDownload = lazyregexp.New(`(?i)provider\s+packages|install\s+provider|download\s+module|module\s+not\s+found|registry`)
 
-// lacksFlagsForInit reports whether a download has failed without a flag that may bring a login, a mirror or a proxy.
+// lacksFlagsForInit reports whether init has failed to download a provider or a module, in a run that lacks a flag of
+// the last apply. That flag may have provided a login, a mirror or a proxy.
 func (e Ending) lacksFlagsForInit() bool {
 	o := e.Run.Outcome
 	if len(e.OmittedFlags) == 0 || o.Verdict != launch.Failed || o.Result == nil || o.Result.Error == nil {
@@ -81,8 +83,8 @@ func (e Ending) cause() string {
 	return "unknown reason"
 }
 
-// why returns why a run failed. If its log was shown, that has the runtime's errors in full, so the
-// runner's last line takes the place of the result's excerpt.
+// why returns the text that explains a failed run. If the run's log was shown, the user has already seen Terraform's
+// errors in full. why then returns the runner's last log line, and not the excerpt of those errors in the result.
 func (e Ending) why() string {
 	o := e.Run.Outcome
 	if r := o.Result; r != nil && r.Error != nil && r.Error.Tail == o.Message {
@@ -90,7 +92,7 @@ func (e Ending) why() string {
 		isInLog := r.Error.Step != "show-json" // an older runner does not print the errors of that step
 		if text != "" && isInLog {
 			_, advice, ofStep := strings.Cut(text, " ("+o.Reason+"): ")
-			if ofStep { // what precedes names the state and the exit code
+			if ofStep { // the text before the reason only names the state and the exit code
 				return advice
 			}
 			return strings.TrimPrefix(text, string(e.Run.Op)+": ")
@@ -140,7 +142,8 @@ func (s *Screen) printResult(e Ending, r *result.Result) {
 		s.printLock(o, l)
 	}
 	switch d := r.Recovery; {
-	case d == nil || o.Reason == string(result.ReasonRecovery): // its question says more
+	// a run that has stopped with a recovery question has already said more than the summary
+	case d == nil || o.Reason == string(result.ReasonRecovery):
 	case d.Pending+d.Unknown > 0:
 		s.Say("%s; see %s state recover %s", d.Summary(), s.Captf(), s.Target(e.Object))
 	default:
@@ -151,7 +154,8 @@ func (s *Screen) printResult(e Ending, r *result.Result) {
 	}
 }
 
-// printUnsaved lists the changes that the state may lack. Only a create can leave an object that no refresh finds.
+// printUnsaved lists the changes that the state may lack. It lists creates apart from updates and deletes, because only
+// a create can leave an object that the next refresh does not find.
 func (s *Screen) printUnsaved(e Ending, u result.Unsaved, journaled bool) {
 	var creates, others []result.UnsavedResource
 	for _, r := range u.Resources {
@@ -183,7 +187,8 @@ func (s *Screen) printUnsaved(e Ending, u result.Unsaved, journaled bool) {
 	}
 }
 
-// Did describes what a run changed, as far as its result says so.
+// Did returns what a run has changed, or the drift that it has found, as text to append to a sentence such as "apply
+// succeeded". It returns "" if the result has neither.
 func Did(r *result.Result) string {
 	switch {
 	case r == nil:
@@ -254,8 +259,8 @@ func (s *Screen) printState(e Ending, r *result.Result) {
 	}
 }
 
-// adviceFor returns the way out of an error that speaks of a flag or a file which launch has written.
-// Those errors come from an older runner or from the runtime, and have nothing but their text.
+// adviceFor returns advice for an error message about a flag or a file that captf launch has generated, or "" for any
+// other message. These errors come from an older runner or from Terraform, so only their text identifies them.
 func adviceFor(message string) string {
 	switch {
 	case strings.Contains(message, "flag provided but not defined: -"+runflag.AwaitApproval.Name):

@@ -23,7 +23,8 @@ type document struct {
 	Sensitive []string `json:"sensitiveOutputs,omitempty"`
 }
 
-// JSON prints how a run ended, with the outputs that are not sensitive. s.Out has to record a failed write.
+// JSON prints how a run ended, with the outputs that are not sensitive. It ignores write errors, so s.Out must be a
+// writer that remembers them, such as a [cmdline.Output].
 func (s *Screen) JSON(run launch.Run, exitCode int, outputs map[string]state.Output) {
 	doc := document{Job: run.Name, ExitCode: exitCode, Outcome: *run.Outcome}
 	doc.Outputs, doc.Sensitive = visible(outputs)

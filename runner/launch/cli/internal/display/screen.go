@@ -1,4 +1,4 @@
-// Package display prints what captf launch has to tell. It makes no requests, and decides no exit code.
+// Package display prints the messages and results of captf launch. It makes no API requests, and decides no exit code.
 package display
 
 import (
@@ -20,9 +20,10 @@ import (
 // Screen is where one command prints. Only results go to Out, and all text for people goes to Err.
 type Screen struct {
 	Out, Err io.Writer
-	// Captf returns the command as a person types it, for advice.
+	// Captf returns the program as the user types it, such as "kubectl captf --context prod". Suggested commands start
+	// with it.
 	Captf func() string
-	// Stack returns what the person calls the stack.
+	// Stack returns the name by which the user knows a stack, for messages.
 	Stack func(naming.Object) string
 
 	said map[string]bool // the texts that Once has printed
@@ -33,8 +34,9 @@ func (s *Screen) Say(format string, args ...any) {
 	fmt.Fprintln(s.Err, table.Printable(fmt.Sprintf(format, args...)))
 }
 
-// Pasteable makes the commands in a message of the launcher or the runner go to the cluster that this command has
-// chosen. Neither of them knows its flags.
+// Pasteable rewrites each "captf state" command in a message of the launcher or the runner, so that it starts with
+// [Screen.Captf]. Neither of them knows the user's flags, such as --context, without which a pasted command could go to
+// another cluster.
 func (s *Screen) Pasteable(message string) string {
 	return strings.ReplaceAll(message, "captf state ", s.Captf()+" state ")
 }
@@ -43,8 +45,8 @@ func (s *Screen) Pasteable(message string) string {
 // create a pod has another name.
 var newPod = regexp.MustCompile(`\b(captf-[a-z0-9-]+-a[0-9]+-[0-9a-f]{6})-[a-z0-9]{5}\b`)
 
-// Once is [Screen.Say] unless the text was printed before, since the same problems come and go with
-// every attempt.
+// Once is like [Screen.Say], but prints each text only once, because the same problem is reported at every attempt.
+// Texts that differ only in the random suffix of a pod's name count as the same.
 func (s *Screen) Once(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	key := newPod.ReplaceAllString(text, "$1")
@@ -58,7 +60,7 @@ func (s *Screen) Once(format string, args ...any) {
 	s.Say("%s", text)
 }
 
-// Target returns an object and its namespace as a person would type them.
+// Target returns the arguments that name a stack on a command line, such as "prod -n infra".
 func (s *Screen) Target(o naming.Object) string { return s.Stack(o) + " -n " + o.Namespace }
 
 // Job prints a Job as YAML or JSON.

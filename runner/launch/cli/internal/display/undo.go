@@ -9,8 +9,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// Undo says how to undo an edit of the state. before is the state that the launcher has backed up before the
-// Job, and sets has all copies of the object's state.
+// Undo prints how to undo an edit of the state, such as state rm. before describes the state that the launcher backed
+// up before the Job, and sets lists all backups and rescue sets of the stack.
 func (s *Screen) Undo(o naming.Object, r *result.Result, before *state.Summary, sets []backup.Set) {
 	sets = slices.DeleteFunc(sets, func(set backup.Set) bool { return set.Serial != before.Serial || set.Lineage != before.Lineage })
 	switch {
@@ -23,8 +23,8 @@ func (s *Screen) Undo(o naming.Object, r *result.Result, before *state.Summary, 
 	}
 }
 
-// writtenBeforeEdit reports whether the run has saved an earlier run's state first, or has waited for
-// another writer.
+// writtenBeforeEdit reports whether the state may have changed between its backup and the edit. That is so if the run
+// first saved or repaired the state of an earlier run, if it waited for somebody else's lock, or if it has no result.
 func writtenBeforeEdit(r *result.Result) bool {
 	if r == nil {
 		return true

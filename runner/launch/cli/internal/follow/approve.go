@@ -16,14 +16,17 @@ import (
 	"github.com/captf/captf-runner/runner/review"
 )
 
-// awaitsAnswer reports whether a run may still ask its question.
+// awaitsAnswer reports whether a run needs the user's approval of its plan, and this command has not asked for that
+// yet.
 func (f *follower) awaitsAnswer(run launch.Run) bool {
 	var approval launch.Approval
-	_ = json.Unmarshal([]byte(run.Approval), &approval) // it is empty for most runs
+	// run.Approval is empty for most runs, which leaves approval zero
+	_ = json.Unmarshal([]byte(run.Approval), &approval)
 	return approval.Await > 0 && f.asked != run.Name && !run.Finished
 }
 
-// answer shows the plan that a run is waiting with, once there is one, and hands on what the person says.
+// answer asks the user to approve the run's plan, and passes the answer to the Job as an annotation on the plan's
+// Secret. It does nothing until the Job has stored the plan, or if somebody has already answered.
 func (f *follower) answer(ctx context.Context, run launch.Run) error {
 	secrets := f.launcher.Clients.Secrets
 	name := naming.PlanSecret(run.Name)
@@ -53,7 +56,7 @@ func (f *follower) answer(ctx context.Context, run launch.Run) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, naming.AnnotationAnswer, answer)
 	for {
 		_, err := secrets.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})
-		if err == nil || absent.Is(err) { // the next pass tells that the Job is gone
+		if err == nil || absent.Is(err) { // if the Secret is gone, the next pass reports the deleted Job
 			return nil
 		}
 		if !Transient(err) || time.Now().After(plan.AwaitedUntil) {
@@ -67,17 +70,17 @@ func (f *follower) answer(ctx context.Context, run launch.Run) error {
 	}
 }
 
-// approves asks. As with Terraform, only yes is a yes.
+// approves shows the plan, and reports whether the user has approved it in time. As with Terraform, only "yes" counts.
 func (f *follower) approves(op naming.Op, plan review.Review) bool {
 	defer f.log.hold()()
-	patience := plan.AwaitedUntil.Sub(plan.Time) // the clock of the node may differ
+	patience := plan.AwaitedUntil.Sub(plan.Time) // both times are from the node's clock, which may differ from ours
 	f.Screen.AskApproval(op, f.id, plan, patience)
 	line, _ := f.readLine(time.After(patience))
 	return strings.TrimSpace(line) == "yes"
 }
 
-// readLine returns what the person types, or false after an interrupt or once it is too late. A line
-// that comes afterwards answers the next question, so there is only one reader.
+// readLine returns the next line that the user types. answered is false if an interrupt comes first, or late fires. The
+// read then stays pending, and the next call gets its line, so that two goroutines never read the keyboard at once.
 func (f *follower) readLine(late <-chan time.Time) (line string, answered bool) {
 	if f.typed == nil {
 		f.typed = make(chan string, 1)

@@ -22,8 +22,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// Exit is an error with the exit code for the program. It is cli.Exit. A cmdline.Exit, in contrast, always
-// stands for a wrong command line.
+// Exit is an error with the exit code for the program. Package cli converts it to its own Exit, and keeps the code. Do
+// not use cmdline.Exit for that: package cli treats every cmdline.Exit as a usage error.
 type Exit struct {
 	Code int
 	Err  error // nil if everything has been printed already
@@ -48,7 +48,8 @@ func Transient(err error) bool {
 	return !errors.As(err, new(Exit)) && (requestFailed(err) || errors.Is(err, context.DeadlineExceeded))
 }
 
-// readAttempts is how often a read is tried once the run has ended.
+// readAttempts is how often [retry] tries a read. It applies to the reads after a run has ended, such as that of the
+// outputs.
 const readAttempts = 3
 
 // retry repeats a read whose error is [Transient].
@@ -74,10 +75,11 @@ func requestFailed(err error) bool {
 // errDeleted prevents a new Job from being created after someone deleted the one that is followed.
 var errDeleted = errors.New("the job was deleted")
 
-// refuse ends the command. If last is not nil, the run itself is done and only the removal of the
-// state was refused.
+// refuse ends the command after the launcher has refused to go on. last is nil if no Job was started. Otherwise it is a
+// destroy that has succeeded, and only the removal of the state was refused.
 func (f *follower) refuse(ctx context.Context, d launch.Decision, last *launch.Run) error {
-	if last != nil && f.request.Job != "" { // the command lacks the settings for another Job
+	// The command only follows an existing Job, so it lacks the settings to start another.
+	if last != nil && f.request.Job != "" {
 		f.Screen.Say("the state still exists: %s launch destroy checks it again, and removes it", f.Screen.Captf())
 		return f.finish(ctx, *last)
 	}
@@ -94,8 +96,8 @@ func (f *follower) refuse(ctx context.Context, d launch.Decision, last *launch.R
 	return Exit{Code: refusalCode(d), Err: f.refusal(d)}
 }
 
-// refusal returns the error for a decision that starts no Job, and points to the doctor for problems with
-// the state. The message about a state starts with the reason already, which must not appear twice.
+// refusal returns the error for a decision that starts no Job. For a problem with the state, it also suggests captf
+// doctor. The message of such a decision already starts with the reason, which is not repeated.
 func (f *follower) refusal(d launch.Decision) error {
 	object := f.request.Object
 	if d.Reason == launch.ReasonInvalidTemplate {

@@ -29,11 +29,12 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// finish reports how the run ended, and returns its exit code.
+// finish prints how the run ended, with its diff and outputs. It returns nil for exit code 0, and otherwise an [Exit].
 func (f *follower) finish(ctx context.Context, run launch.Run) error {
 	succeeded := run.Outcome.Verdict == launch.Succeeded
 	if f.request.PlanJSON != "" && succeeded {
-		if err := f.savePlanJSON(ctx, run); err != nil { // before the hash is printed, which a script would approve
+		// Write the file before the hash is printed. If the write fails, a script must not get a hash to approve.
+		if err := f.savePlanJSON(ctx, run); err != nil {
 			return Exit{Code: result.ExitRetry, Err: fmt.Errorf("plan succeeded, but --plan-json failed: the JSON of job %s: %w; plan again", run.Name, err)}
 		}
 	}
@@ -43,7 +44,7 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 		code = run.Outcome.Result.FailingOnDrift(code)
 	}
 	var outputs map[string]state.Output
-	var unread error // set if the API server failed, not the state
+	var unread error // set if the API server has failed, but not if the state itself is unreadable
 	if succeeded && keepsOutputs(run.Op) {
 		outputs, unread = f.outputs(ctx)
 		if unread != nil && state.ReasonOf(unread) != state.Unavailable {
@@ -69,7 +70,8 @@ func (f *follower) finish(ctx context.Context, run launch.Run) error {
 	return nil
 }
 
-// withoutVoidHash returns the run without the hash of a plan that cannot be applied before a recovery.
+// withoutVoidHash returns the run without its plan hash, if a recovery has to run before that plan can be applied. The
+// user then cannot approve a hash that is of no use.
 func withoutVoidHash(run launch.Run) launch.Run {
 	if !run.Outcome.Result.AwaitsRecovery() {
 		return run
@@ -127,7 +129,8 @@ func (f *follower) secret(ctx context.Context, name string) (*corev1.Secret, err
 	})
 }
 
-// printDiff prints the diff that a run has kept for review, unless the person has seen it with the question.
+// printDiff prints the diff that a run has stored in a Secret, unless the user has already seen it when asked for an
+// approval.
 func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 	var name string
 	r := run.Outcome.Result
@@ -138,12 +141,14 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 		name = r.Drift.Review
 	}
 	byPolicy := run.Outcome.Reason == string(result.ReasonPolicy)
-	hidesErrors := run.Outcome.Verdict == launch.Failed && !byPolicy // they are at the end of the log
+	// a long diff would push the errors at the end of the log off the screen
+	hidesErrors := run.Outcome.Verdict == launch.Failed && !byPolicy
 	if f.asked == run.Name || name == "" || hidesErrors {
 		return
 	}
 	finishedApproved := run.Outcome.Verdict == launch.Succeeded && run.Op != naming.Plan && r.Plan != nil && r.Plan.RestOf != ""
-	if finishedApproved && table.Terminal(f.Screen.Err) { // it is only the rest of a plan
+	// A resumed apply has only the rest of the approved plan as its diff. Do not show that on a terminal.
+	if finishedApproved && table.Terminal(f.Screen.Err) {
 		return
 	}
 	var kept review.Review
@@ -155,7 +160,7 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 		f.Screen.Say("the diff cannot be read: %v", err)
 		return
 	}
-	switch { // the log has come first
+	switch { // The diff is printed after the run's log, so say what it is.
 	case run.Outcome.Verdict == launch.Blocked, run.Outcome.Verdict == launch.PlanChanged, byPolicy:
 		f.Screen.Say("this plan was not applied:")
 	case run.Op == naming.Apply:
@@ -164,7 +169,8 @@ func (f *follower) printDiff(ctx context.Context, run launch.Run) {
 	f.Screen.Diff(f.withWholeDiff(ctx, name, kept))
 }
 
-// withWholeDiff completes the review from the Secret of this name. A diff that stays cut says so itself.
+// withWholeDiff returns the review r, which was read from the Secret called name, with its complete diff. If the
+// complete diff cannot be loaded, it warns and keeps the shortened one, whose text says that it is cut.
 func (f *follower) withWholeDiff(ctx context.Context, name string, r review.Review) review.Review {
 	if err := wholediff.Load(ctx, f.launcher.Clients.Secrets, name, &r); err != nil {
 		f.Screen.Say("warning: %v", err)
@@ -174,17 +180,19 @@ func (f *follower) withWholeDiff(ctx context.Context, name string, r review.Revi
 
 // printUndo says how to undo the run, if it has edited the state.
 func (f *follower) printUndo(ctx context.Context, run launch.Run) {
-	command, _ := statecmd.Of(run.Op, run.Scope) // no Job runs an invalid one
+	command, _ := statecmd.Of(run.Op, run.Scope) // a Job is never created for an invalid command
 	before := f.request.Object.Before()
 	if !command.Edits || before == nil || run.Outcome.Verdict != launch.Succeeded {
 		return
 	}
-	sets, _ := backup.Store{Secrets: f.launcher.Clients.Secrets}.List(ctx, f.id) // captf state backups says the same later
+	// Ignore an error. Undo then points to captf state backups, which lists the same backups.
+	sets, _ := backup.Store{Secrets: f.launcher.Clients.Secrets}.List(ctx, f.id)
 	f.Screen.Undo(f.id, run.Outcome.Result, before, sets)
 }
 
-// withoutSaved returns the run without the unsaved resources that its checkpoints have saved after all. A
-// runner that was killed lists everything that it had begun. A state that cannot be read proves nothing.
+// withoutSaved returns the run with a shorter list of unsaved resources: without deletes, and without the resources
+// that are in the state after all. A killed runner lists everything that it had begun, although a checkpoint may have
+// saved some of that. If the state cannot be read, the list stays as it is.
 func (f *follower) withoutSaved(ctx context.Context, run launch.Run) launch.Run {
 	if r := run.Outcome.Result; r == nil || !r.Partial || r.Unsaved == nil {
 		return run
@@ -215,14 +223,14 @@ func (f *follower) stored(ctx context.Context) (stored tfstate.File) {
 	}
 	content, err := set.Source(false).Open()
 	if err == nil {
-		data, _ := io.ReadAll(content) // a part of a state does not parse
+		data, _ := io.ReadAll(content) // after a read error, Parse fails on the truncated data
 		stored, _ = tfstate.Parse(data)
 	}
 	return stored
 }
 
-// savePlanJSON writes the file of --plan-json, if the Job's Secrets have the document that its result names
-// beside the plan's hash.
+// savePlanJSON reads the plan's JSON from the Job's Secrets, and writes it to the file of --plan-json. The JSON must
+// have the digest that the run's result gives, so that the file is sure to show the plan whose hash is printed.
 func (f *follower) savePlanJSON(ctx context.Context, run launch.Run) error {
 	r := run.Outcome.Result
 	if r == nil || r.Plan == nil || r.Plan.JSON == "" {
@@ -248,8 +256,8 @@ func (f *follower) savePlanJSON(ctx context.Context, run launch.Run) error {
 	return planjson.Write(f.request.PlanJSON, document)
 }
 
-// sayGone reports a destroy that needed no Job. If there never was a state, its name or its namespace may
-// be mistyped.
+// sayGone reports a destroy that needed no Job. If the stack never had a state, the user may have mistyped its name or
+// its namespace, so sayGone checks the namespace and suggests similar names.
 func (f *follower) sayGone(ctx context.Context, r launch.Report) error {
 	if r.State != nil || len(r.Runs) > 0 {
 		f.Screen.Say("nothing is left of the state")

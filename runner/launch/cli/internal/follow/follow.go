@@ -1,5 +1,8 @@
-// Package follow carries out a request of captf launch: it makes the launcher's passes until the Job is
-// booked, shows the Job's log meanwhile, and hands on what the person answers.
+// Package follow carries out a request of captf launch. It calls the launcher until the Job has ended, shows the Job's
+// log meanwhile, and passes the user's answers on to the Job.
+//
+// A pass is one call of [launch.Launcher.Pass], which takes one step of reconciliation. A run is booked once the
+// launcher has recorded its outcome. A successor is the Job that replaces an evicted one.
 package follow
 
 import (
@@ -34,33 +37,35 @@ type Env struct {
 	Poll       time.Duration
 }
 
-// follower makes passes until one run is booked, and reports what happens in the meantime.
+// follower calls the launcher until the outcome of one run is recorded, and reports what happens in the meantime.
 type follower struct {
 	Env
 	request  *request.Request
 	id       naming.Object
-	object   launch.Object // of the passes: first the request's, and then each successor
+	object   launch.Object // what the launcher is given: first the request's object, then that of each successor
 	launcher *launch.Launcher
 	log      *podLog
 	started  time.Time
 
 	keyboard *bufio.Reader
 	typed    chan string // gets the line that is being read, if any
-	asked    string      // the Job whose plan has been shown
-	veto     error       // why admit has refused the last Job, if it has
+	asked    string      // the Job for which the user has been asked to approve a plan
+	veto     error       // the error of the last call of [follower.admit], or nil
 
 	job  string // name of the run's Job, once it exists
-	over bool   // the Job is booked
+	over bool   // the Job has ended, and the launcher has recorded its outcome
 	gone bool   // the state was removed
-	// ended is the last run that was seen with its outcome, booked or not.
+	// ended is the last followed run that was seen to have an outcome, even if the launcher has not recorded that yet.
 	ended *launch.Run
 	// watched is true once a Job of the launch was seen running.
 	watched bool
 	pending *pendingSuccessor
-	polls   int // of a running Job
+	polls   int // counts the calls of [follower.checkPodEnds]
 	// startProblem is what last kept the Job's pod from starting. The outcome of the Job does not say.
 	startProblem string
-	waited       bool // for Jobs of machines, holding leases that only expire
+	// The launcher has waited for the Jobs of a Cluster API cluster's machines. It holds leases during that wait, which
+	// are not released on an interrupt, but expire.
+	waited bool
 }
 
 // Run carries out the request. An error that calls for a certain exit code is an [Exit].
@@ -99,7 +104,9 @@ func (f *follower) preview(ctx context.Context) error {
 	return Exit{Code: refusalCode(d), Err: fmt.Errorf("no job would be created: %w", f.refusal(d))}
 }
 
-// admit is the launcher's policy.
+// admit is the launcher's Policy, which is called before each Job is created. It refuses the Job if the followed Job
+// was deleted, if the ServiceAccount is missing, or if the stack requires an approval that the run lacks. It also
+// refuses a successor that must no longer be started, for example after a cancel.
 func (f *follower) admit(ctx context.Context, order launch.Order) error {
 	if f.job != "" && !f.over {
 		f.veto = errDeleted
@@ -115,7 +122,7 @@ func (f *follower) admit(ctx context.Context, order launch.Order) error {
 	return f.veto
 }
 
-// run makes passes until the run has ended. It repeats failed requests: the Job continues
+// run calls the launcher until the run has ended. After a transient error it tries again, because the Job keeps running
 // regardless.
 func (f *follower) run(ctx context.Context) error {
 	defer f.log.close()
@@ -123,7 +130,7 @@ func (f *follower) run(ctx context.Context) error {
 		report, err := f.pass(ctx)
 		f.noteEnd(slices.Concat(report.Runs, report.Decision.Book))
 		usage, ok := errors.AsType[cmdline.Exit](err)
-		if ok { // from Complete
+		if ok { // a usage error from [request.Object.Complete]
 			return usage
 		}
 		if err != nil && !Transient(err) {
@@ -150,8 +157,8 @@ func (f *follower) run(ctx context.Context) error {
 	}
 }
 
-// pass makes a pass with a timeout, so that an interrupt has an effect even if the API server does
-// not answer.
+// pass calls the launcher once. The call has a timeout, so that the command can react to an interrupt even if the API
+// server does not answer.
 func (f *follower) pass(ctx context.Context) (launch.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 	defer cancel()
@@ -160,7 +167,8 @@ func (f *follower) pass(ctx context.Context) (launch.Report, error) {
 	return report, f.renamed(err)
 }
 
-// step reacts to what a pass did.
+// step reacts to the launcher's report of one pass: it shows the log, asks for an approval, or prints the outcome. done
+// is true if the command has to end.
 func (f *follower) step(ctx context.Context, r launch.Report) (done bool, err error) {
 	d := r.Decision
 	last := f.last(r)
@@ -205,7 +213,7 @@ func (f *follower) step(ctx context.Context, r launch.Report) (done bool, err er
 	return false, nil
 }
 
-// includes reports whether a run is one that the command follows now.
+// includes reports whether run is the one that this command follows, and not another run of the same stack.
 func (f *follower) includes(run launch.Run) bool {
 	if f.request.Job != "" {
 		return run.Name == f.request.Job
@@ -214,14 +222,15 @@ func (f *follower) includes(run launch.Run) bool {
 	return run.Op == desired.Op && run.Tick == desired.Tick
 }
 
-// turnTo notes that the Job to follow exists.
+// turnTo makes an existing Job the one that this command follows.
 func (f *follower) turnTo(job string) {
 	f.job = job
 	f.over = false
 	f.pending = nil
 }
 
-// created reports a new Job, and how the previous one ended if the operation takes two.
+// created reports a new Job. last is the run before it, if the operation takes two Jobs, as the destroy of an encrypted
+// state does; its end is printed first. done is true with --detach.
 func (f *follower) created(r launch.Report, last *launch.Run) (done bool) {
 	if last != nil {
 		f.printEnd(*last)
@@ -276,8 +285,8 @@ func (f *follower) noteStartProblem(run launch.Run, warnings []string) {
 	}
 }
 
-// warnings returns what keeps a Job from having a log, such as a quota, an image or a volume.
-// Without the right to list events it returns nothing.
+// warnings returns the warning events of a Job and its pods. They say why there is no log yet, such as a quota, an
+// image or a volume. Without the right to list events it returns nothing.
 func (f *follower) warnings(ctx context.Context, run launch.Run) (events []corev1.Event) {
 	names := []string{run.Name}
 	for _, p := range run.Pods {
@@ -290,7 +299,8 @@ func (f *follower) warnings(ctx context.Context, run launch.Run) (events []corev
 			return events
 		}
 		for _, e := range list.Items {
-			if e.Reason != "StepFailed" && e.Reason != "RunFinished" { // the end of the command says that
+			// Skip the events about the run's failure, which the command reports itself when it ends.
+			if e.Reason != "StepFailed" && e.Reason != "RunFinished" {
 				events = append(events, e)
 			}
 		}
@@ -298,7 +308,8 @@ func (f *follower) warnings(ctx context.Context, run launch.Run) (events []corev
 	return events
 }
 
-// last returns the newest run that is followed, or nil if it is not booked.
+// last returns the newest of the runs that this command follows, once the launcher has recorded its outcome. Until then
+// it returns nil.
 func (f *follower) last(r launch.Report) *launch.Run {
 	for _, runs := range [][]launch.Run{r.Booked, r.Runs} {
 		for _, run := range slices.Backward(runs) {
@@ -314,8 +325,8 @@ func (f *follower) last(r launch.Report) *launch.Run {
 	return nil
 }
 
-// cleans reports whether there is more to do after a run. After a destroy the next pass deletes the
-// state; if that is encrypted, another destroy is needed first.
+// cleans reports whether run is a successful destroy of everything, so that the command still has to remove the state.
+// The launcher's next pass deletes the state. If the state is encrypted, another destroy Job is needed first.
 func (f *follower) cleans(run launch.Run) bool {
 	return run.Op == naming.Destroy && !run.Scope.Targeted() && run.Outcome.Verdict == launch.Succeeded && f.object.Desired().Op == naming.Destroy
 }

@@ -18,8 +18,9 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// stopIfForbidden ends a Job whose events show that it can never get a pod. The Job stays, and is booked like any
-// other. It may be a detached one that this command waits for, but a controller stops its own Jobs.
+// stopIfForbidden ends a Job whose events show that the namespace will never admit its pod. It sets the Job's deadline
+// to 0, so the Job stays, and its outcome is recorded like any other. It also ends another launch's Job that this
+// command is waiting for, such as a detached one, but never the Job of a controller.
 func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, events []corev1.Event) {
 	if len(run.Pods) > 0 || run.Owner.UID != "" {
 		return
@@ -46,12 +47,12 @@ func (f *follower) stopIfForbidden(ctx context.Context, run launch.Run, events [
 	}
 }
 
-// quotaPatience is how long a quota has to refuse a pod. A tenant's quota may be lowered for a while, as Capsule
-// does, or may have been raised since the last event.
+// quotaPatience is how long a quota has to keep refusing a pod before the Job is ended. A tenant's quota may be lowered
+// only for a while, as Capsule does, or may have been raised since the last event.
 const quotaPatience = time.Minute
 
-// lastingRefusal returns the message of an event which shows that waiting gets a Job no pod, or else "". The
-// refusals of a quota count only from the start of the launch.
+// lastingRefusal returns the message of an event which shows that the Job will get no pod, however long it waits, or
+// else "". A quota must have kept refusing the pod for [quotaPatience], counted from started at the earliest.
 func lastingRefusal(events []corev1.Event, job types.UID, started time.Time) string {
 	var byQuota []corev1.Event
 	for _, e := range events {
@@ -75,7 +76,7 @@ func lastingRefusal(events []corev1.Event, job types.UID, started time.Time) str
 	return newest.Message
 }
 
-// The API server's admission gives no other sign of its reason than these texts.
+// These patterns match the messages with which the API server refuses a pod. Only the text gives the reason.
 var (
 	lacksResource = regexp.MustCompile(`failed quota: \S+ must specify `)
 	outOfRange    = regexp.MustCompile(`(minimum|maximum) \S+ usage per |max limit to request ratio per |must be less than or equal to \S+ limit`)

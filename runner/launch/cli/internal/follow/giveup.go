@@ -9,13 +9,14 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// giveUp ends a command that cannot go on although its Job exists, for example because the login has
-// expired. That is no failure of the run, so it reports the run's own end if that is known.
+// giveUp ends a command that cannot follow its Job any further, for example because the login has expired. The run
+// itself has not failed by that. So if the run's outcome is known, giveUp reports it, and otherwise it says how to
+// attach to the Job again.
 func (f *follower) giveUp(ctx context.Context, cause error) error {
 	if !f.knowsEnd() {
 		looking, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 		defer cancel()
-		runs, _ := f.launcher.Clients.Look(looking, f.id) // most likely it fails for the same cause
+		runs, _ := f.launcher.Clients.Look(looking, f.id) // ignore the error, which is most likely cause again
 		f.noteEnd(runs)
 	}
 	if !f.knowsEnd() {

@@ -13,7 +13,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// pause waits for the next pass. After an interrupt it asks what to do.
+// pause waits for one poll interval. If an interrupt arrives meanwhile, [follower.interrupted] decides whether the
+// command ends.
 func (f *follower) pause(ctx context.Context) (done bool, err error) {
 	select {
 	case <-ctx.Done():
@@ -25,7 +26,8 @@ func (f *follower) pause(ctx context.Context) (done bool, err error) {
 	}
 }
 
-// interrupted leaves the Job running, unless the person chooses to stop it.
+// interrupted handles SIGINT or SIGTERM, and reports whether the command ends. The Job keeps running, unless the user
+// is on a terminal and chooses to stop it.
 func (f *follower) interrupted(ctx context.Context) (bool, error) {
 	switch {
 	case f.pending != nil:
@@ -56,7 +58,7 @@ func (f *follower) ask() bool {
 	return stop
 }
 
-// stopJob cancels the launch.
+// stopJob cancels the followed Job and any successor of it, as captf launch cancel does.
 func (f *follower) stopJob(ctx context.Context) error {
 	job, err := f.request.Client.BatchV1().Jobs(f.id.Namespace).Get(ctx, f.job, metav1.GetOptions{})
 	if err != nil {

@@ -2,16 +2,17 @@ package follow
 
 import "strings"
 
-// withUsersName returns a message of the library with the person's name for the stack. The library calls a
-// stack by its namespace, kind and name, as the log of a controller needs it.
+// withUsersName replaces the stack's full name in a message of package launch with the name that the user knows.
+// Package launch calls a stack by its namespace, kind and name, as the log of a controller needs.
 func (f *follower) withUsersName(message string) string {
 	if !strings.Contains(message, f.id.String()) {
-		return message // the name may cost a request
+		return message // avoid Screen.Stack, which may make an API request
 	}
 	return strings.ReplaceAll(message, f.id.String(), f.Screen.Stack(f.id))
 }
 
-// renamed is [follower.withUsersName] for an error, which may be nil.
+// renamed returns err with the stack's full name in its message replaced by the name that the user knows. It returns
+// nil for nil.
 func (f *follower) renamed(err error) error {
 	if err == nil {
 		return nil

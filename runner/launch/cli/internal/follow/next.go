@@ -13,19 +13,23 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// incidentOf returns the stack's incident if the run is one of its stops, and otherwise nil.
+// incidentOf returns the stack's incident: the run that has stopped unfinished, with its latest retry. It returns nil
+// unless run is one of those two.
 func (f *follower) incidentOf(ctx context.Context, run launch.Run) *history.Incident {
 	ctx, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 	defer cancel()
 	summary, err := f.stack().Summary(ctx)
-	if err != nil || !summary.Incident.Includes(string(run.UID)) { // the advice then goes by this run alone
+	if err != nil || !summary.Incident.Includes(string(run.UID)) { // The advice is then based on this run alone.
 		return nil
 	}
 	return summary.Incident
 }
 
-// wayOn returns the lines that say how to go on after a run that has stopped. in is nil if the run stands alone, and overtaken names a
-// later Job that has changed the stack, if any. The run's own copy of a question in those lines is not shown afterwards.
+// wayOn returns the lines that tell the user what to do after a run has stopped unfinished. in is the incident that run
+// belongs to, or nil. overtaken names a later Job that has changed the stack, if any.
+//
+// If the lines ask a recovery question that the runner has asked too, wayOn also removes the runner's version from the
+// log that is still to be printed.
 func (f *follower) wayOn(ctx context.Context, run launch.Run, in *history.Incident, overtaken string) (lines []string) {
 	ctx, cancel := context.WithTimeout(ctx, successor.PassTimeout)
 	defer cancel()
@@ -43,10 +47,11 @@ func (f *follower) wayOn(ctx context.Context, run launch.Run, in *history.Incide
 		facts.State = f.stored(ctx)
 	}
 	job := facts.Jobs[string(run.UID)]
-	job.Command = f.request.Command() // its paths are right in this shell
+	job.Command = f.request.Command() // unlike the recorded command, this one has paths that work in this shell
 	facts.Jobs[string(run.UID)] = job
 	step := facts.Step(next.Words{Captf: f.Screen.Captf(), Stack: f.Screen.Target(f.id)})
-	if step.OnlyRepeats && run.Outcome.Reason == string(result.ReasonConfig) { // the closing line says what to correct
+	// The only advice is to repeat the command, and the closing line already says what to correct first.
+	if step.OnlyRepeats && run.Outcome.Reason == string(result.ReasonConfig) {
 		return nil
 	}
 	for _, p := range step.Parts {
@@ -69,7 +74,8 @@ func (f *follower) sayAll(lines []string) {
 	}
 }
 
-// finishRefused reports a run that a guard or an approval has stopped. If that was a retry, it says how to go on.
+// finishRefused reports a run whose plan was not applied, because of --guard-deletes, a policy, or a missing or
+// outdated approval. If the run was the retry of a stopped run, it also says how to go on.
 func (f *follower) finishRefused(ctx context.Context, run launch.Run) error {
 	exit := f.finish(ctx, run)
 	if in := f.incidentOf(ctx, run); in != nil {

@@ -23,16 +23,17 @@ import (
 type podLog struct {
 	pods typedcorev1.PodInterface
 	out  io.Writer
-	// folded is nil unless out is a terminal.
+	// folded condenses the log for a person who watches it. It is nil unless out is a terminal.
 	folded *fold.Log
 
 	pod   string
 	lines int // number of lines shown
-	// wasAskedToStop is true if the log has shown a stop, such as that of an eviction.
+	// wasAskedToStop is true if the log has shown that the runner was told to stop, as by an eviction.
 	wasAskedToStop bool
 	// finalLine is the line in which the runner sums up a failure. It is kept for the end of the command.
 	finalLine string
-	// question has the lines from the runner's question on, which are held back.
+	// question holds the log's lines from the start of the runner's recovery question on. They are not printed yet,
+	// because this command may ask the same question in its own words.
 	question []string
 	ended    chan struct{}
 	cancel   context.CancelFunc
@@ -91,7 +92,7 @@ func (l *podLog) turnTo(pod string) {
 	l.wasAskedToStop = false
 }
 
-// unfold shows the lines that are held back, once the log of a pod has ended.
+// unfold prints the lines that l.folded still holds, and resets it. Call it when the log of a pod has ended.
 func (l *podLog) unfold() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,8 +150,9 @@ func (l *podLog) show(n int, line string) {
 	l.print(l.folded.Line(line)...)
 }
 
-// print keeps the runner's question and its last line back. It drops the line that says that the run ends with an error,
-// because the command's closing line says that.
+// print prints lines of the log, with three exceptions. It holds back the runner's recovery question, in l.question,
+// and the runner's last line, in l.finalLine. It drops the line which says that the run ends with an error, because the
+// command's closing line says that.
 func (l *podLog) print(lines ...string) {
 	for _, line := range lines {
 		if fold.IsRunEnd(line) {
@@ -172,8 +174,8 @@ func (l *podLog) print(lines ...string) {
 
 const finalLinePrefix = "captf-runner: "
 
-// takeFinalLine returns the runner's own account of its failure, or "" if the log had none. It first prints the
-// question, to which that account refers.
+// takeFinalLine returns the line in which the runner has summed up its failure, or "" if the log had none, and forgets
+// that line. It first prints a recovery question that was held back, because the line refers to it.
 func (l *podLog) takeFinalLine() (text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -193,7 +195,7 @@ func (l *podLog) close() {
 	}
 }
 
-// hold keeps the log out of a question, until release is called.
+// hold pauses the printing of the log until release is called, so that no line lands in the middle of a prompt.
 func (l *podLog) hold() (release func()) {
 	l.mu.Lock()
 	return l.mu.Unlock
@@ -203,7 +205,8 @@ func (l *podLog) hold() (release func()) {
 // end.
 const drainTime = time.Minute
 
-// disruptedDrainTime is shorter, because the next Job waits.
+// disruptedDrainTime replaces drainTime after an eviction. It is shorter, because the next Job is started only
+// afterwards.
 const disruptedDrainTime = 5 * time.Second
 
 // drain shows the rest of the log of a run that has ended, if its pod still exists.

@@ -9,13 +9,14 @@ import (
 	"github.com/captf/captf-runner/internal/text/table"
 )
 
-// A runner prints its question near the end of its log, and a launch then asks it again, with the stack's name. So the
-// log is held back from the question's first line on, until it is known what the launch says.
+// When a recovery needs a person's decision, the runner prints a question near the end of its log. captf launch then
+// asks the same question with the stack's name in its commands. To avoid showing it twice, podLog holds the log back
+// from the question's first line on, until it is known what captf launch will say.
 
-// unchanged is all that is left to say of the run before the launch asks.
+// unchanged replaces the runner's last line when captf launch asks the runner's recovery question itself.
 const unchanged = "no resource was changed"
 
-// showQuestion prints what is held back.
+// showQuestion prints the runner's recovery question and the lines after it, which were held back.
 func (l *podLog) showQuestion() {
 	for _, line := range l.question {
 		fmt.Fprintln(l.out, table.Printable(line))
@@ -23,8 +24,8 @@ func (l *podLog) showQuestion() {
 	l.question = nil
 }
 
-// dropQuestion leaves out the held lines that the launch is about to say. It leaves out none if the launch lacks an
-// answer or an object of a list, which are the indented lines.
+// dropQuestion removes the held-back lines of the runner's question that captf launch is about to repeat in said. It
+// removes none if said lacks one of the indented lines, which are the possible answers and the listed objects.
 func (l *podLog) dropQuestion(said []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -37,8 +38,9 @@ func (l *podLog) dropQuestion(said []string) {
 	}
 }
 
-// replaceExcerpt is for a run whose log was not available. Its result has the first question once more, and that is
-// left out for a launch which asks it. The notes after it stay.
+// replaceExcerpt avoids a repeated question for a run whose log was not available. The command would then print
+// excerpt, the error text from the run's result, which has the first recovery question too. replaceExcerpt sets the
+// final line instead, to only those notes of excerpt that the lines in said do not repeat.
 func (l *podLog) replaceExcerpt(excerpt string, said []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -53,7 +55,8 @@ func (l *podLog) replaceExcerpt(excerpt string, said []string) {
 	}
 }
 
-// repeats reports whether a launch says all that a line of the runner does. Of an answer that is its flags.
+// repeats reports whether the lines in said, which captf launch prints, contain all that one line of the runner says.
+// If that line suggests an answer, only its --import or --dismiss flags are compared.
 func repeats(said []string, line string) bool {
 	text := strings.ToLower(strings.Join(said, "\n")) + "\n"
 	line = strings.ToLower(strings.TrimSpace(line))

@@ -17,7 +17,7 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// pendingSuccessor is a successor whose Job does not exist yet.
+// pendingSuccessor is a retry that this command has decided on, but whose Job it has not created yet.
 type pendingSuccessor struct {
 	*successor.Next
 	after launch.Run
@@ -29,11 +29,14 @@ func (f *follower) stack() successor.Stack {
 	return successor.Stack{Client: f.request.Client, ID: f.id}
 }
 
-// conclude turns to the successor of a booked run, or else ends the command.
+// conclude decides what follows once the outcome of a run is recorded. If the run gets a successor Job, as after an
+// eviction, the command goes on to follow or create that Job. Otherwise conclude reports the outcome, and done is true.
 func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err error) {
 	unfinished := run.Outcome.Verdict == launch.Interrupted || run.Outcome.Verdict == launch.Failed || run.Outcome.Recoverable()
-	hasPlanError := run.Op == naming.Plan && run.Outcome.Reason == string(result.ReasonConfig) // nobody expects that to go on
-	hadNoPod := run.Outcome.Reason == jobmark.ReasonPodForbidden                               // its message says how to go on
+	// Nobody expects a retry after a plan has failed with an error in the configuration.
+	hasPlanError := run.Op == naming.Plan && run.Outcome.Reason == string(result.ReasonConfig)
+	// The outcome of a Job whose pod was not admitted already says what to do.
+	hadNoPod := run.Outcome.Reason == jobmark.ReasonPodForbidden
 	if hadNoPod {
 		f.startProblem = ""
 	}
@@ -56,7 +59,7 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	if err != nil {
 		return true, f.finishWithoutSuccessor(ctx, run, err)
 	}
-	f.log.takeFinalLine() // its advice is for a person who has to go on by hand
+	f.log.takeFinalLine() // drop the runner's advice, which is for a person who has to retry by hand
 	f.startProblem = ""
 	if job != nil {
 		f.Screen.Say("%s: job %s has taken over", lost, job.Name)
@@ -72,7 +75,8 @@ func (f *follower) conclude(ctx context.Context, run launch.Run) (done bool, err
 	return false, nil
 }
 
-// claimSuccessor returns an error if the pending successor must not be created after all.
+// claimSuccessor marks the previous Job to say that its successor is about to be created. It returns an error if the
+// successor must not be created after all: after an interrupt or a cancel, or if a later Job has changed the stack.
 func (f *follower) claimSuccessor(ctx context.Context) error {
 	if len(f.Interrupts) > 0 {
 		return errInterrupted
@@ -124,7 +128,8 @@ func (f *follower) finishWithoutSuccessor(ctx context.Context, run launch.Run, c
 const (
 	// pollsPerPodCheck keeps the requests of checkPodEnds rare.
 	pollsPerPodCheck = 15
-	// overdueAfter is the time after its grace period in which a pod on a healthy node has surely ended.
+	// overdueAfter is how long after the end of its grace period a deleted pod has surely ended, if its node is
+	// healthy.
 	overdueAfter = 2 * time.Minute
 )
 

@@ -12,11 +12,12 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// withoutRecord is the last way out of an error about the record.
+// withoutRecord is the last suggestion in an error about something that the record of the last apply lacks.
 const withoutRecord = "do without the record with --keep-root=false, and then repeat all flags of that apply: " +
 	"without its --env-from-secret and --service-account, the run may work in another account"
 
-// accessWarning says what a run cannot repeat of the last apply's access, or is empty.
+// accessWarning returns a warning if the run may lack credentials or settings that the last apply had, and otherwise
+// "". last is nil if the record of that apply does not say which it had.
 func (in inputs) accessWarning(last *launch.Access) string {
 	switch {
 	case last == nil && len(in.EnvFrom) == 0 && in.ServiceAccount == "":
@@ -28,7 +29,8 @@ func (in inputs) accessWarning(last *launch.Access) string {
 	return ""
 }
 
-// omittedFlags returns the flags that the last apply had, and that neither its record nor this run has.
+// omittedFlags returns which of --job-patch and --cli-config the run lacks: the last apply had the flag, its content
+// was not recorded, and this command line does not give it again.
 func (in inputs) omittedFlags(last *launch.Access) (flags []string) {
 	if last == nil {
 		return nil
@@ -42,9 +44,9 @@ func (in inputs) omittedFlags(last *launch.Access) (flags []string) {
 	return flags
 }
 
-// takeAccess fills in the credentials and the settings that the command line leaves out, and returns
-// their flags. Without them a run has the identity of its node, which may belong to another account: it
-// would find none of the resources there.
+// takeAccess copies from the last apply the credentials and pod settings that the command line leaves out, and returns
+// the flags that it has filled in. Without the credentials, a run would use the identity of its node. That may belong
+// to another cloud account, where the run would find none of the resources.
 func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []string, err error) {
 	if last == nil {
 		return nil, nil
@@ -77,15 +79,18 @@ func (in *inputs) takeAccess(last *launch.Access, d launch.Desired) (taken []str
 	return taken, nil
 }
 
-// stillPassed returns the patterns of --pass-env that a run repeats. The name of a variable of the root stays
-// with any Secret, so that the runner stops if it has no value. Other patterns need all Secrets of the last apply.
-// A given pattern replaces those that it matches.
+// stillPassed returns the --pass-env patterns of the last apply that this run repeats.
+//
+// If the run has all --env-from-secret Secrets of that apply, it repeats every pattern. With other Secrets, a plan or
+// an apply repeats only exact TF_VAR_ names, so that the runner stops if such a variable has no value, and other
+// operations repeat none. A pattern on the command line replaces the recorded patterns that it matches.
 func (in inputs) stillPassed(last *launch.Access, d launch.Desired) []string {
 	lacks := func(source corev1.EnvFromSource) bool {
 		return !slices.ContainsFunc(in.EnvFrom, func(given corev1.EnvFromSource) bool { return equality.Semantic.DeepEqual(given, source) })
 	}
 	sameSecrets := len(last.EnvFrom) > 0 && !slices.ContainsFunc(last.EnvFrom, lacks)
-	if !sameSecrets && d.Maintains() { // the launch then asks for the values itself, which also protects an older runner
+	// [inputs.checkOmitted] then demands the values before a Job exists, which also works with an older runner.
+	if !sameSecrets && d.Maintains() {
 		return nil
 	}
 	var kept []string

@@ -65,7 +65,8 @@ func (a *Attach) Request(ctx context.Context, e Env, name string) (*Request, err
 	return r, nil
 }
 
-// newest prefers a Job that is not booked, since creation times have only seconds.
+// newest returns the newest of a stack's Jobs. It prefers a Job whose outcome is not recorded yet, because creation
+// times are only exact to a second.
 func newest(jobs []*batchv1.Job) *batchv1.Job {
 	for _, job := range jobs {
 		if job.Annotations[launch.AnnotationBooked] == "" {
@@ -79,7 +80,7 @@ func newest(jobs []*batchv1.Job) *batchv1.Job {
 func (r *Request) Follow(id naming.Object, job *batchv1.Job) {
 	r.Job = job.Name
 	r.command = r.Command()
-	r.Object = &Object{id: id} // it takes nothing from the last apply, so it can start no Job
+	r.Object = &Object{id: id} // without an image and a root, this object can start no Job
 	parsed, _ := naming.ParseJob(id, job.Name)
 	if parsed.Op == naming.Destroy && len(job.OwnerReferences) == 0 {
 		//lint:ignore SA1019 captf must judge by the launcher's own rule
@@ -111,8 +112,8 @@ func (e Env) jobOrStack(ctx context.Context, arg string) (successor.Stack, *batc
 	return stack, nil, err
 }
 
-// ownerOf returns the object that a Job belongs to, according to its labels. A name that is too
-// long for a label is in an annotation.
+// ownerOf returns the stack that a Job belongs to, according to the Job's labels. A stack name that is too long for a
+// label is read from an annotation.
 func ownerOf(job *batchv1.Job) (naming.Object, error) {
 	id := naming.Object{
 		Kind: naming.Kind(job.Labels[naming.LabelOwnerKind]), Namespace: job.Namespace,

@@ -23,15 +23,15 @@ import (
 	"github.com/captf/captf-runner/runner/root"
 )
 
-// backendSettings returns the KEY=VALUE pairs of --backend-config. As for init, the last value counts. block is nil
-// unless the root is a folder with a backend of its own.
+// backendSettings returns the KEY=VALUE pairs of --backend-config. As with terraform init, the last value of a key
+// counts. block is the root module's backend block, or nil unless -f names a folder with a backend of its own.
 func (o *Options) backendSettings(block *root.Backend) (pairs []string, err error) {
 	settings, err := backendconfig.Read(o.backendConfig)
 	if err != nil {
 		return nil, unread("--backend-config", err)
 	}
 	if len(settings) > 0 {
-		pairs = []string{} // even nothing but nulls replaces the settings of the last apply
+		pairs = []string{} // not nil, so that even a list of only nulls replaces the last apply's settings
 	}
 	settings = backendconfig.Effective(settings)
 	slices.SortFunc(settings, func(a, b backendconfig.Setting) int { return cmp.Compare(a.Key, b.Key) })
@@ -60,7 +60,8 @@ func (o *Options) maySet(block *root.Backend, key string) bool {
 	return constants[key] != "" || slices.Contains(computed, key)
 }
 
-// checkShell refuses to run in another state than the user's shell would. in has the defaults.
+// checkShell refuses a launch whose Job would use another state than Terraform would use in the user's shell, because
+// the workspace or the backend settings differ. in must already have the defaults from the last apply.
 func (e Env) checkShell(ctx context.Context, secrets typedv1.SecretInterface, o *Options, in inputs) error {
 	variable := os.Getenv("TF_WORKSPACE")
 	selected := variable
@@ -86,8 +87,8 @@ func (e Env) checkShell(ctx context.Context, secrets typedv1.SecretInterface, o 
 	return checkInit(o.dir, in.backend, func() []string { return slices.Concat(settingsIn(ctx, secrets, in.EnvFrom), in.BackendConfig) })
 }
 
-// checkInit refuses a folder whose .terraform selects another state than the Job's settings do. given
-// returns those that are not in the block.
+// checkInit refuses a folder that terraform init has set up with other backend settings than the Job would get, because
+// the Job might then use another state. given returns the Job's settings from outside the backend block, as KEY=VALUE.
 func checkInit(dir string, block *root.Backend, given func() []string) error {
 	data := filepath.Join(dir, ".terraform")
 	text, _ := os.ReadFile(filepath.Join(data, barestate.File))
@@ -116,7 +117,8 @@ func checkInit(dir string, block *root.Backend, given func() []string) error {
 	return nil
 }
 
-// settingsIn returns the settings that a Job gets from its Secrets. What cannot be read counts as unset.
+// settingsIn returns the backend settings, as KEY=VALUE, that a Job gets through the Secrets of --env-from-secret. It
+// skips a Secret that cannot be read.
 func settingsIn(ctx context.Context, secrets typedv1.SecretInterface, sources []corev1.EnvFromSource) (pairs []string) {
 	for _, source := range sources {
 		if source.SecretRef == nil {

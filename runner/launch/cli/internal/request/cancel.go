@@ -42,7 +42,8 @@ func (c *Cancel) Request(ctx context.Context, e Env, name string) (cancel.Reques
 	return cancel.Request{Stack: stack, Job: job, Note: e.cutNote(c.note)}, err
 }
 
-// checkExists returns an error for a mistyped name or namespace, because the apply that was meant goes on.
+// checkExists returns an error if the stack has neither a Job nor a state. The user has then probably mistyped its name
+// or namespace, and must learn that the apply which they meant to cancel is still running.
 func (e Env) checkExists(ctx context.Context, stack successor.Stack, name string) error {
 	jobs, err := stack.Jobs(ctx)
 	if err != nil || len(jobs) > 0 {

@@ -14,7 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// keptText makes a flag that only calls a function keep its text, as the other flags do.
+// keptText wraps a flag that is defined with Func or BoolFunc, so that String returns the text that the user gave.
+// pflag does that only for the other kinds of flags.
 type keptText struct {
 	pflag.Value
 	text string
@@ -27,7 +28,8 @@ func (k *keptText) Set(text string) error {
 	return k.Value.Set(text)
 }
 
-// noteOwnFlags must run before cobra adds the program's flags, among which is --token.
+// noteOwnFlags remembers the operation's flags, from which the command line is rebuilt for advice and for the Job's
+// annotation. It must run before cobra adds the program's global flags, because --token must not end up there.
 func (o *Options) noteOwnFlags() {
 	o.flags.VisitAll(func(f *pflag.Flag) {
 		if strings.HasSuffix(f.Value.Type(), "func") {
@@ -37,20 +39,21 @@ func (o *Options) noteOwnFlags() {
 	})
 }
 
-// FlagsOf is a [relaunch.FlagsOf].
+// FlagsOf returns a new set of the flags that captf launch has for an operation. It is a [relaunch.FlagsOf].
 func FlagsOf(op naming.Op) *pflag.FlagSet {
 	var flags pflag.FlagSet
 	NewOptions(op).AddFlags(&flags)
 	return &flags
 }
 
-// commandLine returns the command for a person who repeats the launch. It has no value of a variable, because
-// only the runner sees which ones are secret.
+// commandLine returns this command in the form in which a person can repeat it. It leaves out the values of all --var
+// flags, because only the runner can tell which variables are secret.
 func (o *Options) commandLine() relaunch.Command {
 	ofPlan := FlagsOf(naming.Plan)
 	c := relaunch.Command{Op: o.op, Exec: o.command}
 	for _, f := range o.ownFlags {
-		if !f.Changed || f.Name == "var" || f.Name == "var-file" { // those follow in their order
+		// these two are added below, in the order in which they were given
+		if !f.Changed || f.Name == "var" || f.Name == "var-file" {
 			continue
 		}
 		values := []string{f.Value.String()}
@@ -74,7 +77,7 @@ func (o *Options) commandLine() relaunch.Command {
 	}
 	for i, f := range c.Flags {
 		isPipe := strings.HasPrefix(f.Value, "/dev/") || strings.HasPrefix(f.Value, "/proc/")
-		if namesFile(f) && isPipe { // it would be empty the second time
+		if namesFile(f) && isPipe { // a pipe would be empty when the command is repeated
 			c.Flags[i].Value = "FILE"
 		}
 	}
@@ -92,8 +95,8 @@ func namesFile(f relaunch.Flag) bool {
 	return f.Value != "" && slices.Contains([]string{"file", "include", "var-file", "job-patch", "cli-config", "plan-json"}, f.Name)
 }
 
-// recordedCommand returns the command for whoever reads the Job, who has another shell and another clone. Its paths
-// start at the top of the repository.
+// recordedCommand returns the command line to store on the Job. Whoever reads it there has another shell and another
+// clone, so relative paths are rewritten to start at the top of the git repository.
 func (o *Options) recordedCommand() relaunch.Command {
 	c := o.commandLine().Without("note", "output")
 	cwd, _ := filepath.Abs(".") // if that fails, no relative path could be read either
@@ -106,8 +109,9 @@ func (o *Options) recordedCommand() relaunch.Command {
 	return c
 }
 
-// withShellVariables adds a --var for each variable that the run has taken from the shell. Another shell may lack
-// it, and the run would then apply the default.
+// withShellVariables adds a --var, without its value, for each variable that the run has taken from a TF_VAR_ variable
+// of the shell. Somebody may repeat the command in a shell that lacks the variable, and the run would then apply its
+// default.
 func withShellVariables(c relaunch.Command, taken []string) relaunch.Command {
 	for _, name := range taken {
 		c.Flags = append(slices.Clip(c.Flags), withheld(name))

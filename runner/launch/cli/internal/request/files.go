@@ -20,7 +20,8 @@ import (
 // maxFile is the maximum size of a file of the root in bytes. A whole Secret holds no more.
 const maxFile = 1 << 20
 
-// inputs reads what the flags name.
+// inputs builds the Job's inputs from the flags, and reads the root module, variable files and settings that they name.
+// It takes nothing from the last apply yet.
 func (e Env) inputs(o *Options) (in inputs, err error) {
 	in.Template, err = o.template()
 	if err != nil {
@@ -28,7 +29,8 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 	}
 	in.usesRecord = !o.keepNothing
 	in.call = launch.Root{Outputs: o.outputs, SensitiveOutputs: o.sensitive}
-	in.OwnBackend = o.root != "" // only the runner sees that root
+	// only the runner can read the module of --root, so assume that it may have a backend
+	in.OwnBackend = o.root != ""
 	var module *root.Module
 	if o.dir != "" {
 		module, err = root.Scan(o.dir)
@@ -63,8 +65,8 @@ func (e Env) inputs(o *Options) (in inputs, err error) {
 	return in, nil
 }
 
-// unread returns the error for a file that a flag names. It is a usage error, unless too many files
-// are open.
+// unread returns the error for a file or folder that a flag names and that could not be read. It is a usage error,
+// unless the cause is that too many files are open.
 func unread(flag string, err error) error {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		return fmt.Errorf("%s: %w: raise the limit, ulimit -n", flag, err)
@@ -78,7 +80,9 @@ func isBelow(path, dir string) bool {
 	return subpath.Contains(dir, path)
 }
 
-// mayHaveOwnBackend reports whether the root may say where its state is. If so, the runner decides.
+// mayHaveOwnBackend reports whether the root module's backend block may choose where the state is: it is of another
+// type than kubernetes, sets secret_suffix, or has settings that are not constants. If so, the runner decides which
+// state is used.
 func mayHaveOwnBackend(module *root.Module, dir string) bool {
 	if module.Backend == nil {
 		return false
@@ -87,8 +91,8 @@ func mayHaveOwnBackend(module *root.Module, dir string) bool {
 	return ownBackendOf(module) != nil || constants["secret_suffix"] != "" || len(others) > 0
 }
 
-// transientIn returns one of the uploaded files that must not be kept: the CLI configuration, or one
-// that sets an ephemeral variable.
+// transientIn returns an uploaded file that must not be stored in the record of the apply, or "" if there is none. That
+// is the file of --cli-config, or a variable file that sets an ephemeral variable.
 func (o *Options) transientIn(uploaded []string, module *root.Module) string {
 	given := func(path, flag string) bool {
 		a, errA := os.Stat(path)
@@ -103,7 +107,7 @@ func (o *Options) transientIn(uploaded []string, module *root.Module) string {
 		if !isVarFile && !slices.ContainsFunc(o.variables, func(v variable) bool { return v.isFile && given(path, v.arg) }) {
 			continue
 		}
-		variables, _ := splitFile(path) // the runtime reports an invalid one, if it reads it
+		variables, _ := splitFile(path) // Terraform reports an invalid file, if it reads that file at all
 		for name := range variables {
 			if module.Variables[name].Ephemeral {
 				return path

@@ -10,8 +10,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// identity returns the object that an argument and the value of --cluster-name refer to. mayStart is
-// true for an operation that gives a new object its first state.
+// identity returns the stack that the argument arg names. cluster is the value of --cluster-name. mayStart is true for
+// a plan or an apply, which can begin a new stack; identity then tells the user if the stack is new. ownBackend is true
+// if the root module may keep its state in a backend of its own.
 func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster string, mayStart, ownBackend bool) (naming.Object, error) {
 	if e.Kind != nil {
 		kind, name, found := strings.Cut(arg, "/")
@@ -31,7 +32,9 @@ func (e Env) identity(ctx context.Context, in inventory.Namespace, arg, cluster 
 		return id, cmdline.Usage(err)
 	case err != nil:
 		return id, err
-	case isNew && mayStart && in.HasMisplaced(ctx, id): // the launcher says whether that state counts
+	// Do not call the stack new if a state of its name exists in an unexpected place. The launcher decides about that
+	// state.
+	case isNew && mayStart && in.HasMisplaced(ctx, id):
 	case isNew && mayStart:
 		if ownBackend {
 			e.Say("%s is new here; if its root has a backend of its own, the Job uses the state in there", arg)

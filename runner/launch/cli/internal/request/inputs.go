@@ -21,15 +21,17 @@ var (
 	errOwnOutputs = cmdline.Usagef("--output-name is for --module: a root declares its own outputs")
 )
 
-// inputs say what a Job runs: first as the command line gives it, and then with the defaults.
+// inputs holds what a Job runs: the image, the root module, the variables and the settings. It starts with what the
+// command line gives, and [inputs.withDefaults] adds the rest from the last apply.
 type inputs struct {
 	launch.Template
-	// root has the files of -f, and of a kept root. It is nil for Template.Root in the image or in
-	// git, and for a root that is yet to be rendered.
+	// root has the files of the root module, from -f or from the record of the last apply. It is nil if the root module
+	// is in the image or in git, or is yet to be generated.
 	root map[string][]byte
 	// folder is the upload of -f, or nil. Packing it sets root and Template.Root.
 	folder *upload
-	// call has the outputs of a root that only calls the module.
+	// call describes the root module that is generated if the user gives none. It only calls the module in the image,
+	// and passes on its outputs.
 	call launch.Root
 	// variables has a file for each variable, in the order of Template.VarFiles.
 	variables map[string][]byte
@@ -37,13 +39,14 @@ type inputs struct {
 	cliConfig []byte
 	// namesSpot is true if the command line has --spot, also with the value false.
 	namesSpot bool
-	// usesRecord is false if nothing may be taken from the last apply.
+	// usesRecord is false with --keep-root=false. Nothing is then taken from the record of the last apply.
 	usesRecord bool
-	// backend is the block by which the folder of -f keeps its state elsewhere, if any.
+	// backend is the backend block in the folder of -f. It is nil if there is none, or if its type is kubernetes.
 	backend *root.Backend
 }
 
-// calls reports whether the root is rendered here, and only calls the module.
+// calls reports whether the Job runs a generated root module, which only calls the module in the image, rather than a
+// root module of the user.
 func (in inputs) calls() bool {
 	if in.folder != nil && in.root == nil {
 		return false
@@ -59,7 +62,7 @@ func (in inputs) namesRoot() bool {
 
 func (in inputs) namesOutputs() bool { return len(in.call.Outputs)+len(in.call.SensitiveOutputs) > 0 }
 
-// recorded returns the inputs of an apply.
+// recorded converts the record of an earlier apply to the inputs that this apply had.
 func recorded(r *launch.Record) inputs {
 	in := inputs{root: maps.Clone(r.Files), variables: map[string][]byte{}, cliConfig: r.Files[r.CLIConfig], Template: launch.Template{
 		Image: r.Image, RunnerImage: r.RunnerImage, Runtime: r.Runtime, PullPolicy: r.PullPolicy, PullSecrets: r.PullSecrets,
@@ -78,9 +81,10 @@ func recorded(r *launch.Record) inputs {
 	return in
 }
 
-// withDefaults returns the inputs with what they leave out taken from the last apply, which may be nil.
-// An operation that maintains what was applied takes everything, and a plan or an apply only the image,
-// the outputs, the credentials and the settings. The notes say what was taken, and what could not be.
+// withDefaults fills in what the command line leaves out from record, the record of the last apply, which may be nil.
+// An operation on what was applied, such as a drift check or a destroy, takes everything. A plan or an apply takes only
+// the image, the outputs, the credentials and the settings. The notes tell the user what was taken, and what could not
+// be.
 func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs, notes []string, err error) {
 	if record == nil {
 		return in.withShell(nil)
@@ -88,9 +92,11 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 	last := recorded(record)
 	taken := []string{}
 	if record.Killed && in.namesModuleImage(last) {
-		d.UseApplied = false // a recovery then has only the variables that it is given
+		// The killed apply had other inputs than the recorded ones, so a recovery gets only the variables of its
+		// command line.
+		d.UseApplied = false
 	}
-	given := in.variableNames() // before a remembered --pass-env adds to them
+	given := in.variableNames() // call this before takeAccess adds the --pass-env of the last apply
 	access, err := in.takeAccess(record.Access, d)
 	if err := cmp.Or(in.checkRoot(record, last, d), err, in.checkOmitted(record, d)); err != nil {
 		return in, nil, err
@@ -146,10 +152,10 @@ func (in inputs) withDefaults(record *launch.Record, d launch.Desired) (_ inputs
 	return in, notes, nil
 }
 
-// nameIt ends the refusals of a run whose root would be a guess.
+// nameIt is the advice at the end of each error which says that the run's root module cannot be inferred.
 const nameIt = ": name the root with -f, --root or --module"
 
-// checkRoot returns an error if the command line names no root, and the default would be a guess.
+// checkRoot returns an error if the command line names no root module, and it is not certain which one the user means.
 func (in inputs) checkRoot(record *launch.Record, last inputs, d launch.Desired) error {
 	if in.namesRoot() {
 		return nil
@@ -165,7 +171,8 @@ func (in inputs) checkRoot(record *launch.Record, last inputs, d launch.Desired)
 	return nil
 }
 
-// checkRecordedRoot returns an error if the root of the last apply does not suit a run that would take it over.
+// checkRecordedRoot returns an error if a run must not reuse the root module of the last apply. For example, its git
+// commit is unknown, or a destroy would miss the resources of a killed apply that had another root module.
 func (in inputs) checkRecordedRoot(record *launch.Record, last inputs, d launch.Desired) error {
 	if in.namesOutputs() && !last.calls() {
 		return errOwnOutputs
@@ -188,7 +195,8 @@ func (in inputs) checkRecordedRoot(record *launch.Record, last inputs, d launch.
 	return nil
 }
 
-// namesModuleImage reports whether --image stands for the configuration, because the root only calls the image's module.
+// namesModuleImage reports whether --image is given and also chooses the configuration. It does if the last apply had a
+// generated root module, which only calls the module in the image.
 func (in inputs) namesModuleImage(last inputs) bool { return in.Image != "" && last.calls() }
 
 // applyOf returns what messages call the apply of a record.
@@ -199,8 +207,9 @@ func applyOf(record *launch.Record) string {
 	return "the last apply"
 }
 
-// checkEphemeral returns an error if an ephemeral variable of an unfinished apply would fall back to its default.
-// A root that the command line names may no longer declare the variable.
+// checkEphemeral returns an error if the run repeats an unfinished apply, and lacks a value for one of its ephemeral
+// variables. Those values are never recorded, so the variable would fall back to its default. A variable that the
+// folder of -f no longer declares needs no value.
 func (in inputs) checkEphemeral(record *launch.Record, d launch.Desired) error {
 	lacking := in.lacking(record.Ephemeral)
 	if in.folder != nil {
@@ -216,8 +225,8 @@ func (in inputs) checkEphemeral(record *launch.Record, d launch.Desired) error {
 		strings.Join(lacking, ", "))
 }
 
-// checkOmitted returns an error if a variable of the last apply would fall back to its default, which may
-// stand for another region or account.
+// checkOmitted returns an error if the run repeats the last apply's variables, and lacks a value that the apply had but
+// did not record. The variable would fall back to its default, which may mean another region or account.
 func (in inputs) checkOmitted(record *launch.Record, d launch.Desired) error {
 	lacking := slices.DeleteFunc(in.lacking(record.Omitted), func(name string) bool { return slices.Contains(record.Ephemeral, name) })
 	if len(lacking) == 0 || !d.Maintains() || d.Op == naming.Restore {
@@ -237,7 +246,8 @@ func (in *inputs) takeImage(last inputs) {
 	}
 }
 
-// takeVariables puts the last apply's variables below the given ones, and reports whether there were any.
+// takeVariables adds the last apply's variables, except for those named in given, which the command line sets. The
+// added ones have lower precedence. It reports whether it has added any.
 func (in *inputs) takeVariables(last inputs, given []string) bool {
 	kept := slices.DeleteFunc(slices.Clone(last.VarFiles), func(file string) bool {
 		name, single := runflag.VariableOf(file)
@@ -250,26 +260,31 @@ func (in *inputs) takeVariables(last inputs, given []string) bool {
 	maps.Copy(variables, in.variables)
 	in.variables = variables
 	in.VarFiles = append(kept, in.VarFiles...)
-	in.Vars = slices.DeleteFunc(slices.Clone(last.Vars), func(pair string) bool { // these would override the files
+	// Drop the recorded NAME=VALUE pairs of the given variables, because such pairs override variable files.
+	in.Vars = slices.DeleteFunc(slices.Clone(last.Vars), func(pair string) bool {
 		name, _, _ := strings.Cut(pair, "=")
 		return slices.Contains(given, name)
 	})
-	if in.root != nil || in.folder != nil { // a rendered root that was kept may have values of its own
+	// If the root module is generated anew, do not declare the variables of the recorded one, which may have had their
+	// values in it.
+	if in.root != nil || in.folder != nil {
 		in.call.Declared = last.call.Declared
 	}
-	if in.CLIConfig == "" { // only a controller keeps one
+	if in.CLIConfig == "" { // only a controller's apply records a CLI configuration
 		in.CLIConfig = last.CLIConfig
 		in.cliConfig = last.cliConfig
 	}
 	return len(kept)+len(in.Vars) > 0
 }
 
-// variableNames returns the variables that have a file of their own, or come from the environment.
+// variableNames returns the names of the variables that the run sets: by a file for that one variable, or by
+// --pass-env.
 func (in inputs) variableNames() []string {
 	return append(in.fileVariables(), passenv.Variables(in.PassEnv)...)
 }
 
-// fileVariables returns the variables that have a file of their own.
+// fileVariables returns the names of the variables that are set by a file for that one variable, as captf launch writes
+// for --var and --var-file.
 func (in inputs) fileVariables() (names []string) {
 	for _, file := range in.VarFiles {
 		name, single := runflag.VariableOf(file)
@@ -280,7 +295,7 @@ func (in inputs) fileVariables() (names []string) {
 	return names
 }
 
-// lacking returns the variables that have no value.
+// lacking returns those of the named variables for which the run has no value.
 func (in inputs) lacking(variables []string) []string {
 	given := in.variableNames()
 	return slices.DeleteFunc(slices.Clone(variables), func(name string) bool {
@@ -288,7 +303,9 @@ func (in inputs) lacking(variables []string) []string {
 	})
 }
 
-// keepingOutputs names the outputs of a state that has no record, so that a run does not replace them.
+// keepingOutputs makes a generated root module declare the outputs that the current state has, unless the command line
+// names outputs. It is used if no apply is recorded. The run would otherwise replace the state's outputs with the
+// default one.
 func (in inputs) keepingOutputs(now *state.Summary) inputs {
 	if now == nil || !in.calls() || in.namesOutputs() {
 		return in
@@ -319,7 +336,7 @@ func (in inputs) job() (launch.Template, map[string][]byte, error) {
 	if in.CLIConfig != "" {
 		files[in.CLIConfig] = in.cliConfig
 	}
-	// Without any of the user's content, the Job's own root may as well stay for captf debug.
+	// If there are no files of the user, nothing secret would be stored, so keep the Job's root module for captf debug.
 	in.KeepRoot = in.KeepRoot || (in.KeepApplied && len(files) == 0)
 	in.RunnerImage = cmp.Or(in.RunnerImage, in.Image)
 	if !in.calls() {
@@ -328,7 +345,8 @@ func (in inputs) job() (launch.Template, map[string][]byte, error) {
 	if err := checkPassedByName(in.PassEnv); err != nil {
 		return in.Template, nil, err
 	}
-	in.call.Outputs = slices.DeleteFunc(slices.Clone(in.call.Outputs), func(name string) bool { return name == "" }) // it only overrides the default
+	// An empty --output-name is no output. It only prevents that the names of the last apply are taken.
+	in.call.Outputs = slices.DeleteFunc(slices.Clone(in.call.Outputs), func(name string) bool { return name == "" })
 	in.call.Source = cmp.Or(in.Module, in.call.Source)
 	in.call.Declared = slices.Concat(in.call.Declared, in.variableNames())
 	rendered, err := in.call.Files()

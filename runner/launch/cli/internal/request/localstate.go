@@ -19,10 +19,12 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// A folder that has been run before shows which state it belongs to. A Job gets none of that, and with
-// another state it would create everything again.
+// A folder in which Terraform has run before may have a state of its own, in a local file or in HCP Terraform. A Job
+// does not get that state, and with an empty one it would create everything again. The checks in this file prevent
+// that.
 
-// ownBackendOf returns the backend block of a root, unless it has none or that is for Secrets.
+// ownBackendOf returns the backend block of a root module. It returns nil if there is none, or if its type is
+// kubernetes.
 func ownBackendOf(module *root.Module) *root.Backend {
 	if module.Backend != nil && module.Backend.Type != "kubernetes" {
 		return module.Backend
@@ -41,8 +43,9 @@ func (e Env) checkCloud(id naming.Object, name, dir string, module *root.Module)
 		filepath.Join(dir, module.Cloud.File), e.Name(), id.Namespace, name)
 }
 
-// checkLocalState refuses a folder that the bare runtime or a local run has applied, unless the object's
-// state has taken over from there.
+// checkLocalState refuses a folder that has a local state file, from plain Terraform or from captf-runner run --local.
+// The Job would ignore that file and create everything again. It only warns if the stack's own state has resources or
+// cannot be read, unless the file is a newer version of the stack's state.
 func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, id naming.Object, name string, o *Options, own *root.Backend) error {
 	path, err := localState(o.dir, id.Name)
 	if err != nil {
@@ -73,7 +76,8 @@ func (e Env) checkLocalState(ctx context.Context, client kubernetes.Interface, i
 		"bring it in with `%s`, or move it away", path, push)
 }
 
-// localState prefers a state that is named like the object.
+// localState returns the path of a local state file of the root module in dir, or "". It looks for a state of plain
+// Terraform first, and then for one of a local run. If there are several, it prefers the one that has the stack's name.
 func localState(dir, name string) (string, error) {
 	path, err := barestate.Find(dir, name)
 	if path != "" || err != nil {

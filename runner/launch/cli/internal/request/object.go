@@ -22,20 +22,21 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// Object is an object given on the command line. It does not exist in the API server, so it owns
-// nothing, and events are about its Jobs.
+// Object is the stack that the command line names, in the form that the launcher takes: a [launch.Completer]. Unlike a
+// controller's custom resource, it does not exist in the API server. So it owns nothing, and events are attached to its
+// Jobs.
 type Object struct {
 	id      naming.Object
 	cluster string // value of --cluster-name
 	desired launch.Desired
 	given   inputs
 	origin  origin
-	command relaunch.Command   // as the Job records it
-	lifts   types.UID          // the requirement of approvals that a success lifts, if any
-	note    func(string)       // tells what Complete has done
-	check   func(inputs) error // judges the inputs once they have their defaults; nil for attach
+	command relaunch.Command   // the command line to store on the Job
+	lifts   types.UID          // with --require-approval=false: the UID of the requirement that a successful apply removes
+	note    func(string)       // prints a note about what Complete has taken from the last apply or the shell
+	check   func(inputs) error // validates the inputs once they have their defaults; nil for attach
 
-	// Complete sets these.
+	// Complete sets the following fields.
 	before    *state.Summary
 	hasImage  bool
 	omitted   []string
@@ -47,10 +48,11 @@ func (o *Object) Reference() corev1.ObjectReference { return corev1.ObjectRefere
 func (o *Object) Desired() launch.Desired           { return o.desired }
 func (o *Object) Template() launch.Template         { return o.given.Template }
 
-// Files is never needed, since there is Complete.
+// Files always fails. The launcher never calls it, because it gets the files from [Object.Complete].
 func (o *Object) Files(context.Context) (map[string][]byte, error) { return nil, errors.ErrUnsupported }
 
-// Complete adds the defaults to what the command line gives.
+// Complete returns the Job's template and files. It fills in what the command line leaves out from last, the record of
+// the last apply. now describes the current state. Both may be nil.
 func (o *Object) Complete(last *launch.Record, now *state.Summary) (launch.Template, map[string][]byte, error) {
 	applied := last
 	if !o.given.usesRecord {
@@ -112,7 +114,7 @@ func (o *Object) CheckImage() error {
 	return nil
 }
 
-// CalledModule is the address of the module in a root that only calls it.
+// CalledModule is the address of the image's module in a generated root module, which only calls that module.
 const CalledModule = "module." + naming.ModuleCall
 
 // object builds the object from flags and files.
@@ -159,7 +161,7 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	found.desired = launch.Desired{
 		Op: o.op, Once: true, Scope: o.scope(), AttachPlanJSON: o.planJSON != "",
 		UseApplied: o.op == naming.Recover && given.usesRecord && !given.namesRoot(),
-		// Each command is a run of its own.
+		// The launcher starts one Job for each tick, so a new tick gives every command a run of its own.
 		Tick:     time.Now().UTC().Format(time.RFC3339Nano),
 		Approval: launch.Approval{GuardDeletes: o.guardDeletes, ExpectPlan: o.approve, Await: await},
 		Restore:  launch.Restore{Set: o.backup, Lineage: o.lineage},
@@ -170,8 +172,8 @@ func (e Env) object(ctx context.Context, client kubernetes.Interface, namespace 
 	return found, err
 }
 
-// checkDestination refuses to put an object beside the module of a root that only calls it. The runtime
-// would move it there, and the next apply would destroy it.
+// checkDestination refuses a command such as state mv or import whose destination is outside [CalledModule], if the
+// root module is generated. That root module declares no resources, so the next apply would destroy the object.
 func checkDestination(d launch.Desired, in inputs) error {
 	c, err := statecmd.Of(d.Op, d.Scope)
 	to := c.Destination()

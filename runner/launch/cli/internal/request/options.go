@@ -41,7 +41,7 @@ var imageName = regexp.MustCompile(`^([A-Za-z0-9.-]+(:[0-9]+)?/|\[[0-9a-fA-F:]+\
 type Options struct {
 	op    naming.Op
 	flags *pflag.FlagSet
-	// ownFlags leaves out the flags of the program.
+	// ownFlags are the operation's flags, without the program's global ones such as --token.
 	ownFlags []*pflag.Flag
 
 	cluster        string
@@ -55,7 +55,7 @@ type Options struct {
 	envFrom        []string
 	providerCache  string
 	patchFile      string
-	patch          []byte // its content, once that is read
+	patch          []byte // the content of patchFile, once it has been read
 
 	dir        string
 	include    []string
@@ -63,7 +63,7 @@ type Options struct {
 	root       string
 	module     string
 	outputs    []string
-	sensitive  []string // further outputs
+	sensitive  []string // the outputs named with --sensitive-output
 	variables  []variable
 	passEnv    []string
 	cliConfig  string
@@ -95,12 +95,12 @@ type Options struct {
 	adoptByName   bool
 	diff          bool
 	receipts      bool
-	keepRoot      bool // after a success, for captf debug
+	keepRoot      bool // --keep-root: keep the Job's root module even after a success, for captf debug
 	keepNothing   bool // --keep-root=false
 	backup        string
 	lineage       string
 	planJSON      string
-	command       []string // of exec
+	command       []string // for exec: the Terraform command after --
 
 	requireApproval bool
 
@@ -239,7 +239,7 @@ func (o *Options) validate() error {
 		return errOwnOutputs
 	case o.changes() && o.answerTimeout <= 0:
 		return cmdline.Usagef("--answer-timeout %s: want more than 0; --auto-approve does not ask", o.answerTimeout)
-	case o.isGiven("policy") && o.policy == "": // as after a script has failed to set it
+	case o.isGiven("policy") && o.policy == "": // as when a script passes a variable that it has failed to set
 		return cmdline.Usagef("--policy is empty: give it a value, or leave the flag out")
 	case o.retries < 0:
 		return cmdline.Usagef("--retries %d: want 0 or more", o.retries)
@@ -268,8 +268,8 @@ func (o *Options) validate() error {
 		return err
 	}
 	template.Image = "later"
-	template.RunnerImage = "later" // they may come from the last apply
-	template.OwnBackend = true     // the root has not been read yet
+	template.RunnerImage = "later" // placeholders, since both images may still come from the last apply
+	template.OwnBackend = true     // assume so, since the root module has not been read yet
 	if err := cmp.Or(cmdline.CheckFormat(o.output, "", outputJSON), template.Validate(), o.scope().Validate(o.op)); err != nil {
 		return cmdline.Usage(err)
 	}
@@ -293,7 +293,8 @@ func (o *Options) template() (launch.Template, error) {
 		t.EnvFrom = append(t.EnvFrom, corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}})
 	}
 	t.ProviderCache = o.providerCache
-	if o.flags != nil && !o.flags.Changed("service-account") { // it may come from the last apply
+	// Drop the flag's default, so that the ServiceAccount of the last apply can be taken.
+	if o.flags != nil && !o.flags.Changed("service-account") {
 		t.ServiceAccount = ""
 	}
 	if o.isGiven("grace") { // its default depends on --spot, which may come from the last apply
@@ -349,7 +350,8 @@ func (o *Options) readPatch() ([]byte, error) {
 	return o.patch, nil
 }
 
-// runnerEnv sets flags by their variables, which an older runner ignores.
+// runnerEnv returns the runner's flags that are passed as environment variables. An older runner ignores a variable
+// that it does not know, but would fail on an unknown flag.
 func (o *Options) runnerEnv() []corev1.EnvVar {
 	if !o.diff {
 		return nil

@@ -14,17 +14,19 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// origin is what the history says about where a run came from.
+// origin says where a run came from: its --note, its command line and its git commit. The history shows these.
 type origin struct {
 	note    string
 	command string
 	checkout
 }
 
-// maxCommand leaves room for the other annotations of a Job.
+// maxCommand is the size in bytes up to which a command line is stored on the Job. It leaves room for the other
+// annotations.
 const maxCommand = 32 << 10
 
-// mark writes the origin onto the Job, where any launcher that books it finds it.
+// mark stores the origin in the Job's annotations. Whichever launcher records the Job's outcome copies it from there
+// into the history.
 func (o origin) mark(job *batchv1.Job) {
 	if len(o.command) <= maxCommand {
 		job.Annotations[jobmark.Command] = o.command
@@ -59,10 +61,10 @@ func locationOf(dir string) string {
 	return path.Clean(strings.TrimSuffix(string(prefix), "\n"))
 }
 
-// checkout is how an upload relates to git.
+// checkout says from which git commit the folder of -f was uploaded.
 type checkout struct {
 	commit  string
-	changed bool // the upload is not what that commit has
+	changed bool // the uploaded files differ from those of the commit
 }
 
 // checkoutOf asks git about the files that were uploaded for the root in dir. It returns no commit if git
@@ -96,7 +98,7 @@ func checkoutOf(dir string, uploaded []string) checkout {
 		_, known := slices.BinarySearch(tracked, file)
 		holds := func(path string) bool {
 			return strings.HasPrefix(file+string(filepath.Separator), path+string(filepath.Separator))
-		} // it may be a submodule
+		} // an edited path may be a submodule that contains file
 		beside := func(path string) bool { return filepath.Dir(path) == filepath.Dir(file) }
 		return !known || slices.ContainsFunc(edited, holds) || slices.ContainsFunc(deleted, beside)
 	}

@@ -16,17 +16,18 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// checkCLIArgs refuses a launch whose shell changes the operation with TF_CLI_ARGS, which no Job gets.
+// checkCLIArgs refuses a launch if TF_CLI_ARGS in the user's shell would change what the operation does. The Job does
+// not get those variables, so it would do something else than the user expects.
 func (o *Options) checkCLIArgs(terminal bool) error {
-	await, _ := o.await(terminal) // building the object reports the error
+	await, _ := o.await(terminal) // Env.object reports this error later
 	if err := passenv.RuleFor(o.op, o.scope(), o.approve != "" || await > 0).CheckCLIArgs(os.Getenv); err != nil {
 		return cmdline.Usagef("%v", err)
 	}
 	return nil
 }
 
-// checkSecrets checks that the Secrets and the claim for the pod exist. Otherwise the pod would not start, and
-// the Job would wait until its deadline.
+// checkSecrets checks that the Secrets and the PersistentVolumeClaim that the flags name exist. Otherwise the pod would
+// not start, and the Job would wait until its deadline.
 func (o *Options) checkSecrets(ctx context.Context, client kubernetes.Interface, namespace string) error {
 	for flag, names := range map[string][]string{"--env-from-secret": o.envFrom, "--image-pull-secret": o.pullSecrets} {
 		for _, name := range names {
@@ -38,8 +39,8 @@ func (o *Options) checkSecrets(ctx context.Context, client kubernetes.Interface,
 	return o.checkClaim(ctx, client, namespace)
 }
 
-// checkClaim checks that the claim of --provider-cache exists. Otherwise the pod would not be scheduled,
-// and the Job would wait until its deadline. A launcher needs no right to read claims.
+// checkClaim checks that the PersistentVolumeClaim of --provider-cache exists. Otherwise the pod would not be
+// scheduled, and the Job would wait until its deadline. The check passes if the user may not read claims.
 func (o *Options) checkClaim(ctx context.Context, client kubernetes.Interface, namespace string) error {
 	if o.providerCache == "" {
 		return nil
@@ -57,7 +58,7 @@ func (r *Request) CheckAccount(ctx context.Context, name string) error {
 	client := r.Client
 	namespace := r.Object.id.Namespace
 	if _, err := client.CoreV1().ServiceAccounts(namespace).Get(ctx, name, metav1.GetOptions{}); !absent.Is(err) {
-		return nil // a launcher need not have the right to look
+		return nil // it exists, or the user may not read ServiceAccounts
 	}
 	if err := (inventory.Namespace{Client: client, Name: namespace}).Exists(ctx); err != nil {
 		return err

@@ -10,11 +10,12 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// ErrTwin refuses a destroy that would take the objects of another stack.
+// ErrTwin refuses a destroy of a stack whose resources are also in the state of another stack, as after a rename.
 var ErrTwin = errors.New("no job was created")
 
-// checkRenamed guards the old name of a renamed stack: against a destroy before its state is forgotten, and against
-// an apply afterwards.
+// checkRenamed protects against the use of a renamed stack's old name. While the old state still exists, a destroy
+// would delete the resources of the new stack. Once the old state is removed, an apply would create them all again.
+// Package preflight decides whether the launch is refused or gets a warning.
 func (e Env) checkRenamed(ctx context.Context, in inventory.Namespace, id naming.Object, o *Options, hasOwnBackend bool) error {
 	run := preflight.Run{
 		By: preflight.Launch, Stack: id, Op: o.op, Scope: naming.Scope{Destroy: o.planDestroy},

@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// Env is what a command line is read with. cli.Env describes all fields but Say.
+// Env holds what is needed to turn a command line into a request. cli.Env describes all fields but Say.
 type Env struct {
 	Name     func() string
 	Connect  func() (kubernetes.Interface, string, error)
@@ -31,7 +31,7 @@ type Request struct {
 	Object *Object
 	// Job names the existing Job to follow. It is empty if the command creates one.
 	Job string
-	// Retries is how many successors a new Job may have.
+	// Retries is --retries: how many further Jobs may be started if pods are evicted.
 	Retries int
 
 	WaitForLock bool
@@ -43,7 +43,7 @@ type Request struct {
 
 	command          *relaunch.Command
 	requiresApproval bool
-	// line returns a command for this stack as a person types it.
+	// line formats a launch command for this stack, as the user would type it.
 	line func(relaunch.Command) string
 }
 
@@ -92,7 +92,8 @@ func (e Env) liner(stack, namespace string) func(relaunch.Command) string {
 	return func(c relaunch.Command) string { return c.Line(e.Name(), shell.Quote(stack)+" -n "+namespace) }
 }
 
-// clearPlanJSON comes first, so that no failure leaves the file of an earlier plan.
+// clearPlanJSON removes an existing file of --plan-json. It runs before anything that can fail, so that a script never
+// mistakes the file of an earlier plan for that of this one.
 func (o *Options) clearPlanJSON() error {
 	if o.planJSON == "" || o.dryRun {
 		return nil

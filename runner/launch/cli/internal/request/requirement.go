@@ -11,15 +11,17 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// ErrUnapproved refuses an apply or a destroy that nobody would review.
+// ErrUnapproved refuses an apply or a destroy that has no --approve and does not ask, on a stack that requires an
+// approval.
 var ErrUnapproved = errors.New("this stack requires an approval, so no job was created")
 
 func (r *Request) requirement() requirement.Store {
 	return requirement.Store{Secrets: r.Client.CoreV1().Secrets(r.Object.id.Namespace), Suffix: naming.Suffix(r.Object.id)}
 }
 
-// CheckApproval stores --require-approval, and returns [ErrUnapproved] if the stack requires an approval that d lacks.
-// Call it again right before each Job, because another launch may have changed the requirement meanwhile.
+// CheckApproval returns [ErrUnapproved] if the stack requires an approval that the operation d lacks. With
+// --require-approval, it first stores that requirement for the stack. Call it again right before each Job, because
+// another launch may have changed the requirement meanwhile.
 func (r *Request) CheckApproval(ctx context.Context, d launch.Desired) error {
 	if r.requiresApproval && !r.DryRun {
 		if err := r.requirement().Set(ctx); err != nil {
@@ -44,7 +46,8 @@ func (r *Request) unapproved(op naming.Op) error {
 	return fmt.Errorf("%w: answer on a terminal without --auto-approve, or give --approve with the hash that this prints: %s", ErrUnapproved, r.line(command.Plan()))
 }
 
-// takeRequirement applies --require-approval, or its absence, to a new request.
+// takeRequirement checks a new request against the stack's requirement of approvals, and handles the flag
+// --require-approval. With the value false, it arranges that a successful apply removes the requirement.
 func (r *Request) takeRequirement(ctx context.Context, e Env, o *Options) error {
 	r.requiresApproval = o.requireApproval
 	if err := r.CheckApproval(ctx, r.Object.desired); err != nil {

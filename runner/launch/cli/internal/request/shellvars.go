@@ -21,8 +21,8 @@ import (
 
 // shellVariables are the TF_VAR_ variables of the shell that runs captf launch.
 type shellVariables struct {
-	values map[string]string // by their names in the environment
-	taken  []string          // the variables of the root that have got one of these values
+	values map[string]string // the values by their full names, such as TF_VAR_region
+	taken  []string          // the root module's variables that have got one of these values
 	// inJob reports whether the Job has a variable of this name in its own environment.
 	inJob func(t launch.Template, key string) bool
 }
@@ -35,7 +35,7 @@ func readShell(ctx context.Context, secrets typedv1.SecretInterface) shellVariab
 			}
 			secret, err := secrets.Get(ctx, source.SecretRef.Name, metav1.GetOptions{})
 			if err != nil {
-				return true // the shell must not override a value that may be there
+				return true // the Secret may have the variable, and the shell must not override it
 			}
 			if _, has := secret.Data[key]; has {
 				return true
@@ -46,9 +46,9 @@ func readShell(ctx context.Context, secrets typedv1.SecretInterface) shellVariab
 	return shellVariables{values: passenv.Select(os.Environ(), []string{passenv.VariablePrefix + "*"}, ""), inJob: inJob}
 }
 
-// withShell returns the inputs with the shell's values for those variables of the root that nothing else sets,
-// which is their precedence in Terraform. The notes name each variable of the shell, and never its value.
-// repeated is the record whose variables the run repeats, or nil.
+// withShell returns the inputs with the shell's TF_VAR_ values for the variables that nothing else sets, which is the
+// precedence that Terraform gives them. The notes say for each TF_VAR_ variable whether it was taken, and never show
+// its value. repeated is the record of the last apply if the run repeats its variables, and otherwise nil.
 func (in inputs) withShell(repeated *launch.Record) (_ inputs, notes []string, err error) {
 	if len(in.shell.values) == 0 {
 		return in, nil, nil
@@ -81,7 +81,8 @@ func (in inputs) withShell(repeated *launch.Record) (_ inputs, notes []string, e
 	return in, notes, nil
 }
 
-// shellFile returns the file for a variable of the shell. Without a folder, only the runner sees its type.
+// shellFile returns the variable file that passes a TF_VAR_ value to the Job. How the value is parsed depends on the
+// variable's type. Without -f only the runner knows that type, so the file then holds the plain NAME=VALUE.
 func (in inputs) shellFile(name, value string) (fileName string, content []byte, err error) {
 	assignment := name + "=" + value
 	if in.folder == nil {
@@ -91,7 +92,8 @@ func (in inputs) shellFile(name, value string) (fileName string, content []byte,
 	return runflag.VarFileName(name, file.Ext()), file.Content, err
 }
 
-// whyLeft returns the note for a variable of the shell that the run does not take, or "".
+// whyLeft returns a note that says why the run does not take the shell's TF_VAR_ variable key. It returns "" if the run
+// takes it.
 func (in inputs) whyLeft(key string, overridden []string, repeated *launch.Record) string {
 	const left = "not taken from your shell, because "
 	name := strings.TrimPrefix(key, passenv.VariablePrefix)

@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// checkTerragrunt makes the runner's check before there is a Job. The runner may be too old for it, the Job
-// may lack the file or those that it includes, and the runner only warns of the settings of an upload.
+// checkTerragrunt refuses to plan or apply a folder that depends on a Terragrunt file for its variables, settings or
+// state. The runner has the same check, but that is not enough: the runner may be too old for it, the Job may lack the
+// Terragrunt file or the files that it includes, and the runner only warns about the settings of an uploaded folder.
 func (u *upload) checkTerragrunt(in inputs, mayHaveResources bool) error {
 	o := u.options
 	applies := o.op == naming.Apply || o.op == naming.Plan && !o.planDestroy

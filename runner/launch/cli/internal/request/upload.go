@@ -20,27 +20,28 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// upload is the folder of -f. The files that the root reads may depend on its variables, so it is packed again
-// if the last apply adds any.
+// upload packs the folder of -f for the Job. Which files the root module reads may depend on its variables, so the
+// folder is packed again if variables are added from the last apply.
 type upload struct {
 	options *Options
 	module  *root.Module
 	say     func(format string, args ...any)
 
 	packed    *folder.Upload
-	variables []string // the names of those that it was packed with
+	variables []string // the variable files and --pass-env variables with which packed was made
 	checkout  checkout
-	location  string // for [launch.Template.Folder]
-	transient bool   // it has something that no record may keep
+	location  string // the folder's path in its repository, for [launch.Template.Folder]
+	transient bool   // the folder has a file that must not be stored, so the apply is not recorded
 }
 
-// addTo makes the folder the root of in. last and now may be nil.
+// addTo packs the folder, and sets it as the root module of in. last is the record of the last apply, and now describes
+// the current state. Both may be nil.
 func (u *upload) addTo(in *inputs, last *launch.Record, now *state.Summary) error {
 	if err := u.pack(*in); err != nil {
 		return err
 	}
 	hasResources := now != nil && now.Resources > 0
-	isUnreadable := now == nil && last != nil // as an encrypted state is
+	isUnreadable := now == nil && last != nil // for example, because the state is encrypted
 	if err := u.checkTerragrunt(*in, hasResources || isUnreadable); err != nil {
 		return err
 	}
@@ -54,7 +55,9 @@ func (u *upload) addTo(in *inputs, last *launch.Record, now *state.Summary) erro
 	return u.checkName(*u.packed, last, hasResources)
 }
 
-// sameFolder compares two values of [launch.Template.Folder]. One may be from a copy without git.
+// sameFolder reports whether two values of [launch.Template.Folder] mean the same folder. A value is a path within a
+// git repository, or an absolute path if the folder was a copy without git. An absolute path matches if it ends with
+// the other one.
 func sameFolder(a, b string) bool {
 	if path.IsAbs(b) {
 		a, b = b, a
@@ -62,7 +65,8 @@ func sameFolder(a, b string) bool {
 	return a == b || (path.IsAbs(a) && strings.HasSuffix(a, "/"+b))
 }
 
-// packEarly packs the folder before the launch waits for other Jobs, so that it is refused at once.
+// packEarly packs the folder before the launch waits for other Jobs, so that a folder that cannot be packed is reported
+// at once.
 func (u *upload) packEarly(given inputs) error {
 	in, _, err := given.withShell(nil)
 	if err != nil {
@@ -71,7 +75,8 @@ func (u *upload) packEarly(given inputs) error {
 	return u.pack(in)
 }
 
-// pack reads the folder, and says what it takes from around it.
+// pack reads the folder into u.packed, and tells the user which files from outside the folder the Job gets too. It does
+// nothing if the folder is already packed with the same variables.
 func (u *upload) pack(in inputs) error {
 	variables := slices.Concat(in.VarFiles, passenv.Variables(in.PassEnv))
 	if u.packed != nil && slices.Equal(u.variables, variables) {
@@ -125,8 +130,9 @@ func (u *upload) pack(in inputs) error {
 	return nil
 }
 
-// checkName objects if the root's folder gets another name than in the last apply. Resources that are named
-// after it would be replaced.
+// checkName checks whether the root module's folder gets another name in the Job than it had in the last apply.
+// Resources that are named after the folder, through path.cwd or abspath, would then be replaced. If the configuration
+// is known to use the name, that is an error unless --folder-name is given. Less certain cases get a warning.
 func (u *upload) checkName(packed folder.Upload, last *launch.Record, hasResources bool) error {
 	if !packed.UsesName && !packed.Remote {
 		return nil

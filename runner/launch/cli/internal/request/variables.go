@@ -17,8 +17,8 @@ type variable struct {
 	isFile bool
 }
 
-// variableFiles returns a file for each variable of --var and --var-file by its name, so that no value
-// stands in the Job. module is the root that -f names, or nil.
+// variableFiles converts --var and --var-file to one file for each variable, keyed by file name. The files go into a
+// Secret, so that no value appears in the Job's spec. module is the root module of -f, or nil.
 func (o *Options) variableFiles(module *root.Module) (map[string][]byte, error) {
 	last := map[string]root.VarFile{}
 	for _, v := range o.variables {
@@ -58,8 +58,10 @@ func splitFile(path string) (map[string]root.VarFile, error) {
 	return root.VarFile{Name: path, Content: content}.Split()
 }
 
-// assign returns the file for a --var. Of a root that is not in a folder, only the runner sees the
-// variable's type. For a module not even that does, so what looks like a list or a map counts as one.
+// assign returns the variable's name and the variable file for one --var. How the value is parsed depends on the
+// variable's type, which is known here only with -f. With --root, the file holds the plain NAME=VALUE, and the runner
+// parses it. With a generated root module the runner does not know the type either, so a value that starts with [ or {
+// is taken as a list or a map.
 func (o *Options) assign(assignment string, module *root.Module) (name string, file root.VarFile, err error) {
 	name, value, _ := strings.Cut(assignment, "=")
 	if module == nil {
@@ -76,8 +78,8 @@ func (o *Options) assign(assignment string, module *root.Module) (name string, f
 	return name, file, err
 }
 
-// checkPassedByName refuses a pattern that may match variables. A root that only calls the module has
-// to declare each, or their values would be ignored.
+// checkPassedByName refuses a --pass-env wildcard that may match TF_VAR_ variables. It is called for a generated root
+// module, which has to declare each variable by name. Terraform would ignore the values of the others.
 func checkPassedByName(patterns []string) error {
 	for _, pattern := range patterns {
 		start, wild := strings.CutSuffix(pattern, "*")

@@ -1,7 +1,12 @@
 // Package successor lets a launch go on in another Job after Kubernetes has taken its pod away.
 //
-// Each Job of captf launch carries its [Launch], and its config Secrets have its files. So whoever watches a Job can
-// start its successor. All watchers derive the same tick for that, and the launcher starts one Job for a tick.
+// A launch is one run of captf launch, and a successor is the Job that replaces an interrupted Job of it. A watcher is
+// any command that follows the Job, such as captf launch attach. The handover is a Secret in which the runner records,
+// before it changes anything, whether a retry is safe. A tick is the string that identifies a run: the launcher starts
+// only one Job for each tick.
+//
+// Each Job of captf launch carries its [Launch], and its config Secrets have its files. So any watcher can start the
+// successor. All watchers derive the same tick for it, so only one Job is created.
 package successor
 
 import (
@@ -28,24 +33,28 @@ import (
 const (
 	// annotationLaunch is the [Launch] as JSON.
 	annotationLaunch = "captf.io/launch"
-	// annotationClaimed is "true" once a watcher is about to create the Job's successor.
+	// annotationClaimed is set to "true" on a Job once a command is about to create its successor.
 	annotationClaimed = "captf.io/successor-claimed"
 )
 
-// maxLaunch leaves room for the other annotations. Only a very large --job-patch exceeds it.
+// maxLaunch is the size in bytes up to which a [Launch] is stored on its Job. It leaves room for the other annotations.
+// Only a very large --job-patch exceeds it.
 const maxLaunch = 128 << 10
 
-// Launch is what a Job was built from. It holds no secret that the Job's spec does not show.
+// Launch holds the settings that a Job was built from, so that another command can build its successor. It is stored in
+// an annotation of the Job, and has no secret that the Job's spec does not show.
 type Launch struct {
 	Desired  launch.Desired
 	Template launch.Template
-	// Retry is the number of Jobs that came before this one, and Retries is its limit.
+	// Retry is the number of Jobs of this launch that came before this one. Retries is the limit for Retry, from
+	// --retries.
 	Retry, Retries int
 }
 
 func (l Launch) mark(job *batchv1.Job) {
 	if len(l.Template.Patch) > 0 {
-		patch, err := jobspec.ParsePatch(l.Template.Patch) // which leaves out the comments
+		// parsing drops the patch's comments, which the Job's spec does not show
+		patch, err := jobspec.ParsePatch(l.Template.Patch)
 		if err != nil {
 			return
 		}
@@ -57,7 +66,8 @@ func (l Launch) mark(job *batchv1.Job) {
 	}
 }
 
-// launchOf returns nil if the Job has no launch, or one with a setting that this version would drop.
+// launchOf decodes the [Launch] in a Job's annotation. It returns nil if there is none, or if it has a field that this
+// version does not know, because a successor would silently lose that setting.
 func launchOf(job *batchv1.Job) *Launch {
 	decoder := json.NewDecoder(strings.NewReader(job.Annotations[annotationLaunch]))
 	decoder.DisallowUnknownFields()
@@ -68,7 +78,7 @@ func launchOf(job *batchv1.Job) *Launch {
 	return &l
 }
 
-// retryMark follows the tick of a launch's first Job in the ticks of the others.
+// retryMark separates the parts of a successor's tick: the tick of the launch's first Job, and the number of the retry.
 const retryMark = "/retry-"
 
 func firstTick(tick string) string {
@@ -80,7 +90,7 @@ func (l Launch) nextTick() string {
 	return fmt.Sprintf("%s%s%d", firstTick(l.Desired.Tick), retryMark, l.Retry+1)
 }
 
-// SameLaunch reports whether two Jobs of a stack go back to one command.
+// SameLaunch reports whether two Jobs of a stack belong to one run of captf launch, as its first Job or as retries.
 func SameLaunch(a, b *batchv1.Job) bool {
 	if a.Annotations[annotationLaunch] == "" {
 		return a.UID == b.UID
@@ -88,19 +98,21 @@ func SameLaunch(a, b *batchv1.Job) bool {
 	return firstTick(a.Annotations[launch.AnnotationTick]) == firstTick(b.Annotations[launch.AnnotationTick])
 }
 
-// First is the object of a command line, whose Job may have this many successors.
+// First wraps the stack of a command line for the launcher, so that its first Job can get up to Retries successors.
 type First struct {
 	launch.Completer
 	Retries int
 }
 
-// Complete adds what a successor needs to the Job.
+// Complete returns the wrapped object's template and files. It changes the template so that the Job records its
+// [Launch], and the runner records whether a retry is safe.
 func (f First) Complete(last *launch.Record, now *state.Summary) (launch.Template, map[string][]byte, error) {
 	t, files, err := f.Completer.Complete(last, now)
 	if err != nil {
 		return t, nil, err
 	}
-	// An apply or a destroy needs the handover even without retries, because a queue may give its Job a second pod.
+	// The handover is the runner's record of whether a retry is safe. An apply or a destroy needs it even with
+	// --retries 0, because a Job queue may give the same Job a second pod.
 	op := f.Desired().Op
 	if op == naming.Apply || op == naming.Destroy || (f.Retries > 0 && Repeats(op)) {
 		t.Env = append(slices.Clip(t.Env), corev1.EnvVar{Name: runflag.KeepHandover.Env(), Value: "true"})
@@ -115,7 +127,7 @@ func (f First) Complete(last *launch.Record, now *state.Summary) (launch.Templat
 	return t, files, nil
 }
 
-// Next is the object whose Job succeeds another.
+// Next is the object that the launcher is given to create the successor of an interrupted Job.
 type Next struct {
 	Launch   Launch
 	id       naming.Object
@@ -128,10 +140,11 @@ func (n *Next) Reference() corev1.ObjectReference { return corev1.ObjectReferenc
 func (n *Next) Desired() launch.Desired           { return n.Launch.Desired }
 func (n *Next) Template() launch.Template         { return n.Launch.Template }
 
-// Files is never needed, since there is Complete.
+// Files always fails. The launcher never calls it, because it gets the files from [Next.Complete].
 func (n *Next) Files(context.Context) (map[string][]byte, error) { return nil, errors.ErrUnsupported }
 
-// Complete takes nothing from the last apply, because the first Job has done that.
+// Complete returns the template and the files of the previous Job, and copies its annotations about the command. It
+// ignores the record of the last apply, because the first Job's template already has the defaults from there.
 func (n *Next) Complete(*launch.Record, *state.Summary) (launch.Template, map[string][]byte, error) {
 	t := n.Launch.Template
 	t.Adjust = func(job *batchv1.Job) {

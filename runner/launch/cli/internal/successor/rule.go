@@ -16,36 +16,38 @@ import (
 // Refusal says why a Job gets no successor.
 type Refusal struct {
 	Why string
-	// Later names the Job that has taken its place, if that is why.
+	// Later names a later Job that has changed the stack, if that is the reason for the refusal.
 	Later string
 }
 
 func (r *Refusal) Error() string { return r.Why }
 
-// WhyFailed is the reason of the refusal for a run that has ended with an error of its own.
+// WhyFailed is [Refusal.Why] for a run that has failed with an error, rather than being interrupted.
 const WhyFailed = "the run has failed"
 
 // facts is what is known about a Job that was interrupted or has failed.
 type facts struct {
-	launch  *Launch // nil if it cannot be read
+	launch  *Launch // the Job's recorded settings; nil if they cannot be read
 	outcome launch.Outcome
 	// watched is true if this command has seen the launch running.
 	watched   bool
 	cancelled bool
-	// copied is true if the Job is a copy.
+	// copied is true if the Job is a copy of another, as the restore of a cluster from a backup makes.
 	copied bool
 	// later names a later Job that may have written the state.
 	later string
-	// approved is the hash of --approve or of a yes. declined is true after any other answer.
+	// approved is the plan hash that was given with --approve, or that the user has said yes to. declined is true if
+	// the user was asked and gave any other answer.
 	approved string
 	declined bool
-	handover *handover.Facts // nil if the runner has left none
+	handover *handover.Facts // the runner's record of whether a retry is safe; nil if it has left none
 }
 
 // Repeats reports whether a Job of this operation can have a successor.
 func Repeats(op naming.Op) bool { return op != naming.Exec && op != naming.Restore }
 
-// Cause says for people why a Job whose outcome has this reason may get a successor. It is empty if the Job gets none.
+// Cause returns a sentence that says why a Job has ended, if the reason of its outcome is one that may get a successor,
+// such as an eviction. For any other reason it returns "".
 func Cause(job, reason string) string {
 	switch reason {
 	case launch.ReasonDisruption:
@@ -59,7 +61,7 @@ func Cause(job, reason string) string {
 	return ""
 }
 
-// decide returns the launch of the successor, or why there must be none.
+// decide returns the settings for the Job's successor, or the reason why the Job must get none.
 func decide(f facts) (Launch, *Refusal) {
 	for _, rule := range []func(facts) *Refusal{refuseOverruled, refuseOtherEnds, refuseUnrepeatable, refuseHazards, refuseBeyondLimits} {
 		refusal := rule(f)
@@ -74,7 +76,8 @@ func decide(f facts) (Launch, *Refusal) {
 	if f.handover != nil && len(f.handover.Providers) > 0 {
 		next.Template.Providers = f.handover.Providers
 	}
-	if f.approved != "" { // without an answer, the successor asks again
+	// The successor keeps the approval, and does not ask. If nobody has answered yet, it asks again.
+	if f.approved != "" {
 		next.Template.Deadline -= next.Desired.Approval.Await
 		next.Desired.Approval.Await = 0
 		next.Desired.Approval.ExpectPlan = f.approved
@@ -82,7 +85,9 @@ func decide(f facts) (Launch, *Refusal) {
 	return next, nil
 }
 
-// refuseOverruled applies if somebody has decided otherwise since the Job was created, or may have done so after its backup.
+// refuseOverruled refuses a successor if somebody has cancelled the Job, declined its plan, or started a later Job that
+// may have changed the stack. It also refuses one for a Job that was restored from a cluster backup, because any of
+// that may have happened after the backup.
 func refuseOverruled(f facts) *Refusal {
 	switch {
 	case f.cancelled:
@@ -97,7 +102,8 @@ func refuseOverruled(f facts) *Refusal {
 	return nil
 }
 
-// refuseOtherEnds applies unless Kubernetes has taken the pod away, or has failed to save the state for a moment.
+// refuseOtherEnds refuses a successor unless the Job has ended in one of three ways: its pod was evicted or lost with
+// its node, its node refused the pod, or a save of the state failed for a moment.
 func refuseOtherEnds(f facts) *Refusal {
 	switch {
 	case f.outcome.Reason == launch.ReasonOOMKilled:
@@ -119,7 +125,7 @@ func refuseOtherEnds(f facts) *Refusal {
 	return nil
 }
 
-// refuseUnrepeatable applies if a second Job might not do the same as the first.
+// refuseUnrepeatable refuses a successor that might not do the same as the first Job.
 func refuseUnrepeatable(f facts) *Refusal {
 	if f.launch == nil {
 		return &Refusal{Why: "the job does not record its settings in a form that this version can repeat"}
@@ -128,7 +134,8 @@ func refuseUnrepeatable(f facts) *Refusal {
 	switch {
 	case !Repeats(d.Op):
 		return &Refusal{Why: string(d.Op) + " is never repeated"}
-	case f.launch.Retries == 0: // so the runner has kept no handover
+	// Check this early, because the runner may then not have recorded what the later rules need.
+	case f.launch.Retries == 0:
 		return &Refusal{Why: "it has --retries 0"}
 	case f.neverStarted():
 		return nil
@@ -140,7 +147,9 @@ func refuseUnrepeatable(f facts) *Refusal {
 	return nil
 }
 
-// refuseHazards applies if a person has to look at what the run has left.
+// refuseHazards refuses a successor for an apply or a destroy if a person has to look first. That is so if a
+// provisioner or an action may have been interrupted, if resources share a generated secret in write-only arguments, or
+// if the runner has not recorded whether any of that applies.
 func refuseHazards(f facts) *Refusal {
 	op := f.launch.Desired.Op
 	switch {
@@ -160,7 +169,8 @@ func refuseHazards(f facts) *Refusal {
 	return nil
 }
 
-// refuseBeyondLimits comes last, because a person who goes on by hand needs to know the other reasons.
+// refuseBeyondLimits refuses a successor if the retries are used up, or if this command has never seen the launch
+// running. It is the last rule, because the reasons of the other rules matter more to a person who retries by hand.
 func refuseBeyondLimits(f facts) *Refusal {
 	switch {
 	case f.launch.Retry >= f.launch.Retries:
@@ -181,12 +191,13 @@ func (f facts) neverStarted() bool {
 	return f.outcome.Reason == jobmark.ReasonPodRejected && f.outcome.Untouched && f.handover == nil
 }
 
-// onlySaveFailed reports whether the runner has said so in its handover, and nothing else has ended the pod afterwards.
+// onlySaveFailed reports whether the run has failed only because of a temporary error in saving the state. The runner
+// must have recorded that, and the outcome must show that nothing else has ended the pod afterwards.
 func (f facts) onlySaveFailed() bool {
 	return f.handover != nil && f.handover.SaveFailed && f.outcome.Verdict == launch.Failed && mayBeSaveError(f.outcome.Reason)
 }
 
-// mayBeSaveError reports whether a failed save can have this reason.
+// mayBeSaveError reports whether reason, from a run's outcome, is one that a failed save of the state can cause.
 func mayBeSaveError(reason string) bool {
 	return reason == string(result.ReasonBackend) || reason == string(result.ReasonStateWrite)
 }

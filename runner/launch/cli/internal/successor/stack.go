@@ -47,7 +47,8 @@ func (s Stack) Jobs(ctx context.Context) ([]*batchv1.Job, error) {
 	return jobs, nil
 }
 
-// Mark sets an annotation of a Job to "true". It returns the Job with every mark that came before.
+// Mark sets an annotation of a Job to "true". It returns the Job as the API server has it after that write, so the
+// caller sees every annotation that somebody else had set before.
 func (s Stack) Mark(ctx context.Context, job *batchv1.Job, annotation string) (*batchv1.Job, error) {
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"true"}}}`, job.UID, annotation)
 	marked, err := s.Client.BatchV1().Jobs(s.ID.Namespace).Patch(ctx, job.Name, types.MergePatchType, patch, metav1.PatchOptions{})
@@ -63,7 +64,7 @@ func (s Stack) RunsAfter(ctx context.Context, job *batchv1.Job, jobs []*batchv1.
 	if err != nil {
 		return nil, err
 	}
-	h, _ := history.Decode(secret.Data) // without it, the Jobs have to do
+	h, _ := history.Decode(secret.Data) // if the history cannot be decoded, use only the Jobs
 	own := store.RunOf(job)
 	h = h.With(own)
 	for _, other := range jobs {
@@ -73,7 +74,7 @@ func (s Stack) RunsAfter(ctx context.Context, job *batchv1.Job, jobs []*batchv1.
 	return h.Runs[i+1:], nil
 }
 
-// Summary says how the stack stands.
+// Summary sums up the stack's runs, from its history and from the Jobs that still exist.
 func (s Stack) Summary(ctx context.Context) (history.Summary, error) {
 	secret, err := s.secret(ctx, history.SecretName(naming.Suffix(s.ID)))
 	if err != nil {
@@ -87,13 +88,13 @@ func (s Stack) Summary(ctx context.Context) (history.Summary, error) {
 	for _, job := range jobs {
 		existing = existing.With(store.RunOf(job))
 	}
-	h, _ := history.Decode(secret.Data) // without it, the Jobs have to do
+	h, _ := history.Decode(secret.Data) // if the history cannot be decoded, use only the Jobs
 	h.Settle(existing.Runs)
 	return history.Summarize(h.WithJobs(existing.Runs).Runs, existing.Runs), nil
 }
 
-// Approval returns the hash that a Job was given, or that a person has said yes to. declined is true after any
-// other answer.
+// Approval returns the plan hash that is approved for a Job: that of --approve, or that of the plan to which the user
+// has said yes. declined is true if the user was asked and gave any other answer.
 func (s Stack) Approval(ctx context.Context, job *batchv1.Job) (hash string, declined bool, err error) {
 	run := store.RunOf(job)
 	if !run.Asks {
@@ -110,7 +111,8 @@ func (s Stack) Approval(ctx context.Context, job *batchv1.Job) (hash string, dec
 	return "", answer != "", nil
 }
 
-// handover returns nil if the Job has none that can be read.
+// handover returns the runner's record of whether the Job can be retried safely. It returns nil if the Job has none, or
+// if the record cannot be decoded.
 func (s Stack) handover(ctx context.Context, job *batchv1.Job) (*handover.Facts, error) {
 	secret, err := s.secretOf(ctx, job, handover.SecretName(job.Name))
 	if err != nil {
@@ -123,7 +125,8 @@ func (s Stack) handover(ctx context.Context, job *batchv1.Job) (*handover.Facts,
 	return &record, nil
 }
 
-// files returns the root and the variables of a Job. They stay until the stack's next run is booked.
+// files returns the root module and the variables of a Job, from its config Secrets. Those Secrets exist until the
+// outcome of the stack's next run is recorded.
 func (s Stack) files(ctx context.Context, job *batchv1.Job) (map[string][]byte, error) {
 	secrets := s.Client.CoreV1().Secrets(s.ID.Namespace)
 	first, err := secrets.Get(ctx, rootstore.ConfigName(job.Name), metav1.GetOptions{})
@@ -133,7 +136,8 @@ func (s Stack) files(ctx context.Context, job *batchv1.Job) (map[string][]byte, 
 	return rootstore.Store{Secrets: secrets, Object: s.ID}.Files(ctx, rootstore.ConfigSecret{Secret: first})
 }
 
-// secretOf returns an empty Secret unless the Job owns one of this name.
+// secretOf returns the Secret of this name if the Job owns it. If it is missing or has another owner, secretOf returns
+// an empty Secret.
 func (s Stack) secretOf(ctx context.Context, job *batchv1.Job, name string) (*corev1.Secret, error) {
 	secret, err := s.secret(ctx, name)
 	if err != nil {
@@ -145,7 +149,7 @@ func (s Stack) secretOf(ctx context.Context, job *batchv1.Job, name string) (*co
 	return secret, nil
 }
 
-// secret returns an empty Secret if there is none of this name.
+// secret returns the Secret of this name, or an empty Secret if there is none.
 func (s Stack) secret(ctx context.Context, name string) (*corev1.Secret, error) {
 	secret, err := s.Client.CoreV1().Secrets(s.ID.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if absent.Is(err) {

@@ -16,7 +16,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// PassTimeout limits all requests of one pass of a watcher together, and so the time from a claim to its Job.
+// PassTimeout limits one call of [launch.Launcher.Pass], with all its requests. [Stack.Claim] and the creation of the
+// successor happen in the same call, so a cancel has to wait no longer than this for a claimed successor.
 const PassTimeout = 30 * time.Second
 
 // Of returns the successor of a Job if it is among jobs, or else nil.
@@ -33,12 +34,13 @@ func Of(job *batchv1.Job, jobs []*batchv1.Job) *batchv1.Job {
 	return nil
 }
 
-// Claimed reports whether a watcher has set out to create the Job's successor.
+// Claimed reports whether a command has called [Stack.Claim] for the Job, and so is creating its successor or has done
+// so.
 func Claimed(job *batchv1.Job) bool { return job.Annotations[annotationClaimed] != "" }
 
-// Find returns the successor of a booked run: its Job if another watcher has created that, or else the object to
-// launch. watched is true if the caller has seen the launch running. The error is a [*Refusal] if there must be
-// no successor.
+// Find returns the successor of a run whose outcome is recorded. That is a Job if another command has already created
+// it, and otherwise the [Next] to give to the launcher. watched is true if the caller has seen the launch running. The
+// error is a [*Refusal] if there must be no successor.
 func (s Stack) Find(ctx context.Context, run launch.Run, watched bool) (*batchv1.Job, *Next, error) {
 	jobs, err := s.Jobs(ctx)
 	if err != nil {
@@ -91,7 +93,8 @@ func (s Stack) gather(ctx context.Context, job *batchv1.Job, jobs []*batchv1.Job
 	return f, err
 }
 
-// laterWriter names a later apply, destroy, restore or edit of the state, unless the Job has got its successor.
+// laterWriter returns the name of a Job that started after job and may have changed the stack: an apply, a destroy, a
+// restore or an edit of the state. It returns "" if there is none, or if job already has a successor.
 func (s Stack) laterWriter(ctx context.Context, job *batchv1.Job, jobs []*batchv1.Job) (string, error) {
 	later, err := s.RunsAfter(ctx, job, jobs)
 	if err != nil {
@@ -101,7 +104,7 @@ func (s Stack) laterWriter(ctx context.Context, job *batchv1.Job, jobs []*batchv
 		if !mayWrite(run, jobs) {
 			continue
 		}
-		// The history may already have a successor that another watcher has created since jobs was read.
+		// This run may be the successor itself, which another command has created since jobs was listed. So list again.
 		jobs, err = s.Jobs(ctx)
 		if err != nil || Of(job, jobs) != nil {
 			return "", err
@@ -111,7 +114,8 @@ func (s Stack) laterWriter(ctx context.Context, job *batchv1.Job, jobs []*batchv
 	return "", nil
 }
 
-// mayWrite reports whether a run may have changed resources or edited the state. Only the Job of an exec has its command.
+// mayWrite reports whether a run may have changed resources or edited the state. For an exec that depends on its
+// command, which only its Job records, so an exec whose Job is gone counts as a write.
 func mayWrite(run history.Run, jobs []*batchv1.Job) bool {
 	if run.Op != naming.Exec {
 		return run.Op == naming.Apply || run.Op == naming.Destroy || run.Op == naming.Restore
@@ -125,10 +129,12 @@ func mayWrite(run history.Run, jobs []*batchv1.Job) bool {
 	return err != nil || command.Edits
 }
 
-// Claim belongs into the pass that creates the successor, which may have waited for other Jobs. The error is a
-// [*Refusal] if the launch has been overruled meanwhile. The pass itself notices a Job that appears afterwards.
+// Claim marks the previous Job to say that its successor is about to be created. Call it in the launcher's pass that
+// creates the successor, because the launcher may have waited for other Jobs since [Stack.Find]. The error is a
+// [*Refusal] if the Job was cancelled or deleted meanwhile, or a later Job may have changed the stack. The pass itself
+// notices a Job that appears after the claim.
 //
-// A claim and a cancel mark the same Job. So either the claim sees the cancel, or the cancel sees the claim
+// A claim and a cancel both annotate the same Job. So either the claim sees the cancel, or the cancel sees the claim
 // and waits for the successor.
 func (s Stack) Claim(ctx context.Context, next *Next) error {
 	jobs, err := s.Jobs(ctx)
