@@ -34,7 +34,8 @@ is meant for that. Whoever may patch a Workspace can also change what it runs.`,
 	return c
 }
 
-// approve approves the plan that waits if it has this hash. If hash is empty, it asks.
+// approve approves the pending plan of the Workspace that arg names, but only if the plan has this hash. If hash is
+// empty, it shows the plan and asks the user.
 func (a *app) approve(ctx context.Context, arg, hash string) error {
 	name, ok := workspaceName(arg)
 	if !ok {
@@ -62,7 +63,8 @@ func (a *app) approve(ctx context.Context, arg, hash string) error {
 	} else if hash != w.Status.Plan {
 		return fmt.Errorf("nothing was approved, because the plan of %s that waits has another hash: review it with %s approve %s -n %s", name, cl.captf, name, cl.namespace)
 	}
-	// The hash approves only what was shown, so no other change to the Workspace has to prevent this.
+	// The patch needs no resourceVersion. The hash approves only the plan that was shown, whatever else has changed in
+	// the Workspace.
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"approvedPlan":%q}}`, w.UID, hash)
 	if err := cl.client.CoreV1().RESTClient().Patch(types.MergePatchType).AbsPath(cl.workspaces(), name).Body(patch).Do(ctx).Error(); err != nil {
 		return fmt.Errorf("approve the plan of Workspace %s: %w", name, err)
@@ -71,7 +73,7 @@ func (a *app) approve(ctx context.Context, arg, hash string) error {
 	return err
 }
 
-// askAboutPlan shows the plan that waits, and returns its hash if the answer is yes.
+// askAboutPlan shows the plan that is waiting for approval, and returns its hash if the user answers yes.
 func (a *app) askAboutPlan(ctx context.Context, cl *cluster, w workspace) (string, error) {
 	plan, err := cl.newestLabelled(ctx, naming.LabelPlan, naming.Suffix(w.object()), w.Status.Plan)
 	if err != nil {
@@ -95,7 +97,7 @@ func workspaceName(arg string) (name string, ok bool) {
 	return t.Name, err == nil && ofKind && valid
 }
 
-// awaitsApproval returns an error unless a plan for the current spec waits.
+// awaitsApproval returns an error unless a plan for the Workspace's current spec is waiting for approval.
 func (w workspace) awaitsApproval() error {
 	ready := meta.FindStatusCondition(w.Status.Conditions, launch.ConditionReady)
 	switch {

@@ -22,10 +22,12 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// bareState has only a suffix, because its Jobs name it with the backend's flags. It has no history and no backups, and
-// only those Jobs know by which labels they find it.
+// bareState is a state in Secrets that belongs to no stack. Its Jobs choose it with --backend-config and not with
+// --stack, so captf knows it only by its secret_suffix. It has no history and no backups, and only those Jobs know by
+// which labels they find it.
 //
-// It is also the error of [app.object] for its suffix, so a command that needs a stack names those that do not.
+// It is also the error that [app.object] returns for such a suffix. A command that can work without a stack checks for
+// that error. Any other command prints it, and its message lists the commands that do work.
 type bareState struct {
 	cl     *cluster
 	suffix string
@@ -36,14 +38,16 @@ func (b bareState) Error() string {
 		"These take --suffix too: output, lock release, and state show, pull, explain, diff and recover", b.suffix, b.command("lock show"), b.command("state rescue"))
 }
 
-// name stands for the state where a command line has STACK.
+// name returns "--suffix SUFFIX", which takes the place of STACK in a command line.
 func (b bareState) name() string { return shell.Join("--suffix", b.suffix) }
 
 func (b bareState) command(words string, more ...string) string {
 	return strings.Join(append([]string{b.cl.captf, words, b.name(), "-n", b.cl.namespace}, more...), " ")
 }
 
-// orBare returns a [bareState] in place of the error that a suffix has no owner, if anything is stored under that suffix.
+// orBare takes the error of a search for the stack with this suffix. If the error says that there is no such stack, but
+// a state, a lock or a rescue set exists under the suffix, orBare returns a [bareState] instead. Otherwise it returns
+// err.
 func (cl *cluster) orBare(ctx context.Context, suffix string, err error) error {
 	found, isMisplaced := errors.AsType[inventory.Misplaced](err)
 	hasNoOwner := errors.As(err, new(inventory.NoMatch)) || (isMisplaced && found.Labelled.Validate() != nil)
@@ -61,7 +65,8 @@ func (cl *cluster) orBare(ctx context.Context, suffix string, err error) error {
 	return err
 }
 
-// noteBareStates names the states that a list of stacks lacks. isListed gets the namespace and the suffix of a state.
+// noteBareStates prints a note about the states in the namespace that belong to no stack, and so are missing from a
+// list of stacks. isListed reports whether the list has the state with this namespace and suffix.
 func (a *app) noteBareStates(ctx context.Context, cl *cluster, isListed func(namespace, suffix string) bool) error {
 	selector := naming.LabelState + "=true," + naming.LabelWorkspace + "=default," + naming.LabelManaged + "!=true"
 	secrets, err := cl.inventory().Secrets(ctx, selector)
@@ -81,7 +86,8 @@ func (a *app) noteBareStates(ctx context.Context, cl *cluster, isListed func(nam
 	return err
 }
 
-// source reads the chunks by their names. A state that is damaged is an error.
+// source reads the state's Secrets by their names, since their labels are not known. It returns an error if the state
+// is damaged.
 func (b bareState) source(ctx context.Context) (state.Source, error) {
 	source := state.Source{Suffix: b.suffix}
 	for part := range state.MaxChunks {
@@ -95,14 +101,16 @@ func (b bareState) source(ctx context.Context) (state.Source, error) {
 		source.Chunks = append(source.Chunks, state.Chunk{Name: secret.Name, Annotations: secret.Annotations, Data: secret.Data[state.DataKey]})
 	}
 	_, err := source.Read()
-	if reason := state.ReasonOf(err); reason == state.Inconsistent || reason == state.Corrupt { // its own words advise a backup
+	// Replace the usual message, which advises restoring a backup: a state without a stack has none.
+	if reason := state.ReasonOf(err); reason == state.Inconsistent || reason == state.Corrupt {
 		return source, &state.Error{Reason: reason, Err: fmt.Errorf("its Secrets hold no whole state, as while a run writes them, or after it was killed then: "+
 			"do not run Terraform by hand, and see `%s`", b.command("lock show"))}
 	}
 	return source, nil
 }
 
-// open opens the state, or the copy with this name.
+// open opens the state for reading. If copyName is not empty, it opens the backup or rescue set of that name or serial
+// instead.
 func (b bareState) open(ctx context.Context, copyName string) (_ io.ReadCloser, err error) {
 	var source state.Source
 	if copyName == "" {

@@ -19,9 +19,10 @@ func (b bareState) lock(ctx context.Context) (lock.Finding, lockView, error) {
 	return found, v, err
 }
 
-// adviseOnLock explains a lock that is held. It never advises lock release for a runner's lock: if the runner was killed
-// while it wrote the state, the next run can repair the state only while it still finds that lock. A holder that is
-// not a known pod may be a runner or a person, and nothing here shows which, so the advice then names both cases.
+// adviseOnLock returns an explanation of a lock that is held, and what to do about it. It never advises captf lock
+// release for a runner's lock: if the runner was killed while it wrote the state, the next run can repair the state
+// only while it still finds that lock. A holder that is not a known pod may be a runner or a person, and nothing here
+// shows which, so the advice then covers both cases.
 func (b bareState) adviseOnLock(f lock.Finding, v lockView) (why, next string) {
 	host := f.Lock.Info.Host()
 	variable := shell.Quote(runflag.ForceUnlock.Env() + "=" + v.ID)

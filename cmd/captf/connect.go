@@ -31,8 +31,8 @@ import (
 	"github.com/captf/captf-runner/runner/statesrv"
 )
 
-// configFlags are the kubectl flags that choose a cluster. cli-runtime has them too, but links
-// kustomize for them.
+// configFlags are the kubectl flags that choose a cluster. k8s.io/cli-runtime has them too, but using it would link
+// kustomize into the program.
 type configFlags struct {
 	rules     *clientcmd.ClientConfigLoadingRules
 	overrides clientcmd.ConfigOverrides
@@ -43,7 +43,7 @@ func newConfigFlags() *configFlags {
 	return &configFlags{rules: clientcmd.NewDefaultClientConfigLoadingRules()}
 }
 
-// shownFlags are the ones in the help texts. The other kubectl flags work too.
+// shownFlags are the kubectl flags that the help lists. The others work too, but are hidden.
 var shownFlags = []string{clientcmd.RecommendedConfigPathFlag, clientcmd.FlagContext, clientcmd.FlagNamespace}
 
 func (f *configFlags) addTo(flags *pflag.FlagSet) {
@@ -69,24 +69,27 @@ func (f *configFlags) load() (config *rest.Config, namespace string, err error) 
 	case err != nil:
 		return nil, "", err
 	}
-	config.QPS, config.Burst = 500, 500 // a command waits for each answer, which limits it enough
+	// In effect no client-side rate limit: a command waits for each answer, which limits it enough.
+	config.QPS, config.Burst = 500, 500
 	config.Wrap(viaproxy.Explain(config.Proxy))
 	return config, namespace, nil
 }
 
-// cluster is one namespace of one cluster.
+// cluster holds the API clients for one namespace of one Kubernetes cluster.
 type cluster struct {
 	programs
 	namespace string
 	client    kubernetes.Interface
 	launch.Clients
-	// listing is true if the objects come from a list, so that no name can be mistyped.
+	// listing is true if the stacks come from a list and not from an argument. A missing state then needs no "did you
+	// mean".
 	listing bool
-	// typed is the STACK argument. It is empty for a list, and if the user has given a suffix.
+	// typed is the STACK argument as the user has typed it. It is empty for a list, and if the user has given a suffix.
 	typed string
 }
 
-// connect makes no request: an unreachable server only shows at the first one.
+// connect returns the clients for the cluster and the namespace that the flags and the kubeconfig choose. It makes no
+// request, so an unreachable server only shows at the first one.
 func (a *app) connect() (*cluster, error) {
 	config, namespace, err := a.flags.load()
 	if err != nil {
@@ -111,12 +114,14 @@ func (c *cluster) copies() backup.Store {
 	return backup.Store{Secrets: c.Secrets}
 }
 
-// storedCopies is for the commands that need no more than the suffix of a state.
+// storedCopies returns the lower-level store of backups and rescue sets. Unlike [cluster.copies], it can work with only
+// the suffix of a state.
 func (c *cluster) storedCopies() copies.Store {
 	return copies.Store{Secrets: clientgo.Secrets{Client: c.Secrets}}
 }
 
-// withAdvice adds what to do to errors of the cluster, if anything helps.
+// withAdvice appends a hint on what to do to the errors that have a usual cure, such as missing permissions, an expired
+// login or an unreachable cluster. It returns other errors unchanged.
 func withAdvice(err error) error {
 	var refusal *statesrv.Refusal
 	switch {
@@ -178,8 +183,8 @@ func (a *app) completeContext(root *cobra.Command) {
 	}) // cannot fail: the flag exists
 }
 
-// namespaces returns nothing if they cannot be read: shell completion has nowhere to report an
-// error.
+// namespaces returns the names of the namespaces that start with prefix, for shell completion. It returns none if they
+// cannot be read, because completion has nowhere to report an error.
 func (a *app) namespaces(ctx context.Context, prefix string) []string {
 	cl, err := a.connect()
 	if err != nil {

@@ -53,7 +53,7 @@ func (a *app) newRescueCommand() *cobra.Command {
 	return a.newCopiesCommand("rescue", "List rescue sets: states that runs could not save in their backend", isRescue)
 }
 
-// newCopiesCommand lists the copies that only selects, or all if it is nil.
+// newCopiesCommand returns a command that lists a stack's backups and rescue sets. only filters them, and may be nil.
 func (a *app) newCopiesCommand(name, short string, only func(copies.Set) bool) *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	c := &cobra.Command{
@@ -120,7 +120,7 @@ func incomplete(complete bool) string {
 
 // backupView is the outcome of a backup.
 type backupView struct {
-	Made   bool     `json:"made"` // false if it already existed
+	Made   bool     `json:"made"` // false if a backup of this state already existed
 	Backup copyView `json:"backup"`
 }
 
@@ -140,7 +140,8 @@ func (a *app) newBackupCommand() *cobra.Command {
 			}
 			set, made, err := cl.storedCopies().Take(c.Context(), clientgo.State(from))
 			if errors.Is(err, state.NotFound) {
-				err = cmp.Or(cl.copies().CheckMissing(c.Context(), o), err) // the state may be lost
+				// if backups show that there was a state, report it as lost
+				err = cmp.Or(cl.copies().CheckMissing(c.Context(), o), err)
 			}
 			if err != nil {
 				return cl.withNames(c.Context(), o, err)

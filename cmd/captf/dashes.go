@@ -10,8 +10,8 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
-// terraformFlags says what to do instead of a flag of Terraform that a command does not have. An empty
-// text means that captf always behaves so.
+// terraformFlags maps a flag of Terraform that a command of captf lacks to the advice on what to do instead. An empty
+// text means that the flag is ignored, because captf always behaves as it asks.
 var terraformFlags = map[string]string{
 	"no-color":          "",
 	"compact-warnings":  "leave it out",
@@ -58,7 +58,7 @@ func withDoubleDashes(root *cobra.Command, args []string) (fixed []string, err e
 		}
 		if fixed = append(fixed, arg); flag != nil && !hasValue && flag.NoOptDefVal == "" && i+1 < len(args) {
 			i++
-			fixed = append(fixed, args[i]) // its value, whatever it looks like
+			fixed = append(fixed, args[i]) // copy the flag's value unchanged, even if it starts with a dash
 		}
 	}
 	return fixed, nil

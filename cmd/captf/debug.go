@@ -98,7 +98,7 @@ func (a *app) debugWithDocker(ctx context.Context, cl *cluster, job *batchv1.Job
 	return err
 }
 
-// debugInPod prints the pod, and leaves it to the person to create it.
+// debugInPod prints the manifest of a debug pod for the Job. The user creates the pod.
 func (a *app) debugInPod(ctx context.Context, cl *cluster, job *batchv1.Job, options replay.Options) error {
 	if options.Pod != nil || len(options.Folders) > 0 {
 		return cmdline.Usagef("pod/NAME and -v are for docker: leave them out, or --pod")
@@ -160,10 +160,11 @@ const beyondPlan = `A plan may not reach the error of the %[1]s. For the debug l
 CAPTF_DEBUG_LOG=/dev/stderr. That log holds credentials, and your log collectors get it.
 `
 
-// resources has kubectl's spellings of what can be debugged.
+// resources maps kubectl's spellings of Job and Pod to "job" and "pod".
 var resources = map[string]string{"job": "job", "jobs": "job", "job.batch": "job", "jobs.batch": "job", "pod": "pod", "pods": "pod", "po": "pod"}
 
-// jobToDebug returns the Job that the arguments name, or the last one of the stack that they name. It adds a pod to options.
+// jobToDebug returns the Job that the arguments name, or the last Job of the stack that they name. For pod/NAME it sets
+// options.Pod, and returns a Job that has only the pod's metadata.
 func (a *app) jobToDebug(ctx context.Context, flags *objectFlags, args []string, options *replay.Options) (*cluster, *batchv1.Job, error) {
 	spelled, name, hasSlash := strings.Cut(strings.Join(args, ""), "/")
 	resource := resources[strings.ToLower(spelled)]
@@ -210,7 +211,7 @@ func (cl *cluster) lastJob(ctx context.Context, o naming.Object) (*batchv1.Job, 
 	if len(launched) > 0 {
 		last = launched[len(launched)-1]
 	}
-	for _, r := range past.Runs { // only the history knows a standalone Job
+	for _, r := range past.Runs { // Jobs that the user has created from a manifest are known only to the history.
 		if r.Plain != nil && r.Started.After(last.CreatedAt) {
 			last.Name = r.Job
 		}

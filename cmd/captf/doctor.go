@@ -58,7 +58,7 @@ changed. The exit code is 1 if a person is needed.`,
 	return c
 }
 
-// doctorView is everything that is known about an object.
+// doctorView is the output of captf doctor for one stack.
 type doctorView struct {
 	Object    string `json:"object"`
 	Namespace string `json:"namespace"`
@@ -67,7 +67,7 @@ type doctorView struct {
 	// Healthy is true if no finding is a problem.
 	Healthy  bool             `json:"healthy"`
 	Findings []doctor.Finding `json:"findings"`
-	Jobs     []jobView        `json:"jobs"` // the last ones, newest first
+	Jobs     []jobView        `json:"jobs"` // the last shownJobs Jobs, newest first
 
 	name, shownCluster string
 }
@@ -95,8 +95,8 @@ func viewJob(r launch.Run) jobView {
 	return v
 }
 
-// examine reads everything live and changes nothing. It reads the lock before the leases and Jobs
-// that explain it.
+// examine reads everything that is stored for a stack, and returns the doctor's findings. It changes nothing. The lock
+// is read before the leases and the Jobs that explain it.
 func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorView {
 	seen := a.observe(ctx, cl, o)
 	v := doctorView{
@@ -117,8 +117,8 @@ func (a *app) examine(ctx context.Context, cl *cluster, o naming.Object) doctorV
 	return v
 }
 
-// observe stops as soon as the cluster does not answer: each further request might take another
-// minute to fail.
+// observe reads from the cluster what the doctor needs to know about a stack. It returns early if the cluster does not
+// answer, because each further request might take another minute to fail.
 func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.Observed {
 	o, unknown := cl.withCluster(ctx, o)
 	seen := doctor.Observed{Object: o, Name: cl.name(o), Captf: cl.captf, Kubectl: cl.kubectl, NoLease: noLease(o), Now: a.now(), SilentErr: silent(unknown)}
@@ -140,7 +140,8 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	seen.Conditions, seen.ConditionsErr = cl.conditions(ctx, o)
 	seen.Lock, seen.LockErr = cl.checkLock(ctx, o)
 	seen.LockWhy = whyVerdict(seen.Lock)
-	if seen.LeasesErr = unknown; unknown == nil || errors.Is(unknown, inventory.ErrClusters) { // reported for the state
+	// Read the leases even if the labels disagree about the cluster. The finding about the state reports that.
+	if seen.LeasesErr = unknown; unknown == nil || errors.Is(unknown, inventory.ErrClusters) {
 		var leases []leaseView
 		leases, seen.LeasesErr = cl.leasesOf(ctx, o, a.now())
 		for _, l := range leases {
@@ -152,7 +153,9 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	}
 	seen.Runs, seen.RunsErr = cl.Look(ctx, o)
 	stack, err := cl.inventory().FindStack(ctx, inventory.Target{Kind: o.Kind, Name: o.Name})
-	if err == nil { // other findings say that the stack has nothing, or that its Secrets or Jobs cannot be listed
+	// Ignore an error: other findings already say that the stack has nothing, or that its Secrets or Jobs cannot be
+	// listed.
+	if err == nil {
 		seen.RunsErr = cmp.Or(seen.RunsErr, cl.observeJobs(ctx, stack, &seen))
 	}
 	seen.Journal, seen.JournalErr = cl.Journal(naming.Suffix(o)).Read(ctx)
@@ -160,7 +163,8 @@ func (a *app) observe(ctx context.Context, cl *cluster, o naming.Object) doctor.
 	return seen
 }
 
-// observeJobs adds to seen.Runs what the doctor needs to say how to go on.
+// observeJobs adds to seen the stack's history, its approvals, and the facts about a stopped run, from which the doctor
+// advises how to go on. seen.Runs must be set already.
 func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen *doctor.Observed) error {
 	st, err := cl.standingOf(ctx, stack, seen.Runs)
 	if err != nil {
@@ -184,13 +188,15 @@ func (cl *cluster) observeJobs(ctx context.Context, stack *inventory.Stack, seen
 	seen.Gone = cl.gonePods(ctx, seen)
 	hasAskedForApprovals := st.stopped != nil && !st.stopped.Managed()
 	seen.Approvals, err = cl.readerOf(stack).Approvals(ctx)
-	if err != nil && !hasAskedForApprovals { // the next run would fail to read them too
+	// Report this error unless seen.Unread has it already. The next run would fail to read the approvals too.
+	if err != nil && !hasAskedForApprovals {
 		seen.Unread = append(seen.Unread, err)
 	}
 	return nil
 }
 
-// gonePods returns [doctor.Observed.Gone] for the runs whose log a finding may name. A pod that cannot be read counts as there.
+// gonePods finds the failed runs whose pods no longer exist, so that a finding can suggest captf logs instead of
+// kubectl logs. The result is for [doctor.Observed.Gone]. If the pods cannot be listed, they are assumed to exist.
 func (cl *cluster) gonePods(ctx context.Context, seen *doctor.Observed) map[string]string {
 	runs := []*history.Run{seen.Summary.Last, seen.Summary.Cause}
 	if seen.Stopped != nil {
@@ -212,9 +218,9 @@ func (cl *cluster) gonePods(ctx context.Context, seen *doctor.Observed) map[stri
 	return gone
 }
 
-// doctorText prints one screen.
+// doctorText prints the doctor's findings and the table of Jobs as text.
 func (a *app) doctorText(v doctorView) error {
-	out := bufio.NewWriter(a.streams.Out) // keeps the first error
+	out := bufio.NewWriter(a.streams.Out) // it remembers the first write error, which Flush returns
 	fmt.Fprintf(out, "%s in namespace %s", v.name, v.Namespace)
 	if v.shownCluster != "" {
 		fmt.Fprintf(out, ", cluster %s", v.shownCluster)

@@ -110,7 +110,7 @@ func twoSources(c *cobra.Command, args []string) error {
 func (a *app) diff(c *cobra.Command, flags *sourceFlags, before, after string) (*explain.Difference, error) {
 	var first io.ReadCloser
 	var err error
-	if flags.suffix != "" { // no file may take its place
+	if flags.suffix != "" { // with --suffix, read the Secret even if a local file has the same name
 		first, err = a.openObject(c.Context(), flags, nil)
 	} else {
 		first, err = a.open(c.Context(), flags, before)
@@ -128,8 +128,8 @@ func (a *app) diff(c *cobra.Command, flags *sourceFlags, before, after string) (
 	return d, named(before+" and "+after, err)
 }
 
-// completeSource completes objects, or files if no object matches, for a command that takes up to n
-// sources.
+// completeSource returns the shell completion for a command that takes up to n SOURCE arguments. It offers the names of
+// stacks, or files if no stack matches.
 func (a *app) completeSource(n int) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 		if len(args) >= n {

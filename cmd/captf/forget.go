@@ -99,14 +99,14 @@ func (a *app) consentToForget(ctx context.Context, flags *forgetFlags, r forget.
 	return nil
 }
 
-// describeForgetting says what a person is about to give up.
+// describeForgetting returns the lines that tell the user what captf state forget is about to delete.
 func describeForgetting(name string, p forget.Present) []string {
 	const again = "Forgetting it touches no resource, but another apply without this state would create everything again."
 	var lines []string
 	sum, err := p.State.Read(false)
 	switch {
 	case err == nil:
-		doc, _ := p.State.Source(false).Open() // it has just been read
+		doc, _ := p.State.Source(false).Open() // cannot fail, since Read has just succeeded on the same data
 		plain, _ := io.ReadAll(doc)
 		lines = append(lines, fmt.Sprintf("The state of %s has %s, serial %d and lineage %s.", name, countResources(sum.Resources, plain), sum.Serial, sum.Lineage))
 	case errors.Is(err, state.Encrypted):

@@ -21,11 +21,11 @@ type runView struct {
 	history.Run
 }
 
-// reasonOnlyLog marks the run of a standalone Job that is not on record, as after a refusal because of its stack. Only
-// captf logs shows it.
+// reasonOnlyLog is the reason given to a run of a user's own Job that has left a log but no entry in the history, as
+// when a check of its stack has refused it. captf logs shows such a run, and captf history does not.
 const reasonOnlyLog = "not-recorded"
 
-// viewRun returns nil for nil.
+// viewRun returns the view of a run, or nil if r is nil.
 func viewRun(r *history.Run) *runView {
 	if r == nil {
 		return nil
@@ -153,7 +153,7 @@ func (v runView) outcome() string {
 	return fmt.Sprintf("%s (%s)", v.Outcome, v.Reason)
 }
 
-// changes adds what a recovery has imported to the counts.
+// changes returns the cell for the column CHANGES: the run's counts, and how many objects its recovery has imported.
 func (v runView) changes() string {
 	if v.Recovered == 0 {
 		return v.counts()
@@ -161,8 +161,8 @@ func (v runView) changes() string {
 	return strings.TrimPrefix(fmt.Sprintf("%s, %d imported", v.counts(), v.Recovered), ", ")
 }
 
-// counts says what a run has done, or what a plan or a check has found. A replacement counts as one
-// resource added and one destroyed, as it does for the runtime.
+// counts returns "+added ~changed -destroyed" for what a run has done, or for what a plan or a drift check has found. A
+// replacement counts as one resource added and one destroyed, as it does in Terraform.
 func (v runView) counts() string {
 	var c result.Changes
 	switch {

@@ -40,7 +40,7 @@ Exit codes: 0 good, 1 not good or not readable, 2 usage.`,
 			options.Scratch = scratch
 			opened, err := image.Open(c.Context(), args[0], options)
 			if err != nil {
-				return serverError{err} // advice on clusters does not fit a registry
+				return serverError{err} // the wrapper keeps withAdvice from adding advice about the cluster
 			}
 			return a.printFindings(out, opened.Check(c.Context(), run))
 		},
@@ -52,7 +52,8 @@ Exit codes: 0 good, 1 not good or not readable, 2 usage.`,
 	return c
 }
 
-// printFindings returns an error if Jobs would fail.
+// printFindings prints the findings of an image check. It returns an error if they show that Jobs would fail with the
+// image.
 func (a *app) printFindings(out *output, findings []image.Finding) error {
 	err := a.print(out, findings, func() error {
 		var rows [][]string

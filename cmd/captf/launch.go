@@ -15,12 +15,14 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// newLaunchCommand handles signals itself, because they may also stop the Job.
+// newLaunchCommand returns the command launch. A signal does not cancel its context, as it does for the other commands.
+// launch gets the signals on a channel instead, because it may ask whether to stop the Job.
 func (a *app) newLaunchCommand() *cobra.Command {
 	interrupts := make(chan os.Signal, 4)
 	c := cli.New(cli.Env{
 		Name: func() string { return a.programs().captf }, In: a.streams.In, Out: a.streams.Out, Err: a.streams.ErrOut,
-		Terminal:   cmdline.Keyboard(a.streams.In), // with 2>&1 | tee a destroy must still ask
+		// Test only standard input, so that a destroy still asks when its output is piped, as with 2>&1 | tee.
+		Terminal:   cmdline.Keyboard(a.streams.In),
 		Interrupts: interrupts,
 		Connect: func() (kubernetes.Interface, string, error) {
 			cl, err := a.connect()
@@ -37,7 +39,8 @@ func (a *app) newLaunchCommand() *cobra.Command {
 	return c
 }
 
-// launchFlags is a relaunch.FlagsOf. The command that it asks has no parent, and so none of the program's flags.
+// launchFlags returns the flags of an operation of captf launch. It is a relaunch.FlagsOf. It builds a launch command
+// without a parent, so the set has none of the program's global flags, such as --server.
 func launchFlags(op naming.Op) *pflag.FlagSet {
 	for _, c := range cli.New(cli.Env{}).Commands() {
 		if c.Name() == string(op) {

@@ -22,10 +22,10 @@ import (
 type leaseView struct {
 	Name            string       `json:"name"`
 	Kind            string       `json:"kind"`  // run or cluster
-	Owner           string       `json:"owner"` // the object that took it
+	Owner           string       `json:"owner"` // the stack that has taken the lease
 	Cluster         string       `json:"cluster,omitempty"`
 	Op              string       `json:"op,omitempty"`
-	Job             string       `json:"job,omitempty"` // the holder
+	Job             string       `json:"job,omitempty"` // the Job that holds the lease
 	Status          lease.Status `json:"status"`
 	Why             string       `json:"why"`
 	AcquiredAt      time.Time    `json:"acquiredAt"`
@@ -83,7 +83,7 @@ func (a *app) showLeases(ctx context.Context, which *objectFlags, args []string)
 	return cl, views, cl.none(ctx, o, len(views), "No lease: "+noLease(o)+"."), err
 }
 
-// noLease explains what it means that there is no lease.
+// noLease returns the clause that tells the user what it means that a stack has no lease.
 func noLease(o naming.Object) string {
 	if isMachine(o) && o.Cluster == "" {
 		return "nothing keeps a Job from being started, unless a cluster does: name it with --cluster-name"
@@ -107,7 +107,7 @@ func (a *app) leaseTable(out *output, views []leaseView, none string) error {
 	return a.list(out, heading, rows, none)
 }
 
-// allLeases judges every lease in the namespace.
+// allLeases returns every run lease and cluster lease in the namespace, each with its status.
 func (cl *cluster) allLeases(ctx context.Context, now time.Time) ([]leaseView, error) {
 	list, err := cl.client.CoordinationV1().Leases(cl.namespace).List(ctx, metav1.ListOptions{LabelSelector: lease.LabelKind})
 	if err != nil {
@@ -127,9 +127,9 @@ func (cl *cluster) allLeases(ctx context.Context, now time.Time) ([]leaseView, e
 	return views, nil
 }
 
-// leasesOf judges the leases that an object's Job may have to wait for: its run lease, the write
-// lease of its cluster and, for a cluster, the run leases of machines that are being changed. It
-// leaves out those that do not exist.
+// leasesOf returns the leases that a stack's next Job may have to wait for, each with its status: the stack's run
+// lease, the lease of its Cluster API cluster and, for the stack of a cluster, the run leases of machines that are
+// being changed. It leaves out those that do not exist.
 func (cl *cluster) leasesOf(ctx context.Context, o naming.Object, now time.Time) ([]leaseView, error) {
 	names := []string{naming.RunLease(naming.Suffix(o))}
 	if o.Cluster != "" {
@@ -154,7 +154,8 @@ func (cl *cluster) leasesOf(ctx context.Context, o naming.Object, now time.Time)
 	return append(views, members...), err
 }
 
-// busyMembers judges the run leases that a change of a cluster has to wait for.
+// busyMembers returns the run leases of the machines that a Job is changing right now, if o is the stack of their
+// Cluster API cluster. A change of the cluster has to wait for those.
 func (cl *cluster) busyMembers(ctx context.Context, o naming.Object, now time.Time) ([]leaseView, error) {
 	if o.Kind != naming.Cluster || o.Cluster == "" {
 		return nil, nil
@@ -183,7 +184,8 @@ func (cl *cluster) busyMembers(ctx context.Context, o naming.Object, now time.Ti
 	return busy, nil
 }
 
-// viewLease reads the holder after the lease, then judges.
+// viewLease returns the view of a lease, with its status. For that it reads the Job that holds the lease, which has to
+// happen after the lease was read.
 func (cl *cluster) viewLease(ctx context.Context, l *coordinationv1.Lease, now time.Time) (leaseView, error) {
 	r := lease.FromLease(l)
 	var job lease.Job
@@ -202,7 +204,7 @@ func (cl *cluster) viewLease(ctx context.Context, l *coordinationv1.Lease, now t
 	return v, nil
 }
 
-// whyLease explains a status.
+// whyLease returns the text that explains why a lease is free or held.
 func whyLease(status lease.Status, r lease.Record, job lease.Job, now time.Time) string {
 	left := func(end time.Time) string { return duration.HumanDuration(end.Sub(now)) }
 	switch status {

@@ -16,14 +16,14 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-// listView is one object in a list.
+// listView is one row of captf state ls.
 type listView struct {
-	Object    string       `json:"object"` // empty if the labels do not name it
+	Object    string       `json:"object"` // the stack's full name; empty if the labels do not give it
 	Namespace string       `json:"namespace"`
 	Cluster   string       `json:"cluster,omitempty"`
 	Suffix    string       `json:"suffix"`
 	Secrets   int          `json:"secrets"`
-	Backups   int          `json:"backups"` // including rescue sets
+	Backups   int          `json:"backups"` // the number of backups and rescue sets
 	Lock      lock.Verdict `json:"lock"`
 	Job       string       `json:"job,omitempty"` // the holder of the run lease
 	Created   *time.Time   `json:"created,omitempty"`
@@ -104,7 +104,7 @@ func (cl *cluster) list(ctx context.Context, read bool) ([]listView, error) {
 	return views, nil
 }
 
-// in returns the same cluster with another namespace.
+// in returns a copy of cl for another namespace of the same cluster.
 func (cl *cluster) in(namespace string) *cluster {
 	other := *cl
 	other.namespace, other.Clients = namespace, launch.NewClients(cl.client, namespace)
@@ -123,7 +123,8 @@ func (cl *cluster) viewEntry(ctx context.Context, e *inventory.Entry, read bool)
 		return v, err
 	}
 	v.Object = inventory.Name(e.Object)
-	if read && len(e.Chunks)+len(e.Copies) > 0 { // if there are only copies, the state may be lost
+	// Also check a stack that has only backups, because its state may be lost.
+	if read && len(e.Chunks)+len(e.Copies) > 0 {
 		s, err := cl.readState(ctx, e.Object, nil)
 		v.State = &s
 		return v, err
@@ -131,7 +132,8 @@ func (cl *cluster) viewEntry(ctx context.Context, e *inventory.Entry, read bool)
 	return v, nil
 }
 
-// verdict judges a lock in the list. It must read the pod after the lock.
+// verdict says whether the lock of a listed stack is free, and if not, whether its holder is alive. The holder's pod
+// must be read after the lock, or a pod that has just taken the lock could seem to be gone.
 func (cl *cluster) verdict(ctx context.Context, e *inventory.Entry) (lock.Verdict, error) {
 	l := lock.FromLease(e.Lock)
 	if !l.Held() {
@@ -190,7 +192,8 @@ func (v listView) row(now time.Time, all, wide bool) []string {
 	return row
 }
 
-// wide returns empty cells for a state that was not read.
+// wide returns the cells READABLE, SERIAL and RESOURCES of -o wide. They are empty if v is nil, because the state was
+// not read.
 func (v *stateView) wide() []string {
 	switch {
 	case v == nil:

@@ -13,9 +13,10 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// listedSecrets answers lists from one list of a namespace's metadata. The API server goes through the
-// whole namespace for each list, so that reading n states would otherwise cost n². Only the chunks of a
-// state are listed with their data: a copy is read by its name if its content matters.
+// listedSecrets is a Secrets client that answers List calls from a single list of the namespace's metadata, made in
+// advance. The API server goes through the whole namespace for each list, so reading n states would otherwise cost n².
+// Only the Secrets of a state are returned with their data. Those of backups and rescue sets have none, and are read by
+// name if their content matters.
 type listedSecrets struct {
 	launch.Secrets
 	names map[string]bool
@@ -25,9 +26,9 @@ type listedSecrets struct {
 
 var indexed = []string{naming.LabelStateSuffix, naming.LabelCopySuffix, naming.LabelRescue}
 
-// listed returns the same cluster, for reading many of its states.
+// listed returns a copy of cl whose Secrets client is a [listedSecrets], for reading many states of the namespace.
 func (cl *cluster) listed(ctx context.Context) (*cluster, error) {
-	all, err := cl.inventory().Secrets(ctx, "") // a chunk may have lost its labels
+	all, err := cl.inventory().Secrets(ctx, "") // list all Secrets, since one of a state may have lost its labels
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func withoutData(candidates []metav1.ObjectMeta, selector labels.Selector) *core
 	return list
 }
 
-// withData leaves out what was deleted since the list.
+// withData gets each listed Secret with its data. It leaves out those that were deleted since the list.
 func (s listedSecrets) withData(ctx context.Context, listed *corev1.SecretList) (*corev1.SecretList, error) {
 	list := &corev1.SecretList{}
 	for _, item := range listed.Items {

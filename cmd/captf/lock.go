@@ -32,16 +32,17 @@ type lockView struct {
 	Who       string       `json:"who,omitempty"`
 	Operation string       `json:"operation,omitempty"`
 	Created   *time.Time   `json:"created,omitempty"`
-	Version   string       `json:"version,omitempty"` // of the runtime that holds it
+	Version   string       `json:"version,omitempty"` // the version of Terraform or OpenTofu that holds the lock
 	Info      string       `json:"info,omitempty"`
-	Pod       string       `json:"pod,omitempty"` // the holder, if it is a pod of the object's own Jobs
+	Pod       string       `json:"pod,omitempty"` // the holder, if it is a pod of the stack's own Jobs
 	PodPhase  string       `json:"podPhase,omitempty"`
 	Next      string       `json:"next"`
 
 	name string
 }
 
-// findLock connects to the cluster, and judges the lock of a command.
+// findLock connects to the cluster, reads the lock of the state that the command line names, and finds out whether its
+// holder is alive.
 func (a *app) findLock(ctx context.Context, which *objectFlags, args []string) (*cluster, lock.Finding, lockView, error) {
 	cl, o, err := a.object(ctx, which, args)
 	if bare, isBare := errors.AsType[bareState](err); isBare {
@@ -77,7 +78,7 @@ func (cl *cluster) viewLock(name, suffix string, f lock.Finding) lockView {
 	return v
 }
 
-// whyVerdict explains a verdict.
+// whyVerdict returns the text that explains why a lock counts as free, alive, stale or foreign.
 func whyVerdict(f lock.Finding) string {
 	host := f.Lock.Info.Host()
 	switch {
@@ -158,7 +159,8 @@ func (v lockView) rows(now time.Time) [][]string {
 	return append(rows, []string{"do", v.Next})
 }
 
-// since formats the age of the lock. It is for people only: age never decides a verdict.
+// since formats when the lock was taken, and how long ago. That is only for display: a lock never counts as stale
+// because of its age.
 func (v lockView) since(now time.Time) string {
 	if v.Created == nil {
 		return ""

@@ -22,14 +22,14 @@ import (
 type logView struct {
 	Run runView `json:"run"`
 	Log string  `json:"log"`
-	// Omitted is the number of bytes that came before Log.
+	// Omitted is the number of bytes from the start of the log that were not kept.
 	Omitted int64 `json:"omittedBytes"`
 }
 
 func (a *app) newLogsCommand() *cobra.Command {
 	which, out := &objectFlags{}, &output{}
 	var follow bool
-	// cut takes RUN off the arguments.
+	// cut splits the arguments into STACK and the optional RUN. With --suffix there is no STACK.
 	cut := func(args []string) (object, run []string) {
 		n := len(args)
 		if n == 2 && which.suffix == "" || n == 1 && which.suffix != "" {
@@ -56,7 +56,9 @@ first column of history, or the name of the Job.`,
 				return err
 			}
 			if follow && run.RunsInPod() {
-				return a.followPod(c.Context(), cl, run.Plain.Pod, "") // its only container, or the API server asks for a name
+				// No container is named, because its name in a user's own Job is not known. If the pod has several, the
+				// API server's error asks for one.
+				return a.followPod(c.Context(), cl, run.Plain.Pod, "")
 			}
 			if follow {
 				var pod string
@@ -85,7 +87,8 @@ first column of history, or the name of the Job.`,
 	return c
 }
 
-// findRun connects to the cluster, and returns the run that name has, or the newest if name is nil.
+// findRun connects to the cluster, and returns the stack's run whose ID or Job is name[0]. If name is nil, it returns
+// the newest run.
 func (a *app) findRun(ctx context.Context, which *objectFlags, object, name []string) (*cluster, runView, error) {
 	cl, runs, err := a.runs(ctx, which, object)
 	if err != nil {

@@ -1,8 +1,13 @@
-// Command captf shows and repairs what is stored for an object in its cluster: the state, its lock,
-// the leases of its Jobs, and copies to restore from. As kubectl-captf it is a kubectl plugin.
+// Command captf runs Terraform or OpenTofu in Kubernetes Jobs, and shows and repairs what is stored for a stack in its
+// cluster: the state, its lock, the leases of its Jobs, and copies to restore from. As kubectl-captf it is a kubectl
+// plugin.
 //
-// Exit codes: 0 for success; 1 if something failed, was refused, is missing or is not as it should
-// be; 2 for an invalid command line. See docs/reference/commands.md for each command.
+// In this package, an object is the identity of a stack (a naming.Object). The suffix is derived from it, and is part
+// of the names of the stack's Secrets. A copy is a backup, or a rescue set: a state that a run could not save in its
+// backend. A plain Job is one that a user has created from a manifest, without captf launch or a controller.
+//
+// Exit codes: 0 for success; 1 if something failed, was refused, is missing or is not as it should be; 2 for an invalid
+// command line. See docs/reference/commands.md for each command.
 package main
 
 import (

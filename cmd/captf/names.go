@@ -19,9 +19,8 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// known returns an error if the object has neither a lock Lease nor anything else: the name or the
-// namespace is probably wrong. If the user may not look for a state, there is no error, since one
-// may exist.
+// known returns an error if nothing exists for a stack, not even a lock Lease, because the name or the namespace is
+// then probably wrong. If the user may not look for a state, it returns nil, since one may exist.
 func (cl *cluster) known(ctx context.Context, o naming.Object, found lock.Finding) error {
 	if found.Lock.ResourceVersion != "" {
 		return nil
@@ -40,10 +39,10 @@ func (cl *cluster) known(ctx context.Context, o naming.Object, found lock.Findin
 	return errors.New(text + ": list what exists with " + cl.captf + " state ls, or give another namespace with -n")
 }
 
-// hasAny reports whether anything exists for an object.
+// hasAny reports whether a stack has a state, a backup or a Lease.
 func (cl *cluster) hasAny(ctx context.Context, o naming.Object) (bool, error) {
 	suffix := naming.Suffix(o)
-	// Look it up by name, since it may lack the labels that the inventory uses.
+	// Look the state's Secret up by name, since it may lack the labels that the inventory lists by.
 	_, err := cl.Secrets.Get(ctx, naming.StateSecret(suffix, 0), metav1.GetOptions{})
 	if !absent.Is(err) {
 		return err == nil, err
@@ -52,7 +51,8 @@ func (cl *cluster) hasAny(ctx context.Context, o naming.Object) (bool, error) {
 	return slices.ContainsFunc(all, func(e *inventory.Entry) bool { return e.Suffix == suffix }), err
 }
 
-// withNames adds to a NotFound error which object the user may have meant.
+// withNames adds a "did you mean" with similar stacks to the error that a state was not found. It returns other errors
+// unchanged.
 func (cl *cluster) withNames(ctx context.Context, o naming.Object, err error) error {
 	if !errors.Is(err, state.NotFound) {
 		return err
@@ -63,8 +63,8 @@ func (cl *cluster) withNames(ctx context.Context, o naming.Object, err error) er
 	return err
 }
 
-// hint says what may be wrong with the name of an object that has nothing. It is empty if there is
-// nothing to suggest.
+// hint returns a suggestion for a stack of which nothing exists: that its namespace is missing, or the names of similar
+// stacks. It returns "" if there is nothing to suggest.
 func (cl *cluster) hint(ctx context.Context, o naming.Object) string {
 	if err := cl.inventory().Exists(ctx); err != nil {
 		return err.Error()
@@ -72,8 +72,8 @@ func (cl *cluster) hint(ctx context.Context, o naming.Object) string {
 	return didYouMean(cl.inventory().Similar(ctx, o))
 }
 
-// none returns the text for an empty list of an object's things, with a hint if the name may be
-// wrong.
+// none returns text, the message for an empty list of a stack's backups or leases. It adds the names of similar stacks
+// if nothing at all exists for this one. n is the number of items that were found.
 func (cl *cluster) none(ctx context.Context, o naming.Object, n int, text string) string {
 	if n > 0 {
 		return text
@@ -94,11 +94,11 @@ func didYouMean(names []string) string {
 	return "did you mean " + strings.Join(names, " or ") + "?"
 }
 
-// name returns what the user calls the stack of the command.
+// name returns the stack's name as the user has typed it, or else its full name.
 func (cl *cluster) name(o naming.Object) string { return cmp.Or(cl.typed, inventory.Name(o)) }
 
-// shownCluster returns the Cluster API cluster of a stack. It is empty for a stack that is its own cluster, as
-// every launched one is.
+// shownCluster returns the Cluster API cluster of a stack, for display. It returns "" if the cluster just has the
+// stack's own name, as is the default for a stack of captf launch.
 func shownCluster(o naming.Object) string {
 	if o.Kind == naming.Cluster && o.Cluster == o.Name {
 		return ""

@@ -17,11 +17,11 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// objectFlags choose the object of a command.
+// objectFlags are the flags --suffix and --cluster-name, which choose a command's stack together with its argument.
 type objectFlags struct {
 	suffix  string
 	cluster string
-	// mayBeNew is true for a command that can give an object its first state.
+	// mayBeNew is true for a command that accepts a stack which does not exist yet, such as state push.
 	mayBeNew bool
 }
 
@@ -34,7 +34,7 @@ func (f *objectFlags) flags(c *cobra.Command) {
 	c.Flags().StringVar(&f.cluster, "cluster-name", "", "the stack's Cluster API cluster (default: found by the labels of its Jobs)")
 }
 
-// args validates the arguments of commands that take one object.
+// args checks that the command line names exactly one stack, by an argument or by --suffix.
 func (f *objectFlags) args(_ *cobra.Command, args []string) error {
 	switch {
 	case len(args) > 1:
@@ -47,7 +47,7 @@ func (f *objectFlags) args(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-// target returns what arguments and flags say about the object.
+// target parses the STACK argument, or takes --suffix in its place.
 func (f *objectFlags) target(args []string) (inventory.Target, error) {
 	if f.suffix != "" {
 		return inventory.Target{Suffix: f.suffix}, nil
@@ -55,7 +55,8 @@ func (f *objectFlags) target(args []string) (inventory.Target, error) {
 	return inventory.ParseTarget(args[0])
 }
 
-// object connects to the cluster and finds the object of a command. The error may be a [bareState].
+// object connects to the cluster, and finds the stack that the command line names. For the suffix of a state that
+// belongs to no stack, the error is a [bareState].
 func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*cluster, naming.Object, error) {
 	t, err := f.target(args)
 	if err != nil {
@@ -81,8 +82,8 @@ func (a *app) object(ctx context.Context, f *objectFlags, args []string) (*clust
 	return cl, o, cl.orBare(ctx, t.Suffix, err)
 }
 
-// storedState is like object, but also accepts the suffix of a state that was restored from another namespace. It
-// returns the suffix of the state, which is then not that of the object.
+// storedState is like [app.object], but also accepts the suffix of a state that was restored from another namespace. It
+// also returns the suffix under which the state is stored, which then differs from the one derived from the stack.
 func (a *app) storedState(ctx context.Context, f *objectFlags, args []string) (*cluster, naming.Object, string, error) {
 	cl, o, err := a.object(ctx, f, args)
 	found, isMisplaced := errors.AsType[inventory.Misplaced](err)
@@ -91,7 +92,7 @@ func (a *app) storedState(ctx context.Context, f *objectFlags, args []string) (*
 	}
 	o = found.Labelled
 	o.Cluster = cmp.Or(f.cluster, o.Cluster)
-	// A name that is too long for a label is whole only in the history.
+	// Take the name from the history, because a label cannot hold a long name in full.
 	runs, err := cl.Secrets.Get(ctx, history.SecretName(found.Suffix), metav1.GetOptions{})
 	if absent.Is(err) {
 		return cl, o, found.Suffix, nil
@@ -103,7 +104,8 @@ func (a *app) storedState(ctx context.Context, f *objectFlags, args []string) (*
 	return cl, o, found.Suffix, nil
 }
 
-// suffix is like object for a command that needs only the state, which may have no owner.
+// suffix connects to the cluster, and returns the suffix of the state that the command line names. A suffix that the
+// user gives is taken as it is, so the state need not belong to a stack.
 func (a *app) suffix(ctx context.Context, f *objectFlags, args []string) (*cluster, string, error) {
 	if t, _ := f.target(args); t.Suffix != "" {
 		cl, err := a.connect()
@@ -113,7 +115,7 @@ func (a *app) suffix(ctx context.Context, f *objectFlags, args []string) (*clust
 	return cl, naming.Suffix(o), err
 }
 
-// objectInCluster is like object, but also finds the object's cluster.
+// objectInCluster is like [app.object], but also finds the stack's Cluster API cluster.
 func (a *app) objectInCluster(ctx context.Context, f *objectFlags, args []string) (*cluster, naming.Object, error) {
 	cl, o, err := a.object(ctx, f, args)
 	if err != nil {
@@ -123,7 +125,8 @@ func (a *app) objectInCluster(ctx context.Context, f *objectFlags, args []string
 	return cl, o, err
 }
 
-// withCluster finds the object's cluster if no flag sets it. If nothing names one, it stays empty.
+// withCluster returns o with its Cluster API cluster, which it looks up unless a flag has set it. If no label names a
+// cluster, the field stays empty.
 func (cl *cluster) withCluster(ctx context.Context, o naming.Object) (_ naming.Object, err error) {
 	o.Cluster, _, err = cl.inventory().Cluster(ctx, o)
 	return o, err
@@ -136,7 +139,8 @@ func (a *app) completeObject(c *cobra.Command, args []string, typed string) ([]s
 	return a.objects(c.Context(), typed), cobra.ShellCompDirectiveNoFileComp
 }
 
-// objects returns nothing if they cannot be read: shell completion has nowhere to report an error.
+// objects returns the names of the stacks that start with prefix, for shell completion. It returns none if they cannot
+// be read, because completion has nowhere to report an error.
 func (a *app) objects(ctx context.Context, prefix string) []string {
 	cl, err := a.connect()
 	if err != nil {

@@ -28,7 +28,8 @@ const (
 func (o *output) flags(c *cobra.Command, more ...string) {
 	o.formats = append([]string{asJSON, asYAML}, more...)
 	c.Flags().StringVarP(&o.format, "output", "o", "", "output format: "+strings.Join(o.formats, ", ")+" (default: text)")
-	_ = c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(o.formats, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
+	// cannot fail: the flag exists
+	_ = c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(o.formats, cobra.ShellCompDirectiveNoFileComp))
 	c.PreRunE = func(*cobra.Command, []string) error { return cmdline.CheckFormat(o.format, "", o.formats...) }
 }
 
@@ -40,7 +41,7 @@ func (o *output) listFlags(c *cobra.Command, more ...string) {
 
 func (o *output) wide() bool { return o.format == asWide }
 
-// print writes v as JSON or YAML, or calls people to write it as text.
+// print writes v as JSON or YAML if -o asks for that. Otherwise it calls people, which writes the text form.
 func (a *app) print(o *output, v any, people func() error) error {
 	switch o.format {
 	case asJSON:
@@ -59,8 +60,8 @@ func (a *app) print(o *output, v any, people func() error) error {
 // fields prints names and their values.
 func (a *app) fields(rows [][]string) error { return table.Write(a.streams.Out, nil, rows) }
 
-// list prints rows under a heading. If there are none, it says so on stderr, as kubectl does, so
-// that no program parses it.
+// list prints rows under a heading. If there are no rows, it prints the message none instead. That goes to stderr, as
+// in kubectl, so that no script takes it for a row.
 func (a *app) list(o *output, heading []string, rows [][]string, none string) error {
 	switch {
 	case len(rows) == 0:

@@ -15,8 +15,9 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// withPods judges the plain runs that have not recorded their end. It lists each pod by its name, because status has no
-// right to get any. For a user who may not list pods, the outcome of such a run is unknown.
+// withPods returns the history with the status of the users' own Jobs that have not recorded their end, which it takes
+// from their pods. It fetches each pod by a list with a field selector, because a user of captf status may lack the
+// right to get pods. For a user who may not list them either, the outcome of such a run is unknown.
 func (cl *cluster) withPods(ctx context.Context, namespace string, h history.History) (history.History, error) {
 	pods, reasons := map[string]history.Pod{}, map[string]string{}
 	for _, r := range h.Runs {
@@ -51,8 +52,9 @@ func (cl *cluster) withPods(ctx context.Context, namespace string, h history.His
 	return h, nil
 }
 
-// reasonOf returns the reason of a run whose pod has not ended. In a pod that somebody else has written, the runner's
-// container is known only by the result that it has left.
+// reasonOf returns the reason to show for a run that has not recorded its end: that its pod is being deleted, or that
+// the runner has ended while a sidecar keeps the pod running. Otherwise it returns "". The user has named the pod's
+// containers, so the runner's is recognised by the result in its termination message.
 func reasonOf(pod corev1.Pod) string {
 	statuses := pod.Status.ContainerStatuses
 	runs := func(c corev1.ContainerStatus) bool { return c.State.Running != nil }
@@ -72,7 +74,8 @@ func reasonOf(pod corev1.Pod) string {
 	return ""
 }
 
-// plainPlans returns the plain runs that have ended, with as much as [shownPlan.fate] needs of a launched one.
+// plainPlans converts the finished runs of users' own Jobs from the history to [launch.Run] values. It fills in only
+// the fields that [shownPlan.fate] reads.
 func plainPlans(h history.History) (runs []launch.Run) {
 	for _, r := range h.Runs {
 		if r.Plain == nil || r.Finished.IsZero() {
@@ -89,8 +92,9 @@ func plainPlans(h history.History) (runs []launch.Run) {
 	return runs
 }
 
-// plainAwaitsRecovery reports whether the diff in this Secret is that of a plain plan that awaits a recovery. A later Job of the
-// same name replaces the diff.
+// plainAwaitsRecovery reports whether the diff in the named Secret is from a plan of a user's own Job that got no hash,
+// because a recovery has to run first. Only the newest run with that Secret counts, because a later Job of the same
+// name replaces the diff.
 func plainAwaitsRecovery(h history.History, secret string) bool {
 	for _, r := range slices.Backward(h.Runs) {
 		if r.Plain != nil && r.Plan != nil && naming.PlanSecret(r.Job) == secret {

@@ -40,7 +40,7 @@ type shownPlan struct {
 	// Next is the command that has to run before a plan gets a hash again.
 	Next string `json:"next,omitempty"`
 
-	secret string // that holds the review
+	secret string // the name of the Secret that holds the review
 }
 
 func (a *app) newPlanCommand() *cobra.Command {
@@ -95,7 +95,8 @@ func (a *app) newPlanCommand() *cobra.Command {
 	return a.group("plan", "Review the plans of Jobs", show)
 }
 
-// addFate reads from the object's Jobs what has become of a plan.
+// addFate looks through the stack's Jobs and history, and notes in p whether the plan was applied, whether a later plan
+// has failed, and whether a recovery has to run first.
 func (a *app) addFate(ctx context.Context, p *shownPlan, which *objectFlags, args []string) error {
 	cl, o, err := a.object(ctx, which, args)
 	if err != nil {
@@ -120,10 +121,11 @@ func (a *app) addFate(ctx context.Context, p *shownPlan, which *objectFlags, arg
 	return cmp.Or(err, unread)
 }
 
-// fate goes through the runs, oldest first, from the last one that has made this plan.
+// fate returns the Job that has applied this plan, and the newest plan Job if that came later and has failed. Either
+// may be "". runs must be sorted oldest first. Only what follows the last run that has made this plan counts.
 func (p shownPlan) fate(runs []launch.Run) (appliedBy, laterFailure string) {
 	planned := false
-	p2 := "" // an apply that an older hash has approved reports that one
+	p2 := "" // the plan's hash in the older p2 format, which an apply reports if it was approved by that
 	for _, r := range runs {
 		if r.Outcome == nil {
 			continue
@@ -147,7 +149,8 @@ func (p shownPlan) fate(runs []launch.Run) (appliedBy, laterFailure string) {
 	return appliedBy, laterFailure
 }
 
-// is reports whether a run's plan is this one. An apply without an approval has no hash.
+// is reports whether a run's plan is the plan p. It compares hashes, and also accepts p2, the plan's hash in the older
+// format. The plan of an apply without an approval has no hash, so it is recognised by its Secret.
 func (p shownPlan) is(plan *result.Plan, p2 string) bool {
 	if p.Hash == "" {
 		return plan.Review == p.secret
@@ -173,14 +176,16 @@ func (a *app) reviewText(r review.Review) string {
 	return r.Text(table.Colourful(a.streams.Out)) + "\n\n" + table.Printable(end) + "\n"
 }
 
-// loadWholeDiff only warns of an error, because a diff that stays cut says so itself.
+// loadWholeDiff replaces a shortened diff in p with the complete one. If that cannot be loaded, it only warns, because
+// the text of a shortened diff says that it is cut.
 func (a *app) loadWholeDiff(ctx context.Context, cl *cluster, p *shownPlan) {
 	if err := wholediff.Load(ctx, cl.Secrets, p.secret, &p.Review); err != nil {
 		fmt.Fprintln(a.streams.ErrOut, "warning:", table.Printable(err.Error()))
 	}
 }
 
-// newestLabelled returns the newest plan or drift check of a state, with this hash unless that is empty.
+// newestLabelled returns the newest stored diff of the state with this suffix. label chooses between plans and drift
+// checks. If hash is not empty, only a plan with that hash counts, and it may be abbreviated as in the history.
 func (cl *cluster) newestLabelled(ctx context.Context, label, suffix, hash string) (newest shownPlan, err error) {
 	list, err := cl.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set{label: suffix}.String()})
 	if err != nil {

@@ -10,14 +10,15 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// programs are the beginnings of the commands that users copy.
+// programs holds how the commands begin that captf suggests to the user: the program, and the flags that choose the
+// cluster.
 type programs struct {
 	captf   string // this program, as it was started
 	kubectl string
 }
 
-// programs includes the flags that chose the cluster: otherwise a copied command could go to
-// another one.
+// programs returns the beginnings of suggested commands. They repeat the user's flags that chose the cluster, because a
+// copied command could otherwise go to another one.
 func (a *app) programs() programs {
 	flags := a.flags.given()
 	return programs{captf: a.name + flags, kubectl: "kubectl" + flags}

@@ -62,7 +62,8 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 		return err
 	}
 	path := args[len(args)-1]
-	plain, err := textfile.ReadArg(path, a.streams.In, 2*state.MaxSize) // it may be in UTF-16
+	// allow twice the size of a state, since the file may be in UTF-16
+	plain, err := textfile.ReadArg(path, a.streams.In, 2*state.MaxSize)
 	if err != nil {
 		return err
 	}
@@ -100,7 +101,9 @@ func (a *app) push(ctx context.Context, flags *pushFlags, args []string) error {
 	return err
 }
 
-// describeTwin warns of another state with the same resources, and says what has become of its journal and its demand for approval.
+// describeTwin returns the warnings about another stack whose state has the same lineage as the pushed one, and so
+// probably the same resources. They also say whether its journal was copied along, and whether only that other stack
+// requires an approval.
 func (cl *cluster) describeTwin(twin push.Twin) []string {
 	name, target := twin.Names()
 	lines := []string{fmt.Sprintf("warning: the state of %s has the same lineage, so a destroy of one may take the resources of the other; "+
@@ -117,7 +120,8 @@ func (cl *cluster) describeTwin(twin push.Twin) []string {
 	return lines
 }
 
-// countResources adds the instances of a state, if count or for_each makes them another number.
+// countResources returns a text such as "3 resources". If count or for_each makes the number of instances in the state
+// plain differ from that, it adds "with 5 instances".
 func countResources(resources int, plain []byte) string {
 	text := fmt.Sprintf("%d %s", resources, plural.Of("resource", resources))
 	objects, err := tfstate.Objects(plain)

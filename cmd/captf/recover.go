@@ -22,7 +22,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// recoverEdits are a person's answers to what a journal leaves open.
+// recoverEdits holds the flags --import, --dismiss and --dismiss-unknown: a person's answers to the questions that a
+// recovery has left open.
 type recoverEdits struct {
 	imports, dismiss []string
 	dismissUnknown   bool
@@ -79,7 +80,8 @@ from it. The updates and actions that were interrupted follow. This command neve
 	return c
 }
 
-// recordsOf also returns why the last run has stopped, if the history has that.
+// recordsOf returns the journal and the record of approvals that captf state recover works on: those of the stack, or
+// of the journal in file if that is set. stop says why the last run has stopped, if the history has that.
 func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, args []string) (_ question.Records, stop *result.Error, _ error) {
 	if file != "" {
 		beside := journal.File(approval.FileName(strings.TrimSuffix(file, ".journal")))
@@ -90,23 +92,25 @@ func (a *app) recordsOf(ctx context.Context, file string, which *objectFlags, ar
 		return question.Records{}, nil, err
 	}
 	stored := store.Store{Secrets: cl.Secrets}
-	h, _ := stored.Read(ctx, suffix) // without it, the list refers to the run's log
+	// Ignore an error. Without the history, the list refers to the run's log for its questions.
+	h, _ := stored.Read(ctx, suffix)
 	if in := history.Summarize(h.Runs, nil).Incident; in != nil && in.Latest().Cause.IsUnderstood() {
 		stop = &result.Error{Reason: result.ReasonRecovery, Cause: in.Latest().Cause.Encode()}
 	}
 	return question.Records{Journal: cl.Journal(suffix), Approvals: stored.Approvals(suffix)}, stop, nil
 }
 
-// record stores the answers, unless one of them is wrong.
+// record stores the answers. If one of them names an unknown address, it stores none.
 func (e *recoverEdits) record(ctx context.Context, records question.Records) error {
 	j, err := records.Journal.Read(ctx)
 	if err != nil {
 		return err
 	}
-	ledger, unread := records.Approvals.Read(ctx) // an answer about a create does without it
+	ledger, unread := records.Approvals.Read(ctx) // only answers about updates and actions need this record
 	all := question.Facts{Journal: j, Approvals: ledger}.All()
 	var answers []question.Answer
-	for _, pair := range e.imports { // both a key and an ID may contain an equals sign
+	// Match each pair against the known addresses, because both an instance key and an ID may contain an equals sign.
+	for _, pair := range e.imports {
 		i := slices.IndexFunc(all, func(q question.Question) bool { return q.IsCreate && strings.HasPrefix(pair, q.Address+"=") })
 		if i < 0 || pair == all[i].Address+"=" {
 			return cmdline.Usagef("--import %q is not ADDRESS=ID with an address of the journal; nothing was changed "+
@@ -130,18 +134,20 @@ func (e *recoverEdits) record(ctx context.Context, records question.Records) err
 	})
 }
 
-// entryView is how an entry of a journal, an update or an action is printed. A rescued state has no address.
+// entryView is one row of captf state recover: an entry of the journal, an interrupted update or action, or a rescued
+// state. Only the last has no Address.
 type entryView struct {
 	Address string    `json:"address,omitempty"`
 	Status  string    `json:"status"`
 	ID      string    `json:"id,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
 	Next    string    `json:"next"`
-	// Candidates has the import IDs that the last run has asked about. Nothing proves that one is the object.
+	// Candidates has the import IDs that the last run has asked about. Each may or may not be the resource's object.
 	Candidates []string `json:"candidates,omitempty"`
 }
 
-// markAsked notes that the last run has stopped with a question about an address.
+// markAsked updates the rows for the address of q, a question with which the last run has stopped. They get its
+// candidates, and the advice to answer it.
 func markAsked(views []entryView, q question.Question) {
 	for i := range views {
 		if views[i].Address == q.Address {
@@ -176,7 +182,8 @@ func nextFor(run journal.Run, e journal.Entry) string {
 		return e.Undeletable + ": finish it by hand, and untaint it"
 	case e.LostSecret != "" && !e.WithoutSecret:
 		return "an import leaves its " + e.LostSecret + " empty: delete the object and --dismiss it, or --import it all the same"
-	case run.Searchable(e) && e.Status == journal.Unknown: // a recovery has seen it
+	// a recovery has already tried this entry, without a result
+	case run.Searchable(e) && e.Status == journal.Unknown:
 		return "if the last run has asked about it, its log has the question and the answers; each apply or destroy looks for it again"
 	case run.Searchable(e):
 		return "unless the state has it, the next apply or destroy searches for it; if that stops with candidates, --import one or --dismiss"

@@ -13,7 +13,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// permission is what the user confirmed about a lock to release.
+// permission holds the flags --id and --foreign, with which the user confirms which lock to release.
 type permission struct {
 	id      string
 	foreign bool
@@ -39,7 +39,7 @@ holder is dead first. If somebody else takes the lock in the meantime, it is lef
 // releaseView is the outcome of a release.
 type releaseView struct {
 	Outcome lock.Outcome `json:"outcome"`
-	Lock    lockView     `json:"lock"` // before the release
+	Lock    lockView     `json:"lock"` // the lock as it was before the release
 }
 
 func (a *app) release(ctx context.Context, which *objectFlags, args []string, may permission, out *output) error {
@@ -51,7 +51,8 @@ func (a *app) release(ctx context.Context, which *objectFlags, args []string, ma
 		return err
 	}
 	if err := allowed(found, may); err != nil {
-		_ = table.Write(a.streams.ErrOut, nil, v.rows(a.now())) // the error is printed next
+		// show the lock first; the refusal below is the error to report
+		_ = table.Write(a.streams.ErrOut, nil, v.rows(a.now()))
 		return fmt.Errorf("release the lock of %s: %w", v.name, err)
 	}
 	done, err := lock.Release(ctx, cl.client.CoordinationV1().Leases(cl.namespace), v.Lease, found.Lock.ID())

@@ -9,8 +9,9 @@ import (
 	"github.com/captf/captf-runner/internal/text/table"
 )
 
-// answerResume gives the doctor's advice to somebody who has guessed a command resume. There is no such command,
-// because the stored root may have a merge that has been reverted since.
+// answerResume handles "captf resume STACK", a command that users guess, by printing the doctor's advice for the
+// stopped run. The command does not exist on purpose: it would apply the stored root module, which may have a merge
+// that has been reverted since.
 func (a *app) answerResume(ctx context.Context, stack string) error {
 	const unknown = "there is no command resume, and nothing was started"
 	cl, o, err := a.object(ctx, &objectFlags{}, []string{stack})

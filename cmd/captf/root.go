@@ -17,7 +17,7 @@ import (
 
 // app is what all commands share.
 type app struct {
-	name    string // what the user types
+	name    string // the program as the user types it: "captf" or "kubectl captf"
 	streams streams
 	flags   *configFlags
 	getenv  func(string) string
@@ -57,7 +57,7 @@ Exit codes: 0 done, 1 failed, refused, missing or not as it should be, 2 usage; 
 			}
 			return a.unknown(c, args)
 		},
-		// launch has a hook of its own, and checks its flags itself.
+		// Refuse empty flag values. The command launch replaces this hook with its own, and does that check itself.
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return nonempty.Check(c.Flags()) },
 	}
 	root.SetIn(a.streams.In)
@@ -95,7 +95,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	c, _, _ := root.Find(args)
 	args, err := withDoubleDashes(root, args)
 	if err == nil {
-		root.SetArgs(append([]string{}, args...)) // for nil, cobra would take those of the process
+		root.SetArgs(append([]string{}, args...)) // never pass nil, for which cobra would use os.Args
 		c, err = root.ExecuteContextC(ctx)
 	}
 	if launched, ok := errors.AsType[cli.Exit](err); ok {
@@ -104,7 +104,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	return cmdline.Report(a.streams.ErrOut, c.CommandPath(), c.UseLine(), err, withAdvice)
 }
 
-// exactArgs is for a command that takes exactly the arguments in its usage line.
+// exactArgs returns a check that a command has exactly n arguments. what describes them in the usage error.
 func exactArgs(n int, what string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error { return cmdline.CheckArgs(args, n, what) }
 }

@@ -25,28 +25,30 @@ import (
 // sourceFlags choose the state that a command reads.
 type sourceFlags struct{ objectFlags }
 
-// open opens a state: "-" is standard input; anything else is the address of a state server, an
-// object or a file.
+// open opens the state that a SOURCE argument names. "-" is standard input. Anything else is the address of a state
+// server, a stack or a file.
 func (a *app) open(ctx context.Context, flags *sourceFlags, arg string) (io.ReadCloser, error) {
 	switch {
 	case isAddress(arg):
 		return a.openAddress(ctx, arg)
 	case arg == "-", !isObject(arg):
-		data, err := textfile.ReadArg(arg, a.streams.In, 2*state.MaxSize) // it may be in UTF-16
+		// allow twice the size of a state, since the file may be in UTF-16
+		data, err := textfile.ReadArg(arg, a.streams.In, 2*state.MaxSize)
 		return io.NopCloser(bytes.NewReader(data)), err
 	}
 	doc, err := a.openObject(ctx, flags, []string{arg})
 	if err == nil || hasKind(arg) {
 		return doc, err
 	}
-	if errors.As(err, new(inventory.NoMatch)) { // no usage error: the kind may be meant as a folder
+	// Drop the usage exit code of an unknown kind: the part before the slash may be meant as a folder.
+	if errors.As(err, new(inventory.NoMatch)) {
 		err = errors.New(err.Error())
 	}
 	return nil, fmt.Errorf("%w (and there is no file %s)", err, arg)
 }
 
-// isObject reports whether an argument refers to an object. A file comes first, unless its name
-// begins with a kind: then it needs a leading ./.
+// isObject reports whether a SOURCE argument names a stack rather than a file. An existing file or folder wins, unless
+// the argument begins with a known kind, as in tc/prod. Such a file has to be written with a leading ./.
 func isObject(arg string) bool {
 	_, errTarget := inventory.ParseTarget(arg)
 	_, errFile := os.Stat(arg)
@@ -97,7 +99,8 @@ func (a *app) openAddress(ctx context.Context, address string) (io.ReadCloser, e
 	return doc, nil
 }
 
-// serverError is an error of a state server or a registry. Advice about clusters does not fit it.
+// serverError wraps an error of a state server or a registry, so that [withAdvice] adds no advice about the Kubernetes
+// cluster to it.
 type serverError struct{ error }
 
 func (e serverError) Unwrap() error { return e.error }
@@ -126,14 +129,15 @@ func (a *app) openObject(ctx context.Context, flags *sourceFlags, args []string)
 	if err != nil {
 		return nil, view.Error(err)
 	}
-	doc, err := source.OpenUnlimited() // those who parse it have a limit of their own
+	doc, err := source.OpenUnlimited() // no size limit here, since the commands that parse a state have their own
 	if err != nil {
 		return nil, view.Error(cl.withNames(ctx, o, cl.lost(ctx, o, err)))
 	}
 	return io.NopCloser(doc), nil
 }
 
-// source returns the state of an object, or a copy of it.
+// source returns the state of a stack. If copyName is not empty, it returns the backup or rescue set with that name or
+// serial instead.
 func (cl *cluster) source(ctx context.Context, o naming.Object, copyName string) (state.Source, error) {
 	if copyName != "" {
 		return cl.copySource(ctx, cl.name(o), naming.Suffix(o), copyName)
@@ -151,8 +155,8 @@ func (cl *cluster) source(ctx context.Context, o naming.Object, copyName string)
 	return set.Source(false), nil
 }
 
-// lost returns the error that a state is lost if err says that there is none, but its copies show
-// that there was one.
+// lost turns the error "state not found" into "state lost" if the stack's backups show that it had a state. It returns
+// other errors unchanged.
 func (cl *cluster) lost(ctx context.Context, o naming.Object, err error) error {
 	if !errors.Is(err, state.NotFound) {
 		return err
@@ -163,7 +167,7 @@ func (cl *cluster) lost(ctx context.Context, o naming.Object, err error) error {
 	return err
 }
 
-// withDoctor adds the doctor command for the object to an error about its state.
+// withDoctor appends the advice to run captf doctor to an error about a stack's state. It returns nil for nil.
 func (cl *cluster) withDoctor(o naming.Object, err error) error {
 	if err == nil {
 		return nil

@@ -18,19 +18,22 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// standing is how a stack stands, for status and doctor alike.
+// standing is the current condition of a stack: its last runs, and what it needs from a person. captf status and captf
+// doctor both use it.
 type standing struct {
 	history.Summary
 	// destroyed is when the state was deleted, if there is no new one.
 	destroyed time.Time
-	// problem says why the history cannot be read. The rest then goes by the Jobs alone.
+	// problem says why the history cannot be read, if so. The other fields are then based on the Jobs alone.
 	problem string
-	// stopped has the facts of the incident, if there is one, and unread says which of them could not be read.
+	// stopped has the facts about a run that has stopped unfinished, and is nil if there is none. unread has an error
+	// for each of those facts that could not be read.
 	stopped *next.Facts
 	unread  []error
 }
 
-// standingOf takes the outcomes of unrecorded Jobs from judged.
+// standingOf works out the condition of a stack from its history, its Jobs and their pods. judged has the outcomes of
+// Jobs that have ended but are not recorded yet, as [cluster.judgeUnrecorded] returns them.
 func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []launch.Run) (st standing, err error) {
 	var digest history.History
 	if s.History != nil {
@@ -71,7 +74,8 @@ func (cl *cluster) standingOf(ctx context.Context, s *inventory.Stack, judged []
 	return st, nil
 }
 
-// wholeHistory lists the Secret by its name, because status has no right to get any. A damaged history is empty.
+// wholeHistory reads a stack's complete history from its Secret. It uses a list with a field selector, because a user
+// of captf status may lack the right to get Secrets. A missing or damaged history is returned as an empty one.
 func (cl *cluster) wholeHistory(ctx context.Context, secret metav1.ObjectMeta) (history.History, error) {
 	list, err := cl.client.CoreV1().Secrets(secret.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + secret.Name})
 	if err != nil || len(list.Items) == 0 {
@@ -91,8 +95,8 @@ func (cl *cluster) factsOf(ctx context.Context, s *inventory.Stack, in history.I
 	return &facts, unread
 }
 
-// markByPods marks the running Jobs whose pods are being deleted or cannot start, both in the stack and among runs. It marks
-// none for a user who may not list pods.
+// markByPods sets the reason of each running Job whose pod is being deleted or cannot start, both in s.Jobs and in
+// runs. It does nothing for a user who may not list pods.
 func (cl *cluster) markByPods(ctx context.Context, s *inventory.Stack, runs []history.Run) error {
 	for i, job := range s.Jobs {
 		if job.Outcome != history.Running {
@@ -122,8 +126,8 @@ func (cl *cluster) markByPods(ctx context.Context, s *inventory.Stack, runs []hi
 	return nil
 }
 
-// judgeUnrecorded returns the stack's Jobs with the outcomes that a launcher will record, if any has ended
-// unwatched. It returns none for a user who may not read their pods.
+// judgeUnrecorded returns the stack's Jobs with the outcomes that a launcher would record, if any Job has ended while
+// no launcher was watching. It returns nil if there is no such Job, or if the user may not read their pods.
 func (cl *cluster) judgeUnrecorded(ctx context.Context, s *inventory.Stack) ([]launch.Run, error) {
 	if !slices.ContainsFunc(s.Jobs, history.Run.Unrecorded) {
 		return nil, nil
@@ -135,7 +139,7 @@ func (cl *cluster) judgeUnrecorded(ctx context.Context, s *inventory.Stack) ([]l
 	return runs, err
 }
 
-// takeOutcomes completes the unrecorded runs from the same Jobs as the launcher sees them.
+// takeOutcomes gives each run whose outcome is not recorded yet the outcome that the same Job has in judged.
 func takeOutcomes(runs []history.Run, judged []launch.Run) {
 	for _, r := range judged {
 		i := slices.IndexFunc(runs, func(job history.Run) bool { return job.UID == string(r.UID) && job.Unrecorded() })

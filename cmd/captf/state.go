@@ -40,7 +40,7 @@ type stateView struct {
 	Reason   string `json:"reason"`
 	Message  string `json:"message,omitempty"`
 
-	Next string `json:"next,omitempty"` // what to do about it
+	Next string `json:"next,omitempty"` // what to do if the state cannot be read
 
 	Summary *summaryView `json:"state,omitempty"` // nil if the state cannot be read
 
@@ -48,7 +48,7 @@ type stateView struct {
 	name, shownCluster string
 }
 
-// usable decides the exit code. A state that OpenTofu encrypted counts as usable.
+// usable reports whether captf state show exits with 0: the state is readable, or OpenTofu has encrypted it.
 func (v stateView) usable() bool {
 	return v.Readable == "True" || v.Reason == string(state.Encrypted)
 }
@@ -72,9 +72,9 @@ type outputView struct {
 	Sensitive bool   `json:"sensitive"`
 }
 
-// readState reads the state and judges it as a controller would that knows of no Job. unknown is
-// the reason why the object's cluster is unknown, or nil. It only returns errors that are not about
-// the state itself: those go into the view.
+// readState reads a stack's state, and checks it as a controller would that knows of no Job. unknown is the error with
+// which the lookup of the stack's Cluster API cluster has failed, or nil. A problem with the state itself goes into the
+// view, and only other errors are returned.
 func (cl *cluster) readState(ctx context.Context, o naming.Object, unknown error) (stateView, error) {
 	v := stateView{
 		Object: inventory.Name(o), Namespace: o.Namespace, Cluster: o.Cluster, Suffix: naming.Suffix(o),
@@ -102,9 +102,9 @@ func (v *stateView) setReading(sum *state.Summary, encrypted bool, err error) {
 	}
 }
 
-// checkLabels returns an error if Jobs would not find the state by its labels. If the labels name
-// several clusters, some are certainly wrong. If the cluster is unknown for another reason, nothing
-// can be said about them.
+// checkLabels returns an error if Jobs would not find the state by its labels. unknown is the error with which the
+// lookup of the stack's Cluster API cluster has failed, or nil. If the labels name several clusters, some are certainly
+// wrong. After any other such error, the labels cannot be checked.
 func checkLabels(set *chunks.Set, unknown error) error {
 	switch {
 	case unknown == nil:
@@ -140,8 +140,8 @@ func (cl *cluster) nextForState(ctx context.Context, set *chunks.Set, err error)
 	return doctor, false
 }
 
-// strangerOf returns the Secret that an error is about if it has the labels of a state, but not the
-// name of one of its chunks.
+// strangerOf returns the name of the Secret that err is about, if that Secret has the labels of the stack's state but
+// is not named like one of its chunks. Otherwise it returns "".
 func strangerOf(o naming.Object, err error) string {
 	e := (*state.Error)(nil)
 	if !errors.As(err, &e) || e.Reason != state.Inconsistent || e.Secret == "" {
@@ -153,9 +153,9 @@ func strangerOf(o naming.Object, err error) string {
 	return e.Secret
 }
 
-// relabel returns one command that gives all Secrets of a state the labels that a runtime looks
-// for. If nothing names the cluster any more, the user has to provide it first: an empty one would
-// hide the state for good.
+// relabel returns a kubectl command that gives all Secrets of a state the labels that Terraform's backend looks for. If
+// the stack's Cluster API cluster is no longer known, it returns the doctor's command with --cluster-name instead,
+// because an empty cluster label would hide the state for good.
 func (cl *cluster) relabel(ctx context.Context, set *chunks.Set, doctor string) string {
 	wrong, err := set.Mislabelled()
 	if err != nil {
@@ -176,7 +176,7 @@ func (cl *cluster) relabel(ctx context.Context, set *chunks.Set, doctor string) 
 	return fmt.Sprintf("%s label secret --overwrite -n %s %s", cl.kubectl, set.Object.Namespace, strings.Join(words, " "))
 }
 
-// outside reports whether the labels say that an object is outside any cluster.
+// outside reports whether the labels say that a stack belongs to no Cluster API cluster.
 func (cl *cluster) outside(ctx context.Context, o naming.Object) bool {
 	name, named, err := cl.inventory().Cluster(ctx, o)
 	return err == nil && named && name == ""

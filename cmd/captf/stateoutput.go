@@ -48,7 +48,8 @@ If the only output is ` + naming.ModuleOutput + `, as after a launch without --o
 	return c
 }
 
-// split checks the command line, and returns the arguments that name the object and the output.
+// split checks the command line, and splits its arguments into STACK and the output's NAME. Each has at most one
+// element.
 func (f *outputFlags) split(args []string) (object, name []string, err error) {
 	if name = args; f.suffix == "" && len(args) > 0 {
 		object, name = args[:1], args[1:]
@@ -112,8 +113,12 @@ func (a *app) readOutputs(ctx context.Context, which *sourceFlags, object []stri
 	return sum.Outputs, nil
 }
 
-// copiedOutputs returns the outputs that a Job has copied from a state that only the runtime reads, or else an error that wraps none.
-// A sensitive one has no value there, so it is left out wherever its value would be printed.
+// copiedOutputs returns the outputs of a state that captf cannot read, from the copy that a Job has made of them. none
+// is the error which says that the state is encrypted or in another backend. If there is no current copy, the returned
+// error wraps it.
+//
+// The copy has no values for sensitive outputs. Asking for one by name is an error, and JSON and YAML leave them out
+// with a warning.
 func (a *app) copiedOutputs(ctx context.Context, f *outputFlags, object, name []string, none error) (map[string]state.Output, error) {
 	cl, o, err := a.object(ctx, &f.objectFlags, object)
 	suffix, copier := naming.Suffix(o), "launch drift"
@@ -212,7 +217,8 @@ func findOutput(outputs map[string]state.Output, name string) (cty.Value, error)
 	return cty.NilVal, fmt.Errorf("the state has no output %q: it has %q", name, names)
 }
 
-// moduleMembers returns the outputs of a module whose root has kept them all in one.
+// moduleMembers returns the module's own outputs, if the state has only the one output in which a generated root module
+// keeps them all. Otherwise it returns nil.
 func moduleMembers(outputs map[string]state.Output) map[string]cty.Value {
 	whole, err := valueOf(outputs[naming.ModuleOutput])
 	if len(outputs) != 1 || err != nil || whole.IsNull() || !whole.Type().IsObjectType() {

@@ -21,20 +21,21 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// statusView is how one stack stands.
+// statusView is one row of captf status.
 type statusView struct {
-	Object    string `json:"object"` // empty if the labels do not name it
+	Object    string `json:"object"` // the stack's full name; empty if the labels do not give it
 	Namespace string `json:"namespace"`
 	Suffix    string `json:"suffix"`
 	// Destroyed is when the state was deleted, if there is no new one.
 	Destroyed time.Time    `json:"destroyed,omitzero"`
 	Last      *runView     `json:"last"`       // nil if no run is known
-	Check     *runView     `json:"driftCheck"` // nil if there was none since the last apply
+	Check     *runView     `json:"driftCheck"` // the last drift check; nil if there was none since the last apply
 	WaitsFor  history.Wait `json:"waitsFor,omitempty"`
-	// Unfinished is an apply that has begun to change resources, and Applied the last one that succeeded.
+	// Unfinished is an apply that has begun to change resources but has not succeeded. Applied is the last apply that
+	// has succeeded.
 	Unfinished *runView `json:"unfinished,omitempty"`
 	Applied    *runView `json:"applied,omitempty"`
-	// InDoubt has the resources whose updates were cut off, and that a person has to check.
+	// InDoubt has the resources whose updates were interrupted, and that a person has to check.
 	InDoubt []string `json:"updatesInDoubt,omitempty"`
 	// Problem says why the history cannot be read. The other fields then go by the Jobs alone.
 	Problem string `json:"problem,omitempty"`
@@ -80,8 +81,9 @@ func (a *app) newStatusCommand() *cobra.Command {
 	return c
 }
 
-// status makes three lists, a fourth if a run may be waiting for an answer, and more for each stack
-// whose Job runs or has ended unwatched, whose apply or destroy has stopped, or that has a cut-off update.
+// status returns the rows for all stacks of the namespace. That takes three list requests, and a fourth if a run may be
+// waiting for an approval. A stack needs further requests only if its Job is running or has ended unrecorded, if its
+// apply or destroy has stopped, or if it has an interrupted update.
 func (cl *cluster) status(ctx context.Context) ([]statusView, error) {
 	stacks, err := cl.inventory().Stacks(ctx)
 	if err != nil {
@@ -137,7 +139,8 @@ func (cl *cluster) statusOf(ctx context.Context, stacks ...*inventory.Stack) ([]
 	return views, nil
 }
 
-// addDoubts sets InDoubt. It reads only the records that are marked as having cut-off updates.
+// addDoubts sets InDoubt in the views. It reads a stack's record of approvals only if a label says that the record has
+// interrupted updates.
 func (cl *cluster) addDoubts(ctx context.Context, views []statusView) error {
 	marked, err := cl.inventory().Secrets(ctx, approval.CutOffLabel)
 	if err != nil {
@@ -171,7 +174,8 @@ func viewStatus(s *inventory.Stack, st standing) statusView {
 		Last: viewRun(st.Last), Check: viewRun(st.Check), Unfinished: viewRun(st.Unfinished), Applied: viewRun(st.Applied),
 	}
 	for _, err := range st.unread {
-		if !apierrors.IsForbidden(err) { // whoever may only list does without the journal
+		// A user who may only list Secrets cannot read the journal, which is no problem to report.
+		if !apierrors.IsForbidden(err) {
 			v.Problem = cmp.Or(v.Problem, err.Error())
 		}
 	}
@@ -237,7 +241,7 @@ func (v statusView) row(name string, now time.Time) []string {
 		drift = "none " + v.Check.age(now) + " ago"
 	}
 	outcome := v.Last.outcome()
-	if !v.Destroyed.IsZero() && v.Last.Op != naming.Destroy { // as after state forget
+	if !v.Destroyed.IsZero() && v.Last.Op != naming.Destroy { // for example after captf state forget
 		outcome += "; the state is gone"
 	}
 	return []string{name, v.Last.operation(), outcome, v.Last.age(now), v.Last.Who, drift, string(v.WaitsFor)}
@@ -250,7 +254,7 @@ func (v *runView) age(now time.Time) string {
 	return duration.HumanDuration(now.Sub(v.Finished))
 }
 
-// commitAndAge returns an empty cell for nil.
+// commitAndAge returns a table cell with the run's commit and its age. The cell is empty if v is nil.
 func (v *runView) commitAndAge(now time.Time) string {
 	if v == nil {
 		return ""

@@ -12,7 +12,7 @@ import (
 	"github.com/captf/captf-runner/internal/text/shell"
 )
 
-// equivalents has the command of captf for each habit from terraform, kubectl and gh.
+// equivalents maps commands that users know from terraform, kubectl and gh to the command of captf to suggest instead.
 var equivalents = map[string]string{
 	"describe":               "doctor STACK",
 	"force-unlock":           "lock release STACK",
@@ -45,7 +45,8 @@ func (a *app) unknown(c *cobra.Command, args []string) error {
 	return cmdline.Usagef("unknown command %q: %s -h lists the commands", typed, c.CommandPath())
 }
 
-// flagError reports a flag that cannot be parsed. After an unknown command, the flag is not what is wrong.
+// flagError reports a flag that cannot be parsed. If the flag follows an unknown subcommand, it reports that subcommand
+// instead.
 func (a *app) flagError(c *cobra.Command, err error) error {
 	if c.HasSubCommands() && c.Flags().NArg() > 0 {
 		return a.unknown(c, c.Flags().Args())
@@ -53,8 +54,8 @@ func (a *app) flagError(c *cobra.Command, err error) error {
 	return cmdline.Usage(err)
 }
 
-// launchMeant returns the arguments that were meant if args have an operation without the word launch,
-// as in "apply prod -f envs/prod". Otherwise it returns nil.
+// launchMeant recognises an operation that lacks the word launch, as in "apply prod -f envs/prod", and returns the
+// corrected arguments. For any other command line it returns nil.
 func launchMeant(root *cobra.Command, args []string) []string {
 	found, _, _ := root.Find(args)
 	words := positions(root, args)
@@ -69,7 +70,8 @@ func launchMeant(root *cobra.Command, args []string) []string {
 	operands := len(positions(operation, args)) - 1
 	wantsHelp := slices.Contains(args, "-h") || slices.Contains(args, "--help")
 	if found != root {
-		// Plan is a command too. It keeps its help, and its error for a mistyped "plan show STACK".
+		// "plan" is also a command of its own. Leave it to that command to print its help, or the error for a mistyped
+		// "plan show STACK".
 		alone := at == len(args)-1
 		if alone || wantsHelp || operands > 1 {
 			return nil
@@ -98,14 +100,14 @@ func positions(c *cobra.Command, args []string) (indexes []int) {
 			flag = flags.ShorthandLookup(name)
 		}
 		if flag != nil && flag.NoOptDefVal == "" {
-			i++ // its value
+			i++ // skip the flag's value
 		}
 	}
 	return indexes
 }
 
-// commandLine returns the command with these arguments for a shell. It has placeholders for the values that may be
-// secret, which the shell may have expanded.
+// commandLine formats captf with these arguments as a command to print. It puts placeholders for the values of --token,
+// --var and --backend-config, because the user's shell may have expanded a secret into them.
 func (a *app) commandLine(args []string) string {
 	words := []string{a.name}
 	for i := 0; i < len(args); i++ {
@@ -126,7 +128,7 @@ func (a *app) commandLine(args []string) string {
 			words = append(words, flag+"=TOKEN")
 		case isPair:
 			words = append(words, flag, shell.Quote(key)+"=VALUE")
-		default: // a file
+		default: // the name of a file, which is no secret
 			words = append(words, flag, shell.Quote(value))
 		}
 	}

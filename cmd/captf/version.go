@@ -8,8 +8,8 @@ import (
 	"github.com/captf/captf-runner/cmd/internal/buildinfo"
 )
 
-// The linker sets these for a release. A plain go build takes them from the module and the
-// checkout.
+// The linker sets these for a release. If they are empty, as after a plain go build, the version and the commit come
+// from Go's build information.
 var (
 	version = ""
 	commit  = ""

@@ -12,7 +12,7 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// The Workspaces of examples/controller.
+// The API version and the kind of Workspace, the custom resource of examples/controller.
 const (
 	workspaceVersion             = "example.captf.io/v1alpha1"
 	workspaceKind    naming.Kind = "Workspace.example.captf.io"
@@ -30,7 +30,8 @@ type workspace struct {
 	} `json:"status"`
 }
 
-// object returns what the names of the Workspace's state are derived from.
+// object returns the identity of the Workspace's stack, from which the names of its Secrets are derived. With
+// spec.takeOver, that is the stack which captf launch has created under the same name.
 func (w workspace) object() naming.Object {
 	o := naming.Object{Kind: workspaceKind, Namespace: w.Namespace, Name: w.Name}
 	if w.Spec.TakeOver {
@@ -45,7 +46,7 @@ func (cl *cluster) workspaces() string {
 
 func (cl *cluster) workspace(ctx context.Context, name string) (w workspace, err error) {
 	answer := cl.client.CoreV1().RESTClient().Get().AbsPath(cl.workspaces(), name).SetHeader("Accept", "application/json").Do(ctx)
-	body, _ := answer.Raw() // its error lacks the server's message
+	body, _ := answer.Raw() // use answer.Error instead, which has the server's message
 	err = cmp.Or(answer.Error(), json.Unmarshal(body, &w))
 	if err != nil {
 		return w, fmt.Errorf("read Workspace %s: %w", name, err)
@@ -53,7 +54,8 @@ func (cl *cluster) workspace(ctx context.Context, name string) (w workspace, err
 	return w, nil
 }
 
-// orWorkspace finds a Workspace for which nothing is stored yet. Without one it returns noMatch.
+// orWorkspace returns the stack of the Workspace that arg names, for which nothing may be stored yet. If it finds no
+// such Workspace, it returns the error noMatch.
 func (cl *cluster) orWorkspace(ctx context.Context, arg string, noMatch error) (naming.Object, error) {
 	name, ok := workspaceName(arg)
 	if !ok {
@@ -66,13 +68,15 @@ func (cl *cluster) orWorkspace(ctx context.Context, arg string, noMatch error) (
 	return w.object(), nil
 }
 
-// conditions returns those of the object's Workspace, or of the one that is named like a launched stack.
+// conditions returns the status conditions of the Workspace that has the stack's name, or nil if there is none. It also
+// looks for a stack of captf launch, because a Workspace may have taken that over.
 func (cl *cluster) conditions(ctx context.Context, o naming.Object) ([]metav1.Condition, error) {
 	if o.Kind != workspaceKind && o.Kind != naming.Cluster {
 		return nil, nil
 	}
 	w, err := cl.workspace(ctx, o.Name)
-	if apierrors.IsNotFound(err) || err != nil && o.Kind == naming.Cluster { // most stacks have none
+	// Most stacks of captf launch have no Workspace, so ignore any error for them.
+	if apierrors.IsNotFound(err) || err != nil && o.Kind == naming.Cluster {
 		return nil, nil
 	}
 	return w.Status.Conditions, err

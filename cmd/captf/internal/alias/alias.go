@@ -1,7 +1,8 @@
-// Package alias lets the library work on a state that lies under another suffix than its object's, as after a
-// restore into a namespace with another name.
+// Package alias lets package launch and its helpers work on a state that is stored under another suffix than the one
+// derived from its stack, as after a restore into a namespace with another name. The suffix is the part of the Secrets'
+// names that identifies the stack.
 //
-// The library derives every name from the object, and a suffix does not tell which namespace it was derived from. So
+// Those packages derive every name from the stack, and a suffix does not tell which namespace it was derived from. So
 // the clients of this package exchange the two suffixes in each request, and exchange them back in its answer.
 package alias
 
@@ -19,16 +20,18 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// View shows what is stored under a suffix as if it had the object's own. If the two are the same, it changes nothing.
+// View makes the Secrets and Leases with the suffix stored look as if they had the suffix own, which is derived from
+// the stack. If the two are the same, it changes nothing.
 type View struct{ own, stored string }
 
-// New returns the view of a suffix for an object.
+// New returns the view in which the state with this suffix appears as the state of the stack o.
 func New(o naming.Object, suffix string) View { return View{own: naming.Suffix(o), stored: suffix} }
 
-// Stored returns a name or a message of the library with the names that the API server has.
+// Stored replaces the stack's own suffix in a name or a message with the stored one, so that the text names the Secrets
+// that really exist.
 func (v View) Stored(text string) string { return strings.ReplaceAll(text, v.own, v.stored) }
 
-// Error is [View.Stored] for an error, which may be nil.
+// Error returns err with [View.Stored] applied to its message. It returns nil for nil.
 func (v View) Error(err error) error {
 	if err == nil {
 		return nil
@@ -44,7 +47,8 @@ type storedError struct {
 func (e storedError) Error() string { return e.message }
 func (e storedError) Unwrap() error { return e.cause }
 
-// Swap exchanges the two suffixes. It works in both directions, so that what does have the object's own suffix is out of reach.
+// Swap replaces each of the two suffixes in text with the other. Because it works in both directions, a request for the
+// stack's state never reaches the Secrets that really have the stack's own suffix.
 func (v View) Swap(text string) string {
 	return strings.NewReplacer(v.own, v.stored, v.stored, v.own).Replace(text)
 }
@@ -56,7 +60,7 @@ func (v View) swapIn(meta *metav1.ObjectMeta) {
 	}
 }
 
-// Secrets returns a client that sees the view.
+// Secrets wraps a client so that it exchanges the two suffixes in the names and labels of Secrets.
 func (v View) Secrets(client launch.Secrets) launch.Secrets { return secrets{v, client} }
 
 type secrets struct {
@@ -101,7 +105,7 @@ func (s secrets) Update(ctx context.Context, secret *corev1.Secret, opts metav1.
 	return s.swapped(updated), err
 }
 
-// Patch leaves the patch as it is, so that must name no suffix.
+// Patch exchanges the suffixes in the Secret's name, but not in the patch. So the patch must not contain a suffix.
 func (s secrets) Patch(ctx context.Context, name string, kind types.PatchType, patch []byte, opts metav1.PatchOptions, subresources ...string) (*corev1.Secret, error) {
 	patched, err := s.client.Patch(ctx, s.view.Swap(name), kind, patch, opts, subresources...)
 	return s.swapped(patched), err
@@ -111,7 +115,7 @@ func (s secrets) Delete(ctx context.Context, name string, opts metav1.DeleteOpti
 	return s.client.Delete(ctx, s.view.Swap(name), opts)
 }
 
-// Leases returns a client that sees the view.
+// Leases wraps a client so that it exchanges the two suffixes in the names and labels of Leases.
 func (v View) Leases(client chunks.Leases) chunks.Leases { return leases{v, client} }
 
 type leases struct {

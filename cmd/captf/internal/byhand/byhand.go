@@ -1,5 +1,5 @@
-// Package byhand has what the commands share that change a state without a Job: they keep clear of Jobs, hold the
-// lock, and keep a copy of what they replace or delete.
+// Package byhand has the steps that captf state push and captf state forget share. Both change a state without a Job.
+// So both check that no Job is running, hold the state's lock, and keep a copy of what they replace or delete.
 package byhand
 
 import (
@@ -19,28 +19,33 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// lockedTime limits the work under the lock, which an interrupt does not cut short.
+// lockedTime limits the work that is done under the state's lock. An interrupt does not cancel that work, so this is
+// its only limit.
 const lockedTime = 5 * time.Minute
 
 // Stack is the stack whose state a command changes.
 type Stack struct {
 	Clients launch.Clients
 	Object  naming.Object
-	// Suffix is that of the state. It is the object's own, unless the state is [Stack.Misplaced].
+	// Suffix is the suffix in the names of the state's Secrets. It is the one derived from Object, unless the state is
+	// [Stack.Misplaced].
 	Suffix string
-	Captf  string // how the commands in advice begin
+	Captf  string // the program as the user types it, for suggested commands
 }
 
-// Misplaced reports whether the state lies under another suffix than the one that the object's Jobs use.
+// Misplaced reports whether the state is stored under another suffix than the one that the stack's Jobs use, as after a
+// restore from another namespace.
 func (s Stack) Misplaced() bool { return s.Suffix != naming.Suffix(s.Object) }
 
-// View returns the view in which the state has the object's own suffix.
+// View returns the mapping between the suffix under which the state is stored and the suffix that is derived from the
+// stack.
 func (s Stack) View() alias.View { return alias.New(s.Object, s.Suffix) }
 
-// Secrets returns the client of that view.
+// Secrets returns a client in which the state's Secrets have the names that are derived from the stack, even if the
+// state is [Stack.Misplaced].
 func (s Stack) Secrets() launch.Secrets { return s.View().Secrets(s.Clients.Secrets) }
 
-// Chunks gives access to the state.
+// Chunks returns the API for reading and deleting the Secrets of the state.
 func (s Stack) Chunks() chunks.API {
 	return chunks.API{Secrets: s.Secrets(), Leases: s.View().Leases(s.Clients.Leases)}
 }
@@ -48,25 +53,25 @@ func (s Stack) Chunks() chunks.API {
 // Copies gives access to the backups and rescue sets.
 func (s Stack) Copies() backup.Store { return backup.Store{Secrets: s.Secrets()} }
 
-// Labels returns those by which Jobs find the state.
+// Labels returns the labels by which the stack's Jobs find the state's Secrets.
 func (s Stack) Labels() (map[string]string, error) {
 	own, err := naming.Labels(s.Object)
 	return naming.BackendSelector(s.Suffix, own), err
 }
 
-// CheckLock returns the verdict on the state's lock.
+// CheckLock reads the state's lock, and finds out whether its holder is alive.
 func (s Stack) CheckLock(ctx context.Context) (lock.Finding, error) {
 	return stacklock.Checker{Leases: s.Clients.Leases, Pods: s.Clients.Pods, Launched: s.Clients.Phase}.Check(ctx, s.Object, s.Suffix)
 }
 
-// Locked calls work while it holds the lock for an operation. It takes over the lock with the ID stale, if there is one.
-// work gets the ID of the new lock.
+// Locked takes the state's lock in the name of operation, calls work with the new lock's ID, and releases the lock. If
+// stale is not empty, it is the ID of an existing lock that may be taken over.
 func (s Stack) Locked(ctx context.Context, operation, stale string, work func(ctx context.Context, lockID string) error) error {
 	labels, err := s.Labels()
 	if err != nil {
 		return err
 	}
-	host, _ := os.Hostname() // only for people
+	host, _ := os.Hostname() // the host name is only shown to people, so it may be empty
 	claim := lock.Claim{
 		Name: naming.LockLease(s.Suffix), Labels: labels, Stale: stale,
 		Info: lock.Info{ID: rand.Text(), Operation: operation, Who: "captf@" + host, Created: time.Now()},
@@ -91,7 +96,8 @@ func (s Stack) CheckJobs(runs []launch.Run) error {
 		switch {
 		case !run.Finished:
 			return fmt.Errorf("job %s is running: wait for it to end", run.Name)
-		case !run.Booked && !run.ByCAPTF: // booking would take the changed state for the Job's work
+		// A launcher that records the outcome later would take the changed state for this Job's work.
+		case !run.Booked && !run.ByCAPTF:
 			return fmt.Errorf("job %s has ended, but its outcome is not recorded yet: wait for its controller, or run: %s launch attach %s -n %s",
 				run.Name, s.Captf, run.Name, s.Object.Namespace)
 		}
@@ -99,7 +105,8 @@ func (s Stack) CheckJobs(runs []launch.Run) error {
 	return nil
 }
 
-// CheckSecrets returns an error unless the set is the state that a Job would find.
+// CheckSecrets returns an error if a Job would not find exactly the Secrets of set as its state: one of them is not a
+// chunk of the state, or their labels are wrong.
 func (s Stack) CheckSecrets(set *chunks.Set) error {
 	if set.Unclaimed() {
 		return nil

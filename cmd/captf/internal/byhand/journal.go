@@ -14,14 +14,14 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// annotationCopied is on a journal that has gone along with its state to another stack. Its value is the digest of
-// the journal at that time, so a later entry or answer does not count as copied.
+// annotationCopied marks the Secret of a journal that captf state push has copied to another stack, along with its
+// state. The value is the digest of the journal at that time, so the mark no longer counts after a new entry or answer.
 const annotationCopied = "captf.io/copied-digest"
 
-// Journal is the journal of a state, as it was read.
+// Journal is a state's recovery journal, which lists what killed runs may have created, at the time when it was read.
 type Journal struct {
 	journal.Journal
-	// Copied is true if a push has taken exactly this journal to another stack.
+	// Copied is true if captf state push has copied this journal to another stack, and it has not changed since.
 	Copied bool
 
 	secret, digest string
@@ -46,7 +46,7 @@ func ReadJournal(ctx context.Context, secrets launch.Secrets, suffix string) (Jo
 	return Journal{Journal: content, Copied: secret.Annotations[annotationCopied] == digest, secret: name, digest: digest}, nil
 }
 
-// MarkCopied records that the journal, as it was read, is with another stack now.
+// MarkCopied records on the journal's Secret that the content in j has been copied to another stack.
 func (j Journal) MarkCopied(ctx context.Context, secrets launch.Secrets) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, annotationCopied, j.digest)
 	_, err := secrets.Patch(ctx, j.secret, types.MergePatchType, patch, metav1.PatchOptions{})

@@ -15,8 +15,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// Keep backs up the state, reads the copy back, and returns the names of its Secrets. It returns none if the set
-// holds no state.
+// Keep backs up the state in set, checks that the backup can be read, and returns the names of the backup's Secrets. It
+// returns none if the set holds no state.
 func (s Stack) Keep(ctx context.Context, set *chunks.Set) (kept []string, err error) {
 	if set.Unclaimed() || set.Unfilled() {
 		return nil, nil
@@ -39,7 +39,8 @@ func (s Stack) Keep(ctx context.Context, set *chunks.Set) (kept []string, err er
 	return kept, nil
 }
 
-// setAside copies the chunks of a state that can have no backup, as a restore does it.
+// setAside copies the Secrets of a state that is damaged or too large for a backup, byte for byte, as a restore does.
+// It returns the names of the copies.
 func (s Stack) setAside(ctx context.Context, set *chunks.Set) (kept []string, err error) {
 	version := set.Version()
 	for _, secret := range set.Found {

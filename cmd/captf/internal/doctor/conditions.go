@@ -12,14 +12,15 @@ import (
 	"github.com/captf/captf-runner/runner/state"
 )
 
-// ofConditions repeats what the controller says about a Workspace. No condition is a problem by itself, since
-// most of them pass, and the other areas judge their causes.
+// ofConditions returns a finding for each status condition of the stack's Workspace. It leaves out messages that the
+// findings in others already have. No condition counts as a problem, because most bad conditions are temporary, and the
+// other findings cover their causes.
 func (s Observed) ofConditions(others []Finding) (all []Finding) {
 	if s.ConditionsErr != nil {
 		return []Finding{{Area: "status", Level: Note, Text: s.ConditionsErr.Error()}}
 	}
 	for _, c := range s.Conditions {
-		if c.Type == state.ConditionType { // the doctor has read the state and the lock itself
+		if c.Type == state.ConditionType { // skip this condition: the doctor has read the state and the lock itself
 			continue
 		}
 		f := Finding{Area: "status", Level: Fine, Text: fmt.Sprintf("%s is %s, %s", c.Type, c.Status, c.Reason)}

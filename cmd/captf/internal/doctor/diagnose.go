@@ -46,10 +46,10 @@ type Finding struct {
 	Level Level  `json:"level"`
 	Text  string `json:"text"`
 	Next  string `json:"next,omitempty"`
-	// Steps has the commands one by one, if there is more to say than Next.
+	// Steps has the same advice as Next, split into sentences and commands. It is empty if Next is just one command.
 	Steps []next.Part `json:"steps,omitempty"`
 
-	story []string // what Text says before the steps, in sentences
+	story []string // for a stopped run: the sentences with which Text begins, before its steps
 }
 
 // Diagnose returns the findings in the order in which to deal with them.
@@ -105,23 +105,23 @@ func (s Observed) unseen(err error) Finding {
 	return f
 }
 
-// command returns a command of this program for this object.
+// command returns the command line of a captf subcommand for this stack, with further arguments.
 func (s Observed) command(words string, more ...string) string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s %s -n %s %s", s.Captf, words, s.Name, s.Object.Namespace, strings.Join(more, " ")))
 }
 
-// compare returns the command that shows what a copy has and the state lacks.
+// compare returns the command that shows how a backup or a rescue set differs from the state.
 func (s Observed) compare(copyName string) string {
 	name := s.Name
 	return fmt.Sprintf("%s state diff %s %s@%s -n %s", s.Captf, name, name, copyName, s.Object.Namespace)
 }
 
-// explain returns the command that shows what is in a copy.
+// explain returns the command that describes the content of a backup or a rescue set.
 func (s Observed) explain(copyName string) string {
 	return fmt.Sprintf("%s state explain %s@%s -n %s", s.Captf, s.Name, copyName, s.Object.Namespace)
 }
 
-// pull returns the command that prints a copy.
+// pull returns the command that prints a backup or a rescue set.
 func (s Observed) pull(copyName string) string {
 	return fmt.Sprintf("%s state pull %s@%s -n %s", s.Captf, s.Name, copyName, s.Object.Namespace)
 }
@@ -142,13 +142,14 @@ func (s Observed) ofState() []Finding {
 	return all
 }
 
-// seenChunked reports whether the object's runtime has split a state, which nothing else tells.
+// seenChunked reports whether the state or a backup of it has several Secrets. That is the only evidence that the
+// stack's runtime can split a large state, as Terraform does and OpenTofu does not.
 func (s Observed) seenChunked() bool {
 	return s.State.Summary != nil && s.State.Summary.Chunks > 1 ||
 		slices.ContainsFunc(s.Copies, func(c backup.Set) bool { return c.Origin == backup.Backup && c.Parts > 1 })
 }
 
-// verdict is the launcher's verdict on the state.
+// verdict says whether the state is sound, lost, damaged or not written yet, by the same rule as a launcher uses.
 func (s Observed) verdict() trust.Verdict {
 	//lint:ignore SA1019 captf must judge by the launcher's own rule
 	return s.State.Verdict(trust.Circumstances{Applied: launch.Applied(s.Runs), Lock: &s.Lock, Mendable: launch.Mendable(s.Journal, s.Lock)})
@@ -177,7 +178,8 @@ func (s Observed) ofReading() []Finding {
 		return []Finding{f.with(do("once the holder is gone:", s.command("doctor")))}
 	case verdict == trust.Torn:
 		return []Finding{{Level: Note, Text: "torn by a killed run; leave its lock alone, and the next Job mends it: " + message}}
-	case errors.Is(v.Err, state.TooLarge): // every backup is older, so a restore would forget resources
+	// Advise no restore: every backup is older than this state, so resources would be forgotten.
+	case errors.Is(v.Err, state.TooLarge):
 		return []Finding{{Level: Problem, Text: message, Next: s.command("state pull")}}
 	case v.Cure:
 		return []Finding{{Level: Problem, Text: message, Next: v.Next}}
@@ -185,7 +187,7 @@ func (s Observed) ofReading() []Finding {
 	return []Finding{Finding{Level: Problem, Text: message}.with(s.restoreNewest()...)}
 }
 
-// withoutState says why there is no state, where none is expected.
+// withoutState returns the finding for a stack that has no state and is not expected to have one.
 func (s Observed) withoutState() Finding {
 	switch {
 	case s.State.Unclaimed:
@@ -204,11 +206,12 @@ func (s Observed) gone() bool {
 	return state.ReasonOf(s.State.Err) == state.NotFound && !launch.Applied(s.Runs)
 }
 
-// restore returns the command that restores a copy. The user fills in IMAGE and ROOT, which are
-// those of the object's other Jobs. A copy that the runtime may be unable to store is to be pulled.
+// restore returns the steps that restore a backup or a rescue set. The user fills in IMAGE and ROOT, as in the stack's
+// other Jobs. If the copy may be too large for the runtime to store, the advice is to download it instead.
 func (s Observed) restore(c backup.Set, flags ...string) []next.Part {
 	restore := s.command("launch restore", "--image IMAGE -f ROOT --backup", c.Name, strings.Join(flags, " "))
-	if s.isStandalone() && !s.Journal.Pending() { // a push refuses such a journal
+	// A stack of plain Jobs is restored by captf state push, which refuses to run while a recovery is pending.
+	if s.isStandalone() && !s.Journal.Pending() {
 		restore = s.pullAndPush(c)
 	}
 	const shrink = "it is too large for a Secret, so make it smaller or store it elsewhere:"
@@ -230,7 +233,8 @@ func (s Observed) compareAndRestore(c backup.Set, flags ...string) []next.Part {
 	return append([]next.Part{do("look first:", s.compare(c.Name))}, restore...)
 }
 
-// restoreNewest returns the command for a state that is missing or unreadable.
+// restoreNewest returns the steps that restore the newest complete copy, for a state that is missing or unreadable. If
+// there is none, they list the Secrets that exist.
 func (s Observed) restoreNewest() []next.Part {
 	if best, ok := s.newest(); ok {
 		return s.restore(best)
@@ -239,8 +243,8 @@ func (s Observed) restoreNewest() []next.Part {
 	return []next.Part{do("there is no complete copy; list what exists:", list)}
 }
 
-// newest returns the newest complete copy. It does not go by serial, because a restore may set that
-// back.
+// newest returns the newest complete backup or rescue set. It goes by time and not by serial, because a restore may
+// lower the serial.
 func (s Observed) newest() (backup.Set, bool) {
 	for _, c := range s.Copies {
 		if c.Complete() {
@@ -315,7 +319,8 @@ func (s Observed) ofCopies() []Finding {
 	return append(all, f)
 }
 
-// ofRescue reports whether a rescue set has something that the state lacks.
+// ofRescue returns the finding for a rescue set, which is a state that a run could not save. It says whether the stored
+// state lacks changes that the set has, and what to do.
 func (s Observed) ofRescue(c backup.Set) Finding {
 	in := s.State.Summary
 	switch text := fmt.Sprintf("rescue set %s has serial %d", c.Name, c.Serial); {

@@ -6,9 +6,11 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// ofGoneSuccess returns a finding if the last run has succeeded and only the history knows it. The newest Job then
-// says nothing about the stack. That is usual after the restore of a cluster, which brings back only Jobs that have
-// not completed. There must be a Job, or a plain run.
+// ofGoneSuccess returns a finding if the last run has succeeded, but its Job is gone and only the history knows it. The
+// newest Job that exists is then older, and says nothing about the stack. That is usual after the restore of a cluster,
+// which brings back only Jobs that have not completed.
+//
+// The caller must make sure that s.Runs is not empty, or that the last run is that of a plain Job.
 func (s Observed) ofGoneSuccess() []Finding {
 	last := s.Summary.Last
 	if last == nil || last.Plain != nil || last.Outcome != string(launch.Succeeded) {

@@ -10,18 +10,20 @@ import (
 	"github.com/captf/captf-runner/runner/launch"
 )
 
-// hasIncident reports whether a run has stopped that a person has to launch again. It gets one finding, which stands
-// for its Jobs, its stale lock and its journal too.
+// hasIncident reports whether a run has stopped that a person has to launch again. Such a run gets one finding, and its
+// Jobs, its stale lock and its journal get no advice of their own.
 func (s Observed) hasIncident() bool {
 	return s.Stopped != nil && !s.Stopped.Managed() && !s.isForgotten(s.Stopped.Latest())
 }
 
-// isForgotten reports whether the state of a run was given up since. To repeat that run would create everything again.
+// isForgotten reports whether captf state forget has removed the state since the run r. Repeating that run would create
+// everything again.
 func (s Observed) isForgotten(r *history.Run) bool {
 	return s.Forgotten != "" && !r.Started.After(s.ForgottenAt)
 }
 
-// InterruptedAlone returns the last run if it is no incident of the stack, but was interrupted, and nothing will repeat it.
+// InterruptedAlone returns the last run if it was interrupted and nobody will repeat it, although the history shows no
+// stopped run to continue. It returns nil otherwise, and for a run that was cancelled or belongs to a controller.
 func (s Observed) InterruptedAlone() *launch.Run {
 	if s.Stopped != nil || s.Summary.Waits == history.Restore || len(s.Runs) == 0 || s.lastIsPlain() {
 		return nil
@@ -33,7 +35,7 @@ func (s Observed) InterruptedAlone() *launch.Run {
 	return last
 }
 
-// covers reports whether the incident's finding stands for this run.
+// covers reports whether the run r is part of the finding of [Observed.Incident], and so needs no finding of its own.
 func (s Observed) covers(r launch.Run) bool {
 	return s.hasIncident() && s.Stopped.Includes(string(r.UID))
 }
@@ -61,7 +63,9 @@ func (s Observed) Incident() (Finding, bool) {
 		sentences = append(sentences, text)
 	}
 	f.Text = strings.Join(sentences, " ")
-	needsChoice := len(step.Asks) > 0 || (f.Next == "" && s.Stopped.Latest().Plain == nil) // no command creates a plain Job again
+	// Point to captf state recover if there are questions or only alternatives. A plain Job has no next command in any
+	// case, because no command creates it again.
+	needsChoice := len(step.Asks) > 0 || (f.Next == "" && s.Stopped.Latest().Plain == nil)
 	if needsChoice {
 		f.Next = s.command("state recover")
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// ofJobs covers the last Job, all running ones, those whose state is still not saved, and what checks and
-// plans have left to do.
+// ofJobs returns the findings about Jobs: the last one, all running ones, and those whose state is still not saved. It
+// adds what is left to do after drift checks, plans and interrupted updates.
 func (s Observed) ofJobs() []Finding {
 	if len(s.Runs) == 0 && !s.lastIsPlain() {
 		return slices.Concat([]Finding{{Level: Fine, Text: "none"}}, s.ofOpenWork(), s.ofUpdates())
@@ -42,7 +42,8 @@ func (s Observed) ofJobs() []Finding {
 	return slices.Concat(all, later, s.ofOpenWork(), s.ofUpdates(), s.ofModuleError())
 }
 
-// ofModuleError names captf debug. It is no step of the way on, so it is not the finding's Next.
+// ofModuleError returns a note that suggests captf debug, if the last run has failed with an error of the configuration
+// or of a provider. Debugging is optional, so the command is in the note's text and not in its Next.
 func (s Observed) ofModuleError() []Finding {
 	last := s.Summary.Last
 	if last == nil || (last.Reason != string(result.ReasonConfig) && last.Reason != string(result.ReasonProvider)) {
@@ -70,7 +71,7 @@ func (s Observed) running(r launch.Run) Finding {
 }
 
 func (s Observed) logs(r launch.Run) string {
-	if id, isGone := s.Gone[r.Name]; isGone && !r.ByCAPTF { // no runner saves a log for CAPTF
+	if id, isGone := s.Gone[r.Name]; isGone && !r.ByCAPTF { // the Jobs of CAPTF's controller save no log
 		return s.command("logs", shell.Quote(id))
 	}
 	return fmt.Sprintf("%s logs -n %s job/%s", s.Kubectl, s.Object.Namespace, r.Name)
@@ -187,7 +188,8 @@ func (s Observed) afterFailure(r launch.Run, o launch.Outcome) next.Part {
 	return do("", s.logs(r))
 }
 
-// isOvertaken reports whether a run says that this rescue set must not be restored.
+// isOvertaken reports whether a run's error says that the named rescue set must not be restored, because another run
+// has written the state meanwhile.
 func (s Observed) isOvertaken(set string) bool {
 	says := func(message string) bool {
 		return advice.WasOvertaken(message) && strings.Contains(message, "/"+set+":")

@@ -13,10 +13,11 @@ import (
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// ofJournal covers what dead runs have left outside the state, as far as the finding of an incident does not.
+// ofJournal returns the findings about resources that killed runs may have left outside the state. It leaves out those
+// that the finding of [Observed.Incident] already asks about.
 func (s Observed) ofJournal() (all []Finding) {
 	var asked []string
-	// The journal of a live run does not always name the lock that the doctor sees.
+	// Also look at the history for a running Job, because the lock alone does not always show one.
 	isActive := s.Lock.Verdict == lock.Alive || (s.Summary.Last != nil && s.Summary.Last.Outcome == history.Running)
 	switch {
 	case s.hasIncident():
@@ -35,7 +36,8 @@ func (s Observed) ofJournal() (all []Finding) {
 // untracked returns the addresses of the resources that a person has to look for.
 func (s Observed) untracked() (addresses []string) {
 	for _, run := range s.Journal.Runs {
-		if s.Lock.Verdict == lock.Alive && run.Lock == s.Lock.Lock.ID() { // a live run's entries are its own business
+		// the run is still going on, and will settle its entries itself
+		if s.Lock.Verdict == lock.Alive && run.Lock == s.Lock.Lock.ID() {
 			continue
 		}
 		for _, e := range run.BegunFirst() {

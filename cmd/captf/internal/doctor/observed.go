@@ -1,5 +1,9 @@
-// Package doctor has the rules of captf doctor: from what was read of an object, they say what is
-// wrong and which command helps. It makes no request.
+// Package doctor has the rules of captf doctor. From what was read of a stack, they say what is wrong and which command
+// helps. The package makes no request.
+//
+// An incident is a run that has stopped unfinished, and that a person has to repeat. A copy is a backup, or a rescue
+// set: a state that a run could not save in its backend. A plain Job is one that a user has created from a manifest,
+// without captf launch or a controller.
 package doctor
 
 import (
@@ -22,7 +26,8 @@ import (
 // Observed is the input of a diagnosis. Each part was either read or has the error of the attempt.
 type Observed struct {
 	Object naming.Object
-	// Name, Captf and Kubectl are the object and the two programs as a person types them.
+	// Name is the stack as the user types it. Captf and Kubectl are those programs, with the flags that choose the
+	// cluster.
 	Name, Captf, Kubectl string
 	Now                  time.Time
 
@@ -32,28 +37,31 @@ type Observed struct {
 	Conditions    []metav1.Condition // of the Workspace of this name, if there is one
 	ConditionsErr error
 
-	// Twin and Forgotten are the warnings about the old name of a renamed stack. Most stacks have neither.
+	// Twin warns that another stack's state has the same resources. Forgotten warns that the state was removed with
+	// captf state forget, at ForgottenAt. Both occur for the old name of a renamed stack, and are usually empty.
 	Twin, Forgotten string
 	ForgottenAt     time.Time
 
-	State      State
-	StateErr   error
-	Lock       lock.Finding
-	LockWhy    string // explains its verdict
-	LockErr    error
-	Leases     []Lease
-	NoLease    string // what it means if there is none
-	LeasesErr  error
-	Runs       []launch.Run // oldest first
-	RunsErr    error
-	History    history.History   // it also has the runs of standalone Jobs
-	Summary    history.Summary   // the same as for captf status
-	Stopping   map[string]bool   // by the name of a Job: its pod has been told to stop
-	Gone       map[string]string // by the name of a plain run's pod, or of a Job, whose pod is known to be gone: the ID of the run
-	Stopped    *next.Facts       // nil if there is no incident
-	Unread     []error           // says which of those facts could not be read
-	Approvals  *approval.Ledger  // nil if it was not read
-	Copies     []backup.Set      // newest first
+	State     State
+	StateErr  error
+	Lock      lock.Finding
+	LockWhy   string // why the lock counts as free, alive, stale or foreign
+	LockErr   error
+	Leases    []Lease
+	NoLease   string // the explanation to print if there is no lease
+	LeasesErr error
+	Runs      []launch.Run // oldest first
+	RunsErr   error
+	History   history.History // unlike Runs, it also has the Jobs that users have created themselves
+	Summary   history.Summary // the same as for captf status
+	Stopping  map[string]bool // by the name of a Job: its pod has been told to stop
+	// Gone has the runs whose pods no longer exist. It maps the name of the Job, or of the pod for a user's own Job, to
+	// the run's ID.
+	Gone       map[string]string
+	Stopped    *next.Facts      // the facts about a run that has stopped unfinished, or nil
+	Unread     []error          // an error for each fact of Stopped, or for Approvals, that could not be read
+	Approvals  *approval.Ledger // nil if it was not read
+	Copies     []backup.Set     // the backups and rescue sets, newest first
 	CopiesErr  error
 	Journal    journal.Journal
 	JournalErr error
@@ -62,11 +70,11 @@ type Observed struct {
 // State is what was read of the state.
 type State struct {
 	trust.State
-	Next string // what to do about Err
-	Cure bool   // Next repairs the state
+	Next string // what to do if the state cannot be read
+	Cure bool   // Next repairs the state, so no restore is needed
 }
 
-// Lease is a lease that may keep a Job of the object from starting.
+// Lease is a run lease or a cluster lease that may keep a Job of the stack from starting.
 type Lease struct {
 	Kind, Owner, Job string
 	Status           lease.Status

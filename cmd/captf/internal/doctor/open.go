@@ -13,13 +13,14 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// ofOpenWork covers what captf status shows too: drift, an unfinished apply, and what waits for a person.
+// ofOpenWork returns the findings for what captf status shows too: drift, an unfinished apply, and a run that waits for
+// a person.
 func (s Observed) ofOpenWork() (all []Finding) {
 	if hasFoundDrift(s.Summary.Check) {
 		all = append(all, s.foundDrift(s.Summary.Check))
 	}
 	for _, err := range s.Unread {
-		if !errors.Is(err, next.ErrJournal) { // that has its own area
+		if !errors.Is(err, next.ErrJournal) { // the findings about the journal report that error
 			all = append(all, Finding{Level: Problem, Text: err.Error()})
 		}
 	}
@@ -27,10 +28,11 @@ func (s Observed) ofOpenWork() (all []Finding) {
 	if found {
 		all = append(all, f)
 	}
-	if found && s.Summary.Incident != nil { // it stands for the rest
+	if found && s.Summary.Incident != nil { // the finding for the stopped run covers everything below
 		return all
 	}
-	if apply := s.Summary.Unfinished; apply != nil { // something else comes first
+	// Only a note: the stack needs something else before the apply can be repeated.
+	if apply := s.Summary.Unfinished; apply != nil {
 		all = append(all, Finding{Level: Note, Text: apply.Name() + " has begun to change resources, and is unfinished until an apply succeeds"})
 	}
 	cause := s.Summary.Cause
@@ -52,7 +54,7 @@ func (s Observed) ofOpenWork() (all []Finding) {
 			f = f.with(do("run a Job with --op=recover, and plan again"))
 		}
 		all = append(all, f)
-	case isLast: // that Job has a finding of its own
+	case isLast: // the last Job already has a finding of its own
 	case s.Summary.Waits == history.Approval, s.Summary.Waits == history.Recovery:
 		all = append(all, Finding{Level: Note, Next: s.whatHappened(cause), Text: fmt.Sprintf("%s has stopped, and waits for %s", cause.Name(), s.Summary.Waits)})
 	}
@@ -69,7 +71,7 @@ func (s Observed) foundDrift(check *history.Run) Finding {
 	return Finding{Level: Note, Next: s.whatHappened(check), Text: check.Name() + " found drift, which an apply would undo: " + counts.Summary()}
 }
 
-// whatHappened returns the command that shows a run, whose Job may be gone.
+// whatHappened returns a command that shows the outcome or the log of a run, even if its Job is gone.
 func (s Observed) whatHappened(run *history.Run) string {
 	i := slices.IndexFunc(s.Runs, func(r launch.Run) bool { return string(r.UID) == run.UID })
 	if run.Plain != nil {

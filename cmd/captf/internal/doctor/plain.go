@@ -12,10 +12,12 @@ import (
 	"github.com/captf/captf-runner/runner/state/backup"
 )
 
-// lastIsPlain reports whether the stack's last run is that of a plain Job, which only the history knows.
+// lastIsPlain reports whether the stack's last run is a Job that the user has created from a manifest. Only the history
+// knows such a run, and s.Runs lacks it.
 func (s Observed) lastIsPlain() bool { return s.Summary.Last != nil && s.Summary.Last.Plain != nil }
 
-// isStandalone reports whether plain Jobs apply the stack. They may also check a launcher's stack for drift.
+// isStandalone reports whether the stack is applied by the user's own Jobs. It goes by the last apply if there is one,
+// because such Jobs may also just run drift checks on a stack that a launcher applies.
 func (s Observed) isStandalone() bool {
 	run := cmp.Or(s.Summary.Applied, s.Summary.Unfinished, s.Summary.Last)
 	return run != nil && run.Plain != nil
@@ -30,7 +32,8 @@ func (s Observed) pullAndPush(c backup.Set) string {
 	return command
 }
 
-// ofPlainRun covers the last run if it is that of a plain Job, unless the finding of an incident does.
+// ofPlainRun returns the finding for the last run, if that is a user's own Job and [Observed.Incident] does not cover
+// it.
 func (s Observed) ofPlainRun() []Finding {
 	r := s.Summary.Last
 	if !s.lastIsPlain() || (s.hasIncident() && s.Stopped.Includes(r.UID)) {
@@ -46,7 +49,9 @@ func (s Observed) ofPlainRun() []Finding {
 		f = f.with(do("delete the pod, without --force:", fmt.Sprintf("%s delete pod -n %s %s", s.Kubectl, s.Object.Namespace, shell.Quote(r.Plain.Pod))))
 	case r.Outcome == history.Running:
 		f.Level, f.Text = Fine, r.Name()+" runs"
-	case hasFoundDrift(r) && s.Summary.Check == r: // it is the last check, which has a note. With --fail-on-drift, its Job has failed.
+	// [Observed.ofOpenWork] has a note about this drift. That is all there is to say, even if --fail-on-drift has
+	// failed the Job.
+	case hasFoundDrift(r) && s.Summary.Check == r:
 		return nil
 	case hasFoundDrift(r):
 		f = s.foundDrift(r)
@@ -59,7 +64,7 @@ func (s Observed) ofPlainRun() []Finding {
 	case r.NeedsRestore():
 		f.Text += "; restore its state before running anything else"
 		f.Next = s.command("state rescue")
-	case s.Forgotten == "": // or else that Job would create everything again
+	case s.Forgotten == "": // After captf state forget, advise no new Job, which would create everything again.
 		f = f.with(do("", f.Next), do("remove the cause, and create the Job again"))
 	}
 	return []Finding{f}

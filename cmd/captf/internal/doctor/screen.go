@@ -12,7 +12,7 @@ import (
 // do returns a step of a finding. text may be empty.
 func do(text string, commands ...string) next.Part { return next.Part{Text: text, Commands: commands} }
 
-// with returns the finding with these steps, which [Finding.Next] has in one line.
+// with returns the finding with these steps as its advice. It also joins them into one line for [Finding.Next].
 func (f Finding) with(steps ...next.Part) Finding {
 	var clauses []string
 	for _, p := range steps {

@@ -11,7 +11,8 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// ofUpdates names the cut-off updates that an apply waits for, and those that stay in doubt.
+// ofUpdates returns the findings about interrupted updates: those that an apply is waiting for, and those that nothing
+// has confirmed. It adds the findings of [Observed.ofActions].
 func (s Observed) ofUpdates() (all []Finding) {
 	if s.Approvals == nil || s.gone() {
 		return nil
@@ -22,7 +23,7 @@ func (s Observed) ofUpdates() (all []Finding) {
 	}
 	for _, at := range s.Approvals.Updates(approval.Update.InDoubt) {
 		f := Finding{Level: Note, Text: "the update of " + at + " was interrupted, and nothing shows that it has succeeded"}
-		if !s.hasIncident() { // which has the one way on
+		if !s.hasIncident() { // the finding for a stopped run has the only advice to follow
 			f = f.with(do("once you have checked it:", s.command("state recover", "--dismiss", shell.Quote(at))))
 		}
 		all = append(all, f)
@@ -30,7 +31,8 @@ func (s Observed) ofUpdates() (all []Finding) {
 	return append(all, s.ofActions()...)
 }
 
-// ofActions names the actions that were cut off. An incident has its own way on, and a running apply its own actions.
+// ofActions returns a finding for each Terraform action that was not seen to succeed. It returns none while an apply is
+// running, whose actions may just not have ended, or if [Observed.Incident] already gives advice.
 func (s Observed) ofActions() (all []Finding) {
 	isRunning := s.Lock.Verdict == lock.Alive
 	if s.hasIncident() || isRunning {
@@ -46,7 +48,7 @@ func (s Observed) ofActions() (all []Finding) {
 func (s Observed) ofWait(resources string) Finding {
 	const why = ", whose update was interrupted"
 	i := slices.IndexFunc(s.Runs, func(r launch.Run) bool { return !r.Finished && r.Op == naming.Apply })
-	if i < 0 { // it is no launcher's Job, or has been evicted since
+	if i < 0 { // the waiting apply is a user's own Job, or has been evicted since
 		return Finding{Level: Note, Text: "an apply has begun to wait for " + resources + why}
 	}
 	f := Finding{Level: Note, Text: s.Runs[i].Name + " waits for " + resources + why}

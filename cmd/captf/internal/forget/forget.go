@@ -1,6 +1,8 @@
-// Package forget gives up the state of a stack without touching a resource, so that the stack's name is new again.
+// Package forget implements captf state forget. It deletes the state of a stack without touching a resource, so that
+// the stack's name is new again.
 //
-// [Request.Look] gathers, verdict.go decides, and [Request.Do] acts.
+// [Request.Look] reads what exists, verdict.go decides whether it may go, and [Request.Do] removes it. A state is
+// misplaced if it is stored under another suffix than the stack's Jobs use, as after a restore from another namespace.
 package forget
 
 import (
@@ -20,28 +22,30 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// operation is that of the lock.
+// operation is the name under which this command takes the state's lock.
 const operation = "state forget"
 
 // Request asks to forget a state.
 type Request struct {
 	byhand.Stack
-	Target  string // names the state and its namespace in the commands in advice
-	Kubectl string // how kubectl's commands in advice begin
+	Target  string // the arguments that name the state in suggested commands, such as "prod -n infra"
+	Kubectl string // kubectl with the flags that choose the cluster, for suggested commands
 }
 
-// Present is what a stack has.
+// Present is everything that [Request.Look] has found for a stack.
 type Present struct {
 	State   *chunks.Set
 	Journal byhand.Journal
 	Copies  []backup.Set
 
 	lock   lock.Finding
-	runs   []launch.Run           // none for a misplaced state, which no Job uses
-	leases []coordinationv1.Lease // all of the namespace
-	// jobOwners is set for a misplaced state, and has the owners of the Jobs with the same labels.
+	runs   []launch.Run           // the stack's Jobs; none if the state has another suffix than they use
+	leases []coordinationv1.Lease // all Leases of the namespace
+	// jobOwners has the owners of the Jobs whose labels name this stack. It is only set if the state is
+	// [byhand.Stack.Misplaced].
 	jobOwners []metav1.OwnerReference
-	// live and dead are the Jobs that hold the stack's run leases.
+	// live and dead name the Jobs that hold the stack's leases. A live Job is running or about to start, and a dead one
+	// is not.
 	live, dead []string
 }
 
@@ -121,8 +125,9 @@ func (r Request) gatherLeases(ctx context.Context, p *Present) error {
 	return nil
 }
 
-// leaseOwner returns the object whose leases go with the state. The lease of a cluster has no suffix, so it belongs to
-// the stack that runs here, and not to a misplaced state.
+// leaseOwner returns the stack whose Leases are deleted with the state. For a state from another namespace, it leaves
+// out the Cluster API cluster. The cluster's Lease has no suffix in its name, so it belongs to the stack of the same
+// name that runs in this namespace.
 func (r Request) leaseOwner() naming.Object {
 	o := r.Object
 	if r.Misplaced() {
@@ -140,8 +145,9 @@ func (r Request) usesLease(name string) bool {
 	return false
 }
 
-// Do forgets the state that Look has shown, under its lock. It returns the Secrets of the state's copy, also with an
-// error. It can be repeated.
+// Do backs up and deletes the state, under its lock. shown is the result of [Request.Look] that the user has agreed to,
+// and Do fails if the state has changed since. It returns the names of the backup's Secrets, even together with an
+// error. After an error it can be called again.
 func (r Request) Do(ctx context.Context, shown Present) (kept []string, err error) {
 	err = r.Locked(ctx, operation, shown.lock.Lock.ID(), func(ctx context.Context, lockID string) error {
 		p, err := r.Look(ctx)

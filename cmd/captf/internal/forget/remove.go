@@ -28,7 +28,7 @@ import (
 // forgotten. The order keeps a launcher from starting with an empty state if remove is interrupted: the launcher
 // finds either the state itself, or unmarked copies, which make it report the state as lost.
 func (r Request) remove(ctx context.Context, p Present, lockID string) error {
-	copies, err := r.Copies().List(ctx, r.Object) // now with the new backup
+	copies, err := r.Copies().List(ctx, r.Object) // list again, to include the backup that was just made
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,8 @@ func (r Request) remove(ctx context.Context, p Present, lockID string) error {
 
 func (r Request) histories() store.Store { return store.Store{Secrets: r.Secrets()} }
 
-// endApprovals ends the approval of an unfinished apply, and those of the plans that may wait for theirs.
+// endApprovals ends the approval of an unfinished apply. It also invalidates the hashes of the stack's plans, so that
+// nobody can approve one afterwards.
 func (r Request) endApprovals(ctx context.Context, runs []launch.Run) error {
 	hashes := []string{""}
 	for _, run := range runs {
@@ -80,7 +81,8 @@ func (r Request) endApprovals(ctx context.Context, runs []launch.Run) error {
 	return nil
 }
 
-// endHistory adds the runs whose Jobs are about to go, and lets the history expire as after a destroy. It returns those Jobs.
+// endHistory records the runs in the history, because their Jobs are about to be deleted, and lets the history expire
+// as after a destroy. It returns those Jobs.
 func (r Request) endHistory(ctx context.Context, runs []launch.Run) (jobs []*batchv1.Job, err error) {
 	var known []history.Run
 	for _, run := range runs {
@@ -110,8 +112,9 @@ func (r Request) deleteRecords(ctx context.Context) error {
 	return nil
 }
 
-// deleteJob deletes a Job, since an apply without a later destroy would stand for a lost state. Its config Secrets go
-// first: they may hold credentials, and after a restore of the cluster they may have no owner.
+// deleteJob deletes a Job and its config Secrets. The Job has to go because a launcher that finds the Job of an apply,
+// but no state, reports the state as lost. The Secrets are deleted first: they may hold credentials, and after a
+// restore of the cluster they may have no owner that takes them along.
 func (r Request) deleteJob(ctx context.Context, job *batchv1.Job) error {
 	configs, err := r.Clients.Secrets.List(ctx, metav1.ListOptions{LabelSelector: labels.Set{launch.LabelConfig: job.Name}.String()})
 	if err != nil {
@@ -132,14 +135,15 @@ func (r Request) deleteJob(ctx context.Context, job *batchv1.Job) error {
 	return nil
 }
 
-// markCopies marks the newest copy last, because that one says whether a missing state is lost.
+// markCopies annotates the backups and rescue sets as forgotten. It marks the newest one last, because a launcher looks
+// at that one to decide whether a missing state is lost.
 func (r Request) markCopies(ctx context.Context, copies []backup.Set) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true",%q:%q}}}`, forgotten.Annotation, forgotten.At, time.Now().UTC().Format(time.RFC3339))
 	for _, set := range slices.Backward(copies) {
 		if set.Forgotten {
 			continue
 		}
-		first := set.Secrets()[0] // of those that exist
+		first := set.Secrets()[0] // the first of the set's Secrets that still exist
 		_, err := r.Secrets().Patch(ctx, first, types.MergePatchType, patch, metav1.PatchOptions{})
 		if err != nil && !absent.Is(err) {
 			return fmt.Errorf("mark secret %s as forgotten: %w", first, err)

@@ -36,7 +36,8 @@ func (r Request) checkOwner(p Present) error {
 		"as with the deletion policy Keep, and then repeat this command", owner)
 }
 
-// controller names the object that a controller runs the stack for, or is empty.
+// controller returns the kind and name of the custom resource for which a controller runs this stack, or "" if there is
+// none.
 func (r Request) controller(p Present) string {
 	if r.Misplaced() {
 		return r.longNamedOwner(p)
@@ -46,7 +47,8 @@ func (r Request) controller(p Present) string {
 			return secret.OwnerReferences[0].Kind + " " + secret.OwnerReferences[0].Name
 		}
 	}
-	// An object does not own a state that is to outlive it. But it owns its Jobs, and a Lease for as long as it exists.
+	// A custom resource does not own a state that is meant to outlive it. But it owns its Jobs, and a Lease for as long
+	// as it exists.
 	for _, run := range p.runs {
 		if run.Owner.UID != "" {
 			return run.Owner.Kind + " " + run.Owner.Name
@@ -62,9 +64,10 @@ func (r Request) controller(p Present) string {
 	return ""
 }
 
-// longNamedOwner names the object that the suffix is derived from, or is empty. The labels have only a hash of a name
-// with over 63 characters, so the state of such an object seems to be misplaced. For a state that is from another
-// namespace, no owner gives the suffix.
+// longNamedOwner returns the kind and name of the custom resource from which the state's suffix is derived, or "" if
+// there is none. It is for a state that seems to be from another namespace. The labels have only a hash of a name with
+// over 63 characters, so the state of such a resource looks the same. Its owner references tell the two cases apart,
+// because they have the full name.
 func (r Request) longNamedOwner(p Present) string {
 	owners := slices.Clone(p.jobOwners)
 	for _, secret := range p.State.Found {
@@ -134,8 +137,8 @@ func (r Request) checkRescues(p Present) error {
 	return nil
 }
 
-// hasReached reports whether the state has come as far as a rescue set. Backups count too, because an interrupted
-// forget leaves nothing else of the state.
+// hasReached reports whether the state has the lineage of a rescue set, and at least its serial. If there is no
+// readable state, the backups count instead, because an interrupted captf state forget leaves nothing else.
 func (p Present) hasReached(rescue backup.Set) bool {
 	reaches := func(lineage string, serial uint64) bool { return lineage == rescue.Lineage && serial >= rescue.Serial }
 	sum, _ := p.State.Read(false)

@@ -1,4 +1,4 @@
-// Package hclvalue prints a value as the output command of a runtime does.
+// Package hclvalue formats a value as terraform output prints it.
 package hclvalue
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// Text returns a known value as an expression.
+// Text returns a value as an HCL expression. The value must not be unknown.
 func Text(v cty.Value) string { return text(v, "") }
 
 func text(v cty.Value, indent string) string {
@@ -28,7 +28,7 @@ func text(v cty.Value, indent string) string {
 	return elements(v, indent)
 }
 
-// conversion returns the function that gives a literal the type of a collection.
+// conversion returns the name of the HCL function, such as tolist, that converts a literal to the collection type t.
 func conversion(t cty.Type) string {
 	switch {
 	case t.IsListType():

@@ -1,6 +1,8 @@
-// Package push puts a state from a file into the Secrets of an object, so that its Jobs build on it.
+// Package push implements captf state push. It writes a state from a file into the Secrets of a stack, so that the
+// stack's Jobs build on it.
 //
-// [Request.Do] gathers and acts; the decisions are in verdict.go.
+// [Request.Do] reads and writes, and verdict.go has the decisions. A twin is another state of the namespace with the
+// same lineage as the pushed one, as when a stack is renamed.
 package push
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/captf/captf-runner/runner/lock"
 )
 
-// Request asks for a push.
+// Request asks to make File the state of a stack.
 type Request struct {
 	byhand.Stack
 	File  File
@@ -53,7 +55,7 @@ func (r Request) Do(ctx context.Context) (done Done, err error) {
 	return done, err
 }
 
-// check returns what is there, and an error unless the push may go ahead.
+// check reads the stack's Jobs, journal and state. It returns them, with an error if the push must not go ahead.
 func (r Request) check(ctx context.Context, twins []Twin) (p present, err error) {
 	p.twins = twins
 	if p.runs, err = r.Clients.Look(ctx, r.Object); err != nil {
@@ -85,7 +87,8 @@ func (r Request) locked(ctx context.Context, twins []Twin) (done Done, err error
 			return done, err
 		}
 	}
-	// The journal comes first, because an apply that found the state without it would create its objects again.
+	// Copy the journal before the state. An apply that found the state without the journal would create the journal's
+	// objects again.
 	if err := r.copyJournals(ctx, p, done.Written); err != nil {
 		return done, err
 	}

@@ -20,9 +20,10 @@ import (
 // Twin is another state of the namespace with the lineage of the pushed one. Both probably have the same resources.
 type Twin struct {
 	twin.Stored
-	RequiresApproval bool // and the stack of the push does not
-	// HasJournal is true if killed runs have left a journal there. GivesJournal is true if that goes along with the
-	// pushed state. It does so only at the same serial, because an edited state may be meant for other resources.
+	RequiresApproval bool // the twin's stack requires an approval, and the target of the push does not
+	// HasJournal is true if killed runs have left a journal for the twin. GivesJournal is true if the push copies that
+	// journal to its target. It does so only if the pushed state has the twin's serial, because an edited state may be
+	// meant for other resources.
 	HasJournal, GivesJournal bool
 
 	journal byhand.Journal
@@ -70,8 +71,9 @@ func (p present) ownJournal() journal.Journal {
 	return journal.Journal{Runs: own}
 }
 
-// copyJournals adds the journals that go along with the state to the stack's own. A push that changes nothing does not
-// copy one again, since a person may have answered it here.
+// copyJournals adds the journals of the twins with GivesJournal to the stack's own journal. If the push does not change
+// the state, a journal that was copied before is not copied again, because a person may since have answered its
+// questions in this stack.
 func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool) error {
 	merged := journal.Journal{Runs: slices.Clone(p.journal.Runs)}
 	changed := false
@@ -81,10 +83,11 @@ func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool)
 		}
 		changed = true
 		for _, run := range twin.journal.Runs {
-			// The copy for mending a torn state stays under the old suffix. The pushed state is whole.
+			// Drop the reference to the run's copy for repairing a partly written state. That copy stays under the old
+			// suffix, and the pushed state is complete.
 			run.Copy = journal.Copy{}
 			run.Torn = false
-			run.SavesEach = false // a mended state may lack what was saved
+			run.SavesEach = false // if the state was repaired, it may lack resources that the run had saved
 			merged.Put(run)
 		}
 	}
@@ -107,7 +110,8 @@ func (r Request) copyJournals(ctx context.Context, p present, stateChanges bool)
 	return nil
 }
 
-// markJournals allows the twins to be forgotten although their recoveries are open.
+// markJournals marks the twins' journals as copied. captf state forget then accepts a twin although its recovery is
+// pending.
 func (r Request) markJournals(ctx context.Context, twins []Twin) error {
 	for _, twin := range twins {
 		if !twin.GivesJournal {

@@ -15,7 +15,7 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// present is what a push finds.
+// present is what exists for the stack before the push.
 type present struct {
 	runs    []launch.Run
 	journal journal.Journal
@@ -45,7 +45,8 @@ func (r Request) refusal(p present) error {
 	return r.overwriting(p)
 }
 
-// overwriting returns why the present Secrets must stay, or nil.
+// overwriting returns an error if the stack's present state must not be overwritten, for example because it has
+// resources and --force is not given.
 func (r Request) overwriting(p present) error {
 	if p.set.Unclaimed() {
 		return nil

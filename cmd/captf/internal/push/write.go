@@ -14,7 +14,8 @@ import (
 	"github.com/captf/captf-runner/runner/state/chunks"
 )
 
-// write overwrites the chunks and deletes the rest, each only in the version that was kept.
+// write stores the pushed state in the state's Secrets, and deletes those that it no longer needs. Each update or
+// delete fails if the Secret has changed since set was read and backed up.
 func (r Request) write(ctx context.Context, set *chunks.Set) error {
 	labels, err := r.Labels()
 	if err != nil {
@@ -33,7 +34,8 @@ func (r Request) write(ctx context.Context, set *chunks.Set) error {
 			metav1.SetMetaDataLabel(&secret.ObjectMeta, key, value)
 		}
 		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, "encoding", "gzip")
-		delete(secret.Annotations, state.AnnotationInputsHash) // nobody knows what this state was made from
+		// the inputs from which the pushed state was made are not known
+		delete(secret.Annotations, state.AnnotationInputsHash)
 		if exists {
 			_, err = r.Clients.Secrets.Update(ctx, secret, metav1.UpdateOptions{})
 		} else {

@@ -16,8 +16,9 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// gatherAccess gives the backend and the providers the Job's ServiceAccount. The user's own login would give the
-// module more rights than it had, and may need a program that is not in the image.
+// gatherAccess gives the container a token and a kubeconfig for the Job's ServiceAccount, for the backend and the
+// providers. The user's own login is not used, because it would give the module more rights than it had, and may need a
+// credential plugin that is not in the image.
 func (r *Replay) gatherAccess(ctx context.Context, cluster *rest.Config) error {
 	if err := rest.LoadTLSFiles(cluster); err != nil {
 		return err
@@ -47,7 +48,7 @@ func (r *Replay) gatherAccess(ctx context.Context, cluster *rest.Config) error {
 	return r.useKubeconfig()
 }
 
-// token returns one of the pod's ServiceAccount that lasts for an hour. An empty audience is the API server.
+// token requests a token for the pod's ServiceAccount, valid for an hour. An empty audience means the API server.
 func (r *Replay) token(ctx context.Context, audience string) (string, error) {
 	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(3600))}}
 	if audience != "" {
@@ -60,7 +61,8 @@ func (r *Replay) token(ctx context.Context, audience string) (string, error) {
 	return issued.Status.Token, nil
 }
 
-// useKubeconfig points the backend to the kubeconfig, if the container cannot find the cluster as a pod does.
+// useKubeconfig changes the runner's flags so that the backend uses the generated kubeconfig. It is needed if the
+// container cannot find the API server as a pod does.
 func (r *Replay) useKubeconfig() error {
 	if r.value(runflag.Stack) != "" {
 		settings, err := naming.BackendConfig(r.stack())
@@ -91,7 +93,8 @@ func (r *Replay) addAccount(cluster *rest.Config, token string) error {
 	if err != nil {
 		return err
 	}
-	// The variables hold only a host and a port, and the certificate has to be valid for that host.
+	// KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT can express only a host and a port, and the server's
+	// certificate has to be valid for that host.
 	fits := server.Scheme == "https" && strings.Trim(server.Path, "/") == "" && cluster.ServerName == "" && !cluster.Insecure
 	if !fits {
 		r.Missing = append(r.Missing, "the Job's account for providers, because your kubeconfig reaches the cluster by a path, by another server name or without verified TLS: set config_path to "+accessPath+"/kubeconfig in the provider")
@@ -99,7 +102,7 @@ func (r *Replay) addAccount(cluster *rest.Config, token string) error {
 	}
 	r.service = map[string]string{"KUBERNETES_SERVICE_HOST": server.Hostname(), "KUBERNETES_SERVICE_PORT": cmp.Or(server.Port(), "443")}
 	r.files[accountDir+"/token"] = []byte(token)
-	if len(cluster.CAData) > 0 { // otherwise the image's own authorities count
+	if len(cluster.CAData) > 0 { // otherwise the CA certificates of the image are used
 		r.files[accountDir+"/ca.crt"] = cluster.CAData
 	}
 	return nil

@@ -20,15 +20,17 @@ import (
 // ErrNoRoot means that the Secret with the Job's root is gone.
 var ErrNoRoot = errors.New("its root is no longer kept, because it may hold credentials or was deleted with the state: launch a plan with the same inputs and --keep-root, and debug that")
 
-// captfPrefix starts the labels of CAPTF. A launcher sets some of them too, but not that of the operation.
+// captfPrefix starts the labels that the controller of CAPTF, the Cluster API provider, puts on its Jobs. A launcher
+// sets some of them too, but never the label "op".
 const captfPrefix = "captf.infrastructure.cluster.x-k8s.io/"
 
-// captfCall is the name under which CAPTF's root calls the image's module.
+// captfCall is the name of the module block in the root modules that CAPTF's controller generates.
 const captfCall = "role"
 
 func (r *Replay) isOfCAPTF() bool { return r.job.Labels[captfPrefix+"op"] != "" }
 
-// findConfig makes sure that the volume with a rendered root can still be filled.
+// findConfig checks that the Secret with the Job's generated or uploaded root module still exists, and returns
+// [ErrNoRoot] if not. For a Job of CAPTF's controller, it falls back to the root module of the last apply.
 func (r *Replay) findConfig(ctx context.Context) error {
 	i := slices.IndexFunc(r.runner.VolumeMounts, func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == naming.ConfigPath })
 	if i < 0 || r.options.Folders[naming.ConfigPath] != "" {
@@ -51,7 +53,8 @@ func (r *Replay) findConfig(ctx context.Context) error {
 	return nil
 }
 
-// noteModule looks for the call of a module in the image, as a launcher and CAPTF render it.
+// noteModule checks whether a file is the main.tf.json that a launcher or CAPTF's controller has generated. If so, it
+// records the name of the module block, and the path of the called module in the image.
 func (r *Replay) noteModule(file string, content []byte) {
 	var root struct {
 		Module map[string]struct{ Source string }
@@ -67,7 +70,8 @@ func (r *Replay) noteModule(file string, content []byte) {
 	}
 }
 
-// inputsSecret returns the Secret in which CAPTF keeps the root of the last apply that it has started for a Job's object.
+// inputsSecret returns the name of the Secret in which CAPTF's controller keeps the root module of the last apply that
+// it has started for the Job's owner.
 func inputsSecret(job metav1.ObjectMeta) string {
 	object := history.OwnerOf(job)
 	for _, owner := range job.OwnerReferences {

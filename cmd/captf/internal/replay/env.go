@@ -40,7 +40,8 @@ func (r *Replay) gatherEnv(ctx context.Context) (err error) {
 	}
 	for _, v := range r.runner.Env {
 		switch from := v.ValueFrom; {
-		case v.Name == original.EnvPodNamespace, v.Name == original.EnvPodName, v.Name == original.EnvPodUID: // they are the pod's identity
+		// Skip the variables that identify the Job's pod, because the replay is not that pod.
+		case v.Name == original.EnvPodNamespace, v.Name == original.EnvPodName, v.Name == original.EnvPodUID:
 		case from == nil:
 			env[v.Name], r.public[v.Name] = expand(v.Value, env), expand(v.Value, r.public)
 		case from.SecretKeyRef != nil:
@@ -75,7 +76,8 @@ func (r *Replay) fields() map[string]string {
 
 func labelField(key string) string { return "metadata.labels['" + key + "']" }
 
-// selectEnv returns the variables without those that belong to the Job's own run.
+// selectEnv returns the environment for the replay. It drops the runner's flag variables that only concern the real
+// run, such as those for locks and results, and those that this version does not know.
 func (r *Replay) selectEnv() map[string]string {
 	env := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(r.env)) {
@@ -88,8 +90,9 @@ func (r *Replay) selectEnv() map[string]string {
 
 const privateFile = "/private.json"
 
-// addEnvFile adds the file for --env-file, and returns the variables that its lines cannot hold. Docker could take
-// those from its own environment, but there a Job's variables would act on this machine.
+// addEnvFile adds the file for docker's --env-file. It returns the variables that do not fit that format, such as
+// values with several lines, which the caller passes in a JSON file instead. Docker could also take them from its own
+// environment, but there a Job's variables would act on the user's machine.
 func (r *Replay) addEnvFile() (rest map[string]string) {
 	rest = map[string]string{}
 	file := fmt.Appendf(nil, "%s=%s\n", runflag.EnvPrivate, accessPath+privateFile)
@@ -99,7 +102,9 @@ func (r *Replay) addEnvFile() (rest map[string]string) {
 		value := env[name]
 		if !fitsLine(name, value) {
 			rest[name] = value
-			var compact bytes.Buffer // for a runner without the command debug
+			// An older runner without the command debug does not read the JSON file, so put a JSON value on one line
+			// for it.
+			var compact bytes.Buffer
 			if json.Compact(&compact, []byte(value)) != nil || !fitsLine(name, compact.String()) {
 				continue
 			}

@@ -10,13 +10,15 @@ import (
 	"github.com/captf/captf-runner/runner/naming"
 )
 
-// joinValues returns each flag with its value as one word, so that no word of a Job can pass for a command.
+// joinValues returns the flags in args, each as one word of the form --name=value. It drops all other words, so that
+// nothing from the Job's arguments can be taken for the COMMAND of captf-runner debug.
 func joinValues(args []string) []string {
 	flags, _ := joinSpelled(args, args)
 	return flags
 }
 
-// joinSpelled also joins another spelling of each argument in the same way.
+// joinSpelled joins the flags in args with their values, as [joinValues] describes. spelling has another form of each
+// argument, such as the one before $(NAME) was expanded, and spelled is that list joined at the same places.
 func joinSpelled(args, spelling []string) (flags, spelled []string) {
 	for i, arg := range args {
 		last := len(flags) - 1
@@ -68,7 +70,7 @@ func (r *Replay) expandedArgs(env map[string]string) (args []string) {
 	return args
 }
 
-// value returns what an argument, or else the environment, gives a flag.
+// value returns the value of one of the runner's flags: from its arguments, or else from its CAPTF_ variable.
 func (r *Replay) value(f runflag.Flag) string { return cmp.Or(lastValue(r.flags, f), r.env[f.Env()]) }
 
 // Op returns the Job's operation.
@@ -89,22 +91,25 @@ func (r *Replay) unset(f runflag.Flag) {
 	delete(r.env, f.Env())
 }
 
-// pinRoot sets the variable, because the root may have come from a Secret.
+// pinRoot replaces the Job's --root with root, which names a fixed commit. It sets the flag's environment variable and
+// not an argument, because the source may have come from a Secret and must not appear in the script.
 func (r *Replay) pinRoot(root string) {
 	r.unset(runflag.Source)
 	r.env[runflag.Source.Env()], r.pinnedRoot = root, root
 }
 
-// repeats reports whether the replay gets a flag of the Job. spelling is the flag or its variable as the Job has it.
+// repeats reports whether the replay gets the Job's flag with this name. It does not get flags that only concern the
+// real run, or unknown flags, which are added to r.Missing. spelling is the flag or its variable as the Job has it, for
+// that message.
 func (r *Replay) repeats(name, spelling string) bool {
 	flag, known := runflag.All[name]
-	if !known { // it may change something, so it is not passed on
+	if !known { // an unknown flag might make the replay change something
 		r.Missing = append(r.Missing, spelling+", which this version of captf does not know")
 	}
 	return known && flag.Role != runflag.Duty
 }
 
-// selectInputs returns the flags that decide what a plan says.
+// selectInputs returns the Job's flags that affect the content of a plan, and so are passed to the replay.
 func (r *Replay) selectInputs() (inputs []string) {
 	for _, flag := range r.flags {
 		if r.repeats(nameOf(flag), "--"+nameOf(flag)) {
@@ -114,12 +119,14 @@ func (r *Replay) selectInputs() (inputs []string) {
 	return inputs
 }
 
-// unexpandedInputs returns the same flags for the spec of a pod, where each $(NAME) stays as the Job has it.
+// unexpandedInputs returns the flags of [Replay.selectInputs] for the spec of a debug pod. Each $(NAME) stays
+// unexpanded, as in the Job, so that the manifest shows no value from a Secret.
 func (r *Replay) unexpandedInputs() (inputs []string) {
 	flags, spelled := joinSpelled(r.expandedArgs(r.env), r.runner.args)
 	added := joinValues(r.options.Flags)
 	if r.pinnedRoot != "" {
-		added = append(added, runflag.Source.Arg(r.pinnedRoot)) // the last one counts
+		// this overrides the Job's --root, since the last one counts
+		added = append(added, runflag.Source.Arg(r.pinnedRoot))
 	}
 	for _, flag := range added {
 		flags, spelled = append(flags, flag), append(spelled, strings.ReplaceAll(flag, "$", "$$"))

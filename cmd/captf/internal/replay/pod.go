@@ -20,7 +20,8 @@ import (
 	"github.com/captf/captf-runner/runner/result"
 )
 
-// findPod prefers a pod to the Job's template, because it has what webhooks have added. A new pod gets that again.
+// findPod sets r.pod. For docker it prefers the Job's newest pod to its template, because the pod has what admission
+// webhooks have added. For a debug pod it takes the template, because the webhooks will change the new pod again.
 func (r *Replay) findPod(ctx context.Context) error {
 	if r.options.Pod != nil {
 		r.pod = *r.options.Pod
@@ -45,10 +46,11 @@ func (r *Replay) findPod(ctx context.Context) error {
 type call struct {
 	corev1.Container
 	program string   // empty for the image's entry point
-	args    []string // those after the command
+	args    []string // the arguments after the runner's subcommand, such as run
 }
 
-// callsOf returns the containers that may start this command of the runner. A script that gets it is none of them.
+// callsOf returns the containers that may start the runner with this subcommand. It does not recognise a container that
+// starts the runner through a script.
 func callsOf(command string, containers []corev1.Container) (calls []call) {
 	for _, c := range containers {
 		argv := slices.Concat(c.Command, c.Args)
@@ -57,14 +59,16 @@ func callsOf(command string, containers []corev1.Container) (calls []call) {
 			calls = append(calls, call{c, "", argv[1:]})
 		case i > 0 && isRunner(argv[i-1]):
 			calls = append(calls, call{c, argv[i-1], argv[i+1:]})
-		case i > 1 && argv[i-1] == "--" && isRunner(argv[i-2]): // as Tekton's entry point gets it
+		// Tekton's entrypoint puts -- between the program and its arguments
+		case i > 1 && argv[i-1] == "--" && isRunner(argv[i-2]):
 			calls = append(calls, call{c, argv[i-2], argv[i+1:]})
 		}
 	}
 	return calls
 }
 
-// namesOp tells the runner from a sidecar that has a command run too.
+// namesOp reports whether the container sets --op, by an argument or a variable. That tells the runner from a sidecar
+// that also has a subcommand called run.
 func (c call) namesOp() bool {
 	return lastValue(joinValues(c.args), runflag.Op) != "" || slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == runflag.Op.Env() })
 }
@@ -80,7 +84,7 @@ func (r *Replay) findRunner() error {
 	switch i := slices.IndexFunc(calls, call.namesOp); {
 	case i >= 0:
 		r.runner = calls[i]
-	case len(calls) == 1 && len(calls[0].EnvFrom) > 0: // which may name the operation
+	case len(calls) == 1 && len(calls[0].EnvFrom) > 0: // the operation may be set through envFrom
 		r.runner = calls[0]
 	case len(r.options.Flags) > 0:
 		named := slices.IndexFunc(spec.Containers, func(c corev1.Container) bool { return c.Name == "runner" })
@@ -127,7 +131,8 @@ func (r *Replay) gatherOutcome(ctx context.Context) error {
 	}
 	switch root := r.value(runflag.Source); {
 	case !gitsource.Is(root) || gitsource.Pinned(root):
-	case last.Commit == "", r.inPod && r.hasSecretRoot: // the manifest would show that root
+	// Do not pin a source that comes from a Secret in a debug pod, because the manifest would show it.
+	case last.Commit == "", r.inPod && r.hasSecretRoot:
 		r.Missing = append(r.Missing, "the commit that the Job had, so it fetches today's")
 	default:
 		r.pinRoot(gitsource.Pin(root, last.Commit))

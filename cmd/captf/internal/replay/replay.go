@@ -1,4 +1,6 @@
-// Package replay gives captf-runner debug the inputs of a Job: in a folder with a script for docker, or in a pod that waits.
+// Package replay implements captf debug. It collects the inputs of a Job, so that captf-runner debug can repeat the
+// Job's plan on a copy of the state. That repetition is the replay. It runs either in docker, from a folder with a
+// script ([Gather]), or in a pod that waits for kubectl exec ([InPod]).
 package replay
 
 import (
@@ -21,7 +23,7 @@ import (
 	"github.com/captf/captf-runner/internal/options/runflag"
 )
 
-// Names in the folder, and where the container has them.
+// The names of the files and folders that [Replay.Write] creates, and the paths at which the container has them.
 const (
 	Script     = "run"
 	envFile    = "job.env"
@@ -35,61 +37,61 @@ const (
 	accountDir  = "account"
 	accountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-	runnerDir  = "runner" // for a runner from another image
+	runnerDir  = "runner" // holds the runner if it is copied from another image
 	runnerPath = "/captf/debug"
 )
 
-// Options has what a person adds to a Job.
+// Options holds the flags of captf debug, which change or complete what the Job has.
 type Options struct {
 	RunnerImage string
 	Folders     map[string]string // absolute paths on this machine, by their paths in the container
-	Flags       []string          // of the runner
-	Keep        []string          // the containers that a [Waiting] pod runs too
-	Pod         *corev1.Pod       // if there is no Job; what stands for that has only the pod's metadata
+	Flags       []string          // further flags for the runner, from after --
+	Keep        []string          // --keep: the Job's other containers that the debug pod also runs
+	Pod         *corev1.Pod       // set to debug a pod instead of a Job; the Job argument then has only the pod's metadata
 }
 
-// AddFolder takes FOLDER:PATH.
+// AddFolder parses the value FOLDER:PATH of -v, and adds it to o.Folders.
 func (o Options) AddFolder(text string) error {
 	folder, at, _ := strings.Cut(text, ":")
 	if !path.IsAbs(at) || strings.Contains(at, ":") {
 		return errors.New("want FOLDER:PATH, with an absolute PATH in the container")
 	}
-	_, missing := os.Stat(folder) // docker would create it
+	_, missing := os.Stat(folder) // refuse a missing folder, which docker would create
 	folder, err := filepath.Abs(folder)
 	o.Folders[path.Clean(at)] = folder
 	return cmp.Or(missing, err)
 }
 
-// Replay is what the pod of a Job was given.
+// Replay holds the flags, environment and files that the pod of a Job was given.
 type Replay struct {
-	// Missing names what the pod had and the replay has not.
+	// Missing describes what the Job's pod had but the replay lacks. Each entry becomes a warning.
 	Missing []string
 	// Failure is the error of the Job's run, if it is known to have one.
 	Failure string
 
 	options Options
-	inPod   bool // it is for [InPod]
+	inPod   bool // the replay runs in a debug pod, and not in docker
 	api     typedv1.CoreV1Interface
 	job     *batchv1.Job
-	pod     corev1.Pod // the Job's last one, or one made from its template
+	pod     corev1.Pod // the Job's last pod, or one made from its template
 	runner  call
-	copier  *call // nil if the runner is in the Job's own image
+	copier  *call // the init container that copies the runner; nil if the Job's image has the runner
 
 	env     map[string]string
-	public  map[string]string // the variables whose values are from no Secret
+	public  map[string]string // the variables of env whose values do not come from a Secret
 	service map[string]string // the variables by which a pod finds the API server, or nil if the replay has none
-	flags   []string          // all of the runner's, each as one word
-	// hasSecretFlag is true if an input among flags has the value of a variable that is not public.
+	flags   []string          // all flags of the runner, each joined with its value into one word
+	// hasSecretFlag is true if a flag that the replay needs contains a value from a Secret, through $(NAME).
 	hasSecretFlag bool
-	hasSecretRoot bool     // the same for --root
-	pinnedRoot    string   // at the commit that the Job had, if it is from git
-	module        string   // the absolute path of the module that a rendered root calls, or ""
-	call          string   // the name of that call
-	inputs        []string // the flags in the script
+	hasSecretRoot bool     // the value of --root comes from a Secret
+	pinnedRoot    string   // for a root module from git: its source, fixed to the commit that the Job had
+	module        string   // the absolute path of the module that a generated root module calls, or ""
+	call          string   // the name of the module block that calls it
+	inputs        []string // the flags that are written into the script
 
-	files    map[string][]byte // by their path in the folder
-	folders  []string          // they exist even without files
-	programs map[string]bool   // the files that may be run
+	files    map[string][]byte // the files to write, by their paths in the folder
+	folders  []string          // the folders to create, even if they get no files
+	programs map[string]bool   // the files that are made executable
 	mounts   map[string]mount  // by their path in the container
 }
 
@@ -101,7 +103,7 @@ func newReplay(api typedv1.CoreV1Interface, job *batchv1.Job, options Options) *
 	}
 }
 
-// readJob finds the runner, and what it was told.
+// readJob finds the runner's container in the Job, and reads its environment, its flags and the outcome of its run.
 func (r *Replay) readJob(ctx context.Context) error {
 	if err := r.findPod(ctx); err != nil {
 		return err
@@ -116,7 +118,8 @@ func (r *Replay) readJob(ctx context.Context) error {
 	return cmp.Or(r.gatherOutcome(ctx), r.findConfig(ctx))
 }
 
-// Gather reads what a Job refers to. cluster says how this machine reaches the API server.
+// Gather reads a Job's Secrets, ConfigMaps and flags, for a replay with docker. cluster says how this machine reaches
+// the API server.
 func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Config, job *batchv1.Job, options Options) (*Replay, error) {
 	r := newReplay(api, job, options)
 	if err := r.readJob(ctx); err != nil {
@@ -131,14 +134,15 @@ func Gather(ctx context.Context, api typedv1.CoreV1Interface, cluster *rest.Conf
 	r.addMountPoints()
 	r.inputs = r.selectInputs()
 	private := runflag.Private{Env: r.addEnvFile()}
-	if r.hasSecretFlag { // they stay together, because their order counts
+	// Keep secrets out of the script. All flags go into the private file together, because their order counts.
+	if r.hasSecretFlag {
 		private.Flags, r.inputs = r.inputs, nil
 	}
 	r.files[accessDir+privateFile], _ = json.Marshal(private) // cannot fail for strings
 	return r, nil
 }
 
-// Write writes the files into dir, which is an absolute path, for this user alone.
+// Write writes the script and the Job's files into dir, which must be an absolute path. Only this user can read them.
 func (r *Replay) Write(dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {

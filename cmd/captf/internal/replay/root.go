@@ -23,21 +23,22 @@ func (r *Replay) pathOf(f runflag.Flag, byDefault string) string {
 	return path.Join(cmp.Or(r.runner.WorkingDir, naming.WorkPath), value)
 }
 
-// rootPath is empty for a root from git.
+// rootPath returns the path of the root module in the container. It returns "" if the root module comes from git.
 func (r *Replay) rootPath() string {
 	return r.pathOf(runflag.Source, r.pathOf(runflag.Config, naming.ConfigPath))
 }
 
 func (r *Replay) workPath() string { return r.pathOf(runflag.Workdir, naming.WorkPath) }
 
-// isCacheOrRescue reports whether a volume at this path is one that a plan does not need.
+// isCacheOrRescue reports whether at is the path of --provider-cache or of --rescue-dir. A plan needs neither volume.
 func (r *Replay) isCacheOrRescue(at string) bool {
 	return at == r.pathOf(runflag.ProviderCache, "") || at == r.pathOf(runflag.RescueDir, "")
 }
 
 func within(file, folder string) bool { return strings.HasPrefix(file+"/", folder+"/") }
 
-// given returns the place on this machine of a path in one of [Options.Folders], or "".
+// given maps a path in the container to its path on this machine, if it lies in a folder that the user has mounted with
+// -v. Otherwise it returns "".
 func (r *Replay) given(file string) string {
 	for at := file; len(at) > 1; at = path.Dir(at) {
 		if folder, found := r.options.Folders[at]; found {
@@ -59,7 +60,8 @@ func (r *Replay) Root(dir string) string {
 	return cmp.Or(r.given(r.rootPath()), filepath.Join(tree, r.pathOf(runflag.Source, "")))
 }
 
-// Module returns the same for the module in the image that a rendered root calls, or "".
+// Module returns the folder in which a person edits the image's module, once the script in dir has run. It returns ""
+// unless the Job's root module is a generated one that calls a module in the image.
 func (r *Replay) Module(dir string) string {
 	if r.module == "" {
 		return ""

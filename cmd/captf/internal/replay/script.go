@@ -18,8 +18,9 @@ const (
 	nextLine  = " \\\n\t\t"
 )
 
-// scriptText takes the Job's name, the folder, the copy of the runner, docker's options, the runner's command, what to
-// do with a runner that lacks it, the lines of [usersText], and the flags.
+// scriptText is the format string of the script. Its arguments are the Job's name, the replay's folder, the line that
+// copies the runner, docker's options, the runner's subcommand, the lines for a runner that lacks debug, the lines of
+// [usersText], and the runner's flags.
 const scriptText = `#!/bin/sh
 # usage: run [flags of captf-runner] [COMMAND...]
 # Prints the plan of %s, or runs COMMAND in its root, on a fresh copy of the state.
@@ -45,7 +46,9 @@ if [ -t 0 ] && [ -t 1 ]; then tty=--tty; fi
 runner $command %s "$@"
 `
 
-// usersText takes the image and the home directory. The image's own users come first, and one without cat has no ssh either.
+// usersText is the part of the script that writes an /etc/passwd with an entry for the user, which ssh needs. Its
+// arguments are the image and the home directory. The image's own entries come first. It ignores an image without cat,
+// which has no ssh either.
 const usersText = `# ssh refuses to run as a user without an entry. For rootless docker, you are 0.
 [ -s "$dir"/` + usersFile + ` ] || {
 	` + dockerRun + ` --network=none --entrypoint=cat -- %s /etc/passwd </dev/null 2>/dev/null || true
@@ -54,7 +57,9 @@ const usersText = `# ssh refuses to run as a user without an entry. For rootless
 
 const refuseOld = `	echo "this runner has no command debug: give captf debug a newer one with --runner-image" >&2`
 
-// planWithOld takes the flags that make a run a plan. Only a terminal gets its diff.
+// planWithOld is the part of the script for a runner without the command debug: it runs a real plan instead. Its
+// argument is the flags that make the run a plan. It asks docker for a terminal, because such a runner prints the diff
+// only there.
 const planWithOld = `
 	case ${1--} in -*) ;; *) exit 2 ;; esac
 	for arg; do case $arg in -- | -op | --op | -op=* | --op=*) exit 2 ;; esac; done
@@ -96,7 +101,8 @@ func (r *Replay) script(dir string) string {
 		command, r.withOldRunner(), fmt.Sprintf(usersText, shell.Quote(runner.Image), shell.Quote(r.workPath())), strings.Join(flags, nextLine))
 }
 
-// withOldRunner lets the Job of a launcher still plan, as it did before the runner had a command for that.
+// withOldRunner returns the script's lines for a runner that lacks the command debug. For a launcher's Job they fall
+// back to a plan on the real state. For any other Job, or one with a secret in a flag, they exit with an error.
 func (r *Replay) withOldRunner() string {
 	if !jobmark.IsLaunched(r.job.Name) || r.hasSecretFlag {
 		return refuseOld + "\n\texit 2"
@@ -105,7 +111,7 @@ func (r *Replay) withOldRunner() string {
 	return refuseOld + fmt.Sprintf(planWithOld, flags)
 }
 
-// start returns the last arguments of docker run before the runner's command.
+// start returns the arguments of docker run that choose the container's entrypoint and image.
 func (c call) start() string {
 	if c.program == "" {
 		return shell.Join("--", c.Image)

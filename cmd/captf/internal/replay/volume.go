@@ -24,10 +24,11 @@ type source struct {
 	secret   bool
 	name     string
 	optional *bool
-	items    []corev1.KeyToPath // none means every key, under its own name
+	items    []corev1.KeyToPath // the keys to take and their paths; if empty, every key under its own name
 }
 
-// sourcesOf returns what fills a volume. It returns false for one that only a node can provide.
+// sourcesOf returns the Secrets and ConfigMaps that fill a volume. ok is false for a volume whose content cannot be
+// copied, such as a PersistentVolumeClaim or a hostPath.
 func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 	switch {
 	case v.Secret != nil:
@@ -44,7 +45,7 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 			all = append(all, source{true, p.Secret.Name, p.Secret.Optional, p.Secret.Items})
 		case p.ConfigMap != nil:
 			all = append(all, source{false, p.ConfigMap.Name, p.ConfigMap.Optional, p.ConfigMap.Items})
-		case p.ServiceAccountToken != nil: // it is requested anew
+		case p.ServiceAccountToken != nil: // gatherVolume requests a new token
 		default:
 			return nil, false
 		}
@@ -52,33 +53,37 @@ func sourcesOf(v corev1.Volume) (all []source, ok bool) {
 	return all, true
 }
 
-// isBackup reports whether p is a chunk of the state to restore. A plan needs none, and it may be pruned.
+// isBackup reports whether p mounts a Secret of the backup that a restore Job puts back. A plan does not need it, and
+// the backup may have been deleted since.
 func isBackup(p corev1.VolumeProjection) bool {
 	return p.Secret != nil && slices.ContainsFunc(p.Secret.Items, func(item corev1.KeyToPath) bool {
 		return item.Key == state.DataKey && path.Dir(item.Path) == "restore"
 	})
 }
 
-// volume returns the one that a mount names. The API server has checked that it exists.
+// volume returns the pod's volume with this name. It must exist, which the API server has checked for the name in any
+// volume mount.
 func (r *Replay) volume(name string) *corev1.Volume {
 	return &r.pod.Spec.Volumes[slices.IndexFunc(r.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })]
 }
 
-// gatherVolumes gives the container its mounts, and a working directory that outlives it.
+// gatherVolumes copies the content of the runner's volumes, and sets up the container's mounts. The working directory
+// is a folder on this machine, so that edits outlive the container.
 func (r *Replay) gatherVolumes(ctx context.Context) error {
-	r.mounts["/etc/passwd"] = mount{usersFile, true} // unless the Job has its own
+	r.mounts["/etc/passwd"] = mount{usersFile, true} // a mount of the Job at this path replaces it below
 	for _, m := range r.runner.VolumeMounts {
 		at := path.Clean(m.MountPath)
 		v := *r.volume(m.Name)
 		if at == accountPath && v.Projected != nil {
-			r.pod.Spec.AutomountServiceAccountToken = nil // the account of addAccount takes its place
+			// Skip the mounted ServiceAccount token, and let [Replay.addAccount] provide a new one.
+			r.pod.Spec.AutomountServiceAccountToken = nil
 			continue
 		}
 		if r.options.Folders[at] != "" {
 			continue
 		}
 		_, canCopy := sourcesOf(v)
-		canCopy = canCopy && m.SubPathExpr == "" // only the kubelet knows which part the pod has got
+		canCopy = canCopy && m.SubPathExpr == "" // only the kubelet knows what subPathExpr has expanded to
 		if !canCopy || r.isFilledByOthers(v) {
 			if err := r.goWithout(v.Name, at); err != nil {
 				return err
@@ -99,7 +104,8 @@ func (r *Replay) gatherVolumes(ctx context.Context) error {
 	return nil
 }
 
-// addMountPoints makes room for each mount that is inside another. Docker cannot do that in one that is read-only.
+// addMountPoints creates an empty file or folder for each mount that lies inside another mount. Docker cannot create
+// that mount point itself if the outer mount is read-only.
 func (r *Replay) addMountPoints() {
 	for _, at := range slices.Sorted(maps.Keys(r.mounts)) {
 		above := path.Dir(at)
@@ -183,7 +189,8 @@ func (r *Replay) readVolume(ctx context.Context, v corev1.Volume, add func(name 
 	return nil
 }
 
-// read calls add for each item of a source.
+// read calls add with the name and the value of each key that the pod takes from a Secret or a ConfigMap. A missing
+// optional source is no error.
 func (r *Replay) read(ctx context.Context, s source, add func(name string, value []byte)) error {
 	data, err := r.get(ctx, s)
 	if absent.Is(err) && s.optional != nil && *s.optional {

@@ -23,22 +23,24 @@ const WaitingRunner = runnerPath + "/" + runflag.WaitingLink
 
 const waitSeconds = 2 * 60 * 60
 
-// Waiting is a replay in the cluster: a pod that only waits. Its own process prints nothing, because whoever reads
-// logs would see the secrets of a shell.
+// Waiting is a debug pod: it has the inputs of a Job, and only waits for a person to start the runner with kubectl
+// exec. Its main process prints nothing, because anybody who may read pod logs would see the secrets in that output.
 type Waiting struct {
 	*Replay
-	Pod      *corev1.Pod // its first container is the runner's
-	Warnings []string    // about its network
+	Pod      *corev1.Pod // the manifest; its first container is the runner's
+	Warnings []string    // how the pod's network traffic may differ from the Job's
 }
 
-// InPod makes such a pod from a Job's template. It reads what the Job refers to, and leaves it to the kubelet to fill that in.
+// InPod builds the manifest of a debug pod from a Job's template. It reads the Job's Secrets and ConfigMaps, but the
+// manifest only refers to them, and the kubelet fills them in.
 func InPod(ctx context.Context, api typedv1.CoreV1Interface, job *batchv1.Job, options Options) (*Waiting, error) {
 	r := newReplay(api, job, options)
 	r.inPod = true
 	if err := r.readJob(ctx); err != nil {
 		return nil, err
 	}
-	// The name does not begin like those of the Job's pods, which count as holders of its lock.
+	// The name must not begin like those of the Job's pods, or the debug pod could be taken for the holder of the
+	// state's lock.
 	meta := metav1.ObjectMeta{Name: "debug-" + job.Name, Namespace: job.Namespace, Labels: maps.Clone(r.pod.Labels), Annotations: maps.Clone(r.pod.Annotations)}
 	maps.DeleteFunc(meta.Labels, func(key, _ string) bool { return r.findsPodsBy(key) })
 	w := &Waiting{Replay: r, Pod: &corev1.Pod{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: meta, Spec: *r.pod.Spec.DeepCopy()}}
@@ -56,9 +58,11 @@ func InPod(ctx context.Context, api typedv1.CoreV1Interface, job *batchv1.Job, o
 	return w, nil
 }
 
-// findsPodsBy reports whether a Job, a launcher or CAPTF would take a pod with this label for one of its own.
+// findsPodsBy reports whether the Job controller, a launcher or CAPTF's controller finds its pods by this label. The
+// debug pod must not have such a label.
 func (r *Replay) findsPodsBy(label string) bool {
-	selector := cmp.Or(r.job.Spec.Selector, &metav1.LabelSelector{}) // a manual one may have any label
+	// a Job with manualSelector may select by any label
+	selector := cmp.Or(r.job.Spec.Selector, &metav1.LabelSelector{})
 	_, isSelected := selector.MatchLabels[label]
 	isTested := slices.ContainsFunc(selector.MatchExpressions, func(e metav1.LabelSelectorRequirement) bool { return e.Key == label })
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(label, prefix) }
@@ -66,7 +70,8 @@ func (r *Replay) findsPodsBy(label string) bool {
 		slices.ContainsFunc([]string{"batch.kubernetes.io/", "captf.io/", captfPrefix}, hasPrefix)
 }
 
-// chooseContainers leaves out those that nobody has asked for, because any of them may apply.
+// chooseContainers keeps the runner's container, the init container that copies the runner, and the containers of
+// --keep. It drops all others, because any of them might apply changes.
 func (w *Waiting) chooseContainers() error {
 	spec := &w.Pod.Spec
 	all := slices.Concat(spec.InitContainers, spec.Containers)
@@ -88,7 +93,8 @@ func (w *Waiting) chooseContainers() error {
 				kept = append(kept, w.withoutDuties(c))
 			default:
 				w.Missing = append(w.Missing, fmt.Sprintf("the container %s: if the plan needs it and it changes nothing, give --keep %[1]s", c.Name))
-				delete(w.Pod.Annotations, corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+c.Name) // the API server would refuse it
+				// The API server refuses an AppArmor annotation for a container that the pod does not have.
+				delete(w.Pod.Annotations, corev1.DeprecatedAppArmorBetaContainerAnnotationKeyPrefix+c.Name)
 			}
 		}
 		return kept
@@ -100,8 +106,8 @@ func (w *Waiting) chooseContainers() error {
 	return nil
 }
 
-// withoutDuties returns the container without probes and hooks, and without ports, which the next Job may need on the node.
-// Its variables keep the values of the labels that the pod lacks.
+// withoutDuties returns the container without probes and lifecycle hooks, and without ports, which the next Job may
+// need on the node. A variable that reads a label which the debug pod lacks gets that label's value as a literal.
 func (w *Waiting) withoutDuties(c corev1.Container) corev1.Container {
 	c.LivenessProbe, c.ReadinessProbe, c.StartupProbe, c.Lifecycle, c.Ports = nil, nil, nil, nil, nil
 	for label, value := range w.pod.Labels {
@@ -114,7 +120,8 @@ func (w *Waiting) withoutDuties(c corev1.Container) corev1.Container {
 	return c
 }
 
-// startWaiting gives the runner's container the command that waits, with the flags for those that a person starts.
+// startWaiting makes the runner's container run captf-runner wait. It passes the Job's flags, which wait saves for each
+// captf-runner debug that a person starts with kubectl exec.
 func (w *Waiting) startWaiting() {
 	spec := &w.Pod.Spec
 	own := w.addEmptyDir("captf-debug", runnerPath)
@@ -131,8 +138,11 @@ func (w *Waiting) startWaiting() {
 	}
 	runner.Args = append([]string{"wait"}, w.unexpandedInputs()...)
 	runner.Env = append(runner.Env, corev1.EnvVar{Name: runflag.EnvPrivate, Value: runnerPath + privateFile})
-	w.selectEnv() // for its warnings: the runner selects again, because a Secret may have any variable
+	// Call this only for the warnings that it adds. The runner filters the environment itself, because a Secret may add
+	// any variable.
+	w.selectEnv()
 }
 
-// Folder returns the one that has the copies of the root and its modules, once the runner has started there.
+// Folder returns the working directory in the pod. It has the copies of the root module and its modules, once
+// captf-runner debug has run there.
 func (w *Waiting) Folder() string { return w.workPath() }

@@ -12,8 +12,9 @@ import (
 // neverMet is a condition that nothing sets, so a pod with this readiness gate never becomes ready.
 const neverMet = "captf.io/serves-requests"
 
-// checkNetwork keeps the pod out of the Services that select it, as that of an application does if the Job has its labels.
-// The labels stay, because a NetworkPolicy or a cloud identity may need them.
+// checkNetwork keeps requests away from the debug pod, and adds warnings about its network. If the Job has an
+// application's labels, that application's Service selects the pod too, so the pod gets a readiness gate that is never
+// met. The labels stay, because a NetworkPolicy or a cloud identity may need them.
 func (w *Waiting) checkNetwork(ctx context.Context) {
 	if w.isOfCAPTF() {
 		w.Warnings = append(w.Warnings, "the pod lacks the label by which CAPTF's NetworkPolicy selects, so it may reach more or less than the Job")

@@ -11,13 +11,14 @@ import (
 	"github.com/captf/captf-runner/internal/cli/cmdline"
 )
 
-// chooseVolumes lets the pod write only to what ends with it.
+// chooseVolumes makes every volume that outlives the debug pod read-only, and drops the volumes that no container uses.
+// It returns an error if the pod would lack the root module, or could not start.
 func (w *Waiting) chooseVolumes(ctx context.Context) error {
 	spec := &w.Pod.Spec
 	if err := w.chooseMounts(); err != nil {
 		return err
 	}
-	users := map[string][]string{} // the containers, by volume
+	users := map[string][]string{} // the names of the containers that use each volume
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		for i, m := range c.VolumeMounts {
 			users[m.Name] = append(users[m.Name], c.Name)
@@ -42,7 +43,8 @@ func (w *Waiting) chooseVolumes(ctx context.Context) error {
 		if v.Projected != nil {
 			v.Projected.Sources = slices.DeleteFunc(v.Projected.Sources, isBackup)
 		}
-		if err := w.readVolume(ctx, v, func(string, []byte) {}); err != nil { // the pod would never start
+		// With a missing Secret or ConfigMap, the pod would never start.
+		if err := w.readVolume(ctx, v, func(string, []byte) {}); err != nil {
 			return fmt.Errorf("volume %s: %w", v.Name, err)
 		}
 	}
@@ -54,7 +56,8 @@ func isShared(v corev1.Volume) bool {
 	return v.EmptyDir == nil && v.Ephemeral == nil && v.Secret == nil && v.ConfigMap == nil && v.Projected == nil && v.DownwardAPI == nil
 }
 
-// chooseMounts gives the runner a working directory of its own, at the path that a state may hold.
+// chooseMounts gives the runner an emptyDir as its working directory, and drops the mounts that a plan does not need.
+// The directory keeps the path that it has in the Job, because the state may contain that path.
 func (w *Waiting) chooseMounts() error {
 	runner, work := &w.Pod.Spec.Containers[0], w.workPath()
 	var kept []corev1.VolumeMount
@@ -63,7 +66,8 @@ func (w *Waiting) chooseMounts() error {
 		at := path.Clean(m.MountPath)
 		hasRoot := within(w.rootPath(), at)
 		switch {
-		case at == work && w.volume(m.Name).EmptyDir != nil: // each pod has its own, and a kept container may fill it
+		// Keep an emptyDir: each pod has its own, and a container of --keep may fill it.
+		case at == work && w.volume(m.Name).EmptyDir != nil:
 			hasWork = true
 		case at == work && hasRoot:
 			return cmdline.Usagef("its root is in its working directory on the volume %s, which the pod must not write to: use docker with -v", m.Name)
