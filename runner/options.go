@@ -62,8 +62,8 @@ type Options struct {
 	// ContinueOnUnknown is --on-unknown continue: only warn that an object of a killed run may exist outside the state.
 	// It matters in CAPTF's dialect, where the run would otherwise stop and ask.
 	ContinueOnUnknown bool
-	// AdoptByName lets an apply without an approval import any object with the planned name as the object of a create
-	// that was killed.
+	// AdoptByName lets an apply without an approval import an object as that of a killed create because it has the
+	// planned name. An object whose age can be read is refused if it is too old.
 	AdoptByName bool
 	// KeepAsking makes an interrupted update or action stop each later run, until a person answers. UnlockStale implies
 	// it.

@@ -134,8 +134,8 @@ func profileOf(o Options, environ []string, pid int) profile {
 		p.checkpoints = recorder.CheckpointsAlways
 	}
 	// The relay is a server in the runner, so a runtime that outlives a killed runner could no longer save the state
-	// through it. No process of a container outlives process 1, so the relay is safe there. Any other pod gets the
-	// relay only if it asks for checkpoints, and takes that risk.
+	// through it. No process of a container outlives process 1, so the relay is safe there. A runner that is not
+	// process 1 gets the relay only with --checkpoint or --stack, and takes that risk.
 	p.relays = o.Op == naming.Apply && p.inPod && (pid == 1 || p.checkpoints == recorder.CheckpointsAlways)
 	return p
 }

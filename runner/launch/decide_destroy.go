@@ -45,7 +45,7 @@ func cleanUpAfterDestroy(o Observed) *Decision {
 	case o.destroyIsUnproven():
 		return refuse(string(state.Encrypted),
 			"%d destroys succeeded, and each changed the state, which is encrypted: check whether it is empty, and then delete its Secrets", n)
-	// the destroy has failed, or resources have reappeared
+	// With Once, no second destroy starts, even if the first has failed or resources have reappeared since.
 	case o.Desired.Once && o.done() && (n == 0 || o.State.Err == nil):
 		return &Decision{Action: Idle, Reason: ReasonDone, Message: "destroy has run"}
 	}

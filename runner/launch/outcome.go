@@ -168,8 +168,9 @@ func (e Evidence) outcome() Outcome {
 	return o
 }
 
-// overLimit reports whether the kubelet has evicted the pod for a cause of its own, such as its storage limit, which
-// the next pod would run into too. That is a failure, even if the runner had the time to report an interruption.
+// overLimit reports whether the kubelet has evicted the pod for something that the pod has done, such as exceeding its
+// storage limit. The next pod would do the same, so the run has failed, even if the runner had the time to report an
+// interruption.
 func (e Evidence) overLimit() bool { return e.Evicted && !e.Disrupted }
 
 // killed returns the outcome for a runner that was killed.

@@ -31,7 +31,8 @@ func (r Run) outputsHold() (value string, changes bool) {
 	case naming.Apply, naming.Refresh:
 		return "", sawEverything
 	case naming.Drift:
-		// unless this check has saved the state, that may still have the outputs of an earlier check
+		// A check without drift removes the annotation, unless it has left a needed save undone. The state may then
+		// still have the outputs that an earlier check has saved.
 		if foundNoDrift {
 			return "", sawEverything && !res.Drift.SaveSkipped && !res.Drift.SaveRefused
 		}

@@ -135,7 +135,8 @@ func (b *booking) keepState(ctx context.Context) (err error) {
 	annotations := r.stateAnnotations(baseHash)
 	hold, changes := r.outputsHold()
 	isManaged := len(historyOf(firstChunk(b.set, b.id))) > 0 // only a controller passes outputs on
-	// a lost state has taken its history with it, so a restore cannot tell
+	// After a restore, the annotations cannot show whether a controller manages the state, because they were lost with
+	// it. So assume that one does.
 	mayBeManaged := isManaged || r.Op == naming.Restore
 	if changes && (mayBeManaged || hold == "") {
 		annotations[annotationOutputsHeld] = hold

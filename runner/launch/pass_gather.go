@@ -29,8 +29,8 @@ func (p *pass) gatherRuns(ctx context.Context) error {
 	if p.Clients.Namespace != "" && p.Clients.Namespace != p.id.Namespace {
 		return fmt.Errorf("the clients are for namespace %s: create a launcher for the object's namespace", p.Clients.Namespace)
 	}
-	// The deletion policy is then guessed from the owners of the Jobs, and a watch may still show owners that the Jobs
-	// have lost.
+	// Without the orphan marker, the deletion policy is guessed from the owners of the Jobs (see
+	// [Observed.seemsOrphaned]). That needs live lists, because a watch may still show owners that the Jobs have lost.
 	if p.spec.lacksOrphanMarker {
 		if err := p.read.RequireLive(); err != nil {
 			return err

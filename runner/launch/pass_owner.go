@@ -33,7 +33,8 @@ func (p *pass) checkConflicts(ctx context.Context) (stands bool, err error) {
 }
 
 // ownerIsCurrent reports whether the spec was made from the object as it is now. If not, it changes the decision to a
-// short wait. Every action that writes calls it first, so that none acts on an outdated object from a cache.
+// short wait. The actions that start, book or stop the object's runs, or change its state, call it first, so that none
+// acts on an outdated object from a cache.
 func (p *pass) ownerIsCurrent(ctx context.Context) (bool, error) {
 	current, err := p.spec.isCurrent(ctx)
 	if err != nil {

@@ -200,7 +200,8 @@ func (p *pass) launch(ctx context.Context, order Order, job *batchv1.Job, parts 
 		runs, _ := runsOf(p.id, jobs)
 		d := overtaken(p.seen, runs)
 		if d != nil {
-			// otherwise the lease must stay, to show that a run is not booked yet
+			// Give the leases back only if every run is booked. A held lease is how [pass.idle] learns of a run that is
+			// not booked yet.
 			if !slices.ContainsFunc(runs, unbooked) {
 				p.takeBack(ctx, admitted, nil)
 			}

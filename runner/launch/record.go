@@ -193,7 +193,8 @@ func (r *Record) providersSince(origin string, runs []Run) map[string]string {
 			return r.Providers
 		case run.Op != naming.Apply:
 		case wroteNothing(run):
-			// unless the record's own Job is found, the Job of an apply in between may have been pruned too
+			// This apply says nothing about the versions. The record's versions now count only if the loop reaches the
+			// record's own Job. If that Job was pruned, the Job of a later apply may have been pruned too.
 			versions = nil
 		case run.result() == nil:
 			return nil

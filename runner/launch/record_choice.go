@@ -33,7 +33,7 @@ func readRecords(ctx context.Context, roots rootstore.Store, runs []Run) (all re
 		return all, err
 	}
 	all.targeted, err = readRecord(ctx, roots, rootstore.Targeted)
-	// An older launcher does not delete these two when an apply succeeds.
+	// An older launcher does not delete the records of an unfinished or a targeted apply when a later apply succeeds.
 	all.unfinished = all.unfinished.unlessSuperseded(runs)
 	all.targeted = all.targeted.unlessSuperseded(runs)
 	return all, err

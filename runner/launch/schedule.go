@@ -94,7 +94,7 @@ func (d Deletion) destroysAtOnce() bool { return d == "" || d == DeletionDestroy
 // Next is what a [Schedule] asks for.
 type Next struct {
 	Desired Desired
-	// After is the time until the next drift check or refresh, if nothing is due now.
+	// After is the time until the next drift check, refresh or fetch, if nothing is due now.
 	After time.Duration
 	// Unapproved is the plan run that waits for a person, or nil.
 	Unapproved *Run

@@ -117,9 +117,11 @@ type Template struct {
 	// that a killed run was creating may exist, and cannot be searched for.
 	StopOnUnknown bool
 	// AdoptByName is the runner's --adopt-by-name, which says that nobody else makes objects with the names in this
-	// root. After a kill, an apply without an approval then takes an object with the planned name, and overwrites
-	// its values and passwords. It takes an old object too, unless it can read its age. No other Job gets the flag.
-	// omitempty, because an older captf does not retry a Job whose Template has a field that it lacks
+	// root. After a kill, an apply without an approval then imports an object with the planned name, and overwrites its
+	// values and passwords. That may be an object from before the killed run, if the runner cannot read the object's
+	// age. No other Job gets the flag.
+	//
+	// The field has omitempty, because an older captf does not retry a Job whose Template has a field that it lacks.
 	AdoptByName bool `json:",omitempty"`
 	// Policy is the runner's --policy: the absolute path of a program in the Job's container that may refuse a plan.
 	// Only plans and applies get it, and not the plan of a destroy. An older runner refuses such a Job.
@@ -135,9 +137,11 @@ type Template struct {
 	// ProviderCache names a PersistentVolumeClaim on which Jobs share the providers that they download.
 	// Any number of Jobs may use it at once.
 	ProviderCache string
-	// Patch is a strategic merge patch for the Job, in YAML or JSON, as kubectl patch takes it. It is
-	// applied before Adjust and has the same limits. Nor may it add to the pod's containers, except init
-	// containers, or change the images, variables, mounts and volumes that are there, except volume "work".
+	// Patch is a strategic merge patch for the Job, in YAML or JSON, as kubectl patch takes it. It is applied before
+	// Adjust, and must not change anything that Adjust must not change.
+	//
+	// A patch has two further limits. It may add init containers, but no other containers. And it must not change the
+	// existing images, environment variables, mounts and volumes, except the volume "work".
 	Patch []byte
 	// Adjust may change the finished Job in ways that have no field here, such as tolerations, a
 	// node selector, a sidecar, volumes or more labels.

@@ -117,8 +117,8 @@ func (o *Operation) currentHash(ctx context.Context, saved savedPlan, content pl
 	if !saved.hasChanges {
 		return content, nil
 	}
-	// If an apply has failed before it changed anything, its plan keeps its hash. An older controller tries again
-	// only then.
+	// If an approved apply has failed before it changed anything, a new plan reports the same hash again. An older
+	// controller repeats the apply only if the hash is unchanged.
 	unfinished := o.Resumption.UnfinishedWith(content)
 	if o.Op == naming.Plan && unfinished != "" {
 		differences, err := o.Resumption.Differences(ctx, o.hasher(), saved.shown, o.Recovery.Unknown())

@@ -26,7 +26,7 @@ func (o *Operation) destroy(ctx context.Context, c step.Command) (step.Outcome, 
 	if made := changesMade(r.Output, o.approved); made != nil {
 		made.NotFound = o.notFound
 		o.Steps.Report.Changed(made, nil)
-		if o.notFound > 0 { // the runtime's own summary leaves them out
+		if o.notFound > 0 { // The runtime's own summary does not count the objects that were not found.
 			o.Steps.Console.Info("the destroy has not found some objects, and has only removed them from the state", "count", o.notFound)
 		}
 		o.FoundNone = o.notFound > 0 && !slices.ContainsFunc(r.Output.Changes, func(c runtime.Started) bool { return !isLogical(c.Address) })

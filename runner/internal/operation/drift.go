@@ -59,8 +59,8 @@ func (o *Operation) drift(ctx context.Context, planning, refresh step.Command) e
 }
 
 // addMissing adds a delete to d for each missing object that the plan has no change for, such as an instance whose key
-// has left a for_each. A drift check does not save the outputs that have changed with it, so it counts as drift until
-// an apply or a refresh.
+// has left a for_each. It is called if the outputs have changed too. A drift check saves no outputs while an object is
+// missing, so the object has to count as drift until an apply or a refresh has saved them.
 func addMissing(d *plan.Summary, missing []string) {
 	for _, at := range missing {
 		at = strings.TrimSuffix(at, tfstate.DeposedMark)

@@ -40,8 +40,8 @@ func (r *reading) plans(action string) bool {
 }
 
 // outdated reports whether the stored state differs from what the plan's refresh has read. It also returns true if the
-// plan may have missed a difference, because it is encrypted or has not read everything. That does not apply to a plan
-// with a move, which a refresh would save without anybody's approval.
+// plan may have missed a difference, because it is encrypted or has not read everything. That suspicion alone is not
+// enough if the plan carries out a moved block, because a refresh would save the move without anybody's approval.
 func (r *reading) outdated() bool {
 	mayHaveMissedSome := r.isOpaque || r.plans("read") || r.Output.Protected() != nil
 	return !r.isSame || (mayHaveMissedSome && !r.moves())
@@ -88,7 +88,8 @@ func (o *Operation) whyUnsaved(ctx context.Context, r *reading, found *result.Dr
 	stored, err := o.Recovery.Pull(ctx) // the two states in the plan are already upgraded to this run's formats
 	r.version = tfstate.Header{Serial: stored.Serial, Lineage: stored.Lineage}
 	_, refreshed, _ := runtime.PlannedStates(o.Dir.Plan())
-	// A plan deletes each deposed object that it finds.
+	// An encrypted plan does not show whether a deposed object was found. But a plan deletes each deposed object that
+	// it finds, so a planned delete may be that of a deposed object.
 	mayHideDeposed := r.isOpaque && (r.lacksID || r.plans(plan.Delete))
 	switch {
 	case mayHideDeposed && slices.ContainsFunc(slices.Collect(maps.Keys(stored.Instances)), stored.HasDeposed):

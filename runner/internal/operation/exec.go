@@ -56,8 +56,9 @@ func (o *Operation) notKept(name string, err error) error {
 	return failure.New(result.ReasonBackend, name, err)
 }
 
-// needsNoProviders reports whether the run goes on after an init that has failed. Init also installs the
-// providers that the state names, and one that is gone is the very reason to replace it.
+// needsNoProviders reports whether the run may go on after a failed init, because it runs state replace-provider and
+// init has only failed to find a provider. Init also installs the providers that the state names, and a provider that
+// is no longer available is the very reason for that command.
 func (o *Operation) needsNoProviders(init step.Outcome) bool {
 	if o.Exec.Name != statecmd.ReplaceProvider || init.Failure == nil || init.Failure.Reason != result.ReasonConfig {
 		return false

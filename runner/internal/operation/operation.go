@@ -59,7 +59,7 @@ type Operation struct {
 	Handover  HandoverStore // nil if the run keeps no handover
 	Cluster   helm.Cluster
 	Providers providercache.Shared
-	Custodian Custodian  // nil if a launcher has already admitted the run
+	Custodian Custodian  // nil unless the run has --stack
 	Relay     step.Relay // nil unless the plan and the apply reach the state through the runner
 
 	// FoundNone is true if a destroy has found none of the state's real objects, although there were some. StateBefore

@@ -24,13 +24,15 @@ type Request struct {
 	// PrefixP2 makes the run report its hash with the older prefix p2, because the launcher may be an earlier release
 	// that refuses any other.
 	PrefixP2 bool
-	// AlwaysHash reports a plan's hash even if a recovery is due, so that the plan cannot be approved yet. Launchers of
-	// earlier releases wait for ever without a hash, and newer ones go by [result.Recovery.Due].
+	// AlwaysHash makes a plan report its hash even while a recovery is due. Normally the hash is withheld then, because
+	// the plan cannot be approved yet. But launchers of earlier releases wait for ever without a hash, and newer ones
+	// go by [result.Recovery.Due].
 	AlwaysHash bool
 	// MarksNoChanges reports the fixed hash [noChanges] for a plan that has no changes, unless a recovery or a question
 	// is open.
 	MarksNoChanges bool
-	// CheckMustSave is true if a drift check saves all that has changed, even the loss of an object, and fails if it may not save.
+	// CheckMustSave makes a drift check save everything that its refresh has found, even the loss of an object. The
+	// check then fails if it has no permission to save.
 	CheckMustSave bool
 	// WantsOutputs is true if the outputs go to a file, so that a drift check saves new ones even if it finds drift.
 	WantsOutputs bool
@@ -51,7 +53,7 @@ type Request struct {
 	IsOwnObject func(naming.Object) bool
 }
 
-// Destroys reports whether the run makes the plan of a destroy.
+// Destroys reports whether the run is a destroy, or the plan of one.
 func (r Request) Destroys() bool { return r.PlanDestroy || r.Op == naming.Destroy }
 
 // OnlyReads reports whether the run is a command of exec that leaves the state as it is.

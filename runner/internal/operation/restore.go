@@ -52,9 +52,9 @@ func readRestore(dir string, chunks int) ([]byte, error) {
 	return tfstate.Decompress(&compressed)
 }
 
-// checkBackup returns an error for a state that cannot come from a backend, before it replaces the
-// true one. A real one has a lineage, and the resources of the backup. An encrypted one does not
-// show them.
+// checkBackup returns an error if the data to restore cannot be a state from a backend, so that it does not replace the
+// stored state. A real state has a lineage, and has managed resources if the backup had some. An encrypted state always
+// passes, because its content cannot be read.
 func checkBackup(data []byte, resources int) error {
 	state, _ := tfstate.Parse(data)
 	if state.Encrypted {

@@ -65,8 +65,9 @@ func (a *attempt) describe(change object.Change, status provider.Status) provenO
 	made.provisioning = a.entry.Provisioning || (a.cutOff() && change.Provisioned)
 	if made.provisioning || a.cutOff() {
 		defect := a.defect(change, status)
-		// Only a destroy imports a new object that endangers its predecessor. It is tainted, so that an apply in place
-		// of the destroy would not delete the predecessor first.
+		// If the new object of a create_before_destroy is not known to work, only a destroy imports it. It is tainted,
+		// because somebody may run an apply in place of that destroy, and the apply would then delete the old, working
+		// object.
 		made.tainted = defect != "" || a.endangersPredecessor(change, status)
 		// After has the arguments that will enter the state
 		made.undeletable = undeletable(a.kind(), defect, change.After)

@@ -94,8 +94,8 @@ func (w *worklist) preview(p importPlan, offers []*attempt, failed map[string]bo
 }
 
 // offerable returns a function that reports whether the next plan may import a receipt's object for a create. The
-// finished creates of the same type have to be imported first, because until then their receipts look like those of the
-// interrupted creates.
+// finished creates of the same type have to be imported first. Until then, nothing tells their receipts from the
+// receipts of the interrupted creates.
 func (w *worklist) offerable() func(*receipt, *attempt) bool {
 	unsettled := w.kinds((*attempt).finishedButMissing)
 	return func(r *receipt, a *attempt) bool {

@@ -197,8 +197,9 @@ func (a *attempt) guess() string {
 	return a.offer.ImportID
 }
 
-// refuse records why an object that exists was not imported. That leads to a question, unless the create had ended and
-// the search has not been tried yet.
+// refuse records why an object that exists was not imported, and asks a person about it. There is one exception: if the
+// create had ended, nobody has named its object with --import, and the search has not run yet, the attempt goes on to
+// the search.
 func (a *attempt) refuse(why string) {
 	a.refusal = why
 	switch {
@@ -307,7 +308,8 @@ func (a *attempt) check(change object.Change, p proof, stored []object.Stored) v
 			why += "; its install is pending, so accepting it uninstalls it and installs it again"
 		}
 		return verdict{why: why}
-	// The last case is for the types that get a new ID with each import.
+	// Some types get a new ID with each import, so their IDs cannot be compared. For them it is enough that the import
+	// ID follows from unchanged arguments.
 	case a.entry.ImportID != "", a.entry.ID != "" && o.ID() == a.entry.ID, a.derived() && a.sameInputs:
 		return verdict{}
 	}

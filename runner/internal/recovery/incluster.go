@@ -45,7 +45,8 @@ func (a *attempt) whyUnprovenRelease(o object.Attributes) string {
 	return cmp.Or(a.install.WhyNotRepeat(inNewNamespace), a.whyNotOfThisRun(o.Created()))
 }
 
-// whyNotOfThisRun says why an object that has the values of today's plan may still be somebody else's, or nothing.
+// whyNotOfThisRun says why an object that has the planned values may still be somebody else's. It returns "" if the
+// root module and its variables are unchanged, and the object was made while the killed run's create was running.
 func (a *attempt) whyNotOfThisRun(created time.Time) string {
 	// If the create had begun before the last write to the journal, that write would have recorded its start.
 	began := cmp.Or(a.entry.Began, a.lastWrite)

@@ -23,8 +23,8 @@ import (
 var ignoreChanges = lazyregexp.New(`\bignore_changes\b`)
 
 // learnOrigins finds out what [Recovery.mend] needs for the imports of the saved plan: whether the data sources have
-// changed, and what the creates would have looked like without the imports. That usually takes at most one more plan
-// for the whole recovery.
+// changed, and what the creates would have looked like without the imports. That takes at most one more plan for the
+// whole recovery, unless a later round needs a create which that plan has not shown.
 func (r *Recovery) learnOrigins(ctx context.Context, finder *search.Search, state tfstate.File, offers []*attempt, p importPlan, run step.RunFunc) error {
 	w := &r.worklist
 	// Compare only once: after the first push, the state has the values that the data sources return now.

@@ -91,7 +91,7 @@ func (f finding) open() bool { return f.is(sought) || f.is(offered) }
 
 func (f finding) inState() bool { return f.is(imported) || f.outcome.cause == halfMade }
 
-// inSearch reports whether each apply and destroy looks for an object that may exist.
+// inSearch reports whether the finding's object may exist, and later runs still search for it.
 func (f finding) inSearch() bool { return f.known == mayExist && !f.outcome.givenUp }
 
 // importable reports whether the object of a finished create waits for its import.
@@ -140,8 +140,8 @@ func (f finding) fate() result.Fate {
 	return result.FatePending
 }
 
-// due reports whether a recovery would change the state, or stop the run, so that a plan made now cannot
-// be applied.
+// due reports whether a recovery of the finding would change the state or stop the run. A plan that is made before that
+// recovery does not show what an apply would do.
 func (f finding) due() bool { return f.open() || f.is(asked) || f.awaitsRemoval() }
 
 // stopsRun reports whether the finding stops an apply or a destroy, because an apply would create its object twice, and

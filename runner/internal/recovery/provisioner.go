@@ -20,8 +20,8 @@ type unprovisioned struct {
 	lock string // the ID of the lock that its run held
 }
 
-// provisionersOpen is the reason that such an object gets. It names Terraform actions too, because the journal has one
-// mark for provisioners and actions.
+// provisionersOpen is the reason that is given for an object whose provisioners were not seen to succeed. It names
+// Terraform actions too, because the journal has one mark for provisioners and actions.
 const provisionersOpen = "a provisioner or an action of it has not succeeded"
 
 func askIfFinished(at string) outcome {

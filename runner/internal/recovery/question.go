@@ -46,8 +46,8 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	listed, others := r.askAsList(stuck)
 	f.Cause.Objects = listed
 	for _, s := range others {
-		// A postponed object only waits for another one. One that is asked about only once is about to leave the
-		// journal, so an answer would fail.
+		// No answers are offered in two cases. A postponed import has not been tried yet, so it needs none. And the
+		// entry of a question that is asked only once is about to leave the journal, so an answer would fail.
 		if s.outcome.cause == postponed || s.outcome.askedOnce {
 			r.Steps.Console.Print(s.String() + ": " + r.whyStuck(s))
 			continue
@@ -84,8 +84,9 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	return f
 }
 
-// askAsList prints one common question for the objects against which nothing speaks but the missing proof, if there are
-// at least two. It returns those objects, and the other findings.
+// askAsList prints one common question for the candidates that fit in every way, and only lack a proof that the killed
+// run has made them. It does so only if there are at least two. It returns the listed objects, and the findings that it
+// has not listed.
 func (r *Recovery) askAsList(stuck []finding) (listed []cause.Object, others []finding) {
 	for _, f := range stuck {
 		if !r.lacksOnlyProof(f) {

@@ -19,8 +19,8 @@ func (r *Recovery) examined(f finding) *attempt {
 	return a
 }
 
-// doubts returns what speaks against accepting a candidate with --import, apart from the missing proof and the age. The
-// texts contain no values, which may be secret.
+// doubts returns the reasons not to accept a candidate with --import, apart from its age and the missing proof that the
+// killed run has made it. The texts contain no values, which may be secret.
 func (r *Recovery) doubts(f finding) []string {
 	all := []string{r.harmOfAccepting(f)}
 	if a := r.examined(f); a != nil && f.outcome.why == noProof {
@@ -98,8 +98,8 @@ func (a *attempt) sharesOffer(other *attempt) bool {
 		(other.kind() == a.kind() || object.Same(a.kind(), a.shown.Before, other.shown.Before))
 }
 
-// lacksOnlyProof reports whether nothing speaks against a finding's candidate but the missing proof. A person can then
-// accept it together with others, in one command.
+// lacksOnlyProof reports whether a finding's candidate fits in every way, and only lacks a proof that the killed run
+// has made it. A person can then accept it together with others, in one command.
 func (r *Recovery) lacksOnlyProof(f finding) bool {
 	a := r.examined(f)
 	if a == nil || f.outcome.why != noProof || len(r.doubts(f)) > 0 {

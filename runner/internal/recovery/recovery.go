@@ -32,8 +32,8 @@
 //
 // Some objects are in the state already. One that SIGTERM has left tainted loses its taint by the rules of step 7
 // (stopped.go). One that was saved before its provisioners had ended gets a taint (provisioner.go). So does an object
-// whose replacement by replace_triggered_by was interrupted (triggered.go). No object is removed from the state because
-// of the journal if somebody may have applied since the kill (trust.go).
+// whose replacement by replace_triggered_by was interrupted (triggered.go). If somebody may have applied since the kill,
+// the journal alone is no reason to remove an object from the state. trust.go has that rule, and its one exception.
 //
 // The cloud may also still be working on an interrupted update or delete. Package wait deals with that.
 package recovery

@@ -101,7 +101,7 @@ func (r *Recovery) JudgeRepeats(ctx context.Context, out step.Outcome) {
 			left = append(left, f)
 		}
 	}
-	// if the journal cannot be written, they stay unknown
+	// If the journal cannot be written, the closed findings are still reported as unknown.
 	if len(closed) > 0 && r.closeEntries(ctx, closed) == nil {
 		r.findings = left
 		r.Steps.Report.NoRecovery()

@@ -19,8 +19,8 @@ import (
 // byUrgency orders the resources of a result, because one that is too large drops the last ones.
 var byUrgency = []result.Fate{result.FatePending, result.FateUnknown, result.FateRemade, result.FateNotBegun, result.FateFound, result.FateImported}
 
-// reportResult records the findings, and returns their names by fate. Nothing is made again unless the
-// run goes on to change resources.
+// reportResult puts the findings into the run's result, and returns their names by fate. changes is true if the run
+// goes on to change resources. If it does not, a logical resource that has to be created again is reported as pending.
 func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][]string {
 	doc := r.done
 	names := map[result.Fate][]string{}
@@ -49,8 +49,8 @@ func (r *Recovery) reportResult(found []finding, changes bool) map[result.Fate][
 	return names
 }
 
-// report puts the findings into the result, the log and events. The log leaves out those in questions, which
-// [Recovery.blocked] is about to print.
+// report puts the findings into the result, the log and events. The log leaves out the findings that are also in the
+// argument questions, because [Recovery.blocked] is about to print them.
 func (r *Recovery) report(found []finding, changes bool, questions []finding) {
 	found = slices.DeleteFunc(slices.Clone(found), finding.awaitsSuccess)
 	r.findings = found

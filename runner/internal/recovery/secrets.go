@@ -50,8 +50,9 @@ func (r *Recovery) withholdSecretless(ctx context.Context, passed []*attempt, im
 	return nil
 }
 
-// inTheWay returns the findings that matter to this run. For a destroy or the plan of one, it leaves out the objects
-// that are in the state without their lost secret, or whose provisioners were cut off, because a destroy needs neither.
+// inTheWay returns the findings that matter to this run. For a destroy or the plan of one, it leaves out two kinds of
+// objects in the state, because a destroy can delete them as they are: those whose import has lost a secret, and those
+// whose provisioners were interrupted.
 func (r *Recovery) inTheWay(found []finding) []finding {
 	return slices.DeleteFunc(found, func(f finding) bool {
 		lacksSecret := f.destroyOnly() && f.is(asked)

@@ -36,7 +36,7 @@ func (s *stoppedCreate) isProven(p importPlan) bool {
 	return slices.ContainsFunc(s.receipts, func(r *receipt) bool { return r.names(change.Type, change.Before) })
 }
 
-// hides reports whether a plan has failed before it got to an object.
+// hides reports whether the plan has failed before it got to the object of a stopped create.
 func (p importPlan) hides(s *stoppedCreate) bool {
 	_, shown := p.changes[s.address]
 	return !shown && len(p.errors) > 0
@@ -54,7 +54,7 @@ func (s *stoppedCreate) conclude(p importPlan) {
 	default:
 		status := p.statuses[s.address]
 		// The kubernetes provider does not cancel a wait at SIGTERM. So if the wait has ended with an error, the
-		// workload has really failed.
+		// workload has really failed, even though the error came after the signal.
 		wait, _ := provider.WaitOf(change.Type)
 		s.waitFailed = wait.IsOn(change.After) && status.Phase != provider.Ready
 		if s.waitFailed {
@@ -144,7 +144,7 @@ func (r *Recovery) keepStopped(ctx context.Context, state tfstate.File, run step
 	if refreshed, err := tfstate.Edit(inPlan); err == nil {
 		doc.Refresh(found, refreshed)
 	}
-	// some providers have saved their object without a taint
+	// An object may need a new taint, because some providers report a cancelled create as a success.
 	doc.Taint(addresses(stopped, func(s *stoppedCreate) bool { return s.outcome.object.tainted }))
 	doc.Untaint(addresses(stopped, func(s *stoppedCreate) bool { return found[s.address] && !s.outcome.object.tainted }))
 	if err := r.push(ctx, doc.After(state)); err != nil {

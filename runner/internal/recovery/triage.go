@@ -37,7 +37,8 @@ func triage(j journal.Journal, state tfstate.File) (found []finding) {
 			// An address has room for only one object, so only its newest create is searched for.
 			isOutdated := newest[e.Address] != run.ID || claimed[e.Address]
 			if f.inSearch() && isOutdated {
-				// one entry stands for both a create and its repeat
+				// A recovery has let an apply repeat the create under the same ID, so the newest entry stands for both
+				// creates.
 				if e.RepeatID != "" || (!f.wasSeenCutOff() && repeated[e.Address]) {
 					continue
 				}

@@ -13,9 +13,12 @@ import (
 // The journal describes the moment of a kill. Since then a person may have released the lock, and finished the apply
 // with plain Terraform. An object that the journal calls deleted or unfinished may then be live and complete.
 //
-// So a recovery takes an object out of the state on the journal's word only if it *trusts* the dead run's record: nobody
-// can have written the state since the kill. The run that releases the dead run's lock knows that. It records the
-// state's lineage and serial in [journal.Run.Trusted], and later runs trust the record while both are unchanged.
+// So a recovery takes an object out of the state on the journal's word only if it *trusts* the dead run's record:
+// nobody can have written the state since the kill. The run that releases the dead run's lock knows that. It records
+// the state's lineage and serial in [journal.Run.Trusted], and later runs trust the record while both are unchanged.
+//
+// There is one exception. If the backend shows no lock ID, as with S3, no record is ever trusted. A logical resource
+// whose provisioner was interrupted is then removed all the same, so that the apply runs the provisioner again.
 
 // trust says whether the state is still as a dead run has left it.
 type trust int
@@ -52,9 +55,9 @@ func (r *Recovery) judgeTrust(ctx context.Context, j journal.Journal) {
 	}
 }
 
-// triage returns the findings of the function [triage], each with the trust in its run. A logical resource that
-// somebody may have finished by hand is not removed from the state. It gets the question that a real resource gets
-// (provisioner.go).
+// triage returns the findings of the function [triage], and notes in each whether its run's record is trusted. If the
+// record is [doubted], a logical resource with an interrupted provisioner is not removed from the state, because
+// somebody may have finished it by hand. It gets the question that a real resource gets (provisioner.go).
 func (r *Recovery) triage(j journal.Journal, state tfstate.File) []finding {
 	found := triage(j, state)
 	for i, f := range found {

@@ -47,9 +47,12 @@ func (w *worklist) dropUnbegun(j journal.Journal, state tfstate.File) {
 }
 
 // neverSaved returns, by run, the addresses whose create had not ended as far as any dependent can tell. A runtime that
-// saves after each resource saves an object before it starts the dependents, so the state would have the object. That
-// does not hold for a state that was replaced by an earlier copy. Nor does it hold for a replacement, whose new object
-// the state may have under the old ID.
+// saves after each resource saves an object before it starts the dependents, so the state would have the object.
+//
+// That does not hold for a state that was replaced by an earlier copy. Nor does it hold for a replacement, whose new
+// object the state may have under the old ID. The rule also needs [journal.Run.SavesEach]. That is false if a save
+// through the relay has failed, if the runner cannot read the backend's state itself, and once a later run has
+// rewritten the journal.
 func neverSaved(j journal.Journal, state tfstate.File) map[string]map[string]bool {
 	all := map[string]map[string]bool{}
 	for _, run := range j.Runs {

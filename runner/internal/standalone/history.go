@@ -68,8 +68,9 @@ func (j *Job) Record(res *result.Result) {
 	}
 }
 
-// write adds or updates a run in the stack's history. It also marks the earlier runs whose pods have died, because the
-// history's digest may leave out a run that still counts as running.
+// write adds or updates a run in the stack's history. It also marks as interrupted the earlier runs whose pods have
+// died. That cannot be left to readers of the history, because some read only a short digest of it, which may leave out
+// a run that still counts as running.
 func (j *Job) write(ctx context.Context, bound timeout.Bound, run history.Run) {
 	ctx, cancel := bound(ctx, j.steps.Stop)
 	defer cancel()

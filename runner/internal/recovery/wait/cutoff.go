@@ -63,7 +63,8 @@ func (w *Waiter) openSteps(ctx context.Context) ([]*openStep, error) {
 		switch {
 		case update.Wait == approval.GivenUp:
 			s.run = warnedApply
-		case w.holdsUpRetry(at): // the retry is judged as the resumed apply before it was
+		// Judge this retry by the rules for a resumed apply, although its approval has ended.
+		case w.holdsUpRetry(at):
 			s.run = resumedApply
 		}
 		mayHoldUp := s.run == otherApply && update.Stage.WasCutOff()

@@ -42,8 +42,9 @@ func (w *Waiter) reportFailedUpdates(ctx context.Context, run step.RunFunc) erro
 }
 
 // NoteEnd is called after a command that changes resources. If the command has succeeded, it removes from the record
-// the actions that the runtime chose to skip. If it has failed, it notes the failed updates and actions for
-// [Waiter.Close]. stored is true if the backend has the last state that the command wrote.
+// the actions that the runtime chose to skip, and those that have failed. If the command has failed, it notes the
+// failed updates and actions for [Waiter.Close]. stored is true if the backend has the last state that the command
+// wrote.
 func (w *Waiter) NoteEnd(ctx context.Context, out step.Outcome, stored bool) {
 	if out.Output == nil {
 		return
@@ -91,8 +92,8 @@ func exitsAsFailed(f *failure.Error) bool {
 }
 
 // preview makes the plan that the run is about to carry out, without applying it, and passes its output to hasAll.
-// hasAll reports whether the plan contains everything that the caller is looking for. If it does not and the run has
-// -target, preview calls hasAll again with a plan without targets.
+// hasAll reports whether the plan contains everything that the caller is looking for. If it does not, the run's -target
+// flags may be the cause, so preview calls hasAll again with a plan without targets.
 func (w *Waiter) preview(ctx context.Context, run step.RunFunc, hasAll func(*runtime.Output) bool, watch ...func(runtime.Event, *runtime.Output)) error {
 	defer os.Remove(w.Dir.Plan())
 	planFor := func(targets []string) (step.Outcome, error) {

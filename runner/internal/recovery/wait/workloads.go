@@ -91,7 +91,8 @@ func (w *Waiter) awaitWorkloads(ctx context.Context, workloads []*workload) erro
 	return w.reportUnread(workloads)
 }
 
-// reportUnread stops a resumed apply for a workload whose status is not known. Any other run only warns.
+// reportUnread warns of each workload whose status could not be read. It also stops a resumed apply, and a retry that
+// the workload still blocks (see [Waiter.holdsUpRetry]).
 func (w *Waiter) reportUnread(workloads []*workload) error {
 	for _, load := range workloads {
 		if !load.isUnread() {

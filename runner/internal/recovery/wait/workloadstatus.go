@@ -39,7 +39,8 @@ func (w *Waiter) lookAtWorkloads(ctx context.Context, workloads []*workload) (Lo
 	return Look{Statuses: statuses}, nil
 }
 
-// askProvider makes a plan with a data source for each workload that the runner cannot read itself.
+// askProvider reads the statuses of workloads through their provider, by making a plan with a data source for each. It
+// skips the workloads that [Waiter.askOwnCluster] has already found in the runner's own cluster.
 func (w *Waiter) askProvider(ctx context.Context, workloads []*workload) (map[string]provider.Status, error) {
 	var changes []*object.Change // each workload keeps its provider's key for the next look
 	for _, load := range workloads {

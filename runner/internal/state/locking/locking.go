@@ -88,8 +88,8 @@ func (t *Tracker) report() {
 	t.steps.Report.Lock(l)
 }
 
-// failed turns an error of the backend into the failure of the step with this name. It returns nil, and a failure that
-// already names a step, unchanged.
+// failed turns an error of the backend into the failure of the step with this name. If err is nil, or is a failure that
+// already names a step, it is returned unchanged.
 func (t *Tracker) failed(name string, err error) error {
 	switch f, ok := errors.AsType[*failure.Error](err); {
 	case err == nil, ok && f.Step != "":

@@ -95,7 +95,8 @@ func (p *Proxy) ForceUnlock(ctx context.Context) error {
 
 // realHolder returns the holder of the backend's real lock, or the zero value if the lock is free or its holder cannot
 // be found out. If the backend cannot show its lock, realHolder asks it to release a lock with another ID, and the
-// refusal names the holder. Where a release would run force-unlock, it runs a command that only tries to take the lock.
+// refusal names the holder. Some backends leave a release to the runtime's force-unlock. For those, realHolder runs a
+// command that only tries to take the lock, and reads the holder from its error.
 func (p *Proxy) realHolder(ctx context.Context) (lock.Info, error) {
 	switch holder, err := p.behind.look(ctx, timeout.BeforeStep); {
 	case holder != nil:

@@ -119,7 +119,7 @@ func (t *Tracker) replace(ctx context.Context, b backend.Secrets, compressed []b
 	ctx, cancel := t.steps.Stop.Context(ctx)
 	defer cancel()
 	now := time.Now().UTC()
-	// Who has to name this host, because a launcher goes by it to tell whether the holder is alive.
+	// The field Who has to name this host, because a launcher looks up that name to tell whether the holder is alive.
 	own := lock.Info{
 		ID: tfstate.NewUUID(), Operation: step.StateReplace, Who: "captf-runner@" + t.host, Created: now, CreatedText: now.Format(time.RFC3339Nano),
 	}

@@ -30,7 +30,7 @@ func (o others) rival(given string) string {
 	return ""
 }
 
-// turnVerdict says whether the run whose turn it is is alive, by the same rule that [lock.Judge] applies to the holder
+// turnVerdict says whether the run that has the turn is alive, by the same rule that [lock.Judge] applies to the holder
 // of a lock.
 func (o others) turnVerdict() lock.Verdict {
 	turn := lock.Lock{Holder: o.record.Run, Info: lock.Info{Who: "@" + o.record.Pod}}

@@ -101,7 +101,9 @@ func (t *Tracker) pause(ctx context.Context, o step.Outcome, pause time.Duration
 	left := t.steps.Budget.Left()
 	if left < time.Second {
 		f := t.stillLocked(ctx, o.Name)
-		if t.holder.ID == "" { // otherwise the runtime's text may name itself as the holder
+		// Show the runtime's error only if the holder is unknown, because that text may name the runtime itself as the
+		// holder.
+		if t.holder.ID == "" {
 			f.Tail = o.Output.Tail()
 		}
 		return f
