@@ -18,7 +18,7 @@ import (
 	"github.com/moby/buildkit/frontend/dockerfile/shell"
 )
 
-// variables are the ones that a Dockerfile can expand.
+// variables maps the names of build arguments, which a Dockerfile can expand, to their values.
 type variables map[string]string
 
 func (v variables) Get(key string) (string, bool) { value, ok := v[key]; return value, ok }
@@ -97,9 +97,9 @@ func build(r request, store *store, platform v1.Platform) (v1.Image, error) {
 // stage is an image being built.
 type stage struct {
 	context  string
-	earlier  string    // the files of earlier stages
-	given    variables // from the command line
-	vars     variables // declared so far
+	earlier  string    // the directory with the files of earlier stages
+	given    variables // the build arguments from the command line, and the TARGET ones
+	vars     variables // the build arguments that ARG has declared so far
 	platform v1.Platform
 	image    v1.Image
 	config   *v1.ConfigFile
@@ -118,7 +118,7 @@ func (s *stage) from(base string, store *store) (err error) {
 	}
 	s.config = file.DeepCopy()
 	s.config.OS, s.config.Architecture, s.config.Variant = s.platform.OS, s.platform.Architecture, s.platform.Variant
-	if base == "scratch" { // the same as in docker build
+	if base == "scratch" { // Set the default PATH, as docker build does.
 		s.config.Config.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 	}
 	return nil

@@ -77,8 +77,8 @@ type getter interface {
 	Get(context.Context, any) diag.Diagnostics
 }
 
-// change is what create, update and delete have in common: wait, fail if told to, take effect,
-// write the ledger.
+// change carries out a create, an update or a delete. It waits for the gate and the delay, fails if the resource asks
+// for that, calls effect, and appends a line to the file PROBE_LEDGER.
 func change(ctx context.Context, call string, from getter, effect func(fileModel) error) (model fileModel, _ diag.Diagnostics) {
 	diags := from.Get(ctx, &model)
 	if !diags.HasError() {
@@ -93,7 +93,7 @@ func change(ctx context.Context, call string, from getter, effect func(fileModel
 	if err == nil {
 		err = note(call, path)
 	}
-	_ = hold(ctx, "after-"+call, path) // the change is made, so a stop no longer matters
+	_ = hold(ctx, "after-"+call, path) // the change is made, so a request to stop no longer matters
 	if err != nil && !errors.Is(err, errGone) {
 		diags.AddError("The "+call+" of the file did not work", err.Error())
 	}
@@ -115,8 +115,8 @@ func (m fileModel) remove() error {
 	return err
 }
 
-// note appends one line to the ledger. It uses a single write, because the providers of several
-// runs may share the file.
+// note appends one line to the file that PROBE_LEDGER names, if any. It uses a single write, because the providers of
+// several runs may share the file.
 func note(call, path string) error {
 	name := os.Getenv("PROBE_LEDGER")
 	if name == "" {

@@ -15,7 +15,8 @@ import (
 // process.
 type env struct{}
 
-// envModel returns in Env those variables named in Values that are set.
+// envModel has the attributes of probe_env. Values names the wanted variables, and Env gets the values of the ones that
+// are set. Names gets the names of all variables.
 type envModel struct {
 	Values []string          `tfsdk:"values"`
 	Names  []string          `tfsdk:"names"`
