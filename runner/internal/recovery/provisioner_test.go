@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/captf/captf-runner/runner/internal/backend"
@@ -88,7 +89,10 @@ func TestWhatEndsTheQuestionAboutAProvisioner(t *testing.T) {
 	withStack(t, "one stop, if nobody can answer", func(s *stack) {
 		s.checkpointed()
 		s.configure = func(r *Recovery) { r.Waits.KeepAsking = false }
-		s.want(asks, "a=new", "the next run keeps it as it is\nrun: ") // and no command to dismiss it
+		res := s.want(asks, "a=new", "the next run keeps it as it is\nrun: ") // and no command to dismiss it
+		if strings.Contains(res.Error.Tail, "--dismiss") {
+			s.t.Errorf("the result offers an answer that would fail: %s", res.Error.Tail)
+		}
 		s.want(goesOn, "a=new", "^$")
 	})
 	withStack(t, "a destroy, once it has succeeded", func(s *stack) {

@@ -46,9 +46,7 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	listed, others := r.askAsList(stuck)
 	f.Cause.Objects = listed
 	for _, s := range others {
-		// No answers are offered in two cases. A postponed import has not been tried yet, so it needs none. And the
-		// entry of a question that is asked only once is about to leave the journal, so an answer would fail.
-		if s.outcome.cause == postponed || s.outcome.askedOnce {
+		if !s.takesAnswer() {
 			r.Steps.Console.Print(s.String() + ": " + r.whyStuck(s))
 			continue
 		}
@@ -83,6 +81,11 @@ func (r *Recovery) blocked(j journal.Journal, stuck []finding) error {
 	}
 	return f
 }
+
+// takesAnswer reports whether captf state recover can answer the question about a finding. A postponed import has not
+// been tried yet, so it needs no answer. The entry of a question that is asked only once is about to leave the journal,
+// so an answer would fail.
+func (f finding) takesAnswer() bool { return f.outcome.cause != postponed && !f.outcome.askedOnce }
 
 // askAsList prints one common question for the candidates that fit in every way, and only lack a proof that the killed
 // run has made them. It does so only if there are at least two. It returns the listed objects, and the findings that it

@@ -33,7 +33,7 @@ func (r *Recovery) tailOf(stuck []finding, notes []string) string {
 	}
 	var whole, short string
 	for _, answer := range q.Answers() {
-		if answer.Flags == "" || first.outcome.cause == postponed {
+		if answer.Flags == "" || !first.takesAnswer() {
 			continue
 		}
 		when := "\n" + cmp.Or(answer.Brief, answer.Alone, answer.Text) + ": "
